@@ -50,6 +50,7 @@ def backup_one_process(stage):
 
     def restore():
         run(FRONTDESK, "ctl", "restore", backup, "--data", stage.folder / "restored")
+        shutil.copy(server.data / "encryption-key", stage.folder / "restored")
         return OneProcess(stage, "restored")
 
     return play_backup(stage, server, lambda: run(FRONTDESK, "ctl", "backup", backup, "--data", server.data), restore)
@@ -71,6 +72,7 @@ def backup_cluster(stage):
         copy.sql("CREATE DATABASE restored")
         copy.edit_settings('/postgres"', '/restored"')
         copy.edit_settings(*(c.settings["gateway"]["token_keys"][0]["secret"] for c in [copy, cluster]))
+        copy.edit_settings(*(c.settings["encryption"]["secret"] for c in [copy, cluster]))
         run("pg_restore", "--no-owner", f"--dbname={copy.settings['postgres']['url']}", dump)
         for name in copy.processes:
             copy.start_process(name)

@@ -80,6 +80,8 @@ class RenderedSettings(unittest.TestCase):
             # They come from secrets. The token keys are in a separate file.
             ("postgres", "url"), ("gateway", "token_keys"),
             ("telemetry", "admin_token"), ("courier", "smtp_url"), ("courier", "imap_url"),
+            # Only one machine makes these backups.
+            ("backup", "enabled"), ("backup", "interval_hours"), ("backup", "keep"),
             # The pre-stop hook of the pod waits instead.
             ("gateway", "drain_notice_seconds"),
             # Whatever the file says, a cluster's owners send them.

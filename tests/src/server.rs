@@ -1,7 +1,7 @@
 //! Starts a separate Frontdesk server for a test: the real binary with its own data folder.
 
 use crate::cluster::settings_as_env_variables;
-use crate::deadline::{STEP_TIMEOUT, with_timeout};
+use crate::deadline::{STEP_TIMEOUT, wait_until, with_timeout};
 use crate::fake_clock::FakeClock;
 use crate::gateway::TestGateway;
 use crate::http_client::TestHttpClient;
@@ -11,7 +11,7 @@ use crate::program_paths;
 use crate::ready_message::ServerReadyMessage;
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitStatus};
+use std::process::{Command, ExitStatus, Output};
 use std::time::Duration;
 use tempfile::TempDir;
 
@@ -215,6 +215,25 @@ impl TestServer {
 
     pub fn data_folder(&self) -> &Path {
         &self.data_folder
+    }
+
+    /// Runs `frontdesk` with `--data`, as an operator on the server would.
+    pub fn run_on_data(&self, arguments: &[&str]) -> Output {
+        let data = self.data_folder.to_string_lossy();
+        program_paths::run_frontdesk(&[arguments, &["--data", &data]].concat())
+    }
+
+    /// The line of `frontdesk doctor` about one check. It begins with the verdict.
+    pub fn doctor_line(&self, check: &str) -> String {
+        let table = String::from_utf8_lossy(&self.run_on_data(&["doctor"]).stdout).into_owned();
+        let line = table.lines().find(|line| line.contains(&format!("  {check}  ")));
+        line.unwrap_or_else(|| panic!("doctor does not check {check}: {table}")).to_owned()
+    }
+
+    pub async fn wait_for_backup_verdict(&self, verdict: &str) -> String {
+        let check =
+            || async { Some(self.doctor_line("backup")).filter(|line| line.starts_with(verdict)) };
+        wait_until(format!("doctor says {verdict} about the backup"), check).await
     }
 
     /// An HTTP client for the health checks, metrics and debug pages.

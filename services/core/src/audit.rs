@@ -66,6 +66,8 @@ impl AuditAction {
     pub const MOVE_SHARDS: Self = Self::new("move_shards");
     /// Changed the voters or the leader of the presence group.
     pub const CHANGE_VOTERS: Self = Self::new("change_voters");
+    /// Removed the secrets that the encryption key cannot read.
+    pub const RESET_WEBHOOK_SECRETS: Self = Self::new("reset_webhook_secrets");
 
     const fn new(name: &'static str) -> Self {
         Self(Cow::Borrowed(name))

@@ -7,6 +7,7 @@ mod api;
 mod api_keys;
 mod attachments;
 mod audit;
+mod backups;
 mod blocks;
 mod config_history;
 mod configuration;
@@ -40,6 +41,7 @@ pub use accounts::password::Password;
 pub use accounts::{CreatedAgentWithPassword, NewAgent};
 pub use api::{DeskApiDeps, DeskApiService};
 pub use attachments::sweep::AttachmentSweep;
+pub use backups::BackupStatus;
 pub use configuration::dev_site::{DevAccount, DevSite};
 pub use configuration::outcome::SiteConfigProblem;
 pub use configuration::{ConfigPreview, preview_config};
@@ -57,6 +59,7 @@ pub const DESK_SCHEMAS: &[Schema] = &[
     schema!("accounts"),
     schema!("attachments"),
     schema!("audit"),
+    schema!("backups"),
     schema!("blocks"),
     schema!("config_history"),
     schema!("conversation_links"),
@@ -71,6 +74,7 @@ const FEATURES: &[fn(&mut api::Handlers)] = &[
     accounts::api::add_handlers,
     api_keys::api::add_handlers,
     audit::api::add_handlers,
+    backups::add_handlers,
     blocks::add_handlers,
     configuration::api::add_handlers,
     images::api::add_handlers,

@@ -3,6 +3,7 @@
 //! They come from a configured file, which is reloaded when it changes. Otherwise one key is
 //! created at the first start and stored in the data folder, readable only by its owner.
 
+pub(crate) mod encryption;
 mod list;
 
 use frontdesk_gateway::{GatewaySettings, TokenKey, TokenKeyError, TokenKeyring};
@@ -147,13 +148,18 @@ pub(crate) fn derive_mailbox_key(data: &Path) -> io::Result<String> {
 fn create_token_key(path: &Path) -> io::Result<Vec<u8>> {
     let mut key = vec![0; KEY_BYTES];
     rand::rngs::SysRng.try_fill_bytes(&mut key).map_err(io::Error::other)?;
+    write_key_file(path, &key)?;
+    Ok(key)
+}
+
+fn write_key_file(path: &Path, key: &[u8]) -> io::Result<()> {
     let temporary = path.with_extension("new");
     let mut file =
         OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(&temporary)?;
-    file.write_all(&key)?;
+    file.write_all(key)?;
     file.sync_all()?;
     fs::rename(&temporary, path)?;
-    Ok(key)
+    path.parent().map_or(Ok(()), |folder| fs::File::open(folder)?.sync_all())
 }
 
 #[cfg(test)]

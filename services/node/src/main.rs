@@ -20,7 +20,9 @@ mod open_file_limit;
 mod operator_identity;
 mod plural;
 mod private_folder;
+mod recover;
 mod reference;
+mod scheduled_backups;
 mod secrets;
 mod settings;
 mod sign_in;
@@ -82,6 +84,9 @@ async fn run_command(command: FrontdeskCommand) -> ExitCode {
             }
             result => result_to_exit_code("ctl", result),
         },
+        FrontdeskCommand::Recover(command) => {
+            result_to_exit_code("recover", recover::run_recover(command).await)
+        }
         FrontdeskCommand::Docs { page } => {
             result_to_exit_code("docs", reference::render_page(page).map(|page| print!("{page}")))
         }

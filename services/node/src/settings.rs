@@ -32,6 +32,10 @@ pub(crate) struct FrontdeskSettings {
     pub(crate) redis: frontdesk_bus::RedisSettings,
     /// Where a cluster keeps uploaded files.
     pub(crate) attachments: frontdesk_store::attachments::AttachmentsSettings,
+    /// The key that encrypts the secrets in the database.
+    pub(crate) encryption: crate::keys::encryption::EncryptionSettings,
+    /// The scheduled backups of one machine.
+    pub(crate) backup: crate::scheduled_backups::BackupSettings,
     /// The connections of browsers and apps.
     pub(crate) gateway: frontdesk_gateway::GatewaySettings,
     /// Conversations and their messages. The defaults suit most installations.
@@ -56,6 +60,8 @@ impl Default for FrontdeskSettings {
             postgres: Default::default(),
             redis: Default::default(),
             attachments: Default::default(),
+            encryption: Default::default(),
+            backup: Default::default(),
             gateway: Default::default(),
             sessions: Default::default(),
             queueing: Default::default(),
@@ -63,6 +69,12 @@ impl Default for FrontdeskSettings {
             desk: Default::default(),
             courier: Default::default(),
         }
+    }
+}
+
+impl FrontdeskSettings {
+    pub(crate) fn is_cluster(&self) -> bool {
+        !self.cluster.voters.is_empty()
     }
 }
 

@@ -8,7 +8,7 @@ use frontdesk_client::Transport;
 use frontdesk_core::presence::{PresenceAction, RequestId, build_node_id};
 use frontdesk_presence::{FounderSettings, LocalRouter, PresenceService, PresenceSettings};
 use frontdesk_proto::v1::client_frame::Request;
-use frontdesk_proto::v1::{AgentStatus, Error, ErrorCode, SendMessage};
+use frontdesk_proto::v1::{AgentStatus, Error, ErrorCode, GetBackupStatusRequest, SendMessage};
 use frontdesk_rpc::{ApiError, SystemClock, Voter};
 use frontdesk_tests::deadline::{wait_until, with_step_timeout};
 use frontdesk_tests::program_paths;
@@ -119,6 +119,30 @@ async fn full_disk_refuses_messages_until_space_is_free() {
     agent.wait_for_offer_and_accept(&second_id).await;
 
     assert_messages_survive_restart(&mut server, &token, &id, &acknowledged_texts).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn full_backup_target_keeps_the_old_backup_and_the_service() {
+    let disk = SmallDisk::mount();
+    let old_backup = disk.path().join("frontdesk-2020-01-01T00-00-00Z");
+    fs::create_dir(&old_backup).unwrap();
+    fs::write(old_backup.join("manifest.json"), "").unwrap();
+    let filler = disk.fill_completely();
+    let names_before = list_file_names(disk.path());
+    let options = ServerOptions::default()
+        .with_setting("backup.folder", disk.path().display())
+        .with_setting("backup.keep", 1);
+    let mut server = options.expect_log_event("backup.failed").start_server().await;
+    assert!(server.wait_for_backup_verdict("FAIL").await.contains("free some space"));
+    let status = server.supervisor().await.call(GetBackupStatusRequest {}).await;
+    assert!(status.overdue && status.last_error.contains("free some space"), "{status:?}");
+    assert_eq!(list_file_names(disk.path()), names_before);
+    server.start_chat(Transport::WebSocketJson, "Still there?").await;
+
+    fs::remove_file(filler).unwrap();
+    server.kill_and_restart().await;
+    server.wait_for_backup_verdict("ok").await;
+    assert!(!old_backup.exists());
 }
 
 /// The backup is written to the disk with the data, which has space for only a part of it.

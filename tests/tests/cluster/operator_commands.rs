@@ -232,6 +232,7 @@ async fn doctor_reports_stopped_processes() {
         "redis version",
         "redis buffers",
         "secret files",
+        "encryption key",
         "cluster.tls names",
     ] {
         assert!(printed.contains(check), "doctor does not report {check}: {printed}");

@@ -119,6 +119,8 @@ async fn backup_made_under_load_restores_all_conversations() {
         error_text(&damaged_check)
     );
 
+    let key = "encryption-key";
+    std::fs::copy(server.data_folder().join(key), restored_folder.join(key)).unwrap();
     let restored_server =
         ServerOptions::default().with_data_folder(&restored_folder).start_server().await;
     let supervisor = server.supervisor_account();

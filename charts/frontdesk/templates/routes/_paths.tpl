@@ -24,6 +24,7 @@ demo shop is not unless it is asked for.
 - frontdesk.v1.ApiKeyService
 - frontdesk.v1.AuditService
 - frontdesk.v1.AuthService
+- frontdesk.v1.BackupService
 - frontdesk.v1.BlockService
 - frontdesk.v1.ChatService
 - frontdesk.v1.ConfigurationService

@@ -41,6 +41,10 @@ const fn public_audience() -> Audience {
 }
 
 impl WebhookConfig {
+    pub fn encryption_context(&self) -> String {
+        format!("webhook {}", self.id)
+    }
+
     /// `named_by_rule` is the webhook that the event names, if it reports a fired rule.
     pub fn selects_event(
         &self,

@@ -8,4 +8,4 @@ mod secrets;
 pub use addresses::is_public_address;
 pub use config::{MAX_WEBHOOKS, WebhookConfig, WebhookUrlError, parse_webhook_url};
 pub use retries::{FailurePacer, MAX_WEBHOOK_CONCURRENCY, next_webhook_attempt};
-pub use secrets::{WebhookKey, WebhookSecret, WebhookSecrets};
+pub use secrets::{EncryptedWebhookKey, WebhookSecret, WebhookSecrets};

@@ -3,15 +3,15 @@
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
-/// A key for HMAC-SHA256.
+/// A key for HMAC-SHA256. Only the roles `desk` and `courier` can decrypt it.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize, derive_more::Debug)]
 #[serde(transparent)]
-#[debug("WebhookKey(..)")]
-pub struct WebhookKey(pub [u8; 32]);
+#[debug("EncryptedWebhookKey(..)")]
+pub struct EncryptedWebhookKey(pub Vec<u8>);
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WebhookSecret {
-    pub key: WebhookKey,
+    pub key: EncryptedWebhookKey,
     pub created_at: Timestamp,
     /// `None` for the newest secret.
     pub expires_at: Option<Timestamp>,
@@ -23,17 +23,22 @@ pub struct WebhookSecret {
 pub struct WebhookSecrets(Vec<WebhookSecret>);
 
 impl WebhookSecrets {
-    /// Adds a secret. Only the previous one stays, until `previous_expires_at`. Repeating this
-    /// changes nothing.
-    pub fn rotate(&mut self, key: WebhookKey, now: Timestamp, previous_expires_at: Timestamp) {
-        if self.0.iter().any(|secret| secret.key == key) {
-            return;
-        }
+    /// Adds a secret. Only the previous one stays, until `previous_expires_at`.
+    pub fn rotate(
+        &mut self,
+        key: EncryptedWebhookKey,
+        now: Timestamp,
+        previous_expires_at: Timestamp,
+    ) {
         let expires_at = Some(previous_expires_at);
         let previous = self.0.pop().filter(|_| now < previous_expires_at);
         let previous = previous.map(|secret| WebhookSecret { expires_at, ..secret });
         let newest = WebhookSecret { key, created_at: now, expires_at: None };
         self.0 = previous.into_iter().chain([newest]).collect();
+    }
+
+    pub fn newest_key(&self) -> Option<&EncryptedWebhookKey> {
+        self.0.last().map(|secret| &secret.key)
     }
 
     /// Oldest first.
@@ -58,11 +63,11 @@ mod tests {
             secrets.valid_at(at(now)).map(|secret| secret.key.0[0]).collect()
         };
         let mut secrets = WebhookSecrets::default();
-        for number in [1, 2, 3, 3] {
-            secrets.rotate(WebhookKey([number; 32]), at(10), at(20));
+        for number in [1, 2, 3] {
+            secrets.rotate(EncryptedWebhookKey(vec![number; 32]), at(10), at(20));
         }
         assert_eq!((valid(&secrets, 19), valid(&secrets, 20)), (vec![2, 3], vec![3]));
-        secrets.rotate(WebhookKey([77; 32]), at(15), at(15));
+        secrets.rotate(EncryptedWebhookKey(vec![77; 32]), at(15), at(15));
         assert_eq!(valid(&secrets, 14), [77]);
         assert!(!format!("{secrets:?}").contains("77"));
     }

@@ -32,7 +32,8 @@ impl WebhookService {
     pub(crate) fn new(context: &CourierContext) -> Result<Self, CourierStartError> {
         let networks = context.settings.webhook_allowed_networks.clone().unwrap_or_default();
         let proxy = context.settings.webhook_proxy_url.as_deref();
-        let sender = WebhookSender::new(networks, proxy, context.clock.clone());
+        let sender =
+            WebhookSender::new(networks, proxy, (*context.store).clone(), context.clock.clone());
         let sender = Arc::new(sender.map_err(CourierStartError::InvalidSetting)?);
         Ok(Self { context: context.clone(), sender })
     }

@@ -9,6 +9,7 @@ use frontdesk_core::webhooks::{
 };
 use frontdesk_rpc::tls::outbound_client_config;
 use frontdesk_rpc::{Clock, NetworkRange};
+use frontdesk_store::desk::{DeskDatabase, UnreadableSecret};
 use reqwest::dns::{Addrs, Name, Resolve, Resolving};
 use reqwest::redirect::Policy;
 use reqwest::{Client, Proxy, Response};
@@ -40,6 +41,8 @@ pub(super) enum DeliveryError {
     Encoding(String),
     #[error(transparent)]
     Url(#[from] WebhookUrlError),
+    #[error(transparent)]
+    Secret(#[from] UnreadableSecret),
 }
 
 impl From<reqwest::Error> for DeliveryError {
@@ -96,6 +99,7 @@ impl Resolve for AddressFilter {
 pub(super) struct WebhookSender {
     client: Client,
     filter: AddressFilter,
+    database: DeskDatabase,
     clock: Arc<dyn Clock>,
 }
 
@@ -104,6 +108,7 @@ impl WebhookSender {
     pub(super) fn new(
         allowed_networks: Vec<NetworkRange>,
         proxy_url: Option<&str>,
+        database: DeskDatabase,
         clock: Arc<dyn Clock>,
     ) -> Result<Self, String> {
         let filter = AddressFilter {
@@ -123,7 +128,7 @@ impl WebhookSender {
             Some(url) => builder.proxy(parse_proxy(url)?),
             None => builder.dns_resolver(Arc::new(filter.clone())),
         };
-        Ok(Self { client: builder.build().map_err(|e| e.to_string())?, filter, clock })
+        Ok(Self { client: builder.build().map_err(|e| e.to_string())?, filter, database, clock })
     }
 
     pub(super) fn now(&self) -> Timestamp {
@@ -143,9 +148,14 @@ impl WebhookSender {
             serde_json::to_vec(&payload).map_err(|e| DeliveryError::Encoding(e.to_string()))?;
         let now = self.now();
         let unix_seconds = now.as_millis() / 1_000;
+        let context = webhook.encryption_context();
         let signatures: Vec<String> = (webhook.secrets.valid_at(now))
-            .map(|secret| sign_request(&secret.key.0, &id, unix_seconds, &body))
+            .filter_map(|secret| self.database.decrypt_secret(&context, &secret.key.0).ok())
+            .map(|key| sign_request(&key, &id, unix_seconds, &body))
             .collect();
+        if signatures.is_empty() {
+            return Err(UnreadableSecret.into());
+        }
         let request = (self.client.post(url))
             .header("content-type", "application/json")
             .header("webhook-id", id)
@@ -159,7 +169,7 @@ impl WebhookSender {
 }
 
 /// The client would ignore a proxy of another kind, and connect without the address filter.
-fn parse_proxy(text: &str) -> Result<Proxy, String> {
+pub(super) fn parse_proxy(text: &str) -> Result<Proxy, String> {
     let url = Url::parse(text).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
     let proxy = url.and_then(|url| Proxy::all(url).ok());
     proxy.ok_or_else(|| "courier.webhook_proxy_url must look like http://proxy:3128".into())

@@ -1,10 +1,11 @@
 //! Tests the sender against sockets that misbehave, and against addresses that it must refuse.
 
 use super::request::WebhookRequest;
-use super::sender::{DeliveryError, WebhookSender};
+use super::sender::{DeliveryError, WebhookSender, parse_proxy};
+use crate::store::TestStore;
 use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::webhooks::WebhookConfig;
+use frontdesk_core::webhooks::{EncryptedWebhookKey, WebhookConfig};
 use frontdesk_rpc::SystemClock;
 use std::sync::Arc;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
@@ -14,8 +15,10 @@ const LOOPBACK: &[&str] = &["127.0.0.0/8"];
 
 async fn send_test(url: &str, allowed: &[&str], proxy: Option<&str>) -> Result<(), DeliveryError> {
     let networks = allowed.iter().map(|range| range.parse().unwrap()).collect();
-    let sender = WebhookSender::new(networks, proxy, Arc::new(SystemClock)).unwrap();
-    let webhook = WebhookConfig {
+    let store = TestStore::on_sqlite(&[]).await;
+    let sender =
+        WebhookSender::new(networks, proxy, (**store).clone(), Arc::new(SystemClock)).unwrap();
+    let mut webhook = WebhookConfig {
         id: "crm".parse().unwrap(),
         url: url.into(),
         audience: Audience::Public,
@@ -23,6 +26,8 @@ async fn send_test(url: &str, allowed: &[&str], proxy: Option<&str>) -> Result<(
         only_from_rules: false,
         secrets: Default::default(),
     };
+    let key = EncryptedWebhookKey(store.encrypt_secret(&webhook.encryption_context(), b"key"));
+    webhook.secrets.rotate(key, Timestamp::ZERO, Timestamp::ZERO);
     sender.send(&webhook, WebhookRequest::test(&"demo".parse().unwrap(), Timestamp::ZERO)).await
 }
 
@@ -102,5 +107,5 @@ async fn configured_proxy_gets_the_request() {
     assert_eq!((result, request_line.trim()), (Ok(()), "POST http://crm.invalid/hook HTTP/1.1"));
     let private = send_test("http://10.0.0.1", &[], Some(&proxy)).await;
     assert_eq!(private, Err(DeliveryError::RefusedAddress));
-    assert!(WebhookSender::new(Vec::new(), Some("socks5://a"), Arc::new(SystemClock)).is_err());
+    assert!(parse_proxy("socks5://a").is_err());
 }

@@ -126,6 +126,12 @@ impl DeskService {
         found.ok_or(DeskError::NotFound("account"))
     }
 
+    pub async fn list_sites_of_email(&self, email: &str) -> Result<Vec<SiteId>, DeskError> {
+        let email = validate::normalize_email(email)?;
+        let accounts = self.store.list_accounts_with_email(&email, u32::MAX).await?;
+        Ok(accounts.into_iter().map(|(account, _)| account.site).collect())
+    }
+
     /// The accounts of a site, sorted by address.
     pub async fn list_accounts(&self, site: &SiteId) -> Result<Vec<AgentAccount>, DeskError> {
         Ok(self.store.list_accounts(site).await?)

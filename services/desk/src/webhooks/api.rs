@@ -6,7 +6,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use frontdesk_core::ids::WebhookId;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_core::webhooks::{WebhookConfig, WebhookKey};
+use frontdesk_core::webhooks::{EncryptedWebhookKey, WebhookConfig};
 use frontdesk_proto::convert::{timestamp_from_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
 use frontdesk_proto::v1::WebhookState;
@@ -60,8 +60,15 @@ async fn create_webhook_secret(
     let previous_expires_at = call.author.at + Millis::from_secs(overlap);
     let rotation = call.desk.change_site_outside_document(call.site(), |config| {
         let webhook = config.webhooks.iter_mut().find(|webhook| webhook.id == id);
-        let secrets = &mut webhook.ok_or(DeskError::NotFound("webhook"))?.secrets;
-        secrets.rotate(WebhookKey(call.random_bytes), call.author.at, previous_expires_at);
+        let webhook = webhook.ok_or(DeskError::NotFound("webhook"))?;
+        let (store, context) = (&call.desk.store, webhook.encryption_context());
+        let is_repeated_call = webhook.secrets.valid_at(call.author.at).any(|secret| {
+            store.decrypt_secret(&context, &secret.key.0).is_ok_and(|key| key == call.random_bytes)
+        });
+        if !is_repeated_call {
+            let key = EncryptedWebhookKey(store.encrypt_secret(&context, &call.random_bytes));
+            webhook.secrets.rotate(key, call.author.at, previous_expires_at);
+        }
         Ok(((), call.audit_entry(&id, json!({ "previous_expires_at": previous_expires_at }))?))
     });
     rotation.await?;
@@ -188,6 +195,19 @@ mod tests {
         assert_eq!(entries.iter().map(|entry| &entry.subject).collect::<Vec<_>>(), ["crm"]);
     }
 
+    #[tokio::test]
+    async fn repeated_call_stores_one_secret() {
+        let api = TestApi::start().await;
+        let document = "webhooks: [{ name: crm, url: 'https://crm.example' }]".into();
+        api.call(v1::ApplyConfigurationRequest { document, ..Default::default() }).await.unwrap();
+        let request = v1::CreateWebhookSecretRequest { name: "crm".into(), ..Default::default() };
+        for _ in 0..2 {
+            api.call_with(request.clone(), |call| call.random_bytes = [7; 32]).await.unwrap();
+        }
+        let webhooks = api.call(v1::ListWebhooksRequest {}).await.unwrap().webhooks;
+        assert_eq!(webhooks[0].previous_secret_expires_at, None);
+    }
+
     #[test]
     fn one_stuck_conversation_makes_the_webhook_stuck() {
         let now = Timestamp::ZERO;
@@ -200,7 +220,7 @@ mod tests {
             secrets: Default::default(),
         };
         assert_eq!(webhook_status(&config, None, now).state(), WebhookState::NoSecret);
-        config.secrets.rotate(WebhookKey([0; 32]), now, now);
+        config.secrets.rotate(EncryptedWebhookKey(vec![0; 32]), now, now);
         assert_eq!(webhook_status(&config, None, now).state(), WebhookState::Unspecified);
         let states = [(0, 0), (5, 0), (5, 1)].map(|(failing, stuck)| {
             let backlog = WebhookBacklog { pending: 9, failing, stuck, ..Default::default() };

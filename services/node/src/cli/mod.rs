@@ -23,7 +23,7 @@ pub(crate) use replay::ReplayArgs;
 pub(crate) use rules::RulesCommand;
 pub(crate) use search::{ConversationsArgs, RebuildCommand, StateArgument};
 pub(crate) use staffing::StaffingArgs;
-pub(crate) use stored_data::{BackupArgs, RestoreArgs, VisitorDataCommand};
+pub(crate) use stored_data::{BackupArgs, RecoverCommand, RestoreArgs, VisitorDataCommand};
 pub(crate) use webhooks::WebhooksCommand;
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
@@ -68,8 +68,11 @@ pub(crate) enum FrontdeskCommand {
     Chat(ChatArgs),
     /// Configure, inspect and operate a running system.
     Ctl(CtlArgs),
-    /// Check the settings, services and processes of a cluster, and say how to repair them.
+    /// Check one machine (--data) or a cluster (--config), and say how to repair it.
     Doctor(DoctorArgs),
+    /// Recover from a lost encryption key, second factor or password. Run it on the server.
+    #[command(subcommand)]
+    Recover(RecoverCommand),
     /// Print a reference page of the handbook, as Markdown.
     Docs {
         /// The page to print.

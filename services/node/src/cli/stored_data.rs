@@ -1,6 +1,8 @@
-//! Defines the command line for backups and visitors' data. Contains no logic.
+//! Defines the command line for backups, recovery and visitors' data. Contains no logic.
 
+use super::SettingsArgs;
 use clap::{Args, Subcommand};
+use frontdesk_core::ids::SiteId;
 use std::path::PathBuf;
 
 /// The folder to copy, and the backup to create.
@@ -20,12 +22,34 @@ pub(crate) struct BackupArgs {
 /// The backup to read, and the data folder to create.
 #[derive(Debug, Args)]
 pub(crate) struct RestoreArgs {
-    /// Folder of the backup.
+    /// Folder of the backup. With --from-bucket, its name.
     #[arg(value_name = "BACKUP")]
     pub(crate) backup: PathBuf,
     /// Data folder to create. It must be missing or empty.
     #[arg(long, value_name = "DIR", default_value = "./data")]
     pub(crate) data: PathBuf,
+    /// Read the backup from the bucket in the setting `backup.s3`.
+    #[arg(long)]
+    pub(crate) from_bucket: bool,
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum RecoverCommand {
+    /// Remove the webhook secrets and second factors that the server's encryption key cannot read.
+    Secrets(SettingsArgs),
+    /// Remove the second factor of an account.
+    Account {
+        /// E-mail address of the account.
+        email: String,
+        /// Site of the account, if several sites have this address.
+        #[arg(long, value_name = "NAME")]
+        site: Option<SiteId>,
+        /// Also give the account a new password, and print it.
+        #[arg(long)]
+        password: bool,
+        #[command(flatten)]
+        settings: SettingsArgs,
+    },
 }
 
 /// Commands for all stored data of a visitor.

@@ -2,6 +2,8 @@
 
 use super::ClusterRoleError;
 use super::role_process::RoleProcess;
+use crate::desk_schemas::all_desk_schemas;
+use crate::keys::encryption::register_encryption_key;
 use bytes::Bytes;
 use frontdesk_bus::{Bus, FallbackBus, RedisBus, SendDirectlyFn};
 use frontdesk_core::ids::NodeId;
@@ -9,6 +11,7 @@ use frontdesk_core::presence::NodeRole;
 use frontdesk_gateway::ReadinessCheck;
 use frontdesk_rpc::{ClusterClient, DirectDeliverySender};
 use frontdesk_store::attachments::{AttachmentStore, MigratingAttachments};
+use frontdesk_store::desk::DeskDatabase;
 use frontdesk_store::postgres::{PostgresAttachments, PostgresOpenError, PostgresSettings};
 use frontdesk_store::s3::S3Attachments;
 use futures::FutureExt as _;
@@ -37,6 +40,20 @@ pub(super) async fn open_when_postgres_is_reachable<T>(
         opened = retry_while_postgres_unreachable(DATABASE_WAIT_LIMIT, || open(&settings)) => Ok(Some(opened?)),
         () = process.wait_for_stop_signal() => Ok(None),
     }
+}
+
+pub(super) async fn open_desk_store(
+    process: &mut RoleProcess,
+) -> Result<Option<DeskDatabase>, ClusterRoleError> {
+    let secret = process.settings.encryption.required_secret()?;
+    let open =
+        async |settings: &_| DeskDatabase::open_postgres(settings, &all_desk_schemas()).await;
+    let Some(store) = open_when_postgres_is_reachable(process, open).await? else {
+        return Ok(None);
+    };
+    let store = store.with_encryption_secret(&secret);
+    register_encryption_key(&store).await?;
+    Ok(Some(store))
 }
 
 /// Opens the store of uploaded files. This is the database or, if configured, an object store.

@@ -1,26 +1,18 @@
 //! Runs the role `courier`, whose work is divided by site.
 
 use super::ClusterRoleError;
-use super::backends::{
-    cluster_joined_readiness_check, open_attachment_store, open_when_postgres_is_reachable,
-};
+use super::backends::{cluster_joined_readiness_check, open_attachment_store, open_desk_store};
 use super::queueing_and_routing::ClusterMembership;
 use super::role_process::RoleProcess;
-use crate::desk_schemas::all_desk_schemas;
 use crate::health_listener::DebugPages;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_courier::{CourierDeps, start_courier};
 use frontdesk_rpc::{LocalRoles, RemoteDesk, RemoteSessions, ShardOwnership};
-use frontdesk_store::desk::DeskDatabase;
 use std::sync::Arc;
 
 pub(super) async fn run_courier(mut process: RoleProcess) -> Result<(), ClusterRoleError> {
     let listener = process.bind_internal_listener().await?;
-    let open =
-        async |settings: &_| DeskDatabase::open_postgres(settings, &all_desk_schemas()).await;
-    let Some(store) = open_when_postgres_is_reachable(&mut process, open).await? else {
-        return Ok(());
-    };
+    let Some(store) = open_desk_store(&mut process).await? else { return Ok(()) };
     let Some(files) = open_attachment_store(&mut process).await? else { return Ok(()) };
     let (cluster, tasks) = process.join_cluster(&listener, vec![NodeRole::Courier])?;
     let (sessions, sessions_tasks) = RemoteSessions::start_client(cluster.clone());

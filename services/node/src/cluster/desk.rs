@@ -1,11 +1,8 @@
 //! Runs the role `desk`. Any number of desks may share a database.
 
 use super::ClusterRoleError;
-use super::backends::{
-    cluster_joined_readiness_check, open_attachment_store, open_when_postgres_is_reachable,
-};
+use super::backends::{cluster_joined_readiness_check, open_attachment_store, open_desk_store};
 use super::role_process::{RoleProcess, leave_cluster};
-use crate::desk_schemas::all_desk_schemas;
 use crate::health_listener::DebugPages;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_desk::{
@@ -13,17 +10,12 @@ use frontdesk_desk::{
     VisitorDataService,
 };
 use frontdesk_rpc::{CourierCalls, LocalRoles, RemoteSessions};
-use frontdesk_store::desk::DeskDatabase;
 use frontdesk_telemetry::tasks;
 use std::sync::Arc;
 
 pub(super) async fn run_desk(mut process: RoleProcess) -> Result<(), ClusterRoleError> {
     let listener = process.bind_internal_listener().await?;
-    let open =
-        async |settings: &_| DeskDatabase::open_postgres(settings, &all_desk_schemas()).await;
-    let Some(store) = open_when_postgres_is_reachable(&mut process, open).await? else {
-        return Ok(());
-    };
+    let Some(store) = open_desk_store(&mut process).await? else { return Ok(()) };
     let Some(files) = open_attachment_store(&mut process).await? else { return Ok(()) };
     let desk = Arc::new(DeskService::new(store, &process.settings.desk).await?);
     let (cluster, tasks) = process.join_cluster(&listener, vec![NodeRole::Desk])?;

@@ -3,10 +3,13 @@
 
 use super::{CtlError, now, print_json};
 use crate::cli::{BackupArgs, OutputFormat, RestoreArgs};
+use crate::keys::encryption::ENCRYPTION_KEY_FILE;
 use crate::plural::format_count;
 use crate::settings;
 use frontdesk_store::postgres::PostgresSettings;
-use frontdesk_store::sqlite::backup::{self, BackupContentCounts, BackupError, BackupManifest};
+use frontdesk_store::sqlite::backup::{
+    self, BackupContentCounts, BackupError, BackupManifest, BackupTarget,
+};
 use std::path::{Path, PathBuf};
 
 /// A voter's data folder contains this folder, but no embedded store.
@@ -41,15 +44,46 @@ pub(super) async fn restore_backup(
     config: Option<PathBuf>,
     output: OutputFormat,
 ) -> Result<(), CtlError> {
-    let RestoreArgs { backup: backup_folder, data } = args;
-    refuse_cluster_folder(config, &data, "to restore a dump into a new database, run", |url| {
-        let dump = quote_for_shell(&backup_folder.display().to_string());
-        format!("pg_restore --no-owner --dbname={url} {dump}")
-    })?;
+    let RestoreArgs { backup: backup_folder, data, from_bucket } = args;
+    refuse_cluster_folder(
+        config.clone(),
+        &data,
+        "to restore a dump into a new database, run",
+        |url| {
+            let dump = quote_for_shell(&backup_folder.display().to_string());
+            format!("pg_restore --no-owner --dbname={url} {dump}")
+        },
+    )?;
     let folder = data.clone();
-    let manifest =
-        run_blocking_backup_task(move || backup::restore_backup(&backup_folder, &folder)).await?;
-    print_backup_summary(output, "was restored", &data, &manifest)
+    let manifest = if from_bucket {
+        restore_from_bucket(config, &backup_folder.to_string_lossy(), &data).await?
+    } else {
+        run_blocking_backup_task(move || backup::restore_backup(&backup_folder, &folder)).await?
+    };
+    print_backup_summary(output, "was restored", &data, &manifest)?;
+    let key_file = data.join(ENCRYPTION_KEY_FILE);
+    eprintln!("Copy your key to {}, unless you set encryption.secret.", key_file.display());
+    Ok(())
+}
+
+async fn restore_from_bucket(
+    config: Option<PathBuf>,
+    name: &str,
+    data: &Path,
+) -> Result<BackupManifest, CtlError> {
+    let target = settings::load_settings_file(config)?.backup.open_target();
+    let Some(target @ BackupTarget::Bucket(bucket)) = &target.map_err(CtlError::Usage)? else {
+        return Err(CtlError::Usage(
+            "backup.s3 is not set: name the settings with --config".into(),
+        ));
+    };
+    if !target.has_manifest(name).await? {
+        let names = target.list_names().await?;
+        return Err(CtlError::Usage(format!(
+            "{name} is no complete backup; the bucket has {names:?}"
+        )));
+    }
+    Ok(backup::restore_from_bucket(bucket, name, data).await?)
 }
 
 /// Refuses to work on a cluster, whose data is in PostgreSQL. The error names PostgreSQL's own
@@ -65,7 +99,7 @@ fn refuse_cluster_folder(
     let postgres = match config {
         Some(config) => {
             let settings = settings::load_settings_file(Some(config))?;
-            (!settings.cluster.voters.is_empty()).then_some(settings.postgres)
+            settings.is_cluster().then_some(settings.postgres)
         }
         None => None,
     };

@@ -11,6 +11,7 @@ use crate::health_listener::{
     self, AdminToken, AdminTokenTooShort, DebugPages, GatewayInspectorCell, HealthListenerState,
 };
 use crate::private_folder::create_private_folder;
+use crate::scheduled_backups::BackupSchedule;
 use crate::settings::FrontdeskSettings;
 use crate::{demo_accounts, keys};
 use frontdesk_bus::{Bus, LocalBus};
@@ -101,6 +102,7 @@ struct RunningRoles {
     visitor_data: Arc<VisitorDataService>,
     retention: JoinHandle<()>,
     file_sweep: JoinHandle<()>,
+    backups: JoinHandle<()>,
     queueing: Arc<QueueingService>,
     queueing_tasks: frontdesk_queueing::RunningQueueing,
     routing: Arc<dyn Routing>,
@@ -238,6 +240,7 @@ async fn stop_roles_and_storage(
     // Unfinished work is safe to repeat.
     roles.retention.abort();
     roles.file_sweep.abort();
+    roles.backups.abort();
     roles.courier.stop().await;
     roles.routing_tasks.stop().await;
     roles.queueing_tasks.stop().await;
@@ -260,9 +263,13 @@ async fn stop_roles_and_storage(
 fn open_storage(settings: &FrontdeskSettings) -> Result<EmbeddedStorage, DevError> {
     create_private_folder(&settings.data)?;
     let folder = DataFolder::lock(&settings.data)?;
+    let secret = settings.encryption.find_or_create_secret(folder.path())?;
+    let desk_store =
+        DeskDatabase::open_sqlite(&folder, &all_desk_schemas())?.with_encryption_secret(&secret);
+    keys::encryption::sync_token_key_copy(folder.path(), &desk_store)?;
     Ok(EmbeddedStorage {
         journal: Arc::new(SqliteJournal::open(&folder)?),
-        desk_store: DeskDatabase::open_sqlite(&folder, &all_desk_schemas())?,
+        desk_store,
         files: Arc::new(LocalAttachments::open(folder.path().join("attachments"))?),
         bus: Arc::new(LocalBus::new()),
         clock: Arc::default(),
@@ -275,6 +282,8 @@ async fn start_roles(
     storage: &EmbeddedStorage,
     node: &NodeId,
 ) -> Result<RunningRoles, DevError> {
+    let backup_target = settings.backup.open_target().map_err(std::io::Error::other)?;
+    keys::encryption::register_encryption_key(&storage.desk_store).await?;
     let presence = PresenceService::start_and_wait_for_leader(
         &PresenceSettings::for_single_voter(storage.folder.path().join("presence")),
         Arc::new(LocalRouter::default()),
@@ -331,6 +340,12 @@ async fn start_roles(
     let observers: [Arc<dyn ConversationObserver>; 2] = [queueing.clone(), routing.clone()];
     relay.set_observers(observers);
     let courier = start_dev_courier(settings, storage, &sessions, &desk)?;
+    let schedule = BackupSchedule {
+        settings: settings.backup.clone(),
+        data: settings.data.clone(),
+        database: storage.desk_store.clone(),
+        clock: storage.clock.clone(),
+    };
     Ok(RunningRoles {
         presence,
         desk,
@@ -339,6 +354,7 @@ async fn start_roles(
         visitor_data,
         retention,
         file_sweep,
+        backups: tasks::spawn("backup.schedule", schedule.run_backups(backup_target)),
         queueing,
         queueing_tasks,
         routing,

@@ -1,8 +1,20 @@
-//! Checks whether connections to the database and the broker are unencrypted.
+//! Checks the encryption of stored secrets, and of connections to the database and the broker.
 
 use super::finding::DoctorFinding;
 use frontdesk_bus::RedisSettings;
+use frontdesk_store::desk::{DeskDatabase, UnreadableSecret};
 use frontdesk_store::postgres::PostgresSettings;
+
+pub(super) async fn check_stored_secrets(database: &DeskDatabase) -> DoctorFinding {
+    let check = "encryption key";
+    match database.is_expected_key_in_use().await {
+        Ok(true) => {
+            DoctorFinding::new_passed(check, "fits the database; backups do not contain it")
+        }
+        Ok(false) => DoctorFinding::new_failed(check, UnreadableSecret.to_string()),
+        Err(error) => DoctorFinding::new_failed(check, error.to_string()),
+    }
+}
 
 pub(super) fn check_encryption(
     postgres: &PostgresSettings,

@@ -40,6 +40,29 @@ pub(super) fn check_keys_and_certificates(settings: &FrontdeskSettings) -> Vec<D
             }
         },
     }
+    findings.extend(check_gateway_certificate(settings));
+    let configured_files = [
+        ("postgres.ca", &settings.postgres.ca),
+        ("postgres.client_cert", &settings.postgres.client_cert),
+        ("redis.ca", &settings.redis.ca),
+        ("redis.client_cert", &settings.redis.client_cert),
+    ];
+    for (section, path) in configured_files {
+        match path.as_deref().map(read_validities_in_file) {
+            None => {}
+            Some(Ok(terms)) => {
+                findings.extend(terms.iter().map(|term| evaluate_certificate_validity(term, now())))
+            }
+            Some(Err(error)) => {
+                findings.push(DoctorFinding::new_failed(section, error.to_string()))
+            }
+        }
+    }
+    findings
+}
+
+pub(super) fn check_gateway_certificate(settings: &FrontdeskSettings) -> Vec<DoctorFinding> {
+    let mut findings = Vec::new();
     if let Some(files) = &settings.gateway.tls {
         match TlsIdentity::load_certificates(files.clone()) {
             Ok(_) => {
@@ -56,23 +79,6 @@ pub(super) fn check_keys_and_certificates(settings: &FrontdeskSettings) -> Vec<D
             }
             Err(error) => {
                 findings.push(DoctorFinding::new_failed("gateway.tls", error.to_string()))
-            }
-        }
-    }
-    let configured_files = [
-        ("postgres.ca", &settings.postgres.ca),
-        ("postgres.client_cert", &settings.postgres.client_cert),
-        ("redis.ca", &settings.redis.ca),
-        ("redis.client_cert", &settings.redis.client_cert),
-    ];
-    for (section, path) in configured_files {
-        match path.as_deref().map(read_validities_in_file) {
-            None => {}
-            Some(Ok(terms)) => {
-                findings.extend(terms.iter().map(|term| evaluate_certificate_validity(term, now())))
-            }
-            Some(Err(error)) => {
-                findings.push(DoctorFinding::new_failed(section, error.to_string()))
             }
         }
     }

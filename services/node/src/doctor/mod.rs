@@ -1,4 +1,4 @@
-//! `frontdesk doctor`: checks the settings and the running parts of a cluster, and prints problems
+//! `frontdesk doctor`: checks the settings and parts of a server or a cluster, and prints problems
 //! with their remedies. It changes nothing, except for a test object in the file store that it
 //! removes again.
 
@@ -7,6 +7,7 @@ mod file_store;
 mod finding;
 mod keys_and_certificates;
 mod mail_servers;
+mod one_machine;
 mod openid_provider;
 mod postgres_and_redis;
 mod presence_group;
@@ -18,6 +19,8 @@ use crate::ctl::{ClusterLink, CtlError, print_json};
 use crate::plural::format_count;
 use crate::settings::{self, FrontdeskSettings, SettingsError};
 use finding::{DoctorFinding, DoctorVerdict};
+use frontdesk_core::presence::NodeRole;
+use frontdesk_store::desk::DeskDatabase;
 use std::cmp::Reverse;
 use std::path::Path;
 
@@ -53,6 +56,11 @@ async fn run_all_checks(
     settings_file: Option<&Path>,
     settings: FrontdeskSettings,
 ) -> Result<Vec<DoctorFinding>, DoctorError> {
+    if !settings.is_cluster() {
+        let mut findings = one_machine::check_one_machine(&settings).await;
+        findings.extend(secret_files::check_secret_file_permissions(settings_file, &settings));
+        return Ok(findings);
+    }
     let mut findings = keys_and_certificates::check_keys_and_certificates(&settings);
     findings.extend(secret_files::check_secret_file_permissions(settings_file, &settings));
     findings.extend(encryption::check_encryption(&settings.postgres, &settings.redis));
@@ -71,6 +79,13 @@ async fn run_all_checks(
             count,
             examination.max_connections,
         ));
+    }
+    // A desk has created the tables, so opening the database changes nothing.
+    if examination.is_some()
+        && view.as_ref().is_some_and(|view| view.nodes_with_role(NodeRole::Desk).count() > 0)
+        && let Ok(database) = DeskDatabase::open_postgres(&link.settings.postgres, &[]).await
+    {
+        findings.push(encryption::check_stored_secrets(&database).await);
     }
     findings.extend(redis);
     findings.extend(group);

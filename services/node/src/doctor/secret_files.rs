@@ -1,6 +1,7 @@
 //! Checks that files with secrets are readable only by their owner and group.
 
 use super::finding::DoctorFinding;
+use crate::keys::encryption::ENCRYPTION_KEY_FILE;
 use crate::settings::FrontdeskSettings;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
@@ -27,6 +28,8 @@ pub(super) fn check_secret_file_permissions(
     );
     files.extend(settings.gateway.oidc.as_ref().and_then(|oidc| oidc.client_secret_file.clone()));
     files.extend(settings.attachments.s3.as_ref().and_then(|s3| s3.credentials_file.clone()));
+    files.extend(settings.backup.s3.as_ref().and_then(|s3| s3.credentials_file.clone()));
+    files.extend(Some(settings.data.join(ENCRYPTION_KEY_FILE)).filter(|file| file.exists()));
     files.sort();
     files.dedup();
     let findings: Vec<DoctorFinding> = files

@@ -3,7 +3,7 @@
 use super::LocalClusterError;
 use super::layout::ClusterLayout;
 use crate::cluster::ProcessRole;
-use crate::keys;
+use crate::keys::{self, encryption::EncryptionSettings};
 use crate::private_folder::create_private_folder;
 use base64::Engine as _;
 use frontdesk_rpc::tls::create_local_ca_and_certificate;
@@ -39,7 +39,10 @@ impl ClusterFiles {
         let password = key.iter().rev().take(16).map(|b| format!("{b:02x}")).collect();
         let files = Self { settings_file: folder.join("cluster.toml"), folder, password };
         let secret = base64::engine::general_purpose::STANDARD.encode(&key);
-        replace_private_file(&files.settings_file, &files.cluster_settings_text(layout, &secret))?;
+        let encryption_secret =
+            EncryptionSettings::default().find_or_create_secret(&files.folder)?;
+        let text = files.cluster_settings_text(layout, &secret, &encryption_secret);
+        replace_private_file(&files.settings_file, &text)?;
         Ok(files)
     }
 
@@ -51,7 +54,12 @@ impl ClusterFiles {
         format!("postgresql://frontdesk:{}@{}/postgres", self.password, layout.postgres)
     }
 
-    fn cluster_settings_text(&self, layout: &ClusterLayout, secret: &str) -> String {
+    fn cluster_settings_text(
+        &self,
+        layout: &ClusterLayout,
+        secret: &str,
+        encryption_secret: &str,
+    ) -> String {
         let certificate = |name: &str| self.folder.join(CERTIFICATES_FOLDER).join(name);
         let mut text = format!(
             "# Created by `frontdesk cluster up`. All processes read this file.\n\
@@ -59,6 +67,7 @@ impl ClusterFiles {
              [redis]\nhost = \"{}\"\nport = {}\npassword = \"{}\"\n\n\
              [gateway]\nloopback_origins = true\n\n\
              [[gateway.token_keys]]\nkid = \"cluster\"\nalgorithm = \"hs256\"\nsecret = \"{secret}\"\n\n\
+             [encryption]\nsecret = {encryption_secret:?}\n\n\
              [telemetry]\nadmin_token = \"{:032x}\"\n\n\
              [cluster]\n\
              [cluster.tls]\ncert = {:?}\nkey = {:?}\nca = {:?}\n\n",

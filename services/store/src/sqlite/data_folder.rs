@@ -42,6 +42,18 @@ impl DataFolder {
         }
     }
 
+    /// For a command that opens the desk's database beside a server. Never open the journal in it.
+    /// Fails unless a server has used the folder.
+    pub fn open_unlocked(path: &Path) -> Result<Self, SqliteOpenError> {
+        let folder_error = |source| SqliteOpenError::Folder { path: path.into(), source };
+        let lock = File::open(path.join(LOCK_FILE)).map_err(folder_error)?;
+        Ok(Self(Arc::new(LockedFolder { path: path.into(), _lock: lock })))
+    }
+
+    pub fn is_locked(path: &Path) -> bool {
+        File::open(path.join(LOCK_FILE)).is_ok_and(|lock| lock.try_lock_shared().is_err())
+    }
+
     pub fn path(&self) -> &Path {
         &self.0.path
     }

@@ -20,6 +20,11 @@ declare_metrics! {
     /// Failed checkpoints of the journal. Its write-ahead log grows until one succeeds. SQLite
     /// only.
     JOURNAL_CHECKPOINT_FAILURES: Counter = "frontdesk_journal_checkpoint_failures_total";
+    /// When the newest scheduled backup began, as Unix time; 0 if there is none. One machine only.
+    BACKUP_LAST_SUCCESS_TIMESTAMP_SECONDS: Gauge =
+        "frontdesk_backup_last_success_timestamp_seconds";
+    /// 1 if no scheduled backup is younger than one and a half intervals, otherwise 0.
+    BACKUP_OVERDUE: Gauge = "frontdesk_backup_overdue";
     /// Duration of file operations, including failed ones. `put` includes the wait for the client.
     FILE_OPERATION_SECONDS: Histogram = "frontdesk_file_operation_seconds", labels [FILE_OPERATION];
     /// Failed operations on the file storage.

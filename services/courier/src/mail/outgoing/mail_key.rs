@@ -42,20 +42,26 @@ pub(crate) struct MailReference {
     pub(crate) recipient: MailRecipient,
 }
 
-/// One secret for all processes of a database.
+/// The same for all processes of a database.
 #[derive(Clone)]
-pub(crate) struct MailKey(hmac::Key);
+pub(crate) struct MailKey {
+    /// Derived from the encryption key, so a reader of the database cannot forge a reply.
+    signing_key: hmac::Key,
+    /// Stored, so that an address stays unsubscribed after the encryption key is lost.
+    address_key: hmac::Key,
+}
 
 impl MailKey {
-    pub(crate) fn from_secret(secret: &[u8]) -> Self {
-        Self(hmac::Key::new(hmac::HMAC_SHA256, secret))
+    pub(crate) fn from_secrets(signing: &[u8], address: &[u8]) -> Self {
+        let to_key = |secret| hmac::Key::new(hmac::HMAC_SHA256, secret);
+        Self { signing_key: to_key(signing), address_key: to_key(address) }
     }
 
     pub(crate) async fn load_from_store(store: &CourierStore) -> Result<Self, ApiError> {
         let new_secret: [u8; 32] = rand::random();
         let secret =
             store.load_or_create_mail_key(new_secret).await.map_err(store_error_to_api_error)?;
-        Ok(Self::from_secret(&secret))
+        Ok(Self::from_secrets(&store.derive_secret("mail"), &secret))
     }
 
     /// Without angle brackets.
@@ -100,7 +106,8 @@ impl MailKey {
         if address.domain() == "gmail.com" {
             mailbox.retain(|character| character != '.');
         }
-        self.mac_bytes("address", &format!("{site} {mailbox}"))
+        let tag = hmac::sign(&self.address_key, format!("{site} {mailbox}").as_bytes());
+        std::array::from_fn(|index| tag.as_ref()[index])
     }
 
     pub(super) fn unsubscribe_token(&self, site: &SiteId, address: &MailAddress) -> String {
@@ -119,7 +126,7 @@ impl MailKey {
     }
 
     fn mac_bytes(&self, purpose: &str, text: &str) -> [u8; 16] {
-        let tag = hmac::sign(&self.0, format!("{purpose} {text}").as_bytes());
+        let tag = hmac::sign(&self.signing_key, format!("{purpose} {text}").as_bytes());
         std::array::from_fn(|index| tag.as_ref()[index])
     }
 
@@ -142,7 +149,7 @@ mod tests {
 
     #[test]
     fn only_unchanged_tokens_of_this_key_are_accepted() {
-        let (key, other_key) = (MailKey::from_secret(b"one"), MailKey::from_secret(b"two"));
+        let [key, other_key] = [b"one", b"two"].map(|key| MailKey::from_secrets(key, b"stored"));
         let conversation = ConversationId::from_uuid(Uuid::from_u128(0xabc));
         let (kind, recipient) = (MailKind::AutoReply, MailRecipient::ThirdParty);
         let mail = MailReference { conversation, kind, seq: Seq::new(7), recipient };
@@ -160,7 +167,7 @@ mod tests {
 
         let (site, other_site) = ("one".parse().unwrap(), "two".parse().unwrap());
         let token = key.unsubscribe_token(&site, &"ada+shop@customer.example".parse().unwrap());
-        let hash = key.hash_address(&site, &"ada@customer.example".parse().unwrap());
+        let hash = other_key.hash_address(&site, &"ada@customer.example".parse().unwrap());
         assert_eq!(key.parse_unsubscribe_token(&site, &token), Some(hash));
         assert_eq!(key.parse_unsubscribe_token(&other_site, &token), None);
     }

@@ -1,4 +1,4 @@
--- The secret for Message-IDs, reply addresses and the hashes of addresses.
+-- The secret for the hashes of addresses. It signs nothing.
 CREATE TABLE mail_key (
     id bigint PRIMARY KEY CHECK (id = 1),
     secret bytea NOT NULL

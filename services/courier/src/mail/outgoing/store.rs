@@ -8,7 +8,7 @@ use frontdesk_store::desk::{Row, StoreResult};
 use frontdesk_store::sql;
 
 impl CourierStore {
-    /// The secret of this database for Message-IDs and hashes. Stores `new_key` if there is none.
+    /// The secret of this database for hashes of addresses. Stores `new_key` if there is none.
     pub(crate) async fn load_or_create_mail_key(&self, new_key: [u8; 32]) -> StoreResult<Vec<u8>> {
         // The update changes nothing. It makes the statement return a key that exists already.
         let insert = sql!(

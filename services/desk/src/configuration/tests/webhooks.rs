@@ -4,7 +4,7 @@ use super::{change_lines, check_text};
 use crate::configuration::export::export_json;
 use crate::configuration::outcome::SiteConfigProblem;
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::webhooks::{MAX_WEBHOOKS, WebhookKey};
+use frontdesk_core::webhooks::{EncryptedWebhookKey, MAX_WEBHOOKS};
 use frontdesk_rpc::SiteConfig;
 
 fn preview(webhooks: &str) -> Result<SiteConfig, Vec<SiteConfigProblem>> {
@@ -16,7 +16,11 @@ fn secrets_are_stored_and_inherited_but_not_exported() {
     let mut applied = preview("{name: a, url: 'https://a'}").unwrap();
     let mut stored = SiteConfig { widget_key: "pk_key".into(), ..applied.clone() };
     stored.sign_in.last_api_key_id.0 = 7;
-    stored.webhooks[0].secrets.rotate(WebhookKey([9; 32]), Timestamp::ZERO, Timestamp::ZERO);
+    stored.webhooks[0].secrets.rotate(
+        EncryptedWebhookKey(vec![9; 32]),
+        Timestamp::ZERO,
+        Timestamp::ZERO,
+    );
     assert_eq!(export_json(&stored, &[]).unwrap(), export_json(&applied, &[]).unwrap());
     applied.inherit_hidden_fields(&stored, Timestamp::ZERO);
     assert_eq!(serde_json::from_value::<SiteConfig>(serde_json::json!(applied)).unwrap(), stored);

@@ -1,7 +1,8 @@
 //! Encrypts the secrets that the database holds. The key must never reach the database, a backup or
 //! a log.
 
-use super::DeskDatabase;
+use super::{DeskDatabase, Row, StoreResult};
+use crate::sql;
 use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use ring::hkdf::{HKDF_SHA256, Prk, Salt};
 use std::sync::LazyLock;
@@ -63,5 +64,71 @@ impl DeskDatabase {
         let (nonce, mut buffer) = (Nonce::assume_unique_for_key(*random), rest.to_vec());
         let plain = self.key.cipher().open_in_place(nonce, Aad::from(context), &mut buffer);
         plain.map(|plain| plain.to_vec()).map_err(|_| UnreadableSecret)
+    }
+
+    /// A secret that needs no storage. It changes with the key, and reveals nothing about it.
+    pub fn derive_secret(&self, purpose: &str) -> [u8; 32] {
+        let (info, mut secret) = ([b"derived ".as_slice(), purpose.as_bytes()], [0; 32]);
+        let derived = self.key.0.expand(&info, HKDF_SHA256);
+        derived.and_then(|bytes| bytes.fill(&mut secret)).expect("HKDF gives 32 bytes");
+        secret
+    }
+
+    fn key_fingerprint(&self) -> [u8; 32] {
+        self.derive_secret("fingerprint")
+    }
+
+    /// Notes that a server starts with this key. Returns whether the database expects it. A new
+    /// database expects the first key that it sees.
+    pub async fn record_key_in_use(&self) -> StoreResult<bool> {
+        let upsert = sql!(
+            "INSERT INTO encryption_keys (id, expected, in_use) VALUES (1, $1, $1)
+            ON CONFLICT (id) DO UPDATE SET in_use = $1 RETURNING expected = in_use",
+            self.key_fingerprint(),
+        );
+        self.fetch_one(upsert, Row::read).await
+    }
+
+    /// The result of the last `record_key_in_use`, for a caller without the key.
+    pub async fn is_expected_key_in_use(&self) -> StoreResult<bool> {
+        let select = sql!("SELECT expected = in_use FROM encryption_keys");
+        Ok(self.fetch_optional(select, Row::read).await?.unwrap_or(true))
+    }
+
+    /// Whether this process has the key with which a server last started.
+    pub async fn has_key_in_use(&self) -> StoreResult<bool> {
+        let select = sql!("SELECT in_use FROM encryption_keys");
+        Ok(self.fetch_optional(select, Row::read).await? == Some(self.key_fingerprint()))
+    }
+
+    /// Gives up the previous key. Reset its secrets first.
+    pub async fn expect_own_key(&self) -> StoreResult<()> {
+        self.execute(sql!("UPDATE encryption_keys SET expected = $1", self.key_fingerprint())).await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::conformance::desk::TestDatabase;
+
+    crate::test_on_both_databases!(&[]; other_key_reads_nothing_and_is_noticed);
+
+    async fn other_key_reads_nothing_and_is_noticed(desk: &mut TestDatabase<DeskDatabase>) {
+        let [old, new] = ["old", "new"].map(|key| desk.clone().with_encryption_secret(key));
+        let sealed = old.encrypt_secret("kim", b"plain");
+        assert_ne!(old.encrypt_secret("kim", b"plain"), sealed);
+        assert_eq!(old.decrypt_secret("kim", &sealed).unwrap(), b"plain");
+        assert_eq!(old.decrypt_secret("ada", &sealed), Err(UnreadableSecret));
+        assert_eq!(old.decrypt_secret("kim", &sealed[..5]), Err(UnreadableSecret));
+        assert_eq!(new.decrypt_secret("kim", &sealed), Err(UnreadableSecret));
+
+        for (server, is_expected) in [(&old, true), (&new, false), (&old, true), (&new, false)] {
+            assert_eq!(server.record_key_in_use().await, Ok(is_expected));
+            assert_eq!(desk.is_expected_key_in_use().await, Ok(is_expected));
+            assert_eq!(old.has_key_in_use().await, Ok(is_expected));
+        }
+        new.expect_own_key().await.unwrap();
+        assert_eq!(desk.is_expected_key_in_use().await, Ok(true));
     }
 }

@@ -29,7 +29,7 @@ pub fn check_backup(backup: &Path) -> Result<BackupManifest, BackupError> {
     Ok(manifest)
 }
 
-fn read_manifest(backup: &Path) -> Result<BackupManifest, BackupError> {
+pub(super) fn read_manifest(backup: &Path) -> Result<BackupManifest, BackupError> {
     let path = backup.join(manifest::MANIFEST_FILE_NAME);
     let text = match fs::read(&path) {
         Err(e) if matches!(e.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {

@@ -140,7 +140,7 @@ fn build_manifest_entry(backup: &Path, path: &Path) -> Result<ManifestFileEntry,
     Ok(ManifestFileEntry { path: name.to_owned(), size_bytes, sha256 })
 }
 
-fn is_plain_relative_path(path: &Path) -> bool {
+pub(super) fn is_plain_relative_path(path: &Path) -> bool {
     path.components().all(|part| matches!(part, Component::Normal(_)))
 }
 

@@ -19,7 +19,9 @@ const BUSY_TIMEOUT: Duration = Duration::from_secs(5);
 /// Folder of the uploaded files in the data folder.
 const ATTACHMENTS_FOLDER: &str = "attachments";
 /// The key that signs tokens. With it, users stay signed in after a restore.
-const TOKEN_KEY_FILE: &str = "token-key";
+pub const ENCRYPTED_TOKEN_KEY_FILE: &str = "token-key.encrypted";
+/// A scheduled backup leaves this much of its disk free, because the server may need the same disk.
+const RESERVED_BYTES: u64 = 32 * 1024 * 1024;
 /// A copy of the desk's tables from before the copy of the journal. It is not part of the backup.
 const EARLY_DESK_FILE: &str = "early-desk.db";
 const REPLACE_CURSORS: &str = "BEGIN;
@@ -62,7 +64,7 @@ pub fn create_backup(
     replace_cursors(&copy.join(desk::DESK_FILE_NAME), &early_desk)?;
     let files = Path::new(ATTACHMENTS_FOLDER).join(COMPLETE_FILES_FOLDER);
     copy_folder(&data.join(&files), &copy.join(&files))?;
-    files::copy_file(&data.join(TOKEN_KEY_FILE), &copy.join(TOKEN_KEY_FILE))?;
+    files::copy_file(&data.join(ENCRYPTED_TOKEN_KEY_FILE), &copy.join(ENCRYPTED_TOKEN_KEY_FILE))?;
 
     let BackupDatabaseInfo { journal_format, desk_format, contents } =
         BackupDatabaseInfo::inspect_databases(copy)?;
@@ -85,6 +87,24 @@ pub fn create_backup(
 /// Whether this folder contains an embedded store.
 pub fn is_data_folder(folder: &Path) -> bool {
     folder.join(journal::JOURNAL_FILE_NAME).is_file() && folder.join(desk::DESK_FILE_NAME).is_file()
+}
+
+pub(super) fn require_room_for_backup(data: &Path, folder: &Path) -> std::io::Result<()> {
+    let database =
+        |name| size_of_tree(&data.join(name)) + size_of_tree(&data.join(format!("{name}-wal")));
+    let databases = database(journal::JOURNAL_FILE_NAME) + 2 * database(desk::DESK_FILE_NAME);
+    let needed = databases + size_of_tree(&data.join(ATTACHMENTS_FOLDER)) + RESERVED_BYTES;
+    let disk = rustix::fs::statvfs(folder)?;
+    // Some network file systems report no size at all.
+    let is_full = disk.f_blocks > 0 && disk.f_bavail.saturating_mul(disk.f_frsize) < needed;
+    if is_full { Err(std::io::ErrorKind::StorageFull.into()) } else { Ok(()) }
+}
+
+fn size_of_tree(path: &Path) -> u64 {
+    match fs::read_dir(path) {
+        Ok(entries) => entries.flatten().map(|entry| size_of_tree(&entry.path())).sum(),
+        Err(_) => fs::metadata(path).map_or(0, |file| file.len()),
+    }
 }
 
 /// Copies a database in its state at one moment. Deleted data is not copied.

@@ -1,7 +1,7 @@
 //! Backups of a data folder, made while its server runs, and restores.
 //!
-//! A backup is a folder. It contains the two databases, the uploaded files, the key that signs
-//! tokens, and a manifest. It does not contain the log of the presence group. A restored
+//! A backup is a folder. It contains the two databases, the uploaded files, the encrypted token
+//! key, and a manifest. It has neither the encryption key nor the presence group's log. A restored
 //! installation founds this group again, so no shard has an epoch in the backup. This module must
 //! never write into a folder that contains data, nor over a backup.
 
@@ -12,14 +12,17 @@ pub(in crate::sqlite) mod fuzzing;
 mod make;
 mod manifest;
 mod restore;
+mod target;
 #[cfg(test)]
 mod tests;
 
 pub use check::check_backup;
-pub use make::{create_backup, is_data_folder};
+pub use make::{ENCRYPTED_TOKEN_KEY_FILE, create_backup, is_data_folder};
 pub use manifest::{BackupContentCounts, BackupManifest};
 pub use restore::restore_backup;
+pub use target::{BackupTarget, restore_from_bucket};
 
+use rusqlite::ErrorCode::DiskFull;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -71,6 +74,20 @@ pub enum BackupError {
 impl BackupError {
     fn damaged_error(path: &Path, reason: impl Into<String>) -> Self {
         Self::Damaged { path: path.to_owned(), reason: reason.into() }
+    }
+
+    /// The place that has run out of space, if that is the cause.
+    pub fn full_location(&self) -> Option<&Path> {
+        use io::ErrorKind::{QuotaExceeded, StorageFull};
+        match self {
+            Self::File { path, source } if matches!(source.kind(), StorageFull | QuotaExceeded) => {
+                Some(path)
+            }
+            Self::Sqlite { path, source } if source.sqlite_error_code() == Some(DiskFull) => {
+                Some(path)
+            }
+            _ => None,
+        }
     }
 
     /// Whether the request itself was wrong.

@@ -25,7 +25,7 @@ pub fn restore_backup(backup: &Path, data: &Path) -> Result<BackupManifest, Back
     Ok(manifest)
 }
 
-fn require_empty_folder(data: &Path) -> Result<(), BackupError> {
+pub(super) fn require_empty_folder(data: &Path) -> Result<(), BackupError> {
     let usage_error = |reason| Err(BackupError::Usage { path: data.to_owned(), reason });
     match fs::read_dir(data) {
         Ok(mut entries) => match entries.next() {

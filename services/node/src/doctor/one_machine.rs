@@ -1,0 +1,75 @@
+//! Checks a server that runs on one machine, by its data folder.
+
+use super::encryption::check_stored_secrets;
+use super::finding::DoctorFinding;
+use super::{keys_and_certificates, mail_servers, openid_provider};
+use crate::ctl::now;
+use crate::plural::format_count;
+use crate::recover::open_desk_database;
+use crate::scheduled_backups::backup_name;
+use crate::settings::FrontdeskSettings;
+use frontdesk_desk::BackupStatus;
+use frontdesk_store::sqlite::DataFolder;
+use std::path::Path;
+
+const LOW_DISK_MIB: u64 = 1024;
+/// The journal's log alone may need this much.
+const FULL_DISK_MIB: u64 = 64;
+
+pub(super) async fn check_one_machine(settings: &FrontdeskSettings) -> Vec<DoctorFinding> {
+    let mut findings = match open_desk_database(settings).await {
+        Err(error) => vec![DoctorFinding::new_failed("data", error.to_string())],
+        Ok(database) => vec![
+            check_server_runs(&settings.data),
+            check_free_space(&settings.data),
+            check_stored_secrets(&database).await,
+            match (settings.backup.open_target(), BackupStatus::load(&database).await) {
+                (Err(error), _) => DoctorFinding::new_failed("backup", error),
+                (_, Err(error)) => DoctorFinding::new_failed("backup", error.to_string()),
+                (_, Ok(status)) => evaluate_backups(status),
+            },
+        ],
+    };
+    findings.extend(keys_and_certificates::check_gateway_certificate(settings));
+    findings.extend(openid_provider::check_openid_provider(&settings.gateway).await);
+    findings.extend(mail_servers::check_mail_servers(&settings.courier).await);
+    findings
+}
+
+fn check_server_runs(data: &Path) -> DoctorFinding {
+    if DataFolder::is_locked(data) {
+        DoctorFinding::new_passed("server", format!("runs on {}", data.display()))
+    } else {
+        DoctorFinding::new_failed("server", "does not run: start it, and read its log if it stops")
+    }
+}
+
+fn check_free_space(data: &Path) -> DoctorFinding {
+    let advice = |mib| format!("only {mib} MiB are free: free some space, or enlarge the disk");
+    match rustix::fs::statvfs(data).map(|disk| (disk.f_bavail * disk.f_frsize) >> 20) {
+        Ok(mib @ LOW_DISK_MIB..) => {
+            DoctorFinding::new_passed("disk", format!("{mib} MiB are free"))
+        }
+        Ok(mib @ FULL_DISK_MIB..) => DoctorFinding::new_warning("disk", advice(mib)),
+        Ok(mib) => DoctorFinding::new_failed("disk", advice(mib)),
+        Err(error) => DoctorFinding::new_failed("disk", error.to_string()),
+    }
+}
+
+fn evaluate_backups(status: Option<BackupStatus>) -> DoctorFinding {
+    let Some(status) = status else {
+        let advice = "backups are off: check backup.enabled, and set backup.folder or backup.s3";
+        return DoctorFinding::new_warning("backup", advice);
+    };
+    let last = status.last_backup_at.map_or("there is no backup yet".into(), |at| {
+        let age = format_count(now().since(at).get() / 3_600_000, "hour");
+        format!("{} in {} is {age} old", backup_name(at), status.target)
+    });
+    match &status.last_error {
+        Some(error) => DoctorFinding::new_failed("backup", format!("{error}; {last}")),
+        None if status.is_overdue(now()) => {
+            DoctorFinding::new_warning("backup", format!("{last}: check that the server runs"))
+        }
+        None => DoctorFinding::new_passed("backup", last),
+    }
+}

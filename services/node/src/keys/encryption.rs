@@ -1,0 +1,107 @@
+//! Finds the key that encrypts stored secrets. A lost or wrong key must never prevent a start.
+
+use super::{TOKEN_KEY_FILE, load_or_create_token_key, write_key_file};
+use frontdesk_rpc::encode_hex;
+use frontdesk_store::desk::{DeskDatabase, UnreadableSecret};
+use frontdesk_store::sqlite::backup::ENCRYPTED_TOKEN_KEY_FILE;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::io::{self, ErrorKind};
+use std::path::Path;
+use std::{fmt, fs};
+
+/// In the data folder. Its text is also valid as `encryption.secret`.
+pub(crate) const ENCRYPTION_KEY_FILE: &str = "encryption-key";
+const MIN_SECRET_CHARS: usize = 32;
+const TOKEN_KEY_CONTEXT: &str = "token key";
+
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct EncryptionSettings {
+    /// A random text of at least 32 characters. All `desk` and `courier` processes need the same.
+    /// Without it, one machine creates the file `encryption-key` in its data folder.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) secret: Option<String>,
+}
+
+impl fmt::Debug for EncryptionSettings {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("EncryptionSettings").finish_non_exhaustive()
+    }
+}
+
+impl EncryptionSettings {
+    pub(crate) fn required_secret(&self) -> io::Result<String> {
+        let advice = "encryption.secret needs at least 32 characters: set it to the output of \
+                      `openssl rand -hex 32`, the same for all desk and courier processes";
+        self.secret.as_deref().and_then(parse_secret).ok_or_else(|| io::Error::other(advice))
+    }
+
+    /// The setting, or else the file in the data folder. `None` if that is missing or damaged.
+    pub(crate) fn find_secret(&self, data: &Path) -> io::Result<Option<String>> {
+        if self.secret.is_some() {
+            return self.required_secret().map(Some);
+        }
+        let bytes = read_if_present(&data.join(ENCRYPTION_KEY_FILE))?;
+        Ok(bytes.and_then(|bytes| parse_secret(&String::from_utf8_lossy(&bytes))))
+    }
+
+    pub(crate) fn find_or_create_secret(&self, data: &Path) -> io::Result<String> {
+        if let Some(secret) = self.find_secret(data)? {
+            return Ok(secret);
+        }
+        let (path, secret) =
+            (data.join(ENCRYPTION_KEY_FILE), encode_hex(&rand::random::<[u8; 32]>()));
+        if path.exists() {
+            fs::rename(&path, path.with_extension("damaged"))?;
+        }
+        write_key_file(&path, format!("{secret}\n").as_bytes())?;
+        Ok(secret)
+    }
+}
+
+/// Ignores the line break that files and editors add.
+fn parse_secret(text: &str) -> Option<String> {
+    Some(text.trim().to_owned()).filter(|secret| secret.chars().count() >= MIN_SECRET_CHARS)
+}
+
+fn read_if_present(path: &Path) -> io::Result<Option<Vec<u8>>> {
+    match fs::read(path) {
+        Ok(bytes) => Ok(Some(bytes)),
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+        Err(error) => Err(io::Error::other(format!("cannot read {}: {error}", path.display()))),
+    }
+}
+
+/// For the start of a server. Logs an error if the secrets were stored with another key.
+pub(crate) async fn register_encryption_key(database: &DeskDatabase) -> io::Result<()> {
+    if !database.record_key_in_use().await.map_err(io::Error::other)? {
+        tracing::error!(event = "encryption.wrong_key", "{UnreadableSecret}");
+    }
+    Ok(())
+}
+
+/// The token key opens every account, so backups get only an encrypted copy. This creates the copy,
+/// or takes the key from it after a restore. The plain file keeps visitors in their conversations
+/// while the copy is unreadable.
+pub(crate) fn sync_token_key_copy(data: &Path, database: &DeskDatabase) -> io::Result<()> {
+    let (path, key) = (data.join(ENCRYPTED_TOKEN_KEY_FILE), load_or_create_token_key(data)?);
+    match read_if_present(&path)?.map(|copy| database.decrypt_secret(TOKEN_KEY_CONTEXT, &copy)) {
+        None => write_key_file(&path, &database.encrypt_secret(TOKEN_KEY_CONTEXT, &key)),
+        Some(Ok(copied)) if copied != key => write_key_file(&data.join(TOKEN_KEY_FILE), &copied),
+        Some(_) => Ok(()),
+    }
+}
+
+/// Returns whether the copy was unreadable.
+pub(crate) fn reset_token_key_copy(data: &Path, database: &DeskDatabase) -> io::Result<bool> {
+    let path = data.join(ENCRYPTED_TOKEN_KEY_FILE);
+    let is_unreadable = read_if_present(&path)?
+        .is_some_and(|copy| database.decrypt_secret(TOKEN_KEY_CONTEXT, &copy).is_err());
+    if is_unreadable {
+        let key = fs::read(data.join(TOKEN_KEY_FILE))?;
+        // In place, so that the file keeps its owner when root runs the command.
+        fs::write(path, database.encrypt_secret(TOKEN_KEY_CONTEXT, &key))?;
+    }
+    Ok(is_unreadable)
+}

@@ -1,0 +1,98 @@
+//! `frontdesk recover`: repairs the loss of an encryption key or a second factor. It works on the
+//! database itself, so it needs no account, and the server may keep running.
+
+use crate::cli::RecoverCommand;
+use crate::desk_schemas::all_desk_schemas;
+use crate::keys::encryption::reset_token_key_copy;
+use crate::operator_identity::current_operator;
+use crate::settings::{FrontdeskSettings, SettingsError, load_settings};
+use frontdesk_core::ids::SiteId;
+use frontdesk_desk::{DeskError, DeskService};
+use frontdesk_store::desk::{DeskDatabase, DeskStoreError};
+use frontdesk_store::postgres::PostgresOpenError;
+use frontdesk_store::sqlite::{DataFolder, SqliteOpenError};
+
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum RecoverError {
+    #[error(transparent)]
+    Settings(#[from] SettingsError),
+    #[error("{0}: name the server's folder with --data, or its settings with --config")]
+    Sqlite(#[from] SqliteOpenError),
+    #[error(transparent)]
+    Postgres(#[from] PostgresOpenError),
+    #[error(transparent)]
+    Store(#[from] DeskStoreError),
+    #[error(transparent)]
+    Desk(#[from] DeskError),
+    #[error(transparent)]
+    Io(#[from] std::io::Error),
+    #[error(
+        "the server last started with another encryption key, so nothing was reset: run this \
+         command with the server's settings, or restart the server first"
+    )]
+    KeyNotInUse,
+    #[error("several sites have an account with this address: choose one with --site")]
+    SeveralAccounts,
+}
+
+pub(crate) async fn run_recover(command: RecoverCommand) -> Result<(), RecoverError> {
+    match command {
+        RecoverCommand::Secrets(settings) => recover_secrets(&load_settings(&settings)?).await,
+        RecoverCommand::Account { email, site, password, settings } => {
+            recover_account(&load_settings(&settings)?, &email, site, password).await
+        }
+    }
+}
+
+/// Opens the desk's database beside the processes that use it, without the encryption key.
+pub(crate) async fn open_desk_database(
+    settings: &FrontdeskSettings,
+) -> Result<DeskDatabase, RecoverError> {
+    Ok(if settings.is_cluster() {
+        DeskDatabase::open_postgres(&settings.postgres, &all_desk_schemas()).await?
+    } else {
+        DeskDatabase::open_sqlite(&DataFolder::open_unlocked(&settings.data)?, &all_desk_schemas())?
+    })
+}
+
+async fn recover_secrets(settings: &FrontdeskSettings) -> Result<(), RecoverError> {
+    let database = open_desk_database(settings).await?;
+    let secret = settings.encryption.find_secret(&settings.data)?;
+    let database = database.with_encryption_secret(&secret.ok_or(RecoverError::KeyNotInUse)?);
+    // With any other key, this command would remove secrets that the server can read.
+    if !database.has_key_in_use().await? {
+        return Err(RecoverError::KeyNotInUse);
+    }
+    let desk = DeskService::new(database.clone(), &settings.desk).await?;
+    for (site, _) in database.list_site_versions().await? {
+        for webhook in desk.reset_unreadable_webhook_secrets(&site, &current_operator()).await? {
+            println!("The webhook {webhook} of the site {site} needs a new secret.");
+        }
+    }
+    if !settings.is_cluster() && reset_token_key_copy(&settings.data, &database)? {
+        println!("If you restored a backup without its key, also replace the identity secrets.");
+    }
+    database.expect_own_key().await?;
+    println!("All stored secrets are readable. The server needs no restart.");
+    Ok(())
+}
+
+async fn recover_account(
+    settings: &FrontdeskSettings,
+    email: &str,
+    chosen_site: Option<SiteId>,
+    resets_password: bool,
+) -> Result<(), RecoverError> {
+    let desk = DeskService::new(open_desk_database(settings).await?, &settings.desk).await?;
+    let site = match (chosen_site, desk.list_sites_of_email(email).await?.as_slice()) {
+        (Some(site), _) => site,
+        (None, [site]) => site.clone(),
+        (None, []) => return Err(DeskError::NotFound("account").into()),
+        (None, _) => return Err(RecoverError::SeveralAccounts),
+    };
+    if resets_password {
+        let password = desk.reset_password(&site, email, current_operator()).await?;
+        println!("New password: {}", password.reveal());
+    }
+    Ok(())
+}

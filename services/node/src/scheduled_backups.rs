@@ -1,0 +1,179 @@
+//! Backs up one machine on a schedule. The names in the target are the schedule's only memory, so it
+//! survives restarts. It must never remove anything that has another kind of name.
+
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_desk::BackupStatus;
+use frontdesk_rpc::Clock;
+use frontdesk_store::desk::DeskDatabase;
+use frontdesk_store::s3::{BackupBucket, S3Settings};
+use frontdesk_store::sqlite::backup::{BackupError, BackupTarget};
+use frontdesk_telemetry::metric_catalog;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::path::PathBuf;
+use std::sync::Arc;
+
+/// The longest pause between two looks at the target, and the pause after a failure.
+const CHECK_INTERVAL: Millis = Millis::from_mins(15);
+const NAME_FORMAT: &str = "frontdesk-%Y-%m-%dT%H-%M-%SZ";
+
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct BackupSettings {
+    /// `false` turns scheduled backups off. They are also off without `folder` or `s3`.
+    pub(crate) enabled: bool,
+    /// The folder for the backups. No other server may use it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) folder: Option<PathBuf>,
+    /// A bucket for the backups, instead of a folder. No other server may use its prefix.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) s3: Option<S3Settings>,
+    /// The time between two backups, at least 1.
+    pub(crate) interval_hours: u32,
+    /// The number of backups to keep, at least 1. The target needs room for one more.
+    pub(crate) keep: usize,
+}
+
+impl Default for BackupSettings {
+    fn default() -> Self {
+        Self { enabled: true, folder: None, s3: None, interval_hours: 24, keep: 7 }
+    }
+}
+
+impl BackupSettings {
+    /// Checks the settings, and sends no request.
+    pub(crate) fn open_target(&self) -> Result<Option<BackupTarget>, String> {
+        if self.interval_hours == 0 || self.keep == 0 {
+            return Err("backup.interval_hours and backup.keep must be at least 1".into());
+        }
+        match (&self.folder, &self.s3) {
+            (folder, None) => Ok(folder.clone().map(BackupTarget::Folder)),
+            (None, Some(s3)) => match BackupBucket::open(s3) {
+                Ok(bucket) => Ok(Some(BackupTarget::Bucket(bucket.into()))),
+                Err(error) => Err(error.to_string().replace("attachments.s3", "backup.s3")),
+            },
+            _ => Err("backup.folder and backup.s3 are both set: remove one of them".into()),
+        }
+    }
+}
+
+pub(crate) struct BackupSchedule {
+    pub(crate) settings: BackupSettings,
+    pub(crate) data: PathBuf,
+    pub(crate) database: DeskDatabase,
+    pub(crate) clock: Arc<dyn Clock>,
+}
+
+impl BackupSchedule {
+    /// May be aborted at any point. The next start removes an unfinished backup.
+    pub(crate) async fn run_backups(self, target: Option<BackupTarget>) {
+        let Some(target) = target.filter(|_| self.settings.enabled) else {
+            return self.publish_status(None).await;
+        };
+        let earlier = BackupStatus::load(&self.database).await.ok().flatten();
+        let location = target.location().display().to_string();
+        let mut status = BackupStatus {
+            last_backup_at: earlier.filter(|s| s.target == location).and_then(|s| s.last_backup_at),
+            target: location,
+            interval: Millis::from_mins(60 * u64::from(self.settings.interval_hours)),
+            last_error: None,
+        };
+        self.publish_status(Some(&status)).await;
+        loop {
+            let result = self.back_up_if_due(&target, &mut status).await;
+            status.last_error = result.err().map(|error| advise_on_failure(&error));
+            let mut pause = CHECK_INTERVAL;
+            if let Some(error) = &status.last_error {
+                tracing::error!(event = "backup.failed", "{error}");
+            } else if let Some(at) = status.last_backup_at {
+                pause = pause.min((at + status.interval).since(self.clock.now()));
+            }
+            self.publish_status(Some(&status)).await;
+            tokio::time::sleep(pause.to_duration()).await;
+        }
+    }
+
+    async fn back_up_if_due(
+        &self,
+        target: &BackupTarget,
+        status: &mut BackupStatus,
+    ) -> Result<(), BackupError> {
+        let now = self.clock.now();
+        // A target that refuses removals must still get its backups.
+        let pruned = self.prune_backups(target, status).await;
+        if status.last_backup_at.is_some_and(|at| now < at + status.interval) {
+            return pruned;
+        }
+        let added = target.add_backup(&self.data, &backup_name(now), now).await;
+        if added.is_ok() {
+            status.last_backup_at = Some(now);
+            tracing::info!(name = backup_name(now), location = status.target, "made a backup");
+        }
+        added.and(self.prune_backups(target, status).await)
+    }
+
+    /// Notes the newest backup. Then removes unfinished ones, and those beyond the number to keep.
+    async fn prune_backups(
+        &self,
+        target: &BackupTarget,
+        status: &mut BackupStatus,
+    ) -> Result<(), BackupError> {
+        let (mut names, mut kept, mut unwanted) = (target.list_names().await?, vec![], vec![]);
+        names.sort_by(|a, b| b.cmp(a));
+        for name in names {
+            let finished_name = name.trim_end_matches(".partial");
+            // A backup from the future, made under a wrong clock, must not displace newer ones.
+            let time = parse_backup_name(finished_name).filter(|at| *at <= self.clock.now());
+            let Some(time) = time else { continue };
+            let is_wanted = name == finished_name && kept.len() < self.settings.keep;
+            if is_wanted && target.has_manifest(&name).await? {
+                kept.push(time);
+            } else {
+                unwanted.push(name);
+            }
+        }
+        status.last_backup_at = kept.first().copied();
+        for name in unwanted {
+            target.remove_backup(&name).await?;
+        }
+        Ok(())
+    }
+
+    async fn publish_status(&self, status: Option<&BackupStatus>) {
+        if let Some(status) = status {
+            let seconds = status.last_backup_at.map_or(0, |at| at.as_millis() / 1_000);
+            metric_catalog::BACKUP_LAST_SUCCESS_TIMESTAMP_SECONDS.set(seconds as f64);
+            metric_catalog::BACKUP_OVERDUE.set(f64::from(status.is_overdue(self.clock.now())));
+        }
+        if let Err(error) = BackupStatus::store(status, &self.database).await {
+            tracing::warn!(
+                event = "backup.status_not_stored",
+                %error,
+                "cannot store the status of backups, so the API shows an earlier one"
+            );
+        }
+    }
+}
+
+fn advise_on_failure(error: &BackupError) -> String {
+    match error.full_location() {
+        Some(path) => format!(
+            "{} has no room for a backup: free some space there, or lower backup.keep",
+            path.display()
+        ),
+        None => {
+            format!("backups fail ({error}): check backup.folder or backup.s3, and its permissions")
+        }
+    }
+}
+
+pub(crate) fn backup_name(at: Timestamp) -> String {
+    let time = jiff::Timestamp::from_millisecond(at.as_millis().cast_signed()).unwrap_or_default();
+    time.strftime(NAME_FORMAT).to_string()
+}
+
+fn parse_backup_name(name: &str) -> Option<Timestamp> {
+    let time = jiff::civil::DateTime::strptime(NAME_FORMAT, name).ok()?;
+    let millis = jiff::tz::Offset::UTC.to_timestamp(time).ok()?.as_millisecond();
+    millis.try_into().ok().map(Timestamp::from_millis)
+}

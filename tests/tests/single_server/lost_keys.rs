@@ -1,0 +1,69 @@
+//! Tests that backups reveal no secret, and that a server survives the loss of its encryption key.
+
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use frontdesk_client::Transport;
+use frontdesk_tests::process::expect_success;
+use frontdesk_tests::server::{ServerOptions, TestServer};
+use frontdesk_tests::webhook_receiver::{WebhookReceiver, add_webhook};
+use std::fs;
+use std::time::Duration;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn backup_contains_no_key_and_no_secret() {
+    let server = TestServer::start().await;
+    let secret = add_webhook(&server, "crm", "url: 'https://crm.example'");
+    let secret = BASE64_STANDARD.decode(&secret["whsec_".len()..]).unwrap();
+    let backup = server.data_folder().with_file_name("backup");
+    expect_success(server.run_on_data(&["ctl", "backup", backup.to_str().unwrap()]));
+    let files = fs::read_dir(backup).unwrap().flat_map(|file| fs::read(file.unwrap().path()));
+    let content: Vec<u8> = files.flatten().collect();
+    let contains = |bytes: &[u8]| content.windows(bytes.len()).any(|window| window == bytes);
+    assert!(contains(b"crm.example"));
+    assert!(!contains(&secret) && !contains(&serde_json::to_vec(&secret).unwrap()));
+    for name in ["token-key", "encryption-key"] {
+        assert!(
+            !contains(fs::read(server.data_folder().join(name)).unwrap().trim_ascii()),
+            "{name}"
+        );
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn lost_key_spares_conversations_and_can_be_put_back_or_given_up() {
+    let options = ServerOptions::default().expect_log_event("encryption.wrong_key");
+    let mut server = options.start_server().await;
+    let receiver = WebhookReceiver::start(Duration::ZERO).await;
+    let fields = format!("url: '{}', only_from_rules: true", receiver.url());
+    let secret = add_webhook(&server, "crm", &fields);
+    let test_webhook = |server: &TestServer, name| {
+        server.try_ctl(&server.supervisor_account(), &["webhooks", "test", name])
+    };
+    let token = server.request_visitor_token().await.token;
+    let key_file = server.data_folder().join("encryption-key");
+    let key = fs::read(&key_file).unwrap();
+
+    fs::remove_file(&key_file).unwrap();
+    server.kill_and_restart().await;
+    let mut visitor = server.connect_with_token(Transport::WebSocketJson, &token).await;
+    visitor.start_conversation("Still there?").await;
+    assert!(server.doctor_line("encryption key").starts_with("FAIL"));
+    assert!(server.process().recent_output().contains("frontdesk recover secrets"));
+    assert!(test_webhook(&server, "crm").unwrap_err().contains("frontdesk recover secrets"));
+    server.apply_document("title: A change keeps the unreadable secret");
+
+    fs::write(&key_file, key).unwrap();
+    let with_other_key_than_server = server.run_on_data(&["recover", "secrets"]);
+    assert!(!with_other_key_than_server.status.success());
+    server.kill_and_restart().await;
+    test_webhook(&server, "crm").unwrap();
+    assert!(receiver.requests()[0].is_signed_with(&secret));
+
+    fs::write(&key_file, "damaged").unwrap();
+    server.kill_and_restart().await;
+    add_webhook(&server, "readable", &fields);
+    assert!(expect_success(server.run_on_data(&["recover", "secrets"])).contains("webhook crm"));
+    assert!(server.doctor_line("encryption key").starts_with("ok"));
+    assert!(test_webhook(&server, "crm").unwrap_err().contains("has no secret"));
+    test_webhook(&server, "readable").unwrap();
+    assert!(server.run_ctl(&["audit"]).contains("reset_webhook_secrets"));
+}

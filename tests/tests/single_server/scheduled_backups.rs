@@ -1,0 +1,72 @@
+//! Tests scheduled backups to a folder and to a bucket.
+
+use frontdesk_core::time::Timestamp;
+use frontdesk_proto::v1::GetBackupStatusRequest;
+use frontdesk_store::s3::BackupBucket;
+use frontdesk_store::s3::test_server::TestS3Server;
+use frontdesk_store::sqlite::backup::BackupTarget;
+use frontdesk_tests::process::expect_success;
+use frontdesk_tests::program_paths::frontdesk_command;
+use frontdesk_tests::server::ServerOptions;
+use std::fs;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn schedule_survives_restart_and_removes_only_its_own_old_backups() {
+    let data = tempfile::tempdir().unwrap();
+    let folder = data.path().join("backups");
+    let day = |n| format!("frontdesk-2020-01-0{n}T00-00-00Z");
+    for name in ["by-hand".into(), day(1), day(2), day(3) + ".partial"] {
+        fs::create_dir_all(folder.join(&name)).unwrap();
+        fs::write(folder.join(name).join("manifest.json"), "").unwrap();
+    }
+    fs::create_dir(folder.join(day(4))).unwrap();
+    let options =
+        ServerOptions::default().with_data_folder(data.path()).with_setting("backup.keep", 2);
+    let mut server = options.with_setting("backup.folder", folder.display()).start_server().await;
+    let line = server.wait_for_backup_verdict("ok").await;
+    expect_success(server.run_on_data(&["doctor"]));
+
+    server.kill_and_restart().await;
+    let status = server.supervisor().await.call(GetBackupStatusRequest {}).await;
+    assert!(status.scheduled && status.last_backup_at.is_some() && !status.overdue);
+    let metrics = server.operator_http_client().get("/metrics").await.body_text();
+    assert!(metrics.contains("frontdesk_backup_overdue 0"));
+    server.terminate();
+    assert!(server.doctor_line("server").starts_with("FAIL"));
+    assert_eq!(server.doctor_line("backup"), line);
+    assert_eq!(fs::read_dir(&folder).unwrap().count(), 3);
+    assert!(folder.join("by-hand").exists() && folder.join(day(2)).exists());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn backup_reaches_the_bucket_after_an_outage_and_is_restored() {
+    let mut store = TestS3Server::start().unwrap();
+    let s3 = store.settings("shop/backups");
+    let s3_setting = serde_json::to_string(&s3).unwrap().replace("\":", "\"=");
+    let options = ServerOptions::default()
+        .with_setting("backup.s3", &s3_setting)
+        .with_setting("backup.keep", 1);
+    store.kill_server();
+    let mut server = options.expect_log_event("backup.failed").start_server().await;
+    assert!(server.wait_for_backup_verdict("FAIL").await.contains("backup.s3"));
+    let data = server.data_folder().to_owned();
+    assert!(!data.join("backup-upload").exists());
+
+    store.restart_server().unwrap();
+    let bucket = BackupTarget::Bucket(BackupBucket::open(&s3).unwrap().into());
+    bucket.add_backup(&data, "frontdesk-2020-01-01T00-00-00Z", Timestamp::ZERO).await.unwrap();
+    let (file, two_parts) = ("attachments/files/large", vec![7; 17 << 20]);
+    fs::write(data.join(file), &two_parts).unwrap();
+    server.kill_and_restart().await;
+    let line = server.wait_for_backup_verdict("ok").await;
+    let name = line.split(' ').find(|word| word.starts_with("frontdesk-")).unwrap();
+    assert!(store.read_objects("shop").unwrap().iter().all(|(key, _)| key.contains(name)));
+
+    let (mut restore, restored) = (frontdesk_command(), data.with_file_name("restored"));
+    restore.args(["ctl", "restore", name, "--from-bucket", "--data"]).arg(&restored);
+    expect_success(restore.env("FRONTDESK_BACKUP__S3", s3_setting).output().unwrap());
+    assert!(fs::read(restored.join(file)).unwrap() == two_parts);
+    let options = ServerOptions::default().with_data_folder(&restored);
+    let without_key = options.expect_log_event("encryption.wrong_key").start_server().await;
+    without_key.sign_in(&server.supervisor_account()).await;
+}
