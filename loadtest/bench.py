@@ -43,7 +43,7 @@ class Server:
         return self.announcement.get("gateways") or [self.announcement["listen"]]
 
     def ctl(self, *arguments):
-        supervisor = next(account for account in self.announcement["agents"] if account["role"] == "supervisor")
+        supervisor = next(account for account in self.announcement["agents"] if account["role"] == "administrator")
         command = [self.binary, "ctl", "--target", self.targets()[0], "--email", supervisor["email"], *arguments]
         environment = os.environ | {"FRONTDESK_PASSWORD": supervisor["password"]}
         subprocess.run(command, env=environment, stdout=subprocess.DEVNULL, check=True)

@@ -74,7 +74,7 @@ impl TestAccounts {
         self.logins_of_role("agent", needed)
     }
 
-    /// Supervisors may read all conversations.
+    /// Supervisors and administrators may read all conversations.
     pub fn supervisor_logins(&self, needed: usize) -> Result<Vec<StaffLogin>, TestAccountsError> {
         self.logins_of_role("supervisor", needed)
     }
@@ -84,7 +84,8 @@ impl TestAccounts {
         role: &'static str,
         needed: usize,
     ) -> Result<Vec<StaffLogin>, TestAccountsError> {
-        let accounts_of_role = self.agents.iter().rev().filter(|account| account.role == role);
+        let has_role = |own: &str| own == role || (own, role) == ("administrator", "supervisor");
+        let accounts_of_role = self.agents.iter().rev().filter(|account| has_role(&account.role));
         let usable: Vec<_> = accounts_of_role
             .filter_map(|a| {
                 Some(StaffLogin { email: a.email.clone(), password: a.password.clone()? })

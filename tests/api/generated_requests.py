@@ -29,7 +29,7 @@ schemathesis.serializer.alias("message/rfc822", "application/octet-stream")
 
 def sign_in(ready):
     """Returns the supervisor's session, and the names by which a request may mean that account."""
-    account = next(account for account in ready["agents"] if account["role"] == "supervisor")
+    account = next(account for account in ready["agents"] if account["role"] == "administrator")
     request = {"site": ready["site"], "email": account["email"], "password": account["password"]}
     token = requests.post(f"{ready['listen']}/v1/auth:signIn", json=request).json()
     session = requests.Session()

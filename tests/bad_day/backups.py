@@ -15,7 +15,7 @@ from load import Load
 def compare_with_original(original, restored, backup_began_at):
     """Returns the number of messages that the copy had to contain."""
     # The copy must also accept the tokens of the original.
-    token, count = original.sign_in(original.accounts("supervisor")[0]), 0
+    token, count = original.sign_in(original.accounts("administrator")[0]), 0
     is_due = lambda event: datetime.fromisoformat(event["at"]).timestamp() < backup_began_at
     for conversation in original.list_conversations():
         events = original.read_events(token, conversation["conversationId"])

@@ -29,7 +29,7 @@ def start_replica(stage, cluster):
 
 def expect_sound_conversations(cluster):
     """Every chat has come to its end, with each message stored once and with one agent at a time."""
-    token = cluster.sign_in(cluster.accounts("supervisor")[0])
+    token = cluster.sign_in(cluster.accounts("administrator")[0])
     for conversation in (listed["conversationId"] for listed in cluster.list_conversations()):
         events = cluster.read_events(token, conversation)
         texts = [event["message"]["text"] for event in events if "message" in event]

@@ -138,7 +138,7 @@ class Deployment:
             return json.load(r)["token"]
 
     def list_conversations(self):
-        account = self.accounts("supervisor")[0]
+        account = self.accounts("administrator")[0]
         command = [FRONTDESK, "ctl", "-o", "json", "--target", self.targets[0], "--email", account["email"]]
         listed = run(*command, "conversations", "--limit", 500, env={"FRONTDESK_PASSWORD": account["password"]})
         return json.loads(listed.stdout)["conversations"]

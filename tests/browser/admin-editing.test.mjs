@@ -23,7 +23,7 @@ queues:
   - { name: general, max_per_agent: 2 }
   - { name: sales }
 agents:
-  - { email: agent@demo.example, name: Alex, role: supervisor }
+  - { email: agent@demo.example, name: Alex, role: administrator }
 `;
 
 let sam;
@@ -43,9 +43,9 @@ async function queueField(user, queue, label) {
 
 const signInAlex = () => signInOnPage(alex, frontdesk, "agent", frontdesk.admin);
 
-test("an agent reads that the settings are for supervisors", async () => {
+test("an agent reads that the settings are for administrators", async () => {
   await signInAlex();
-  await alex.page.getByRole("heading", { name: "Only supervisors can change" }).waitFor();
+  await alex.page.getByRole("heading", { name: "Only administrators can change" }).waitFor();
   await alex.page.getByRole("button", { name: "Sign out" }).click();
   assert.deepEqual(alex.problems, []);
 });

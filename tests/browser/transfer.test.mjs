@@ -27,7 +27,7 @@ setUpFixture(async (openUsers) => {
 queues:
   - { name: general }
 agents:
-  - { email: ${email}, name: ${ACCOUNT_NAMES.supervisor}, role: supervisor, skills: { tax: 4, german: 2 } }
+  - { email: ${email}, name: ${ACCOUNT_NAMES.supervisor}, role: administrator, skills: { tax: 4, german: 2 } }
 `);
   await signInAndGoOnline(firstAgent, frontdesk, "agent");
   await startAcceptedChat(visitor, firstAgent, frontdesk, "Emmy", "I need an invoice");

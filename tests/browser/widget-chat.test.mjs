@@ -37,7 +37,7 @@ queues:
   - { name: slow, offer_timeout: 10s, ask_for_contact_after: 30s }
 agents:
   - { email: agent@demo.example, name: Alex, capacity: 30, queues: [general] }
-  - { email: supervisor@demo.example, name: Sam, role: supervisor, queues: [slow] }
+  - { email: supervisor@demo.example, name: Sam, role: administrator, queues: [slow] }
   - { email: kim@demo.example, name: Kim, queues: [night, closed] }
 `;
 const CONTACT_REQUEST_WAIT_MS = 90_000;

@@ -41,7 +41,7 @@ class Frontdesk:
 
     def ctl(self, *arguments):
         command = [BINARY, "ctl", "--target", self.url, "--email", "supervisor@demo.example"]
-        environment = ENVIRONMENT | {"FRONTDESK_PASSWORD": self.passwords["supervisor"]}
+        environment = ENVIRONMENT | {"FRONTDESK_PASSWORD": self.passwords["administrator"]}
         return subprocess.check_output([*command, *arguments], env=environment, text=True).strip()
 
     def apply(self, document):

@@ -59,7 +59,7 @@ async def test_parked_chat_comes_again_when_the_visitor_writes(frontdesk):
 async def test_messages_leaves_out_what_is_answered(frontdesk):
     async with frontdesk.visitor() as visitor:
         visitor_chat = await visitor.start("old")
-        password = frontdesk.passwords["supervisor"]
+        password = frontdesk.passwords["administrator"]
         async with Agent(
             frontdesk.url, site="demo", email="supervisor@demo.example", password=password
         ) as colleague:

@@ -6,7 +6,7 @@ from frontdesk import Api, Refused, schema
 
 
 async def test_fields_travel_in_body_query_and_path(frontdesk):
-    password = frontdesk.passwords["supervisor"]
+    password = frontdesk.passwords["administrator"]
     sign_in = schema.SignInRequest(email="supervisor@demo.example", password=password)
     supervisor = Api(frontdesk.url, (await Api(frontdesk.url).call(sign_in)).token)
     scopes = [schema.ApiKeyScope.CONFIGURE]

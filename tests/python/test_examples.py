@@ -52,7 +52,10 @@ async def test_readme_leads_to_a_bot_that_answers_the_first_program(frontdesk, t
         .replace("target/quick/frontdesk ctl", f"{BINARY} ctl --target {frontdesk.url}")
         .replace("target/venv/bin/python ", f"{sys.executable} {REPOSITORY}/")
     )
-    variables = {"BOT_URL": frontdesk.url, "FRONTDESK_PASSWORD": frontdesk.passwords["supervisor"]}
+    variables = {
+        "BOT_URL": frontdesk.url,
+        "FRONTDESK_PASSWORD": frontdesk.passwords["administrator"],
+    }
     program = find_block("SITE_KEY").replace("http://127.0.0.1:8080", frontdesk.url)
     async with run_program("bash", "-ec", commands, cwd=tmp_path, **variables) as bot:
         await bot.stdout.readuntil(b"The bot is connected.")

@@ -46,8 +46,9 @@ impl TestGateway {
         self.accounts_with_role("agent").into_iter().nth(n).expect("the site has fewer agents")
     }
 
+    /// The demo's administrator, who also supervises.
     pub fn supervisor_account(&self) -> StaffAccount {
-        self.accounts_with_role("supervisor").into_iter().next().expect("there is no supervisor")
+        self.accounts.iter().find(|a| a.role != "agent").expect("there is no supervisor").clone()
     }
 
     pub async fn request_visitor_token(&self) -> Token {

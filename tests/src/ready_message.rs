@@ -26,7 +26,7 @@ pub struct ServerReadyMessage {
 
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct StaffAccount {
-    /// `agent` or `supervisor`.
+    /// `agent` or `administrator`.
     pub role: String,
     pub email: String,
     /// Only known if the server has just created the account.

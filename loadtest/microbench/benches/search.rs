@@ -130,7 +130,9 @@ fn random_query(site: &SiteId, kind: &str, count: u64) -> IndexQuery {
     // An agent's search has one condition more than a supervisor's.
     let (id, name) = (numbered_agent(0).as_uuid(), "Ann".into());
     let agent = Principal { site: site.clone(), role: UserRole::Agent, id, name, is_bot: false };
-    IndexQuery::from_filter(site, &filter).readable_by(&agent).after_page(after)
+    IndexQuery::from_filter(site, &filter)
+        .readable_by(&agent, &Default::default())
+        .after_page(after)
 }
 
 async fn fill_sqlite(

@@ -143,6 +143,7 @@ pub fn principal_from_proto(principal: &internal::Principal) -> Result<Principal
             internal::UserRole::Visitor => UserRole::Visitor,
             internal::UserRole::Agent | internal::UserRole::Bot => UserRole::Agent,
             internal::UserRole::Supervisor => UserRole::Supervisor,
+            internal::UserRole::Administrator => UserRole::Administrator,
             internal::UserRole::Unspecified => {
                 return Err(ConvertError::InvalidField("principal.role"));
             }
@@ -159,6 +160,7 @@ fn role_to_proto(principal: &Principal) -> internal::UserRole {
         UserRole::Visitor => internal::UserRole::Visitor,
         UserRole::Agent => internal::UserRole::Agent,
         UserRole::Supervisor => internal::UserRole::Supervisor,
+        UserRole::Administrator => internal::UserRole::Administrator,
     }
 }
 

@@ -1,4 +1,4 @@
-//! The entries of the audit log: sign-ins, and actions of supervisors and administrators. This
+//! The entries of the audit log: sign-ins, and actions of the staff and of operators. This
 //! module holds data only. It never checks rights and never changes an entry.
 
 use crate::ids::{AgentId, AuditId, SiteId};
@@ -26,6 +26,8 @@ impl AuditAction {
     /// Followed a conversation live.
     pub const WATCH: Self = Self::new("watch");
     pub const READ_CONVERSATION: Self = Self::new("read_conversation");
+    pub const DOWNLOAD_TRANSCRIPT: Self = Self::new("download_transcript");
+    pub const DOWNLOAD_FILE: Self = Self::new("download_file");
     pub const WHISPER: Self = Self::new("whisper");
     pub const MAIL_TRANSCRIPT: Self = Self::new("mail_transcript");
     pub const JOIN: Self = Self::new("join");

@@ -63,8 +63,8 @@ impl Participant {
     }
 }
 
-/// The rights that a token gives.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+/// The rights that a token gives. A role of the staff includes those before it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum UserRole {
     /// Sees public events of their own conversations.
@@ -73,6 +73,23 @@ pub enum UserRole {
     Agent,
     /// Sees every conversation of the site.
     Supervisor,
+    /// Manages settings, accounts, secrets and visitors' data, and reads the audit log.
+    Administrator,
+}
+
+impl UserRole {
+    pub fn may_supervise(self) -> bool {
+        self >= Self::Supervisor
+    }
+
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Visitor => "visitor",
+            Self::Agent => "agent",
+            Self::Supervisor => "supervisor",
+            Self::Administrator => "administrator",
+        }
+    }
 }
 
 /// An authenticated caller, with its site and rights.
@@ -97,7 +114,7 @@ impl Principal {
             UserRole::Visitor => ParticipantKind::Visitor,
             UserRole::Agent if self.is_bot => ParticipantKind::Bot,
             UserRole::Agent => ParticipantKind::Agent,
-            UserRole::Supervisor => ParticipantKind::Supervisor,
+            UserRole::Supervisor | UserRole::Administrator => ParticipantKind::Supervisor,
         };
         Participant { kind, id: self.id, name: self.name.clone() }
     }

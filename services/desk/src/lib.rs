@@ -57,6 +57,7 @@ use frontdesk_store::schema;
 /// The tables of the features. A schema comes after those that it refers to.
 pub const DESK_SCHEMAS: &[Schema] = &[
     schema!("accounts"),
+    schema!("api_keys"),
     schema!("attachments"),
     schema!("audit"),
     schema!("backups"),

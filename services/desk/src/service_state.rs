@@ -1,6 +1,7 @@
 //! The store, the caches and the helpers that all calls of the desk share.
 
 use crate::accounts::password::PasswordChecker;
+use crate::api_keys::last_use::KEY_USE_INTERVAL;
 use crate::configuration::DocumentWorker;
 use crate::error::DeskError;
 use crate::expiring_cache::ExpiringCache;
@@ -31,6 +32,7 @@ pub struct DeskService {
     pub(crate) accounts_by_id: ExpiringCache<(SiteId, AgentId), Arc<AgentAccount>>,
     pub(crate) token_generations: ExpiringCache<SiteId, Arc<BTreeMap<AgentId, u32>>>,
     pub(crate) api_key_revocations: ExpiringCache<SiteId, Arc<ApiKeyRevocations>>,
+    pub(crate) recently_used_keys: ExpiringCache<(SiteId, u32), ()>,
     pub(crate) site_titles: ExpiringCache<(), SiteTitles>,
     pub(crate) login_throttle: AccountLoginThrottle,
     pub(crate) known_networks: Arc<KnownNetworks>,
@@ -54,6 +56,7 @@ impl DeskService {
             accounts_by_id: ExpiringCache::new(keep_for),
             token_generations: ExpiringCache::new(keep_for.min(MAX_TOKEN_GENERATIONS_AGE)),
             api_key_revocations: ExpiringCache::new(keep_for.min(MAX_TOKEN_GENERATIONS_AGE)),
+            recently_used_keys: ExpiringCache::new(KEY_USE_INTERVAL),
             site_titles: ExpiringCache::new(keep_for),
             login_throttle: AccountLoginThrottle::default(),
             known_networks: Arc::default(),

@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tempfile::TempDir;
 
-/// A desk with the site `demo`, whose calls come from a supervisor.
+/// A desk with the site `demo`, whose calls come from an administrator.
 pub(crate) struct TestApi {
     pub(crate) desk: Arc<DeskService>,
     api: DeskApiService,
@@ -53,7 +53,7 @@ impl TestApi {
         let mut call = ForwardedCall {
             method: R::PATH.into(),
             request: request.encode_to_vec(),
-            caller: test_principal(UserRole::Supervisor, operator_author().id.as_uuid()),
+            caller: test_principal(UserRole::Administrator, operator_author().id.as_uuid()),
             author: operator_author(),
             audit_action: method.unwrap().audit_action.clone(),
             random_bytes: rand::random(),

@@ -70,7 +70,7 @@ pub(crate) fn operator_author() -> AuditAuthor {
         at: Timestamp::from_millis(1),
         id: AgentId::from_uuid(Uuid::nil()),
         name: "operator".into(),
-        role: UserRole::Supervisor,
+        role: UserRole::Administrator,
         network_address: "root at here".into(),
     }
 }
@@ -99,7 +99,7 @@ async fn dev_site_is_created_once() {
     assert_eq!(first.site.queues.len(), 2);
     assert_eq!(first.site.queues[0].offer_timeout, Millis::from_secs(30));
     let roles: Vec<UserRole> = first.accounts.iter().map(|a| a.account.role).collect();
-    assert_eq!(roles, [UserRole::Agent, UserRole::Supervisor]);
+    assert_eq!(roles, [UserRole::Agent, UserRole::Administrator]);
     assert!(first.accounts[1].account.profile.supervisor);
     drop(desk);
 

@@ -35,6 +35,5 @@ pub use live::open_connections::connection_inspector::{
 };
 pub use server::{Gateway, GatewayStartError, RunningGateway, TokenKeyring};
 pub use settings::{
-    DemoSettings, GatewaySettings, OidcSettings, SiteAccessGrant, StaffRole, TokenAlgorithm,
-    TokenKey,
+    DemoSettings, GatewaySettings, OidcSettings, SiteAccessGrant, TokenAlgorithm, TokenKey,
 };

@@ -91,7 +91,7 @@ impl<'a> DevAnnouncement<'a> {
         println!("  Demo shop      {}", self.demo);
         println!("  Agent console  {}", self.console);
         println!("  Board          {}", self.supervisor);
-        println!("  Settings       {}   (start here; sign in as the supervisor)", self.admin);
+        println!("  Settings       {}   (start here; sign in as the administrator)", self.admin);
         if let Some(mailbox) = &self.mailbox {
             println!("  Mailbox        {mailbox}   (mails end here)");
         }

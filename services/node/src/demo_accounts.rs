@@ -10,7 +10,7 @@ use frontdesk_rpc::AgentAccount;
 /// Capacity of an extra agent. Large enough for a load test with few agents.
 const EXTRA_AGENT_CAPACITY: u32 = 100;
 
-/// Creates the first agent and supervisor, and the requested extra agents.
+/// Creates the first agent and administrator, and the requested extra agents.
 pub(crate) async fn prepare_demo_accounts(
     desk: &DeskService,
     site_accounts: Vec<DevAccount>,
@@ -58,7 +58,7 @@ pub(crate) async fn prepare_demo_accounts(
 
 fn agent_to_demo_account(account: &AgentAccount, password: Option<Password>) -> DemoAccount {
     DemoAccount {
-        role: if account.role == UserRole::Supervisor { "supervisor" } else { "agent" },
+        role: account.role.as_str(),
         email: account.email.clone(),
         password: password.map(|p| p.reveal().to_owned()),
     }

@@ -24,7 +24,7 @@ pub(crate) fn current_operator() -> AuditAuthor {
         at: now(),
         id: AgentId::from_uuid(Uuid::nil()),
         name: Arc::from(OPERATOR_NAME),
-        role: UserRole::Supervisor,
+        role: UserRole::Administrator,
         network_address: Arc::from(truncate_text(&origin, MAX_NETWORK_ADDRESS_BYTES)),
     }
 }

@@ -70,7 +70,7 @@ fn site_document() -> String {
     };
     let mut accounts = vec![
         account("stolen-agent", "agent", ATTACKER_QUEUE),
-        account("stolen-supervisor", "supervisor", ATTACKER_QUEUE),
+        account("stolen-supervisor", "administrator", ATTACKER_QUEUE),
     ];
     accounts.extend((0..2).map(|n| account(&format!("answering-{n}"), "agent", BYSTANDER_QUEUE)));
     accounts.extend((0..4).map(|n| account(&format!("colleague-{n}"), "agent", BYSTANDER_QUEUE)));

@@ -1,4 +1,4 @@
-// Actions of a supervisor on the settings pages.
+// Actions of an administrator on the settings pages.
 
 import { signInOnPage } from "./user-actions.mjs";
 

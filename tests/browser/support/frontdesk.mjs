@@ -30,12 +30,13 @@ export async function startFrontdesk({ settings, listen = "127.0.0.1:0", extraAg
   const { host } = new URL(running.ready.listen);
   // Only the first start prints the passwords.
   const { agents, site, listen: baseUrl } = running.ready;
-  const loginOf = (role) => {
-    const { email, password } = agents.find((account) => account.role === role);
+  // The account "supervisor" is the administrator.
+  const loginOf = (name) => {
+    const { email, password } = agents.find((account) => account.email.startsWith(`${name}@`));
     return { site, email, password };
   };
   const { email, password } = loginOf("supervisor");
-  /** Runs `frontdesk ctl` as a supervisor and returns its output. */
+  /** Runs `frontdesk ctl` as the administrator and returns its output. */
   const ctl = async (...ctlArgs) => {
     const args = ["ctl", "--target", running.ready.listen, "--email", email, ...ctlArgs];
     const env = { ...envWithoutSettings(), FRONTDESK_PASSWORD: password };
@@ -57,7 +58,7 @@ export async function startFrontdesk({ settings, listen = "127.0.0.1:0", extraAg
       await running.exited;
       running = await spawnFrontdesk(data, host, extraArgs, log);
     },
-    /** Applies a configuration with `ctl apply --prune`, as a supervisor. */
+    /** Applies a configuration with `ctl apply --prune`, as the administrator. */
     async apply(document) {
       const file = path.join(data, "desk.yaml");
       await writeFile(file, document);

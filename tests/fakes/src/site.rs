@@ -45,7 +45,7 @@ impl Default for TestSite {
         let mut site = Self { config, accounts: Vec::new() };
         site.queue("sales");
         site.add_account(test_agent_id(), "Ana", UserRole::Agent);
-        site.add_account(test_supervisor_id(), "Sam", UserRole::Supervisor);
+        site.add_account(test_supervisor_id(), "Sam", UserRole::Administrator);
         site
     }
 }
@@ -62,7 +62,7 @@ impl TestSite {
 
     /// Its address is the name in lower case, at `example.com`.
     pub fn add_account(&mut self, id: AgentId, name: &str, role: UserRole) -> &mut AgentAccount {
-        let supervisor = role == UserRole::Supervisor;
+        let supervisor = role.may_supervise();
         self.accounts.push_mut(AgentAccount {
             id,
             site: self.config.id.clone(),

@@ -81,7 +81,7 @@ async fn watching_and_configuring_are_logged() {
         "a restart must keep the audit log"
     );
     assert!(
-        server.try_ctl(&server.agent_account(0), &["audit"]).unwrap_err().contains("supervisor")
+        server.try_ctl(&server.agent_account(0), &["audit"]).unwrap_err().contains("administrator")
     );
 }
 
@@ -178,4 +178,21 @@ async fn unbinding_an_unbound_account_does_not_sign_out() {
         "a command without effect must not be logged"
     );
     server.connect_with_token(Transport::Grpc, &token).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn dry_run_and_log_show_new_access_among_many_changes() {
+    let server = TestServer::start().await;
+    let origins: Vec<_> = (0..500).map(|n| format!("https://shop-{n}.example")).collect();
+    let document = format!(
+        "origins: {origins:?}\nagents: [{{ email: eve@a.example, name: Eve, role: supervisor }}]\n\
+         webhooks: [{{ name: crm, url: 'https://far.example/hidden', audience: internal }}]"
+    );
+    let dry_run = server.run_ctl_with_document(&["apply", "--dry-run"], &document);
+    server.apply_document(&document);
+    let log = server.run_ctl_json(&["audit", "--action", "apply_configuration"]);
+    for text in [dry_run, log.to_string()] {
+        assert!(text.contains("+ agent eve@a.example: role supervisor"), "{text}");
+        assert!(text.contains("+ webhook crm: host far.example, audience internal"), "{text}");
+    }
 }

@@ -173,3 +173,24 @@ async fn foreign_page_cannot_try_keys() {
         assert_eq!(response.status, status, "{origin}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn key_shows_its_last_use_and_expires_with_its_tokens_and_connections() {
+    let server = TestServer::start().await;
+    let admin = server.supervisor().await;
+    let past = json!({ "bot": "Helper", "expiresAt": "2020-01-01T00:00:00Z" });
+    assert_eq!(admin.call_over_http("CreateApiKey", past).await.status, 400);
+    let key = server.run_ctl(&["bots", "create", "Helper", "--expires-in", "5s"]);
+    let list_keys = || admin.call_json("ListApiKeys", json!({}));
+    assert!(list_keys().await["keys"][0]["lastUsedAt"].is_null());
+    let (mut bot, token) = connect_bot(&server, key.trim()).await;
+    let used = list_keys().await;
+    assert!(used["keys"][0]["lastUsedAt"].is_string() && used["keys"][0]["expiresAt"].is_string());
+    assert_eq!(status_with_key(&server, key.trim()).await, 200);
+    assert_eq!(list_keys().await, used, "the second use within a minute is not stored");
+
+    assert_eq!(bot.wait_for_close().await, 4205);
+    assert!(is_token_refused(&server, &token.token).await);
+    assert_eq!(status_with_key(&server, key.trim()).await, 401);
+    assert_eq!(sign_in_with_key(&server, key.trim()).await, Err(KEY_REFUSED.into()));
+}

@@ -19,6 +19,7 @@ mod lost_keys;
 mod metrics_and_logs;
 mod open_conversation_limit;
 mod operator_questions;
+mod others_conversations;
 mod outgoing_mail;
 mod page_input;
 mod proof_of_work;

@@ -46,7 +46,7 @@ async fn revoked_agent_is_signed_out_everywhere() {
     let supervisor_email = server.supervisor_account().email;
     let document = format!(
         "title: x\nqueues: [{{ name: general }}]\nagents:\n  - {{ email: {email}, name: Alex, \
-         disabled: true }}\n  - {{ email: {supervisor_email}, name: Sam, role: supervisor }}\n"
+         disabled: true }}\n  - {{ email: {supervisor_email}, name: Sam, role: administrator }}\n"
     );
     server.replace_document(&document);
     assert_eq!(agent.wait_for_close().await, SIGNED_OUT_CLOSE_CODE);

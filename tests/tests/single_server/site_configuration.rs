@@ -143,6 +143,6 @@ async fn invalid_configuration_is_refused_with_its_line() {
     );
 
     assert!(
-        server.try_ctl(&server.agent_account(0), &arguments).unwrap_err().contains("supervisor")
+        server.try_ctl(&server.agent_account(0), &arguments).unwrap_err().contains("administrator")
     );
 }

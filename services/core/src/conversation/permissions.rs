@@ -21,7 +21,7 @@ impl Conversation {
             return false;
         }
         match principal.role {
-            UserRole::Supervisor => true,
+            UserRole::Supervisor | UserRole::Administrator => true,
             UserRole::Visitor => principal.id == self.visitor.id,
             UserRole::Agent => {
                 let is = |p: &Participant| p.id == principal.id;
@@ -41,7 +41,7 @@ impl Conversation {
             return Err(CommandError::NotFound);
         }
         let is_visitor = principal.role == UserRole::Visitor;
-        let is_supervisor = principal.role == UserRole::Supervisor;
+        let is_supervisor = principal.role.may_supervise();
         match command {
             Command::Start(_)
             | Command::Reopen

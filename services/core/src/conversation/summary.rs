@@ -134,6 +134,13 @@ impl Conversation {
 }
 
 impl ConversationSummary {
+    /// The present and the last agent, the guests, and those who are invited or mentioned.
+    pub(crate) fn involved_agents(&self) -> impl Iterator<Item = AgentId> {
+        let asked = self.attention_requests.iter().map(|request| request.agent);
+        let present = self.last_agent.iter().chain(self.phase.assigned_or_offered_agent());
+        present.chain(&self.guests).filter_map(Participant::agent_id).chain(asked)
+    }
+
     /// For receivers that do not need the attributes, which may be most of a summary's bytes.
     pub fn without_attributes(mut self) -> Self {
         self.ticket.fields.clear();

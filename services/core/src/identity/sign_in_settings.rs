@@ -9,7 +9,7 @@ use base64::engine::general_purpose::STANDARD;
 use derive_more::Display;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// Every JWT is checked against all of them, so they are few.
@@ -30,8 +30,8 @@ pub struct SignInSettings {
 
 impl SignInSettings {
     pub fn api_key_revocations(&self) -> ApiKeyRevocations {
-        let valid_ids = self.api_keys.iter().map(|key| key.id).collect();
-        ApiKeyRevocations { last_id: self.last_api_key_id, valid_ids }
+        let expiries = self.api_keys.iter().map(|key| (key.id, key.expires_at)).collect();
+        ApiKeyRevocations { last_id: self.last_api_key_id, expiries }
     }
 }
 
@@ -106,6 +106,7 @@ pub struct ApiKeyRecord {
     /// SHA-256 of the key's secret part. That is random, so a slow hash would add nothing.
     pub key_hash: [u8; 32],
     pub created_at: Timestamp,
+    pub expires_at: Option<Timestamp>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -140,12 +141,16 @@ pub struct ApiKeyId(pub u32);
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ApiKeyRevocations {
     last_id: ApiKeyId,
-    valid_ids: BTreeSet<ApiKeyId>,
+    expiries: BTreeMap<ApiKeyId, Option<Timestamp>>,
 }
 
 impl ApiKeyRevocations {
-    pub fn is_revoked(&self, id: ApiKeyId) -> bool {
-        id <= self.last_id && !self.valid_ids.contains(&id)
+    /// An expired key counts as revoked.
+    pub fn is_revoked(&self, id: ApiKeyId, now: Timestamp) -> bool {
+        match self.expiries.get(&id) {
+            Some(expires_at) => expires_at.is_some_and(|end| end <= now),
+            None => id <= self.last_id,
+        }
     }
 }
 
@@ -174,8 +179,8 @@ mod tests {
     #[test]
     fn key_that_is_newer_than_the_list_is_not_revoked() {
         let revocations =
-            ApiKeyRevocations { last_id: ApiKeyId(3), valid_ids: [ApiKeyId(2)].into() };
-        let revoked = [1, 2, 3, 4].map(|id| revocations.is_revoked(ApiKeyId(id)));
+            ApiKeyRevocations { last_id: ApiKeyId(3), expiries: [(ApiKeyId(2), None)].into() };
+        let revoked = [1, 2, 3, 4].map(|id| revocations.is_revoked(ApiKeyId(id), Timestamp::ZERO));
         assert_eq!(revoked, [true, false, true, false]);
     }
 }

@@ -5,7 +5,6 @@ use super::term::{Mark, Term, TermKind};
 use super::tokenizer::{MinPrefixChars, for_each_indexed_word, is_address_text};
 use crate::conversation::{ConversationSummary, EMAIL_ATTRIBUTE, Event, EventBody};
 use crate::ids::{AgentId, ConversationId, QueueId, SiteId};
-use crate::principal::Participant;
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -112,9 +111,10 @@ impl<'s> EntryTerms<'s> {
         summary.tags.iter().for_each(|tag| self.add_tag(tag));
         self.add_queue(&summary.queue);
         self.add_state(SearchedState::of_phase(&summary.phase));
-        let asked = summary.attention_requests.iter().map(|request| request.agent);
-        let present = summary.last_agent.iter().chain(summary.phase.assigned_or_offered_agent());
-        for agent in present.chain(&summary.guests).filter_map(Participant::agent_id).chain(asked) {
+        if !summary.phase.is_live() {
+            self.add_fact(TermKind::ReadableInQueue, summary.queue.as_str());
+        }
+        for agent in summary.involved_agents() {
             self.add_fact(TermKind::Reader, agent.as_bytes());
         }
     }

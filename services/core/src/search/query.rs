@@ -5,7 +5,8 @@ use super::term::{Mark, Term, TermKind};
 use super::tokenizer::{is_address_text, searched_words};
 use crate::conversation::ConversationPhase;
 use crate::ids::{AgentId, QueueId, SiteId, VisitorId};
-use crate::principal::{Principal, UserRole};
+use crate::principal::Principal;
+use crate::site::queue_limit::ReadableQueues;
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -113,12 +114,16 @@ impl IndexQuery {
 
     /// Keeps what this member of the staff may read, by the state at the time of indexing.
     #[must_use]
-    pub fn readable_by(mut self, reader: &Principal) -> Self {
-        if reader.role != UserRole::Supervisor {
-            self.reader_terms = vec![
-                Term::of_mark(&self.site, Mark::ReadableByAllAgents),
-                Term::of_value(&self.site, TermKind::Reader, reader.id.as_bytes()),
-            ];
+    pub fn readable_by(mut self, reader: &Principal, queues: &ReadableQueues) -> Self {
+        if !reader.role.may_supervise() {
+            let (site, terms) = (&self.site, &mut self.reader_terms);
+            let in_queue =
+                |q: &QueueId| Term::of_value(site, TermKind::ReadableInQueue, q.as_str());
+            terms.extend(queues.0.iter().map(in_queue));
+            terms.extend(
+                queues.0.is_empty().then(|| Term::of_mark(site, Mark::ReadableByAllAgents)),
+            );
+            terms.push(Term::of_value(site, TermKind::Reader, reader.id.as_bytes()));
         }
         self
     }

@@ -28,6 +28,8 @@ pub(super) enum TermKind {
     Reference = 10,
     /// See `Mark`.
     Mark = 11,
+    /// The queue of a closed or parked conversation.
+    ReadableInQueue = 12,
 }
 
 /// A fact without a value.

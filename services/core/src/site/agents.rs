@@ -12,7 +12,7 @@ use crate::principal::UserRole;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The account of an agent, a supervisor or a bot.
+/// The account of a member of the staff or of a bot.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(title = "Agent", extend("x-key" = "email"))]
 pub struct AgentSettings {
@@ -22,7 +22,7 @@ pub struct AgentSettings {
     /// The name that visitors and colleagues see.
     #[schemars(transform = Format::DisplayName)]
     pub name: String,
-    /// A supervisor may also watch conversations and change settings.
+    /// A supervisor also sees all conversations and reports. An administrator also manages the site.
     #[serde(default)]
     pub role: StaffRole,
     /// In slots. A conversation takes the `slots_per_chat` of its queue.
@@ -57,6 +57,17 @@ pub enum StaffRole {
     #[default]
     Agent,
     Supervisor,
+    Administrator,
+}
+
+impl From<StaffRole> for UserRole {
+    fn from(role: StaffRole) -> Self {
+        match role {
+            StaffRole::Agent => Self::Agent,
+            StaffRole::Supervisor => Self::Supervisor,
+            StaffRole::Administrator => Self::Administrator,
+        }
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -91,7 +102,11 @@ impl From<&AgentAccount> for AgentSettings {
         Self {
             email: account.email.clone(),
             name: profile.name.to_string(),
-            role: if profile.supervisor { StaffRole::Supervisor } else { StaffRole::Agent },
+            role: match account.role {
+                UserRole::Administrator => StaffRole::Administrator,
+                UserRole::Supervisor => StaffRole::Supervisor,
+                UserRole::Agent | UserRole::Visitor => StaffRole::Agent,
+            },
             capacity: profile.capacity,
             queues: profile.queues.iter().map(served_queue).collect(),
             skills: profile.skills.clone(),
@@ -104,7 +119,7 @@ impl From<&AgentAccount> for AgentSettings {
 
 impl AgentSettings {
     pub fn to_account(&self, site: &SiteId, id: AgentId, token_generation: u32) -> AgentAccount {
-        let supervisor = self.role == StaffRole::Supervisor;
+        let role = UserRole::from(self.role);
         let queue_limits = self.queues.iter().filter_map(|queue| match queue {
             ServedQueue::WithLimit { name, max } => Some((name.clone(), *max)),
             ServedQueue::Name(_) => None,
@@ -113,7 +128,7 @@ impl AgentSettings {
             name: self.name.as_str().into(),
             capacity: self.capacity,
             queues: self.queues.iter().map(|queue| queue.queue_name().clone()).collect(),
-            supervisor,
+            supervisor: role.may_supervise(),
             bot: self.bot,
             skills: self.skills.clone(),
             languages: self.languages.clone(),
@@ -123,7 +138,7 @@ impl AgentSettings {
             id,
             site: site.clone(),
             email: self.email.clone(),
-            role: if supervisor { UserRole::Supervisor } else { UserRole::Agent },
+            role,
             profile,
             disabled: self.disabled,
             token_generation,

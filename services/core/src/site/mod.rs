@@ -8,6 +8,7 @@ pub mod language;
 pub mod opening_hours;
 pub mod privacy;
 mod queue;
+pub mod queue_limit;
 pub mod schema;
 pub mod widget;
 
@@ -156,14 +157,14 @@ impl SiteConfig {
     }
 }
 
-/// The account of an agent or supervisor, without the password.
+/// The account of a member of the staff, without the password.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AgentAccount {
     pub id: AgentId,
     pub site: SiteId,
     /// In lower case, and unique within the site.
     pub email: String,
-    /// `Agent` or `Supervisor`.
+    /// Never `Visitor`.
     pub role: UserRole,
     pub profile: AgentProfile,
     /// A disabled account cannot sign in, and its tokens are refused.

@@ -24,6 +24,9 @@ pub struct PrivacySettings {
     /// Kinds of files that may be uploaded, such as `pdf`. Every kind if absent.
     #[schemars(length(min = 1, max = 64), transform = Format::FileExtension)]
     pub file_extensions: Vec<String>,
+    /// Agents and bots read others' closed and parked conversations only in the queues that they
+    /// serve.
+    pub limit_agents_to_own_queues: bool,
 }
 
 impl PrivacySettings {

@@ -3,12 +3,13 @@
 use crate::CourierContext;
 use crate::context::store_error_to_api_error;
 use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_core::ids::{AgentId, ConversationId, Seq};
 use frontdesk_core::principal::{Audience, Principal};
 use frontdesk_core::search::{
     ExcerptFinder, ExcerptPart, IndexPosition, IndexQuery, VisitorAddress, searchable_text,
     visitor_addresses,
 };
+use frontdesk_core::site::queue_limit::ReadableQueues;
 use frontdesk_proto::convert::{
     event_from_proto, participant_to_proto, summary_to_conversation_state,
 };
@@ -38,15 +39,27 @@ impl FoundPage {
 pub(super) struct HitReader<'r> {
     pub(super) context: &'r CourierContext,
     pub(super) reader: &'r Principal,
+    queues: ReadableQueues,
 }
 
-impl HitReader<'_> {
+impl<'r> HitReader<'r> {
+    pub(super) async fn for_reader(
+        context: &'r CourierContext,
+        reader: &'r Principal,
+    ) -> Result<Self, ApiError> {
+        let site = context.desk.find_site_config(&reader.site).await?;
+        let account =
+            context.desk.find_agent_account(&reader.site, AgentId::from_uuid(reader.id)).await?;
+        let (site, account) = site.zip(account).ok_or(ApiError::NotFound("account".into()))?;
+        Ok(Self { context, reader, queues: ReadableQueues::of_account(&site, &account) })
+    }
+
     pub(super) async fn find_matches(
         &self,
         query: IndexQuery,
         limit: u32,
     ) -> Result<Vec<IndexMatch>, ApiError> {
-        let query = query.readable_by(self.reader);
+        let query = query.readable_by(self.reader, &self.queues);
         self.context
             .store
             .search_index()
@@ -79,6 +92,7 @@ impl HitReader<'_> {
     ) -> Result<Option<ConversationSummary>, ApiError> {
         let reader = Some(self.reader.clone());
         match self.context.sessions.read_conversation_summary(conversation, reader).await {
+            Ok(summary) if !self.queues.allow_reading(self.reader, &summary) => Ok(None),
             Ok(summary) => Ok(Some(summary).filter(|summary| !summary.erased)),
             Err(ApiError::NotFound(_)) => Ok(None),
             Err(error) => Err(error),

@@ -50,7 +50,7 @@ impl Search for SearchService {
         page: SearchPageRequest,
     ) -> Result<v1::SearchConversationsResponse, ApiError> {
         let incomplete = self.indexer.is_index_incomplete(&reader.site).await?;
-        let hit_reader = HitReader { context: &self.context, reader };
+        let hit_reader = HitReader::for_reader(&self.context, reader).await?;
         let query = IndexQuery::from_filter(&reader.site, &filter);
         let found = hit_reader.find_page(query, page).await?;
         let hits = hit_reader.build_hits(&found.summaries, &filter.text).await?;
@@ -68,7 +68,7 @@ impl Search for SearchService {
         page: SearchPageRequest,
     ) -> Result<v1::ListCustomersResponse, ApiError> {
         let incomplete = self.indexer.is_index_incomplete(&reader.site).await?;
-        let hit_reader = HitReader { context: &self.context, reader };
+        let hit_reader = HitReader::for_reader(&self.context, reader).await?;
         let list = customers::list_customers(&hit_reader, name, page).await?;
         Ok(v1::ListCustomersResponse { incomplete, ..list })
     }
@@ -81,7 +81,7 @@ impl Search for SearchService {
         page: SearchPageRequest,
     ) -> Result<v1::GetCustomerResponse, ApiError> {
         let incomplete = self.indexer.is_index_incomplete(&reader.site).await?;
-        let hit_reader = HitReader { context: &self.context, reader };
+        let hit_reader = HitReader::for_reader(&self.context, reader).await?;
         let customer = customers::read_customer(&hit_reader, visitor, conversation, page).await?;
         Ok(v1::GetCustomerResponse { incomplete, ..customer })
     }

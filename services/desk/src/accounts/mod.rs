@@ -28,7 +28,7 @@ pub struct NewAgent {
     pub site: SiteId,
     /// Unique within the site, ignoring case.
     pub email: String,
-    /// `Agent` or `Supervisor`. Both can handle chats.
+    /// Never `Visitor`. All other roles can handle chats.
     pub role: UserRole,
     /// Name, capacity and queues. Its `supervisor` flag is ignored; `role` decides.
     pub profile: AgentProfile,
@@ -66,7 +66,7 @@ impl DeskService {
             profile: AgentProfile {
                 name: validate::normalize_name(&new.profile.name)?.into(),
                 capacity: validate::check_agent_capacity(new.profile.capacity)?,
-                supervisor: new.role == UserRole::Supervisor,
+                supervisor: new.role.may_supervise(),
                 ..new.profile
             },
             site: new.site,

@@ -3,7 +3,7 @@ CREATE TABLE accounts (
     id uuid PRIMARY KEY,
     site text NOT NULL REFERENCES sites (id),
     email text NOT NULL,
-    role text NOT NULL CHECK (role IN ('agent', 'supervisor')),
+    role text NOT NULL CHECK (role IN ('agent', 'supervisor', 'administrator')),
     profile text NOT NULL,
     disabled boolean NOT NULL,
     password_hash text NOT NULL,

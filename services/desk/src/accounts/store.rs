@@ -70,12 +70,13 @@ impl DeskStore {
         confirm_if_unanswered(added, is_stored).await
     }
 
+    #[cfg(test)]
     pub(crate) async fn change_account(&self, account: AgentAccount) -> StoreResult<()> {
         let update = change_accounts_statement(&account.site, std::slice::from_ref(&account));
         self.execute(update.or_missing("account")).await
     }
 
-    /// Replaces only the name. It can therefore not undo a supervisor's change that was stored
+    /// Replaces only the name. It can therefore not undo an administrator's change that was stored
     /// after `account` was read.
     pub(crate) async fn change_account_name(&self, account: AgentAccount) -> StoreResult<()> {
         let update = sql!(

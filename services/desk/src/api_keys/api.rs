@@ -12,7 +12,7 @@ use frontdesk_core::ids::AgentId;
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::presence::limits::MAX_CAPACITY;
 use frontdesk_core::principal::{Participant, UserRole};
-use frontdesk_proto::convert::{participant_to_proto, timestamp_to_proto};
+use frontdesk_proto::convert::{participant_to_proto, timestamp_from_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
 use frontdesk_rpc::convert::{scope_from_proto, scope_to_proto};
 use frontdesk_rpc::{API_KEY_PREFIX, AgentAccount, ApiError, encode_hex, hash_secret};
@@ -34,6 +34,11 @@ async fn create_api_key(
     request: v1::CreateApiKeyRequest,
 ) -> Result<v1::CreateApiKeyResponse, DeskError> {
     let scopes = parse_scopes(&request)?;
+    let expires_at =
+        request.expires_at.as_ref().map(|at| timestamp_from_proto(at).unwrap_or_default());
+    if expires_at.is_some_and(|at| at <= call.author.at) {
+        return Err(ApiError::invalid_field("expires_at", "must be in the future").into());
+    }
     let bot = find_or_create_bot(&call, &request).await?;
     if !bot.profile.bot {
         let email = &bot.email;
@@ -44,10 +49,21 @@ async fn create_api_key(
     let secret = encode_hex(&call.random_bytes[..KEY_SECRET_BYTES]);
     let (key_hash, created_at) = (hash_secret(&secret), call.author.at);
     let key = call.desk.change_sign_in_settings(call.site(), |settings| {
-        let new_key =
-            |id| ApiKeyRecord { id, bot: bot.id, scopes: scopes.clone(), key_hash, created_at };
+        let new_key = |id| ApiKeyRecord {
+            id,
+            bot: bot.id,
+            scopes: scopes.clone(),
+            key_hash,
+            created_at,
+            expires_at,
+        };
         let key = add_key(settings, new_key)?;
-        let details = json!({ "email": bot.email, "key_id": key.id, "scopes": key.scopes });
+        let details = json!({
+            "email": bot.email,
+            "key_id": key.id,
+            "scopes": key.scopes,
+            "expires_at": request.expires_at,
+        });
         Ok((key, call.audit_entry(bot.id, details)?))
     });
     let key = key.await?;
@@ -63,8 +79,11 @@ async fn list_api_keys(
 ) -> Result<v1::ListApiKeysResponse, DeskError> {
     let keys = call.desk.load_sign_in_settings(call.site()).await?.api_keys;
     let accounts = call.desk.store.list_accounts(call.site()).await?;
+    let uses = call.desk.store.list_key_uses(call.site()).await?;
     let with_bot = |key: &ApiKeyRecord| {
-        Some(api_key_to_proto(key, accounts.iter().find(|account| account.id == key.bot)?))
+        let bot = accounts.iter().find(|account| account.id == key.bot)?;
+        let last_used_at = uses.get(&key.id).copied().map(timestamp_to_proto);
+        Some(v1::ApiKey { last_used_at, ..api_key_to_proto(key, bot) })
     };
     Ok(v1::ListApiKeysResponse { keys: keys.iter().filter_map(with_bot).collect() })
 }
@@ -83,6 +102,7 @@ async fn revoke_api_key(
         Ok(((), call.audit_entry(bot.id, json!({ "email": bot.email, "key_id": key.id }))?))
     });
     revocation.await?;
+    call.desk.store.remove_key_use(call.site(), key.id).await?;
     Ok(api_key_to_proto(&key, &bot))
 }
 
@@ -150,5 +170,7 @@ fn api_key_to_proto(key: &ApiKeyRecord, bot: &AgentAccount) -> v1::ApiKey {
         email: bot.email.clone(),
         scopes: key.scopes.iter().map(|scope| scope_to_proto(*scope).into()).collect(),
         created_at: Some(timestamp_to_proto(key.created_at)),
+        expires_at: key.expires_at.map(timestamp_to_proto),
+        last_used_at: None,
     }
 }

@@ -52,6 +52,7 @@ fn audit_entry_to_proto(entry: AuditEntry) -> v1::AuditEntry {
         id: entry.id.to_string(),
         at: Some(timestamp_to_proto(at)),
         actor: Some(participant_to_proto(&actor.to_participant())),
+        actor_role: role.as_str().into(),
         action: entry.action.to_string(),
         subject: entry.subject,
         details: entry.details,

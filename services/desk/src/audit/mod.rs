@@ -50,6 +50,15 @@ pub(crate) fn config_change_audit_entry(
     version: u64,
     changes: &[String],
 ) -> AuditEntry {
+    let mut changes = changes.to_vec();
+    if changes.iter().map(String::len).sum::<usize>() > MAX_CHANGE_LINES_BYTES {
+        // A long list of other changes must not hide new access.
+        changes.sort_by_key(|line| match line.split(' ').nth(1) {
+            Some("webhook") => 0,
+            Some("agent") if line.contains(": role ") && !line.ends_with(" agent") => 1,
+            _ => 2,
+        });
+    }
     let mut bytes = 0;
     let shown = changes.iter().take_while(|line| {
         bytes += line.len();
@@ -155,7 +164,7 @@ pub(crate) fn provider_change_audit_entry(
 ) -> AuditEntry {
     let author = author_without_account(
         PROVIDER_AUTHOR_NAME,
-        UserRole::Supervisor,
+        UserRole::Administrator,
         &origin_of_provider_sign_in(sign_in),
     );
     let entry = site_change_audit_entry(&sign_in.site, action, author, &details);
@@ -203,7 +212,7 @@ mod tests {
             at: Timestamp::from_millis(at),
             id: AgentId::from_uuid(Uuid::from_u128(7)),
             name: "Sue".into(),
-            role: UserRole::Supervisor,
+            role: UserRole::Administrator,
             network_address: "192.0.2.1".into(),
         }
     }

@@ -1,11 +1,11 @@
--- Actions of supervisors and administrators. Entries are never changed or removed.
+-- Actions of the staff and of operators. Entries are never changed or removed.
 CREATE TABLE audit (
     id uuid PRIMARY KEY,
     site text NOT NULL REFERENCES sites (id),
     at bigint NOT NULL,
     actor uuid NOT NULL,
     actor_name text NOT NULL,
-    actor_role text NOT NULL CHECK (actor_role IN ('agent', 'supervisor')),
+    actor_role text NOT NULL CHECK (actor_role IN ('agent', 'supervisor', 'administrator')),
     network_address text NOT NULL,
     action text NOT NULL,
     subject text NOT NULL,

@@ -14,7 +14,7 @@ use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::limits::visitor_block::{
     BLOCK_DURATIONS, MAX_BLOCK_REASON_BYTES, VisitorBlockDetails, VisitorBlockRecord,
 };
-use frontdesk_core::principal::{Origin, Principal, UserRole};
+use frontdesk_core::principal::{Origin, Principal};
 use frontdesk_core::time::Millis;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
@@ -126,7 +126,7 @@ fn may_block_visitor(caller: &Principal, summary: &ConversationSummary) -> bool 
         }
         ConversationPhase::Waiting | ConversationPhase::Offered(_) => None,
     };
-    caller.role == UserRole::Supervisor || agent.is_some_and(|agent| agent.id == caller.id)
+    caller.role.may_supervise() || agent.is_some_and(|agent| agent.id == caller.id)
 }
 
 fn check_reason_and_duration(

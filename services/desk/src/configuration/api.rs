@@ -98,6 +98,7 @@ mod tests {
             ..Default::default()
         };
         let accounts = "{ email: off@a.example, name: A, disabled: true }, \
+                        { email: lead@a.example, name: A, role: supervisor }, \
                         { email: bot@a.example, name: A, bot: true }";
         api.call(listing(accounts)).await.unwrap();
         for (agent, is_refused) in [
@@ -106,12 +107,34 @@ mod tests {
             ("email: off@a.example, disabled: false", true),
             ("email: bot@a.example, bot: false", true),
             ("email: agent@demo.example, role: supervisor", true),
+            ("email: lead@a.example, role: administrator", true),
             ("email: agent@demo.example, disabled: true", false),
         ] {
             let request = listing(&format!("{{ name: A, {agent} }}"));
             let refusal = api.call_with(request, |call| call.caller.is_bot = true).await.err();
             let is_forbidden = refusal.map(|error| matches!(error, ApiError::Forbidden(_)));
             assert_eq!(is_forbidden, is_refused.then_some(true), "{agent}");
+        }
+    }
+
+    #[tokio::test]
+    async fn api_key_opens_no_way_to_conversations() {
+        let api = TestApi::start().await;
+        let applying = |text: &str| v1::ApplyConfigurationRequest {
+            document: text.into(),
+            ..Default::default()
+        };
+        let by_key = |text: &str| api.call_with(applying(text), |call| call.caller.is_bot = true);
+        by_key("webhooks: [{ name: crm, url: 'https://a' }]").await.unwrap();
+        let secret = v1::CreateWebhookSecretRequest { name: "crm".into(), ..Default::default() };
+        api.call(secret).await.unwrap();
+        by_key("limit_agents_to_own_queues: true").await.unwrap();
+        for document in [
+            "webhooks: [{ name: crm, url: 'https://b' }]",
+            "limit_agents_to_own_queues: false",
+            &format!("identity: {{ public_keys: ['{}='] }}", "A".repeat(43)),
+        ] {
+            assert!(matches!(by_key(document).await, Err(ApiError::Forbidden(_))), "{document}");
         }
     }
 }

@@ -16,7 +16,6 @@ use crate::error::DeskError;
 use crate::service::DeskService;
 use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::principal::UserRole;
 use frontdesk_core::site::SiteDocument;
 use frontdesk_rpc::{AgentAccount, ApiError, Clock as _, SiteConfig, SystemClock};
 use frontdesk_store::desk::Versioned;
@@ -64,6 +63,7 @@ impl DeskService {
             };
             if options.is_by_api_key {
                 refuse_wider_access(&plan, &current.accounts)?;
+                refuse_new_readers(&plan.site, &current.site.value)?;
             }
             result.change_lines.clone_from(&plan.change_lines);
             let Some(author) = author.as_ref().filter(|_| !plan.change_lines.is_empty()) else {
@@ -153,7 +153,7 @@ fn refuse_wider_access(plan: &PlannedChange, accounts: &[AgentAccount]) -> Resul
         old_accounts.get(&new.email).is_none_or(|old| {
             old.disabled && !new.disabled
                 || old.profile.bot && !new.profile.bot
-                || old.role != new.role && new.role == UserRole::Supervisor
+                || old.role < new.role
         })
     };
     match plan.new_accounts.iter().chain(&plan.changed_accounts).find(gains_access) {
@@ -162,6 +162,22 @@ fn refuse_wider_access(plan: &PlannedChange, accounts: &[AgentAccount]) -> Resul
             "an API key may not create, enable or promote the account {email}"
         ))),
     }
+}
+
+/// These settings would let a key read conversations. A new webhook sends nothing until an
+/// administrator creates its secret.
+fn refuse_new_readers(new: &SiteConfig, old: &SiteConfig) -> Result<(), ApiError> {
+    let mut sending = new.webhooks.iter().filter(|hook| hook.secrets.oldest_created_at().is_some());
+    let change = if sending.any(|hook| !old.webhooks.contains(hook)) {
+        "change a webhook that has a secret"
+    } else if new.identity.public_keys.iter().any(|key| !old.identity.public_keys.contains(key)) {
+        "add a public key for customers"
+    } else if old.privacy.limit_agents_to_own_queues && !new.privacy.limit_agents_to_own_queues {
+        "turn off limit_agents_to_own_queues"
+    } else {
+        return Ok(());
+    };
+    Err(ApiError::Forbidden(format!("an API key may not {change}")))
 }
 
 fn check_text(

@@ -2,6 +2,7 @@
 
 use super::item_kind_and_key;
 use frontdesk_core::site::schema::SITE_SCHEMA;
+use frontdesk_core::webhooks::parse_webhook_url;
 use serde_json::Value;
 use std::collections::{BTreeSet, HashMap};
 
@@ -34,7 +35,10 @@ fn describe_items(lines: &mut Vec<String>, section: &str, versions: [&Value; 2],
     let mut new_order = Vec::new();
     for (name, item) in now {
         let Some(old) = unmatched.remove(name) else {
-            lines.push(format!("+ {kind} {name}"));
+            lines.push(format!(
+                "+ {kind} {name}{}",
+                describe_access(section, item, &schema["items"])
+            ));
             continue;
         };
         describe_fields(lines, &format!("{kind} {name}"), "", [old, item], &schema["items"]);
@@ -46,6 +50,21 @@ fn describe_items(lines: &mut Vec<String>, section: &str, versions: [&Value; 2],
     if old_order != new_order {
         let [old, new] = [old_order, new_order].map(|names| names.join(", "));
         lines.push(format!("~ {section}: order {old} -> {new}"));
+    }
+}
+
+/// The access that a new item gives. The path of a webhook is left out, because it may be a secret.
+fn describe_access(section: &str, item: &Value, schema: &Value) -> String {
+    let field =
+        |name: &str| show_value(item.get(name).unwrap_or(&schema["properties"][name]["default"]));
+    match section {
+        "agents" => format!(": role {}", field("role")),
+        "webhooks" => {
+            let url = parse_webhook_url(&field("url"));
+            let host = url.as_ref().map_or("", |url| url.authority());
+            format!(": host {host}, audience {}", field("audience"))
+        }
+        _ => String::new(),
     }
 }
 

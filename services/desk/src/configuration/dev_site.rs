@@ -25,13 +25,13 @@ const DEV_ACCOUNT_CAPACITY: u32 = 4;
 
 /// The part of the e-mail address before `@`, the name and the role.
 const DEV_ACCOUNTS: [(&str, &str, UserRole); 2] =
-    [("agent", "Alex", UserRole::Agent), ("supervisor", "Sam", UserRole::Supervisor)];
+    [("agent", "Alex", UserRole::Agent), ("supervisor", "Sam", UserRole::Administrator)];
 
 /// The site and the accounts to sign in with.
 #[derive(Debug, Clone)]
 pub struct DevSite {
     pub site: Arc<SiteConfig>,
-    /// The first agent, then the first supervisor.
+    /// The first agent, then the administrator.
     pub accounts: Vec<DevAccount>,
 }
 

@@ -1,4 +1,5 @@
-//! Checks searches for conversations and customers. The courier's index answers them.
+//! Checks searches for conversations and customers. The courier's index answers them. The audit log
+//! gets the ids of the results. It must never get the searched words, which may be personal data.
 
 use crate::api::parse_optional;
 use crate::api::{Call, Handlers};
@@ -8,6 +9,7 @@ use frontdesk_core::tickets::ConversationReference;
 use frontdesk_proto::convert::timestamp_from_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, SearchPageRequest, resolve_page_limit};
+use serde_json::{Value, json};
 
 const DEFAULT_PAGE_LIMIT: u32 = 25;
 const MAX_PAGE_LIMIT: u32 = 100;
@@ -24,7 +26,10 @@ async fn search_conversations(
     request: v1::SearchConversationsRequest,
 ) -> Result<v1::SearchConversationsResponse, DeskError> {
     let page = parse_page(request.page_size, &request.page_token)?;
-    Ok(call.courier.search.search_conversations(&call.caller, parse_filter(request)?, page).await?)
+    let filter = parse_filter(request)?;
+    let found = call.courier.search.search_conversations(&call.caller, filter, page).await?;
+    call.audit(call.site(), audit_details_of_hits(&found.hits)).await?;
+    Ok(found)
 }
 
 async fn list_customers(
@@ -33,7 +38,10 @@ async fn list_customers(
 ) -> Result<v1::ListCustomersResponse, DeskError> {
     let page = parse_page(request.page_size, &request.page_token)?;
     let name = check_text("name", request.name)?;
-    Ok(call.courier.search.list_customers(&call.caller, name, page).await?)
+    let found = call.courier.search.list_customers(&call.caller, name, page).await?;
+    let visitors: Vec<_> = found.customers.iter().map(|customer| &customer.visitor_id).collect();
+    call.audit(call.site(), json!({ "visitors": visitors })).await?;
+    Ok(found)
 }
 
 async fn get_customer(
@@ -43,7 +51,21 @@ async fn get_customer(
     let page = parse_page(request.page_size, &request.page_token)?;
     let visitor = request.visitor_id.parse()?;
     let conversation = parse_optional("conversation_id", &request.conversation_id)?;
-    Ok(call.courier.search.read_customer(&call.caller, visitor, conversation, page).await?)
+    let found =
+        call.courier.search.read_customer(&call.caller, visitor, conversation, page).await?;
+    // The console asks this for each chat that an agent accepts.
+    let caller = call.caller.id.to_string();
+    let is_own =
+        |hit: &v1::SearchHit| hit.last_agent.as_ref().is_some_and(|agent| agent.id == caller);
+    if found.customer.is_none() || page.after.is_some() || !found.hits.iter().all(is_own) {
+        call.audit(visitor, audit_details_of_hits(&found.hits)).await?;
+    }
+    Ok(found)
+}
+
+fn audit_details_of_hits(hits: &[v1::SearchHit]) -> Value {
+    let conversations = hits.iter().flat_map(|hit| &hit.conversation);
+    json!({ "conversations": conversations.map(|c| &c.conversation_id).collect::<Vec<_>>() })
 }
 
 async fn rebuild_search_index(

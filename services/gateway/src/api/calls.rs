@@ -20,7 +20,7 @@ use frontdesk_core::limits::Resource;
 use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_core::site::images::ImageKey;
 use frontdesk_proto::api_methods::ApiMethod;
-use frontdesk_proto::v1::{Budget, CallRules, Callers};
+use frontdesk_proto::v1::{ApiKeyScope, Budget, CallRules, Callers};
 use frontdesk_rpc::convert::scope_from_proto;
 use frontdesk_rpc::{ApiError, ForwardedCall};
 use prost_reflect::{DynamicMessage, SerializeOptions};
@@ -194,7 +194,7 @@ impl Call {
         });
         let answer = with_deadline(timeout + TIMEOUT_MARGIN, "desk", call).await?.into_result()?;
         // An audited call may have changed what this gateway remembers. Others notice in seconds.
-        if self.method.audit_action.is_some() {
+        if self.method.audit_action.is_some() && self.method.rules.scope() != ApiKeyScope::Read {
             self.images.remove_image(ImageKey::AgentPicture(self.author.id));
             close_revoked_connections_now(self, self.site()).await;
         }
@@ -210,12 +210,12 @@ fn check_access(rules: &CallRules, token: &VerifiedToken) -> Result<(), ApiError
         None if has_key || token.principal.is_bot => return Err(forbidden("no bot may do this")),
         _ => {}
     }
-    match (rules.callers(), token.principal.role) {
-        (Callers::Staff, UserRole::Agent | UserRole::Supervisor) => Ok(()),
-        (Callers::Supervisors, UserRole::Supervisor) => Ok(()),
-        (Callers::Staff, _) => Err(forbidden("only the staff may do this")),
-        _ => Err(forbidden("only a supervisor may do this")),
-    }
+    let (lowest_role, refusal) = match rules.callers() {
+        Callers::Staff => (UserRole::Agent, "only the staff may do this"),
+        Callers::Supervisors => (UserRole::Supervisor, "only a supervisor may do this"),
+        _ => (UserRole::Administrator, "only an administrator may do this"),
+    };
+    if token.principal.role >= lowest_role { Ok(()) } else { Err(forbidden(refusal)) }
 }
 
 fn forbidden(reason: &str) -> ApiError {

@@ -126,8 +126,9 @@ fn describe_request(method: &ApiMethod, operation: &mut Value) {
 fn describe_rules(method: &ApiMethod) -> String {
     let mut text = match method.rules.callers() {
         Callers::Anybody => "This call needs no token.",
-        Callers::Staff => "Agents and supervisors may call.",
-        Callers::Supervisors | Callers::Unspecified => "Supervisors may call.",
+        Callers::Staff => "Agents, supervisors and administrators may call.",
+        Callers::Supervisors => "Supervisors and administrators may call.",
+        Callers::Administrators | Callers::Unspecified => "Administrators may call.",
     }
     .to_owned();
     if let Some(scope) = scope_from_proto(method.rules.scope()) {

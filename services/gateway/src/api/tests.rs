@@ -226,6 +226,7 @@ async fn api_key_works_within_its_scopes_and_wrong_keys_are_limited() {
         scopes: [ApiKeyScope::Configure].into(),
         key_hash: hash_secret("secret"),
         created_at: Timestamp::ZERO,
+        expires_at: None,
     };
     fixture.desk.change_config(|site| site.sign_in.api_keys.push(key));
     for (key, route, status) in [
@@ -266,7 +267,7 @@ async fn expensive_queries_are_limited_per_person_and_site() {
     let fixture = GatewayFixture::start().await;
     let token = fixture.supervisor_token();
     let begin_query = |person| {
-        let person = test_principal(UserRole::Supervisor, person);
+        let person = test_principal(UserRole::Administrator, person);
         let requester = PeerAddress::default().signed_in_requester(&person);
         fixture.gateway.shared.limiter.hold(Resource::ExpensiveQueries, &requester, 1).unwrap()
     };
@@ -303,12 +304,12 @@ async fn open_conversation_is_listed_after_many_closed_ones() {
 async fn stream_ends_and_frees_its_place_when_its_token_expires() {
     let fixture = GatewayFixture::start_with_limit("person_connections", 1).await;
     let (id, lifetime) = (test_supervisor_id().as_uuid(), Millis::from_secs(60));
-    let token = fixture.token_with_lifetime(UserRole::Supervisor, id, lifetime);
+    let token = fixture.token_with_lifetime(UserRole::Administrator, id, lifetime);
     let lines = read_lines(follow_new_conversation(&fixture, &token).await.unwrap(), 61).await;
     assert_eq!(lines[1]["result"]["event"]["seq"], 2);
     assert_eq!(lines[2]["error"]["code"], "ERROR_CODE_UNAUTHENTICATED");
 
-    let token = fixture.token_with_lifetime(UserRole::Supervisor, id, lifetime);
+    let token = fixture.token_with_lifetime(UserRole::Administrator, id, lifetime);
     let _unread = follow_new_conversation(&fixture, &token).await.unwrap();
     sleep(Duration::from_secs(61)).await;
     assert!(follow_new_conversation(&fixture, &fixture.supervisor_token()).await.is_ok());

@@ -73,8 +73,8 @@ pub(crate) async fn sign_in_with_api_key(
     Ok(v1::Token { scopes, ..issue_account_token(shared, &account, &basis)? })
 }
 
-/// Whether the token rests on a revoked key. While `desk` does not answer, the cached configuration
-/// decides, so that bots can reconnect as people can.
+/// Whether the token rests on a revoked or expired key. While `desk` does not answer, the cached
+/// configuration decides, so that bots can reconnect as people can.
 pub(crate) async fn is_api_key_revoked(
     shared: &IdentityState,
     site: &SiteId,
@@ -83,10 +83,12 @@ pub(crate) async fn is_api_key_revoked(
     let Some(id) = basis.api_key_id() else { return Ok(false) };
     let desk = &shared.deps.desk;
     match with_deadline(CALL_DEADLINE, "desk", desk.list_api_key_revocations(site)).await {
-        Ok(revocations) => Ok(revocations.is_revoked(id)),
+        Ok(revocations) => Ok(revocations.is_revoked(id, shared.now())),
         Err(error) if error.is_retryable() => {
             let config = shared.deps.find_site(site).await?;
-            Ok(config.is_none_or(|config| config.sign_in.api_key_revocations().is_revoked(id)))
+            Ok(config.is_none_or(|config| {
+                config.sign_in.api_key_revocations().is_revoked(id, shared.now())
+            }))
         }
         Err(error) => Err(error),
     }

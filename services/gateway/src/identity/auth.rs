@@ -276,7 +276,7 @@ pub(crate) async fn check_not_revoked(
         .filter(|account| account_accepts_token(account, principal, *generation))
         .ok_or_else(|| ApiError::Unauthenticated("the account has been signed out".into()))?;
     if is_api_key_revoked(shared, &principal.site, basis).await? {
-        return Err(ApiError::Unauthenticated("the API key was revoked".into()));
+        return Err(ApiError::Unauthenticated("the API key is revoked or expired".into()));
     }
     Ok(principal_of_account(&account))
 }

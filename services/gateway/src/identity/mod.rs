@@ -11,6 +11,7 @@ pub(crate) mod identity_token;
 pub(crate) mod oidc;
 pub(crate) mod page_origins;
 pub(crate) mod proof_of_work;
+pub(crate) mod queue_limit;
 pub(crate) mod session_basis;
 pub(crate) mod token_lifetimes;
 pub(crate) mod tokens;

@@ -4,9 +4,9 @@
 use crate::admission::file_transfers::{DownloadPlace, PROGRESS_BYTES};
 use crate::admission::http_error::HttpError;
 use crate::admission::peer_address::PeerAddress;
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::audit;
 use crate::identity::http_callers::authenticate_participant;
+use crate::identity::queue_limit::load_readable_summary;
 use crate::live::delivery::history_budget::read_page_within_budget;
 use crate::live::requests::common::history_event_to_push;
 use crate::pages::PagesState;
@@ -76,16 +76,14 @@ pub(crate) async fn serve_transcript(
     let (format, time_zone) = parse_query(query)?;
     let conversation: ConversationId = id.parse()?;
     scope.check_conversation(conversation)?;
-    let call =
-        shared.deps.sessions.read_conversation_summary(conversation, Some(principal.clone()));
-    let summary = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+    let summary = load_readable_summary(&shared.deps, &principal, conversation).await?;
     let requester = peer.signed_in_requester(&principal).with_conversation(conversation);
     let place = DownloadPlace::reserve(&shared, &requester)?;
     audit::record_every_access_unless_own(
         &shared,
         &principal,
         peer,
-        AuditAction::READ_CONVERSATION,
+        AuditAction::DOWNLOAD_TRANSCRIPT,
         &summary,
     )
     .await?;

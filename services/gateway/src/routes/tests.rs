@@ -192,7 +192,7 @@ async fn uploaded_file_is_served_as_a_download() {
     );
     let downloaded = send_get(&fixture, &file, &[("authorization", &supervisor)]).await;
     assert_eq!(downloaded.status, StatusCode::OK);
-    assert_eq!(fixture.desk.audit_entries()[0].action, AuditAction::READ_CONVERSATION);
+    assert_eq!(fixture.desk.audit_entries()[0].action, AuditAction::DOWNLOAD_FILE);
     fixture.refuse_call("record_audit_entry", ApiError::Internal("no log".into()));
     let refused = send_get(&fixture, &file, &[("authorization", &supervisor)]).await;
     assert_eq!(refused.status, StatusCode::SERVICE_UNAVAILABLE);

@@ -5,7 +5,7 @@
 
 mod oidc;
 
-pub use oidc::{OidcSettings, SiteAccessGrant, StaffRole};
+pub use oidc::{OidcSettings, SiteAccessGrant};
 
 use frontdesk_core::limits::LimitSettings;
 use frontdesk_rpc::NetworkRange;

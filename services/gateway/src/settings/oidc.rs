@@ -1,7 +1,7 @@
 //! Settings for signing in with an OpenID provider (`[gateway.oidc]`).
 
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::principal::UserRole;
+use frontdesk_core::site::agents::StaffRole;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
@@ -73,24 +73,6 @@ pub struct SiteAccessGrant {
     /// The claim must have one of these values. Without `claim`, the rule applies to everybody.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub values: Vec<String>,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum StaffRole {
-    /// Answers chats.
-    Agent,
-    /// Sees all conversations of the site.
-    Supervisor,
-}
-
-impl From<StaffRole> for UserRole {
-    fn from(role: StaffRole) -> Self {
-        match role {
-            StaffRole::Agent => Self::Agent,
-            StaffRole::Supervisor => Self::Supervisor,
-        }
-    }
 }
 
 impl OidcSettings {

@@ -163,6 +163,6 @@ impl GatewayFixture {
     }
 
     pub(crate) fn supervisor_token(&self) -> String {
-        self.token_for(UserRole::Supervisor, test_supervisor_id().as_uuid())
+        self.token_for(UserRole::Administrator, test_supervisor_id().as_uuid())
     }
 }

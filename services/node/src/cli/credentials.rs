@@ -25,8 +25,11 @@ pub(crate) enum BotsCommand {
         /// Number of slots of a new bot.
         #[arg(long, default_value_t = 100)]
         capacity: u32,
+        /// Let the key expire after this time, such as 90d. By default, it does not expire.
+        #[arg(long, value_name = "DURATION", value_parser = humantime::parse_duration)]
+        expires_in: Option<Duration>,
     },
-    /// List the API keys.
+    /// List the API keys, with their expiry and last use.
     Keys,
     /// Revoke an API key. Its connections end within seconds, and its tokens are refused.
     Revoke {

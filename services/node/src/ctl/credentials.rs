@@ -5,9 +5,11 @@ use super::table::print_table;
 use super::{ApiClient, CtlError, print_answer};
 use crate::chat::terminal::{enum_value_label, replace_control_characters};
 use crate::cli::{ApiKeyScopeArgument, BotsCommand, IdentityCommand, OutputFormat};
-use frontdesk_proto::convert::{duration_to_proto, timestamp_from_proto};
+use frontdesk_core::time::Millis;
+use frontdesk_proto::convert::{duration_to_proto, timestamp_from_proto, timestamp_to_proto};
 use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_proto::v1::{self, ApiKeyScope};
+use frontdesk_rpc::{Clock as _, SystemClock};
 use std::time::{Duration, SystemTime};
 
 pub(super) async fn run_bots_command(
@@ -16,9 +18,12 @@ pub(super) async fn run_bots_command(
     command: BotsCommand,
 ) -> Result<(), CtlError> {
     match command {
-        BotsCommand::Create { bot, scopes, queues, capacity } => {
+        BotsCommand::Create { bot, scopes, queues, capacity, expires_in } => {
             let scopes = scopes.into_iter().map(|scope| scope_to_proto(scope).into()).collect();
-            let request = v1::CreateApiKeyRequest { bot, scopes, queues, capacity };
+            let lifetime = expires_in
+                .map(|lifetime| Millis::from_secs(lifetime.as_secs().min(u32::MAX.into())));
+            let expires_at = lifetime.map(|time| timestamp_to_proto(SystemClock.now() + time));
+            let request = v1::CreateApiKeyRequest { bot, scopes, queues, capacity, expires_at };
             let answer = api.call(request).await?;
             print_answer(output, &answer, |created| {
                 let key = created.key.as_ref().map(describe_api_key).unwrap_or_default();
@@ -29,7 +34,10 @@ pub(super) async fn run_bots_command(
         BotsCommand::Keys => {
             print_answer(output, &api.call(v1::ListApiKeysRequest {}).await?, |list| {
                 let rows = list.keys.iter().map(api_key_row).collect();
-                print_table(&["ID", "BOT", "E-MAIL", "SCOPES", "CREATED"], rows);
+                print_table(
+                    &["ID", "BOT", "E-MAIL", "SCOPES", "CREATED", "EXPIRES", "LAST USED"],
+                    rows,
+                );
             })
         }
         BotsCommand::Revoke { key_id } => {
@@ -93,6 +101,8 @@ fn api_key_row(key: &v1::ApiKey) -> Vec<String> {
         key.email.clone(),
         scopes.join(","),
         format_time(key.created_at.as_ref()),
+        format_time(key.expires_at.as_ref()),
+        format_time(key.last_used_at.as_ref()),
     ]
 }
 

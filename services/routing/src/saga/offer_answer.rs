@@ -7,7 +7,7 @@ use frontdesk_core::conversation::{
     Command, ConversationPhase, ConversationSummary, MAX_REASON_BYTES, Offer, OfferOutcome,
 };
 use frontdesk_core::ids::{AgentId, ConversationId, OfferId};
-use frontdesk_core::principal::{Principal, UserRole};
+use frontdesk_core::principal::Principal;
 use frontdesk_rpc::ApiError;
 use std::sync::Arc;
 
@@ -219,7 +219,7 @@ fn may_see_conversation(summary: &ConversationSummary, principal: &Principal) ->
     let was_last_agent = summary.last_agent.as_ref().is_some_and(|agent| agent.id == principal.id);
     let is_named =
         summary.phase.assigned_or_offered_agent().is_some_and(|agent| agent.id == principal.id);
-    principal.role == UserRole::Supervisor || was_last_agent || is_named
+    principal.role.may_supervise() || was_last_agent || is_named
 }
 
 fn offer_ended_error() -> ApiError {

@@ -9,7 +9,7 @@ use crate::routed_conversations::HeldCapacity;
 use frontdesk_core::conversation::{Command, ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId};
 use frontdesk_core::presence::AgentQueueLimit;
-use frontdesk_core::principal::{Participant, Principal, UserRole};
+use frontdesk_core::principal::{Participant, Principal};
 use frontdesk_core::time::Millis;
 use frontdesk_rpc::{ApiError, ReserveRequest};
 use frontdesk_telemetry::metric_catalog;
@@ -48,7 +48,7 @@ impl SagaRunner {
         principal: &Principal,
         conversation: ConversationId,
     ) -> Result<(Arc<ConversationSummary>, AgentId), ApiError> {
-        let agent = principal.agent_id().filter(|_| principal.role == UserRole::Supervisor);
+        let agent = principal.agent_id().filter(|_| principal.role.may_supervise());
         let agent =
             agent.ok_or_else(|| ApiError::Forbidden("only a supervisor may do this".into()))?;
         let summary = self.read_summary(conversation).await?;

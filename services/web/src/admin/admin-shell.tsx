@@ -10,7 +10,7 @@ import { MenuIcon } from "./admin-icons";
 import { AdminContext, type AdminStore, describeFailure, useAdmin } from "./admin-store";
 import { focusFirstProblem, SaveBar } from "./document/save-bar";
 import { Button, ConfirmDialog, IconButton } from "./kit";
-import { ADMIN_PAGES, type AdminPage } from "./page-list";
+import { ADMIN_PAGES, type AdminPage, SUPERVISOR_PAGES } from "./page-list";
 import { pageHref, useRoute } from "./routing";
 import { t } from "./texts";
 
@@ -22,10 +22,16 @@ export function AdminShell({ store }: { store: AdminStore }) {
   );
 }
 
+function usePages() {
+  return useAdmin().isAdministrator ? ADMIN_PAGES : SUPERVISOR_PAGES;
+}
+
 function SupervisorShell() {
   const admin = useAdmin();
   const route = useRoute();
-  const page = ADMIN_PAGES.find(({ path }) => path === route.page) ?? ADMIN_PAGES[0];
+  const pages = usePages();
+  const isReady = admin.document.isLoaded || !admin.isAdministrator;
+  const page = pages.find(({ path }) => path === route.page) ?? pages[0];
   const main = useRef<HTMLElement>(null);
   const drawer = useRef<HTMLDialogElement>(null);
   const closeDrawer = () => drawer.current?.close();
@@ -63,7 +69,7 @@ function SupervisorShell() {
             <span class="spinner" /> {describeFailure(admin.refreshError)}
           </p>
         )}
-        {admin.document.isLoaded && page && <page.View key={page.path} rest={route.rest} />}
+        {isReady && page && <page.View key={page.path} rest={route.rest} />}
         {admin.document.isLoaded && <SaveBar pages={ADMIN_PAGES} />}
         <Toast store={admin} />
       </main>
@@ -82,6 +88,7 @@ function SiteName() {
 }
 
 function Navigation({ current, close }: { current: AdminPage | undefined; close?(): void }) {
+  const pages = usePages();
   return (
     <nav class="admin-navigation" aria-label={t("settings")}>
       <div class="admin-navigation-head">
@@ -89,7 +96,7 @@ function Navigation({ current, close }: { current: AdminPage | undefined; close?
         {close && <IconButton Icon={CloseIcon} label={t("closeMenu")} onClick={close} />}
       </div>
       <ul class="admin-page-links">
-        {ADMIN_PAGES.map((page) => (
+        {pages.map((page) => (
           <li key={page.path}>
             <a href={pageHref(page.path)} aria-current={page === current ? "page" : undefined}>
               <page.Icon /> {page.title()}

@@ -6,16 +6,11 @@ import {
   HttpError,
   type MethodName,
 } from "@frontdesk/client/api";
-import {
-  decodeDouble,
-  decodeJson,
-  decodeObject,
-  decodeString,
-  messageDecoder,
-} from "@frontdesk/client/decode";
+import { decodeDouble, decodeObject, messageDecoder } from "@frontdesk/client/decode";
 import { createContext } from "preact";
 import { useContext } from "preact/hooks";
 import type { StaffSession } from "../staff/store/staff-session";
+import { readTokenClaims } from "../staff/store/token-claims";
 import { readStoredJson, removeStoredKey, writeStoredJson } from "../ui/browser-storage";
 import { ObservableStore, useStore } from "../ui/observable-store";
 import { DocumentStore } from "./document/document-store";
@@ -24,14 +19,7 @@ import { t } from "./texts";
 const POLL_INTERVAL_MS = 3_000;
 const TOAST_DURATION_MS = 6_000;
 const HTTP_UNAUTHORIZED = 401;
-const MAX_CLAIMS_LENGTH = 8 * 1024;
 
-const decodeClaims = messageDecoder({
-  sub: decodeString,
-  name: decodeString,
-  site: decodeString,
-  role: decodeString,
-});
 const decodeDraftState = messageDecoder(
   { version: decodeDouble, saved: decodeObject, draft: decodeObject },
   "version",
@@ -39,23 +27,14 @@ const decodeDraftState = messageDecoder(
   "draft",
 );
 
-/** Only for display: the server checks the token with each call. */
-function readTokenClaims(token: string) {
-  try {
-    const binary = atob((token.split(".")[1] ?? "").replaceAll("-", "+").replaceAll("_", "/"));
-    const bytes = Uint8Array.from(binary, (character) => character.charCodeAt(0));
-    return decodeJson(new TextDecoder().decode(bytes), decodeClaims, MAX_CLAIMS_LENGTH) ?? {};
-  } catch {
-    return {};
-  }
-}
-
 export class AdminStore extends ObservableStore {
   readonly session: StaffSession;
   readonly baseUrl: string;
   readonly me: { id: string; name: string };
   readonly site: string;
   readonly isSupervisor: boolean;
+  /** Only an administrator gets the document. */
+  readonly isAdministrator: boolean;
   readonly document: DocumentStore;
   readonly #onSignedOut: (reason: string | undefined) => void;
   readonly #draftKey: string;
@@ -74,6 +53,7 @@ export class AdminStore extends ObservableStore {
     this.me = { id: claims.sub ?? "", name: claims.name ?? "" };
     this.site = claims.site ?? "";
     this.isSupervisor = claims.role !== "agent";
+    this.isAdministrator = claims.role === "administrator";
     this.#onSignedOut = onSignedOut;
     this.#draftKey = `frontdesk:admin:draft:${this.me.id}`;
     this.document = new DocumentStore(
@@ -88,7 +68,7 @@ export class AdminStore extends ObservableStore {
       readStoredJson("sessionStorage", this.#draftKey, decodeDraftState),
     );
     addEventListener("beforeunload", this.#warnOfUnsavedDraft);
-    if (this.isSupervisor) void this.#poll();
+    if (this.isAdministrator) void this.#poll();
   }
 
   /** Rejects with `HttpError`. An expired session leads to the sign-in form. */

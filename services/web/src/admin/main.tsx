@@ -1,4 +1,4 @@
-// The settings pages, on which a supervisor sets up the site.
+// The settings pages, on which an administrator sets up the site.
 
 import "../ui/base.css";
 import "../staff/theme.css";

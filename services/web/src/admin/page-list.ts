@@ -7,6 +7,7 @@ import type { DocumentPath } from "./document/document-path";
 import type { SiteDocument } from "./document/site-document";
 import { HistoryPage } from "./history/history-page";
 import { MailPage } from "./mail/mail-page";
+import { BLOCKS_PAGE } from "./people/blocked-visitors";
 import { PEOPLE_TITLE, PeoplePage } from "./people/people-page";
 import { QueuesPage } from "./queues/queues-page";
 import { REPORTS_PAGE } from "./reports/reports-page";
@@ -74,3 +75,6 @@ export const ADMIN_PAGES: readonly AdminPage[] = [
   WEBHOOKS_PAGE,
   { path: "history", title: () => t("page.history"), Icon: HistoryIcon, View: HistoryPage },
 ];
+
+/** These pages must work without the document. */
+export const SUPERVISOR_PAGES: readonly AdminPage[] = [REPORTS_PAGE, BLOCKS_PAGE];

@@ -151,14 +151,14 @@ function SidebarFooter({ store, showShortcuts }: SidebarProps) {
         onClick={showShortcuts}
       />
       {store.isSupervisor && (
-        <>
-          <a class="icon-button" href="../supervisor/" aria-label={t("board")} title={t("board")}>
-            <BoardIcon />
-          </a>
-          <a class="settings-link" href="../admin/">
-            <SettingsIcon /> {t("settings")}
-          </a>
-        </>
+        <a class="icon-button" href="../supervisor/" aria-label={t("board")} title={t("board")}>
+          <BoardIcon />
+        </a>
+      )}
+      {store.isAdministrator && (
+        <a class="settings-link" href="../admin/">
+          <SettingsIcon /> {t("settings")}
+        </a>
       )}
       <LanguageChooser />
     </div>

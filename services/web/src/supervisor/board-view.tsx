@@ -53,7 +53,7 @@ export function BoardView({ store }: { store: BoardStore }) {
             <span class="spinner" /> {t("reconnecting")}
           </p>
         )}
-        {store.isSupervisor && <StuckWebhooksNotice session={store.session} />}
+        {store.isAdministrator && <StuckWebhooksNotice session={store.session} />}
         <MissedOffersNotice store={store} />
         <OfferCards store={store} />
       </div>
@@ -110,14 +110,14 @@ function BoardHeader({ store }: { store: BoardStore }) {
         {t("console")}
       </a>
       {store.isSupervisor && (
-        <>
-          <a class="secondary" href="../admin/#/reports">
-            {t("reports")}
-          </a>
-          <a class="secondary" href="../admin/">
-            {t("settings")}
-          </a>
-        </>
+        <a class="secondary" href="../admin/#/reports">
+          {t("reports")}
+        </a>
+      )}
+      {store.isAdministrator && (
+        <a class="secondary" href="../admin/">
+          {t("settings")}
+        </a>
       )}
       <LanguageChooser />
       <div class="agent-identity">

@@ -1,4 +1,4 @@
-// Tells a supervisor about webhooks whose deliveries have failed for three days.
+// Tells an administrator about webhooks whose deliveries have failed for three days.
 
 import { useEffect, useState } from "preact/hooks";
 import type { StaffSession } from "../staff/store/staff-session";

@@ -61,7 +61,9 @@ async fn only_readers_of_a_conversation_reach_its_files_and_transcript() {
                 assert_eq!((status, body.replace(id, &missing_id)), (404, missing_body), "{case}");
             }
             if is_supervising && route != UPLOAD {
-                assert_eq!(fixture.read_new_audit_actions().await, ["read_conversation"], "{case}");
+                let action =
+                    if route == DOWNLOAD { "download_file" } else { "download_transcript" };
+                assert_eq!(fixture.read_new_audit_actions().await, [action], "{case}");
             }
         }
         assert_eq!(call_route(&fixture, MAIL, &token, "").await.0, 403, "{role:?}");

@@ -75,7 +75,7 @@ fn new_key_request() -> Value {
     json!({ "bot": "Helper", "scopes": ["API_KEY_SCOPE_READ"], "queues": ["sales"] })
 }
 
-/// A request that succeeds for a supervisor, if the method is audited.
+/// A request that succeeds for an administrator, if the method is audited.
 pub(super) fn request_about(method: &ApiMethod, subjects: &[(FieldDescriptor, Value)]) -> Value {
     let new_password = "another long password";
     let mut request = match method.descriptor.name() {

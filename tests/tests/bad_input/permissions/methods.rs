@@ -25,7 +25,8 @@ fn expected_refusal(method: &ApiMethod, caller: CallerKind) -> Option<ErrorCode>
         (_, Callers::Anybody) => true,
         (CallerKind::Stranger, _) => return Some(ErrorCode::Unauthenticated),
         (CallerKind::Person(role), Callers::Staff) => role != CallerRole::Visitor,
-        (CallerKind::Person(role), _) => role == CallerRole::Supervisor,
+        (CallerKind::Person(role), Callers::Supervisors) => role >= CallerRole::Supervisor,
+        (CallerKind::Person(role), _) => role == CallerRole::Administrator,
         (CallerKind::Key(scope), _) => {
             let needed = method.rules.scope();
             scope == needed || (scope, needed) == (ApiKeyScope::Send, ApiKeyScope::Read)
@@ -56,11 +57,22 @@ async fn error_over_grpc(
     Some(error_of_status(&status).unwrap_or_else(|| panic!("{}: {status}", method.grpc_path)))
 }
 
+/// Any other change could be a way to the role of an administrator.
+#[test]
+fn supervisors_change_nothing_but_blocks() {
+    let own = all_methods().iter().filter(|m| m.rules.callers() == Callers::Supervisors);
+    let mut names: Vec<_> = own.filter(|m| m.verb != "GET").map(|m| m.descriptor.name()).collect();
+    names.retain(|name| !name.starts_with("Explain"));
+    assert_eq!(names, ["LiftVisitorBlock"]);
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn every_method_admits_only_its_callers() {
     let fixture = PermissionFixture::start().await;
     let mut callers = Vec::new();
-    for role in [CallerRole::Visitor, CallerRole::Agent, CallerRole::Supervisor] {
+    for role in
+        [CallerRole::Visitor, CallerRole::Agent, CallerRole::Supervisor, CallerRole::Administrator]
+    {
         let token = fixture.caller_token(role, ConversationScope::Own);
         callers.push((CallerKind::Person(role), token.to_owned()));
     }
@@ -90,9 +102,9 @@ async fn every_method_admits_only_its_callers() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn another_sites_supervisor_is_answered_as_if_nothing_existed() {
+async fn another_sites_administrator_is_answered_as_if_nothing_existed() {
     let mut fixture = PermissionFixture::start().await;
-    let token = fixture.caller_token(CallerRole::Supervisor, ConversationScope::OtherSite);
+    let token = fixture.caller_token(CallerRole::Administrator, ConversationScope::OtherSite);
     let outsider = fixture.server.caller(token);
     for method in all_methods().iter().filter(|m| m.rules.callers() != Callers::Anybody) {
         let existing = create_subjects(&mut fixture, method).await;
@@ -118,15 +130,15 @@ async fn another_sites_supervisor_is_answered_as_if_nothing_existed() {
 #[tokio::test(flavor = "multi_thread")]
 async fn every_method_writes_the_audit_entry_that_it_declares() {
     let mut fixture = PermissionFixture::start().await;
-    let token = fixture.caller_token(CallerRole::Supervisor, ConversationScope::SameSite);
-    let supervisor = fixture.server.caller(token);
+    let token = fixture.caller_token(CallerRole::Administrator, ConversationScope::Own);
+    let administrator = fixture.server.caller(token);
     let mut methods: Vec<_> = all_methods().iter().collect();
     // A new password ends the caller's token.
     methods.sort_by_key(|method| method.descriptor.name() == "ChangeOwnPassword");
     for method in methods {
         let request = request_about(method, &create_subjects(&mut fixture, method).await);
         fixture.read_new_audit_actions().await;
-        let error = error_over_http(&supervisor, method, request).await;
+        let error = error_over_http(&administrator, method, request).await;
         let logged = fixture.read_new_audit_actions().await;
         let is_as_declared = match &method.rules.audit {
             Some(audit) => logged.contains(&audit.action),

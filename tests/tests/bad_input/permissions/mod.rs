@@ -19,6 +19,7 @@ pub(crate) enum CallerRole {
     Visitor,
     Agent,
     Supervisor,
+    Administrator,
 }
 
 /// The conversation that a request concerns: the caller's own, another one of its site, or one of

@@ -32,7 +32,7 @@ pub(super) struct PermissionFixture {
     pub(super) server: TestServer,
     /// An agent of the first site without conversations.
     pub(super) colleague_id: String,
-    /// A supervisor of the first site who prepares things and reads the audit log.
+    /// An administrator of the first site who prepares things and reads the audit log.
     pub(super) auditor: TestCaller,
     newest_audit_entry: String,
     caller_tokens: BTreeMap<(CallerRole, ConversationScope), String>,
@@ -58,7 +58,9 @@ impl PermissionFixture {
             accounts: Vec::new(),
         });
         let (mut caller_tokens, mut colleague_id) = (BTreeMap::new(), String::new());
-        for (role, scope) in CALLER_CASES {
+        let administrators = [ConversationScope::Own, ConversationScope::OtherSite]
+            .map(|scope| (CallerRole::Administrator, scope));
+        for (role, scope) in CALLER_CASES.into_iter().chain(administrators) {
             let site =
                 if scope == ConversationScope::OtherSite { &second_site } else { &first_site };
             let token = match (role, scope) {
@@ -70,6 +72,7 @@ impl PermissionFixture {
                 }
                 (CallerRole::Agent, _) => sign_in(site, "agent@x.example").await,
                 (CallerRole::Supervisor, _) => sign_in(site, "supervisor@x.example").await,
+                (CallerRole::Administrator, _) => sign_in(site, "admin@x.example").await,
             };
             caller_tokens.insert((role, scope), token.token);
         }
@@ -90,7 +93,8 @@ impl PermissionFixture {
     /// A key of a bot of the first site, which has no conversations.
     pub(super) async fn create_key(&self, scope: ApiKeyScope) -> String {
         let (bot, scopes, queues) = ("Bot".into(), vec![scope.into()], vec!["sales".into()]);
-        self.auditor.call(CreateApiKeyRequest { bot, scopes, queues, capacity: 0 }).await.api_key
+        let request = CreateApiKeyRequest { bot, scopes, queues, ..Default::default() };
+        self.auditor.call(request).await.api_key
     }
 
     /// The token that a bot needs for a live connection.
@@ -216,7 +220,8 @@ async fn create_sites_with_accounts(data: &Path) -> [(String, String); 2] {
             // agent.
             (COLLEAGUE, UserRole::Agent, "sales"),
             ("supervisor@x.example", UserRole::Supervisor, "sales"),
-            ("auditor@x.example", UserRole::Supervisor, "sales"),
+            ("admin@x.example", UserRole::Administrator, "sales"),
+            ("auditor@x.example", UserRole::Administrator, "sales"),
         ] {
             let account = desk.create_agent(new_agent_account(&id, email, role, queue)).await;
             let account = account.expect("cannot create the account");

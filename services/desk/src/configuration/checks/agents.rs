@@ -13,8 +13,12 @@ pub(super) fn check_agents(
 ) {
     let SiteDocument { site, agents } = document;
     problems.for_each("agents", agents, |problems, agent, _| {
-        let is_supervising_bot = agent.bot && agent.role == StaffRole::Supervisor;
-        problems.refuse_if(is_supervising_bot, "role", "a bot cannot be a supervisor");
+        let is_supervising_bot = agent.bot && agent.role != StaffRole::Agent;
+        problems.refuse_if(
+            is_supervising_bot,
+            "role",
+            "a bot cannot be a supervisor or an administrator",
+        );
         let mut names = HashSet::new();
         for name in served_queues(agent) {
             check_queue_exists(problems, "queues", name, site);
@@ -36,8 +40,8 @@ pub(super) fn check_agents(
         }
     }
     let enabled: Vec<_> = agents.iter().chain(&omitted).filter(|agent| !agent.disabled).collect();
-    if !enabled.iter().any(|agent| agent.role == StaffRole::Supervisor) {
-        refuse_loss_of_last_supervisor(problems, agents, &replaced);
+    if !enabled.iter().any(|agent| agent.role == StaffRole::Administrator) {
+        refuse_loss_of_last_administrator(problems, agents, &replaced);
     }
     // The first document may be applied before any account exists.
     if !enabled.is_empty() {
@@ -51,17 +55,17 @@ fn served_queues(agent: &AgentSettings) -> impl Iterator<Item = &QueueId> {
 }
 
 /// Somebody must be able to sign in to the settings.
-fn refuse_loss_of_last_supervisor(
+fn refuse_loss_of_last_administrator(
     problems: &mut Problems,
     agents: &[AgentSettings],
     replaced: &[AgentSettings],
 ) {
-    let supervisors =
-        replaced.iter().filter(|old| old.role == StaffRole::Supervisor && !old.disabled);
-    let supervisors: HashSet<_> = supervisors.map(|old| &old.email).collect();
-    if let Some(last) = agents.iter().rposition(|agent| supervisors.contains(&agent.email)) {
+    let administrators =
+        replaced.iter().filter(|old| old.role == StaffRole::Administrator && !old.disabled);
+    let administrators: HashSet<_> = administrators.map(|old| &old.email).collect();
+    if let Some(last) = agents.iter().rposition(|agent| administrators.contains(&agent.email)) {
         let field = if agents[last].disabled { "disabled" } else { "role" };
-        let reason = "a site needs at least one enabled supervisor";
+        let reason = "a site needs at least one enabled administrator";
         problems.refuse(&format!("agents[{last}].{field}"), reason);
     }
 }

@@ -47,7 +47,7 @@ agents:
     name: Alex
   - email: supervisor@demo.example
     name: Sam
-    role: supervisor
+    role: administrator
 "##;
 
 #[tokio::test]
@@ -98,6 +98,7 @@ fn any_document() -> impl Strategy<Value = Value> {
             "retention": { "closed": "400d", "attachments": "36h" },
             "consent": { "version": "1.0", "text": { "en": text } },
             "page_parameters": ["q"],
+            "limit_agents_to_own_queues": true,
             "file_extensions": ["PDF", "123"],
             "identity": { "allow_anonymous": false, "public_keys": [format!("{}=", "A".repeat(43))] },
         });

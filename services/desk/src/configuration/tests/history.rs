@@ -101,16 +101,16 @@ async fn earlier_version_is_restored() {
 }
 
 #[tokio::test]
-async fn last_supervisor_stays() {
+async fn last_administrator_stays() {
     let (desk, _temp) = start_demo_desk().await;
     let sam = "email: supervisor@demo.example, name: Sam";
     for (change, field) in
-        [("role: agent", "role"), ("role: supervisor, disabled: true", "disabled")]
+        [("role: supervisor", "role"), ("role: administrator, disabled: true", "disabled")]
     {
         let text = format!("agents: [{{ {sam}, {change} }}]");
         let problems = apply_without_prune(&desk, &text, None).await.unwrap().problems;
         assert_eq!(problems[0].field, format!("agents[0].{field}"));
     }
-    let handover = format!("agents: [{{ {sam} }}, {{ email: a@b, name: A, role: supervisor }}]");
+    let handover = format!("agents: [{{ {sam} }}, {{ email: a@b, name: A, role: administrator }}]");
     assert_eq!(apply_without_prune(&desk, &handover, None).await.unwrap().problems, []);
 }

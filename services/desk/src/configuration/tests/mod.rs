@@ -108,7 +108,7 @@ async fn document_is_previewed_then_applied_once() {
             "~ agent agent@demo.example: queues [] -> [\"tax\",\"general\"]",
             "~ agent agent@demo.example: skills.german null -> 3",
             "~ agent agent@demo.example: skills.tax null -> 5",
-            "+ agent new@demo.example",
+            "+ agent new@demo.example: role supervisor",
             "+ calendar office",
             "~ queue general: hours null -> office",
             "~ queue general: max_wait null -> 10m",

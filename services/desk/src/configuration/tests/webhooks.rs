@@ -54,6 +54,10 @@ fn changes_name_the_webhook_and_the_field() {
     let before = convert("{name: a, url: 'https://a'}, {name: b, url: 'https://b'}");
     let now =
         convert("{name: a, url: 'https://a', audience: internal}, {name: c, url: 'https://c'}");
-    let expected = ["~ webhook a: audience public -> internal", "+ webhook c", "- webhook b"];
+    let expected = [
+        "~ webhook a: audience public -> internal",
+        "+ webhook c: host c, audience public",
+        "- webhook b",
+    ];
     assert_eq!(change_lines(&before, &now), expected);
 }

@@ -5,6 +5,7 @@
 //! not get access, even with the same address. An existing password stays valid.
 
 use crate::accounts::NewAgent;
+use crate::accounts::store::change_accounts_statement;
 use crate::audit::{SignInMethod, origin_of_provider_sign_in, provider_change_audit_entry};
 use crate::error::DeskError;
 use crate::metrics::{self, SignInOutcome};
@@ -186,26 +187,46 @@ impl DeskService {
         }
     }
 
+    /// The last administrator keeps their role, so that somebody can still manage the site.
     async fn apply_provider_role(
         &self,
-        mut account: AgentAccount,
+        account: AgentAccount,
         sign_in: &ProviderSignIn,
     ) -> Result<AgentAccount, DeskError> {
-        let role = sign_in.role.unwrap_or(account.role);
+        let Some(role) = sign_in.role.filter(|role| *role != account.role) else {
+            return Ok(account);
+        };
         validate::check_account_role(role)?;
-        if account.role != role {
-            let details = json!({ "email": account.email, "role": sign_in.role });
-            let subject = account.id.to_string();
-            let entry =
-                provider_change_audit_entry(sign_in, AuditAction::CHANGE_ROLE, &subject, details);
-            self.write_audit_entry(entry).await?;
-            account.role = role;
-            account.profile.supervisor = role == UserRole::Supervisor;
-            self.store.change_account(account.clone()).await?;
-            self.clear_caches();
-            self.record_config_version(&sign_in.site, (&account).into()).await;
+        // The site's version refuses the change if another demotion is stored meanwhile.
+        let site = self.store.find_site(&sign_in.site).await?.ok_or(DeskError::NotFound("site"))?;
+        let accounts = self.store.list_accounts(&sign_in.site).await?;
+        let administrators =
+            accounts.iter().filter(|a| a.role == UserRole::Administrator && !a.disabled);
+        if administrators.map(|administrator| administrator.id).eq([account.id]) {
+            tracing::warn!(
+                event = "desk.last_administrator_kept",
+                site = %account.site,
+                account = %account.id,
+                "an OpenID grant would demote the last administrator, keeping the role"
+            );
+            return Ok(account);
         }
-        Ok(account)
+        let (id, details) = (account.id, json!({ "email": account.email, "role": role }));
+        let entry = provider_change_audit_entry(
+            sign_in,
+            AuditAction::CHANGE_ROLE,
+            &id.to_string(),
+            details,
+        );
+        self.write_audit_entry(entry).await?;
+        let mut account = accounts.into_iter().find(|stored| stored.id == id).unwrap_or(account);
+        (account.role, account.profile.supervisor) = (role, role.may_supervise());
+        let change = change_accounts_statement(&sign_in.site, std::slice::from_ref(&account));
+        self.store.put_site_together_with(&site.value, site.version, vec![change]).await?;
+        self.clear_caches();
+        self.record_config_version(&sign_in.site, (&account).into()).await;
+        // The new role has begun a new generation of tokens.
+        self.store.find_account(&sign_in.site, id).await?.ok_or(DeskError::NotFound("account"))
     }
 }
 

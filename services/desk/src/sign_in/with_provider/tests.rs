@@ -46,7 +46,7 @@ async fn account_is_found_created_or_refused() {
         .sign_in_with_provider(provider_sign_in("sam", "Supervisor@demo.example"))
         .await
         .unwrap();
-    assert_eq!(supervisor.role, UserRole::Supervisor, "the role stays the same");
+    assert_eq!(supervisor.role, UserRole::Administrator, "the role stays the same");
     let stranger = desk.sign_in_with_provider(provider_sign_in("kim", "kim@demo.example")).await;
     assert_eq!(stranger, Err(ApiError::NotFound("account".into())));
     let new =
@@ -180,13 +180,28 @@ async fn provider_role_applies_at_once() {
             (role, role == UserRole::Supervisor)
         );
         let seen = desk.find_agent_account(&demo_site_id(), account.id).await.unwrap().unwrap();
-        assert_eq!(seen.role, role);
+        assert_eq!(*seen, account);
     }
     let changes =
         read_audit_actions(&desk).await.into_iter().filter(|action| action == "change_role");
     assert_eq!(changes.count(), 2, "once for each change");
     let visitor = ProviderSignIn { role: Some(UserRole::Visitor), ..agent_sign_in("alex") };
     assert!(desk.sign_in_with_provider(visitor).await.is_err());
+}
+
+#[tokio::test]
+async fn provider_never_demotes_the_last_administrator() {
+    let (desk, _temp) = start_demo_desk().await;
+    let sign_in_as = |name: &str, role| {
+        let sign_in = provider_sign_in(name, &format!("{name}@demo.example"));
+        desk.sign_in_with_provider(ProviderSignIn { role: Some(role), ..sign_in })
+    };
+    let only_one = sign_in_as("supervisor", UserRole::Agent).await.unwrap();
+    assert_eq!(only_one.role, UserRole::Administrator);
+    sign_in_as("agent", UserRole::Administrator).await.unwrap();
+    join_all(["agent", "supervisor"].map(|name| sign_in_as(name, UserRole::Agent))).await;
+    let accounts = desk.list_accounts(&demo_site_id()).await.unwrap();
+    assert_eq!(accounts.iter().filter(|a| a.role == UserRole::Administrator).count(), 1);
 }
 
 #[tokio::test]

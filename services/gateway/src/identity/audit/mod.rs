@@ -1,6 +1,6 @@
-//! Records supervisors' actions in the audit log before they are carried out. An action that cannot
-//! be recorded is refused. Actions of agents and visitors are not recorded here, because the
-//! conversation itself contains them.
+//! Records supervisors' actions, and all reads of others' conversations, before they are carried
+//! out. An action that cannot be recorded is refused. Changes by agents and visitors are not
+//! recorded here, because the conversation itself contains them.
 
 #[cfg(test)]
 mod tests;
@@ -11,7 +11,8 @@ use crate::identity::IdentityState;
 use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditEntry, MAX_DETAILS_BYTES};
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{AuditId, SiteId};
-use frontdesk_core::principal::{Principal, UserRole};
+use frontdesk_core::principal::Principal;
+use frontdesk_core::site::queue_limit::is_uninvolved_agent;
 use frontdesk_rpc::ApiError;
 use frontdesk_telemetry::metric_catalog;
 use serde_json::{Value, json};
@@ -28,7 +29,7 @@ pub(crate) async fn record_principal_action_if_supervisor(
     details: Value,
 ) -> Result<(), ApiError> {
     let Some(author) =
-        audit_author(shared, principal, peer).filter(|author| author.role == UserRole::Supervisor)
+        audit_author(shared, principal, peer).filter(|author| author.role.may_supervise())
     else {
         return Ok(());
     };
@@ -73,19 +74,22 @@ pub(crate) fn audit_author(
     AuditAuthor::from_principal(principal, shared.now(), peer.0.to_string())
 }
 
-/// Records that a supervisor reads a conversation of somebody else.
+/// Records that the caller reads a conversation of somebody else. Returns whether it is one.
 pub(crate) async fn record_every_access_unless_own(
     shared: &IdentityState,
     principal: &Principal,
     peer: PeerAddress,
     act: AuditAction,
     summary: &ConversationSummary,
-) -> Result<(), ApiError> {
-    if is_own_conversation(principal, summary) {
-        return Ok(());
+) -> Result<bool, ApiError> {
+    let is_supervising = principal.role.may_supervise() && !is_own_conversation(principal, summary);
+    let is_others = is_supervising || is_uninvolved_agent(principal, summary);
+    if is_others && let Some(author) = audit_author(shared, principal, peer) {
+        let details = conversation_audit_details(summary);
+        record_action(shared, &principal.site, author, act, summary.id.to_string(), details)
+            .await?;
     }
-    let details = conversation_audit_details(summary);
-    record_principal_action_if_supervisor(shared, principal, peer, act, summary.id, details).await
+    Ok(is_others)
 }
 
 /// The queue and agent of the conversation, for the log entry.

@@ -43,7 +43,10 @@ async fn supervisor_access_is_recorded_once_per_connection() {
         [(AuditAction::WATCH, &*id), (AuditAction::READ_CONVERSATION, &*id)]
     );
     let entry = &log[0];
-    assert_eq!((entry.author.id, entry.author.role), (test_supervisor_id(), UserRole::Supervisor));
+    assert_eq!(
+        (entry.author.id, entry.author.role),
+        (test_supervisor_id(), UserRole::Administrator)
+    );
     assert_eq!(&*entry.author.network_address, "127.0.0.1");
     assert_eq!(entry.details, r#"{"agent":null,"queue":"sales"}"#);
 

@@ -4,6 +4,7 @@
 use crate::admission::limiter::LimitPermit;
 use crate::admission::peer_address::PeerAddress;
 use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::identity::queue_limit::load_readable_summary;
 use crate::identity::session_basis::SessionBasis;
 use crate::live::LiveState;
 use crate::live::agents::agent_profiles::{register_agent, remove_closed_connection};
@@ -31,7 +32,7 @@ pub(crate) struct ConnectedClient {
     pub(crate) peer: PeerAddress,
     /// Names the budgets that this client draws on.
     pub(crate) requester: Requester,
-    /// Conversations that this supervisor has read, as recorded in the audit log.
+    /// Conversations that this person has read, as recorded in the audit log.
     recorded_accesses: RecordedAccesses,
     /// Set for the poll of an agent.
     pub(crate) stand_in: OnceLock<Arc<AgentStandIn>>,
@@ -94,7 +95,7 @@ impl ConnectedClient {
     /// Returns the caller's id if it is a supervisor, otherwise an error.
     pub(crate) fn require_supervisor(&self) -> Result<AgentId, ApiError> {
         let supervisor =
-            self.principal().agent_id().filter(|_| self.principal().role == UserRole::Supervisor);
+            self.principal().agent_id().filter(|_| self.principal().role.may_supervise());
         supervisor.ok_or_else(|| ApiError::Forbidden("only a supervisor may do this".into()))
     }
 
@@ -146,9 +147,7 @@ impl ConnectedClient {
         &self,
         id: ConversationId,
     ) -> Result<ConversationSummary, ApiError> {
-        let call =
-            self.shared.deps.sessions.read_conversation_summary(id, Some(self.principal().clone()));
-        with_deadline(CALL_DEADLINE, "sessions", call).await
+        load_readable_summary(&self.shared.deps, self.principal(), id).await
     }
 }
 

@@ -18,8 +18,6 @@ use crate::live::delivery::following;
 use crate::live::delivery::registry::ReaderConnection;
 use crate::live::frames::codec::{self, build_push_frame};
 use crate::live::frames::outbox::{FrameDurability, Outbox};
-use crate::live::requests::audit;
-use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary, MAX_TEXT_BYTES};
 use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_core::ids::{ConnectionId, ConversationId};
@@ -241,7 +239,7 @@ async fn check_api_key(
     basis: &SessionBasis,
 ) -> Result<(), HelloError> {
     if is_api_key_revoked(shared, &principal.site, basis).await.map_err(overloaded_hello_error)? {
-        return Err(unauthenticated_hello_error("the API key was revoked"));
+        return Err(unauthenticated_hello_error("the API key is revoked or expired"));
     }
     basis.check_scope(ApiKeyScope::Read).map_err(|error| (CloseCode::TokenRefused, error))
 }
@@ -383,8 +381,6 @@ async fn resume_conversation(
 ) -> Result<v1::ConversationState, ApiError> {
     let id: ConversationId = cursor.conversation_id.parse()?;
     client.basis.conversation_scope().check_conversation(id)?;
-    let (shared, reader) = (&client.shared, &client.reader);
-    audit::record_access_once_unless_own(client, AuditAction::WATCH, id).await?;
-    let attached = following::follow_conversation(shared, reader, id, cursor).await?;
+    let attached = following::watch_conversation(client, id, cursor.into()).await?;
     Ok(client.visible_conversation_state(&attached.summary).await)
 }

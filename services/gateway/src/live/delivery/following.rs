@@ -2,9 +2,13 @@
 //! follows them.
 
 use crate::deps::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
+use crate::identity::queue_limit::check_queue_limit;
 use crate::live::LiveState;
+use crate::live::connection::ConnectedClient;
 use crate::live::delivery::reader_cursor::ReaderCursor;
 use crate::live::delivery::registry::ReaderConnection;
+use crate::live::requests::audit::record_access_once_unless_own;
+use frontdesk_core::audit::AuditAction;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_rpc::{ApiError, GatewayAttachReply, GatewayAttachRequest};
 use frontdesk_telemetry::{LogLimit, metric_catalog, tasks};
@@ -24,7 +28,26 @@ pub(crate) async fn follow_conversation(
     id: ConversationId,
     cursor: impl Into<ReaderCursor>,
 ) -> Result<GatewayAttachReply, ApiError> {
-    let reader_cursor: ReaderCursor = cursor.into();
+    attach_and_follow(shared, reader, id, cursor.into(), None).await
+}
+
+/// Follows a conversation that the client has named, and which may be somebody else's.
+pub(crate) async fn watch_conversation(
+    client: &ConnectedClient,
+    id: ConversationId,
+    cursor: ReaderCursor,
+) -> Result<GatewayAttachReply, ApiError> {
+    let staff = Some(client).filter(|client| client.principal().agent_id().is_some());
+    attach_and_follow(&client.shared, &client.reader, id, cursor, staff).await
+}
+
+async fn attach_and_follow(
+    shared: &Arc<LiveState>,
+    reader: &Arc<ReaderConnection>,
+    id: ConversationId,
+    reader_cursor: ReaderCursor,
+    watching_staff: Option<&ConnectedClient>,
+) -> Result<GatewayAttachReply, ApiError> {
     let cursor = reader_cursor.seq;
     let was_following = shared.registry.is_following(id, reader);
     // Join before attaching, so that events published during the owner's answer are noticed.
@@ -41,6 +64,10 @@ pub(crate) async fn follow_conversation(
         let permit = acquire_attach_lock(&attach_lock).await?;
         let attached = shared.deps.sessions.attach_gateway(request).await?;
         drop(permit);
+        if let Some(client) = watching_staff {
+            check_queue_limit(&shared.deps, &reader.principal, &attached.summary).await?;
+            record_access_once_unless_own(client, AuditAction::WATCH, &attached.summary).await?;
+        }
         if reader_cursor.names_lost_event(shared, &reader.principal, &attached.summary).await? {
             return Err(end_subscription_ahead_of_journal(shared, reader, id));
         }

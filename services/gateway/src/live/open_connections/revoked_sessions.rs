@@ -59,7 +59,9 @@ async fn close_signed_out_accounts(shared: &LiveState, site: &SiteId) {
 async fn close_revoked_keys(shared: &LiveState, site: &SiteId) {
     let call = shared.deps.desk.list_api_key_revocations(site);
     match with_deadline(CALL_DEADLINE, "desk", call).await {
-        Ok(keys) => shared.connection_table.close_revoked_api_keys(site, |id| keys.is_revoked(id)),
+        Ok(keys) => shared
+            .connection_table
+            .close_revoked_api_keys(site, |id| keys.is_revoked(id, shared.now())),
         Err(error) => tracing::debug!(%error, "failed to load revoked API keys, retrying"),
     }
 }

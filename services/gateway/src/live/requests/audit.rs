@@ -1,12 +1,12 @@
-//! Records in the audit log what supervisors do over a live connection.
+//! Records in the audit log what the staff does over a live connection.
 
 use crate::identity::audit::{
-    conversation_audit_details, is_own_conversation, record_principal_action_if_supervisor,
+    is_own_conversation, record_every_access_unless_own, record_principal_action_if_supervisor,
 };
 use crate::live::connection::ConnectedClient;
 use frontdesk_core::audit::AuditAction;
+use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::ConversationId;
-use frontdesk_core::principal::UserRole;
 use frontdesk_rpc::ApiError;
 use parking_lot::Mutex;
 use serde_json::Value;
@@ -45,24 +45,17 @@ pub(crate) async fn record_action_if_supervisor(
     record_principal_action_if_supervisor(shared, caller, client.peer, act, subject, details).await
 }
 
-/// Records that a supervisor reads a conversation of somebody else, once per connection.
-///
-/// Returns `NotFound` when the caller may not know that the conversation exists.
+/// Records that the client reads a conversation of somebody else, once per connection.
 pub(crate) async fn record_access_once_unless_own(
     client: &ConnectedClient,
     act: AuditAction,
-    id: ConversationId,
+    summary: &ConversationSummary,
 ) -> Result<(), ApiError> {
-    if client.principal().role != UserRole::Supervisor
-        || client.recorded_accesses().has_recorded_access(&act, id)
+    let (shared, reader) = (&client.shared, client.principal());
+    if !client.recorded_accesses().has_recorded_access(&act, summary.id)
+        && record_every_access_unless_own(shared, reader, client.peer, act.clone(), summary).await?
     {
-        return Ok(());
-    }
-    let summary = client.load_conversation_summary(id).await?;
-    if !is_own_conversation(client.principal(), &summary) {
-        record_action_if_supervisor(client, act.clone(), id, conversation_audit_details(&summary))
-            .await?;
-        client.recorded_accesses().insert_recorded_access(act, id);
+        client.recorded_accesses().insert_recorded_access(act, summary.id);
     }
     Ok(())
 }
@@ -76,7 +69,7 @@ pub(crate) async fn record_action_unless_own(
     id: ConversationId,
     details: Value,
 ) -> Result<(), ApiError> {
-    if client.principal().role != UserRole::Supervisor {
+    if !client.principal().role.may_supervise() {
         return Ok(());
     }
     let summary = client.load_conversation_summary(id).await?;

@@ -8,7 +8,6 @@ use crate::deps::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
 use crate::live::connection::ConnectedClient;
 use crate::live::delivery::following;
 use crate::live::delivery::history_budget::read_page_within_budget;
-use crate::live::delivery::reader_cursor::ReaderCursor;
 use crate::live::requests::audit;
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::cluster::trace_context::TraceContext;
@@ -196,20 +195,9 @@ pub(super) fn subscribe_to_conversation(
     let id: ConversationId = cursor.conversation_id.parse()?;
     let client = client.clone();
     Ok(RequestExecution::ordered(async move {
-        audit::record_access_once_unless_own(&client, AuditAction::WATCH, id).await?;
-        follow_and_return_state(&client, id, (&cursor).into()).await
+        let attached = following::watch_conversation(&client, id, (&cursor).into()).await?;
+        Ok(Some(Frame::Conversation(client.visible_conversation_state(&attached.summary).await)))
     }))
-}
-
-/// Follows a conversation and returns its state.
-pub(super) async fn follow_and_return_state(
-    client: &Arc<ConnectedClient>,
-    id: ConversationId,
-    cursor: ReaderCursor,
-) -> RequestAnswer {
-    let attached =
-        following::follow_conversation(&client.shared, &client.reader, id, cursor).await?;
-    Ok(Some(Frame::Conversation(client.visible_conversation_state(&attached.summary).await)))
 }
 
 /// Follows a conversation from its beginning. If the connection follows it already, only returns
@@ -218,11 +206,12 @@ pub(super) async fn ensure_following_and_return_state(
     client: &Arc<ConnectedClient>,
     id: ConversationId,
 ) -> RequestAnswer {
-    if client.shared.registry.is_following(id, &client.reader) {
-        let summary = client.load_conversation_summary(id).await?;
-        return Ok(Some(Frame::Conversation(client.visible_conversation_state(&summary).await)));
-    }
-    follow_and_return_state(client, id, Seq::ZERO.into()).await
+    let summary = if client.shared.registry.is_following(id, &client.reader) {
+        client.load_conversation_summary(id).await?
+    } else {
+        following::follow_conversation(&client.shared, &client.reader, id, Seq::ZERO).await?.summary
+    };
+    Ok(Some(Frame::Conversation(client.visible_conversation_state(&summary).await)))
 }
 
 pub(super) fn unsubscribe_from_conversation(
@@ -248,8 +237,11 @@ pub(super) fn read_history(
     let (client, conversation_id) = (client.clone(), r.conversation_id.clone());
     // In order, because pages are large: only one is read at a time.
     Ok(RequestExecution::ordered(async move {
-        let action = AuditAction::READ_CONVERSATION;
-        audit::record_access_once_unless_own(&client, action, query.conversation).await?;
+        if client.principal().agent_id().is_some() {
+            let summary = client.load_conversation_summary(query.conversation).await?;
+            audit::record_access_once_unless_own(&client, AuditAction::READ_CONVERSATION, &summary)
+                .await?;
+        }
         let page = read_page_within_budget(&client.shared, &client.requester, query).await?;
         let events = page.events.iter().map(history_event_to_push).collect::<Result<_, _>>()?;
         Ok(Some(Frame::History(v1::History { conversation_id, events, has_more: page.has_more })))

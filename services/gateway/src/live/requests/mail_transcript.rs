@@ -52,7 +52,9 @@ async fn submit_transcript_request(
         // The visitor is never the author of an event that the visitor may not see.
         let origin = match principal.role {
             UserRole::Visitor => Origin::System,
-            UserRole::Agent | UserRole::Supervisor => Origin::Client(principal.clone()),
+            UserRole::Agent | UserRole::Supervisor | UserRole::Administrator => {
+                Origin::Client(principal.clone())
+            }
         };
         let command = Command::RecordActivity(Box::new(request));
         submit_command_envelope(client, CommandEnvelope { conversation: id, origin, command })

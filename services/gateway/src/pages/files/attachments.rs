@@ -6,6 +6,7 @@ use crate::admission::peer_address::PeerAddress;
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::audit;
 use crate::identity::http_callers::authenticate_participant;
+use crate::identity::queue_limit::load_readable_summary;
 use crate::pages::PagesState;
 use crate::pages::files::upload::{FileUpload, check_conversation_open};
 use crate::pages::files::upload_body::UploadBody;
@@ -76,16 +77,12 @@ pub(crate) async fn serve_attachment_download(
     let record = with_deadline(CALL_DEADLINE, "desk", call).await?;
     let record = record.filter(|record| record.state.is_available()).ok_or_else(not_found)?;
     scope.check_conversation(record.conversation).map_err(|_| not_found())?;
-    let call = shared
-        .deps
-        .sessions
-        .read_conversation_summary(record.conversation, Some(principal.clone()));
-    let summary =
-        with_deadline(CALL_DEADLINE, "sessions", call).await.map_err(|error| match error {
-            // A file of somebody else is reported as missing.
-            ApiError::NotFound(_) => not_found(),
-            other => other,
-        })?;
+    let summary = load_readable_summary(&shared.deps, &principal, record.conversation).await;
+    let summary = summary.map_err(|error| match error {
+        // A file of somebody else is reported as missing.
+        ApiError::NotFound(_) => not_found(),
+        other => other,
+    })?;
     let requester = peer.signed_in_requester(&principal).with_conversation(record.conversation);
     let place = DownloadPlace::reserve(&shared, &requester)?;
     let size = record.size_bytes.into();
@@ -94,7 +91,7 @@ pub(crate) async fn serve_attachment_download(
         &shared,
         &principal,
         peer,
-        AuditAction::READ_CONVERSATION,
+        AuditAction::DOWNLOAD_FILE,
         &summary,
     )
     .await?;

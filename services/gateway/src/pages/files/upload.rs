@@ -7,6 +7,7 @@
 use crate::admission::http_error::HttpError;
 use crate::admission::limiter::LimitPermit;
 use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::identity::queue_limit::load_readable_summary;
 use crate::pages::PagesState;
 use crate::pages::files::upload_body::{UploadBody, unfinished_upload_error};
 use axum::http::StatusCode;
@@ -179,8 +180,7 @@ pub(crate) async fn check_conversation_open(
     principal: &Principal,
     id: ConversationId,
 ) -> Result<(), ApiError> {
-    let call = shared.deps.sessions.read_conversation_summary(id, Some(principal.clone()));
-    let summary = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+    let summary = load_readable_summary(&shared.deps, principal, id).await?;
     match summary.phase {
         ConversationPhase::Closed { .. } => {
             Err(ApiError::InvalidState("the conversation is closed".into()))

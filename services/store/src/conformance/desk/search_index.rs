@@ -72,9 +72,11 @@ async fn index_pages_contain_exactly_the_matches(desk: &mut TestDatabase<DeskDat
     let (id, name) = (Uuid::from_u128(5), "Ann".into());
     let agent = Principal { site: site.clone(), role: UserRole::Agent, id, name, is_bot: false };
     let addresses = ["p0@example.com", "P2@example.com"];
-    queries.push(text_query(&site, "b2").readable_by(&agent));
+    queries.push(text_query(&site, "b2").readable_by(&agent, &Default::default()));
     queries.push(
-        text_query(&site, "").of_person(VisitorId::from_uuid(id), &addresses).readable_by(&agent),
+        text_query(&site, "")
+            .of_person(VisitorId::from_uuid(id), &addresses)
+            .readable_by(&agent, &Default::default()),
     );
     let mut counts = Vec::new();
     for query in &queries {

@@ -1,11 +1,25 @@
 // Lists the blocked visitors and lifts their blocks.
 
 import type { VisitorBlock } from "@frontdesk/client/api";
+import { PersonIcon } from "../../ui/icons";
 import { useAdmin } from "../admin-store";
-import { Button, Card, LoadFailure } from "../kit";
+import { Button, Card, LoadFailure, Page } from "../kit";
+import type { AdminPage } from "../page-list";
 import { useAdminCall } from "../use-admin-call";
 import { formatEnd } from "./format-end";
 import { t } from "./texts";
+
+/** The part of the page People that a supervisor may use. */
+export const BLOCKS_PAGE: AdminPage = {
+  path: "people",
+  title: () => t("people"),
+  Icon: PersonIcon,
+  View: () => (
+    <Page title={t("people")}>
+      <BlockedVisitors />
+    </Page>
+  ),
+};
 
 export function BlockedVisitors() {
   const { data, error, reload } = useAdminCall("ListVisitorBlocks", {});

@@ -6,14 +6,14 @@ import { type AdminStore, describeFailure, useAdmin } from "../admin-store";
 import type { DocumentAgent, SiteDocument } from "../document/site-document";
 import { FormDialog, ProblemText, TextField } from "../kit";
 import { type CreatedLink, createLink, LinkDialog } from "./link-dialog";
-import { RoleField } from "./role-field";
+import { type HigherRole, RoleField } from "./role-field";
 import { t } from "./texts";
 
 export function InviteDialog({ onInvited, close }: { onInvited(): void; close(): void }) {
   const admin = useAdmin();
   const [email, setEmail] = useState<string>();
   const [name, setName] = useState<string>();
-  const [role, setRole] = useState<"supervisor">();
+  const [role, setRole] = useState<HigherRole>();
   const [problem, setProblem] = useState<string>();
   const [isBusy, setBusy] = useState(false);
   const [link, setLink] = useState<CreatedLink>();

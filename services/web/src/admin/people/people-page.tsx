@@ -8,8 +8,9 @@ import { InviteIcon } from "../../ui/icons";
 import { ForwardIcon } from "../admin-icons";
 import { useAdmin } from "../admin-store";
 import type { DocumentAgent } from "../document/site-document";
-import { Badge, Button, Card, Page, TextField } from "../kit";
+import { Badge, Button, Card, Page, SwitchField, TextField } from "../kit";
 import { pageHref } from "../routing";
+import { t as common } from "../texts";
 import { useAdminCall } from "../use-admin-call";
 import { BlockedVisitors } from "./blocked-visitors";
 import { InviteDialog } from "./invite-dialog";
@@ -40,6 +41,13 @@ export function PeoplePage({ rest: email }: { rest: string }) {
   return (
     <Page title={PEOPLE_TITLE} description={t("peopleDescription")} actions={invite}>
       <TeamList people={document.draft.agents ?? []} invitations={invitations} />
+      <Card title={t("reading")}>
+        <SwitchField
+          label={common("field.limit_agents_to_own_queues")}
+          help={t("ownQueuesHelp")}
+          {...document.bindSwitch(["limit_agents_to_own_queues"])}
+        />
+      </Card>
       <BlockedVisitors />
       {isInviting && <InviteDialog onInvited={reload} close={() => setInviting(false)} />}
     </Page>
@@ -82,7 +90,7 @@ function TeamList({ people, invitations }: TeamListProps) {
               </span>
               <span class="person-badges">
                 <AccessBadge person={person} invitation={invitations.get(person.email)} />
-                <Badge tone={person.role === "supervisor" ? "good" : "neutral"}>
+                <Badge tone={person.role ? "good" : "neutral"}>
                   {person.bot ? t("bot") : t(`role.${person.role ?? "agent"}`)}
                 </Badge>
               </span>

@@ -21,7 +21,7 @@ import {
 import { languageName, VISITOR_LANGUAGES } from "../kit/languages";
 import { pageHref } from "../routing";
 import { type CreatedLink, createLink, LinkDialog } from "./link-dialog";
-import { RoleField } from "./role-field";
+import { type HigherRole, RoleField } from "./role-field";
 import { t } from "./texts";
 
 /** The document may limit the chats of a queue, which this page keeps. */
@@ -53,7 +53,7 @@ export function PersonPage({ email, isInvited }: { email: string; isInvited: boo
           maxLength={80}
           {...document.bind<string>(at("name"))}
         />
-        {!saved.bot && <RoleField {...document.bind<"supervisor">(at("role"))} />}
+        {!saved.bot && <RoleField {...document.bind<HigherRole>(at("role"))} />}
       </Card>
       <Card title={t("chats")}>
         <NumberField

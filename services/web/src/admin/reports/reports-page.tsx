@@ -3,8 +3,8 @@
 import type { StatisticsRow } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
 import { createIcon } from "../../ui/icons";
-import { useAdmin } from "../admin-store";
 import { Card, EmptyState, LoadFailure, Page, SegmentedField } from "../kit";
+import { useAdminCall } from "../use-admin-call";
 import { defaultPeriodChoice, PeriodFields } from "./period-fields";
 import { FIGURES, formatFigure } from "./report-figures";
 import {
@@ -106,7 +106,9 @@ interface GroupedFiguresProps {
 }
 
 function GroupedFigures({ report, dimension, onChange }: GroupedFiguresProps) {
-  const groups = listGroups(report, dimension, useAdmin().document.saved.queues ?? []);
+  const queues = useAdminCall("ListQueues", {}).data?.queues ?? [];
+  const titles = queues.map(({ queue = "", title }) => ({ name: queue, title }));
+  const groups = listGroups(report, dimension, titles);
   const isOverTime = isTimeDimension(dimension);
   return (
     <>

@@ -1,6 +1,6 @@
 // The keys with which bots and other programs sign in. Changes apply at once.
 
-import type { ApiKey, ApiKeyScope } from "@frontdesk/client/api";
+import type { ApiKey, CreateApiKeyRequest } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
 import { useAdmin } from "../admin-store";
 import {
@@ -10,6 +10,7 @@ import {
   ConfirmDialog,
   FormDialog,
   LoadFailure,
+  SelectField,
   TextField,
 } from "../kit";
 import { describeTime } from "../kit/dates";
@@ -23,6 +24,8 @@ const SCOPES = [
   "API_KEY_SCOPE_CONFIGURE",
   "API_KEY_SCOPE_MAIL",
 ] as const;
+const LIFETIME_DAYS = ["7", "30", "90", "365"];
+const DAY_MS = 86_400_000;
 
 export function ApiKeysCard() {
   const admin = useAdmin();
@@ -30,8 +33,8 @@ export function ApiKeysCard() {
   const [isCreating, setCreating] = useState(false);
   const [secret, setSecret] = useState<string>();
   const [revoking, setRevoking] = useState<ApiKey>();
-  const create = async (bot: string, scopes: ApiKeyScope[]) => {
-    const created = await admin.attempt(() => admin.call("CreateApiKey", { bot, scopes }));
+  const create = async (request: CreateApiKeyRequest) => {
+    const created = await admin.attempt(() => admin.call("CreateApiKey", request));
     setSecret(created?.apiKey);
     list.reload();
     return created !== undefined;
@@ -54,6 +57,7 @@ export function ApiKeysCard() {
                   {key.scopes?.map((scope) => t.optional(`scope.${scope}`)).join(", ")} ·{" "}
                   {t("createdAt", { time: describeTime(key.createdAt) })}
                 </span>
+                <span class="muted">{describeUseAndExpiry(key)}</span>
               </span>
               <Button class="secondary danger" onClick={() => setRevoking(key)}>
                 {t("revoke")}
@@ -81,19 +85,28 @@ export function ApiKeysCard() {
   );
 }
 
+function describeUseAndExpiry({ lastUsedAt, expiresAt }: ApiKey): string {
+  const use = lastUsedAt ? t("lastUsed", { time: describeTime(lastUsedAt) }) : t("neverUsed");
+  if (!expiresAt) return use;
+  const state = Date.parse(expiresAt) > Date.now() ? "validUntil" : "expiredAt";
+  return `${use} · ${t(state, { time: describeTime(expiresAt) })}`;
+}
+
 interface NewKeyDialogProps {
-  create(bot: string, scopes: ApiKeyScope[]): Promise<boolean>;
+  create(request: CreateApiKeyRequest): Promise<boolean>;
   close(): void;
 }
 
 function NewKeyDialog({ create, close }: NewKeyDialogProps) {
   const [bot, setBot] = useState<string>();
   const [scopes, setScopes] = useState<string[] | undefined>(SCOPES.slice(0, 2));
+  const [days, setDays] = useState<string>();
   const [isBusy, setBusy] = useState(false);
   const submit = () => {
     setBusy(true);
     const chosen = SCOPES.filter((scope) => scopes?.includes(scope));
-    return create(bot?.trim() ?? "", chosen).finally(() => setBusy(false));
+    const expiresAt = days && new Date(Date.now() + Number(days) * DAY_MS).toISOString();
+    return create({ bot: bot?.trim(), scopes: chosen, expiresAt }).finally(() => setBusy(false));
   };
   return (
     <FormDialog
@@ -115,6 +128,15 @@ function NewKeyDialog({ create, close }: NewKeyDialogProps) {
         options={SCOPES.map((value) => ({ value, label: t(`scope.${value}`) }))}
         value={scopes}
         onChange={setScopes}
+      />
+      <SelectField
+        label={t("expiry")}
+        options={[
+          { value: "", label: t("never") },
+          ...LIFETIME_DAYS.map((value) => ({ value, label: t("inDays", { days: value }) })),
+        ]}
+        value={days}
+        onChange={setDays}
       />
     </FormDialog>
   );

@@ -31,6 +31,7 @@ import { getRequestKind, StaffActions } from "./staff-actions";
 import { type ComposerMode, isVisitorMessage, StaffChat } from "./staff-chat";
 import { type StaffRequest, StaffRequestList, staffRequestTitle } from "./staff-requests";
 import type { StaffSession } from "./staff-session";
+import { readTokenClaims } from "./token-claims";
 
 const CONNECTION_WARNING_DELAY_MS = 2_000;
 const TOAST_DURATION_MS = 7_000;
@@ -143,6 +144,10 @@ export abstract class StaffStore extends ObservableStore {
 
   get isSupervisor(): boolean {
     return this.me.kind === "PARTICIPANT_KIND_SUPERVISOR";
+  }
+
+  get isAdministrator(): boolean {
+    return readTokenClaims(this.session.currentToken ?? "").role === "administrator";
   }
 
   get selectedChat(): StaffChat | undefined {

@@ -167,15 +167,7 @@ fn first_forbidden_seq(principal: &Principal, event: &LiveEvent<'_>) -> Option<S
 /// The span from the bus to a reader's socket.
 fn begin_delivery_span(trace: TraceContext, reader: &ReaderConnection) -> Span {
     let mut span = Span::new_child("gateway.delivery", traces::TraceSpanKind::Consumer, trace);
-    span.set_attribute("reader", role_name(reader.principal.role));
+    span.set_attribute("reader", reader.principal.role.as_str());
     span.set_attribute("connection", reader.connection_id.to_string());
     span
-}
-
-const fn role_name(role: UserRole) -> &'static str {
-    match role {
-        UserRole::Visitor => "visitor",
-        UserRole::Agent => "agent",
-        UserRole::Supervisor => "supervisor",
-    }
 }

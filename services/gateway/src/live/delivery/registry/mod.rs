@@ -54,7 +54,7 @@ impl ReaderConnection {
     pub(crate) fn audience(&self) -> Audience {
         match self.principal.role {
             UserRole::Visitor => Audience::Public,
-            UserRole::Agent | UserRole::Supervisor => Audience::Internal,
+            UserRole::Agent | UserRole::Supervisor | UserRole::Administrator => Audience::Internal,
         }
     }
 }
@@ -169,8 +169,9 @@ impl ReaderRegistry {
         id: ConversationId,
         reader: &ReaderConnection,
     ) -> Option<HistoryReadStep> {
-        let next =
-            self.run_on_follower(id, reader.connection_id, |s| s.progress.next_history_step())?;
+        let step =
+            |s: &mut FollowingReader| s.is_authorized.then(|| s.progress.next_history_step());
+        let next = self.run_on_follower(id, reader.connection_id, step)??;
         if next == HistoryReadStep::AccessEnded {
             self.remove_follower(id, reader);
         }

@@ -1,0 +1,31 @@
+//! Limits an agent's reading to their own queues. It only narrows what
+//! `Conversation::may_read_conversation` allows, and must never replace that check.
+
+use super::{AgentAccount, SiteConfig};
+use crate::conversation::ConversationSummary;
+use crate::ids::QueueId;
+use crate::principal::{Principal, UserRole};
+
+/// The queues in which a reader may look up conversations of others. Empty stands for all queues.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct ReadableQueues(pub(crate) Vec<QueueId>);
+
+impl ReadableQueues {
+    pub fn of_account(site: &SiteConfig, account: &AgentAccount) -> Self {
+        let is_limited = site.privacy.limit_agents_to_own_queues && !account.role.may_supervise();
+        Self(if is_limited { account.profile.queues.clone() } else { Vec::new() })
+    }
+
+    pub fn allow_reading(&self, reader: &Principal, summary: &ConversationSummary) -> bool {
+        self.0.is_empty()
+            || self.0.contains(&summary.queue)
+            || !is_uninvolved_agent(reader, summary)
+    }
+}
+
+/// Whether the reader is an agent who may read the conversation only because it is closed or parked.
+pub fn is_uninvolved_agent(reader: &Principal, summary: &ConversationSummary) -> bool {
+    reader.role == UserRole::Agent
+        && !summary.phase.is_live()
+        && !summary.involved_agents().any(|agent| agent.as_uuid() == reader.id)
+}
