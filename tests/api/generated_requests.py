@@ -65,6 +65,8 @@ def send_generated_requests(ready, arguments):
         # schemathesis reuses values from answers, so it would sign the supervisor out.
         if path.get("account") in own_names:
             path["account"] = "agent@demo.example"
+        if "sign_in_id" in path:
+            path["sign_in_id"] = "999"
         # The stream of a conversation that exists never ends.
         if case.path.endswith(":follow"):
             path["conversation_id"] = str(uuid.uuid4())

@@ -42,6 +42,10 @@ impl AuditAction {
     /// Changed an account's role because the OpenID provider reports another one.
     pub const CHANGE_ROLE: Self = Self::new("change_role");
     pub const CHANGE_PASSWORD: Self = Self::new("change_password");
+    pub const SET_UP_SECOND_FACTOR: Self = Self::new("set_up_second_factor");
+    pub const REMOVE_SECOND_FACTOR: Self = Self::new("remove_second_factor");
+    /// Removed the second factor of another person.
+    pub const RESET_SECOND_FACTOR: Self = Self::new("reset_second_factor");
     /// Changed the name or the picture of one's own account.
     pub const CHANGE_PROFILE: Self = Self::new("change_profile");
     /// Created a link for an invitation or for a new password.

@@ -7,6 +7,7 @@ use crate::error::DeskError;
 use crate::{DeskService, StatisticsService, VisitorDataService};
 use async_trait::async_trait;
 use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditEntry};
+use frontdesk_core::identity::open_sign_ins::SignInId;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::Principal;
 use frontdesk_rpc::{
@@ -47,10 +48,19 @@ impl DeskApi for DeskApiService {
         &self,
         forwarded: ForwardedCall,
     ) -> Result<ForwardedAnswer, ApiError> {
-        let ForwardedCall { method, request, caller, author, audit_action, random_bytes, .. } =
-            forwarded;
+        let ForwardedCall {
+            method,
+            request,
+            caller,
+            sign_in,
+            author,
+            audit_action,
+            random_bytes,
+            ..
+        } = forwarded;
         let handler = self.handlers.find_handler(&method).ok_or(ApiError::Unimplemented(method))?;
-        let call = Call { deps: self.deps.clone(), caller, author, audit_action, random_bytes };
+        let deps = self.deps.clone();
+        let call = Call { deps, caller, sign_in, author, audit_action, random_bytes };
         match handler(call, request).await {
             Err(ApiError::InvalidFields(problems)) => Ok(ForwardedAnswer::InvalidFields(problems)),
             answer => answer.map(ForwardedAnswer::Message),
@@ -62,6 +72,7 @@ impl DeskApi for DeskApiService {
 pub(crate) struct Call {
     deps: Arc<DeskApiDeps>,
     pub(crate) caller: Principal,
+    pub(crate) sign_in: Option<SignInId>,
     /// The caller as the audit log names them, with the time of the call.
     pub(crate) author: AuditAuthor,
     audit_action: Option<AuditAction>,

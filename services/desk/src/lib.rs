@@ -82,6 +82,8 @@ const FEATURES: &[fn(&mut api::Handlers)] = &[
     mail_server::add_handlers,
     rule_results::add_handlers,
     search::add_handlers,
+    sign_in::open_sign_ins::add_handlers,
+    sign_in::second_factor::add_handlers,
     statistics::api::add_handlers,
     visitor_data::api::add_handlers,
     webhooks::api::add_handlers,

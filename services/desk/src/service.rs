@@ -4,11 +4,13 @@ pub use crate::service_state::DeskService;
 
 use crate::api_keys::unknown_key_error;
 use crate::attachments::store::AttachmentListQuery;
+use crate::audit::unknown_author;
 use crate::error::DeskError;
 use crate::validate;
 use async_trait::async_trait;
 use frontdesk_core::audit::{AuditAuthor, AuditEntry};
 use frontdesk_core::identity::conversation_link::ConversationLink;
+use frontdesk_core::identity::open_sign_ins::SignInId;
 use frontdesk_core::identity::password_link::{LinkPurpose, LinkTokenHash};
 use frontdesk_core::identity::sign_in_settings::{ApiKeyRevocations, IdentitySecretRecord};
 use frontdesk_core::ids::VisitorId;
@@ -20,7 +22,9 @@ use frontdesk_rpc::{
     Desk, PasswordSignIn, ProviderSignIn, SentApiKey, SignInTimeAndAddress, SiteConfig,
     SiteRulesUpdate,
 };
-use frontdesk_rpc::{PasswordLinkUse, PasswordLinkWithAccount, SitelessSignIn};
+use frontdesk_rpc::{
+    NewSignIn, PasswordLinkUse, PasswordLinkWithAccount, PasswordOutcome, TokenRevocations,
+};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -67,8 +71,12 @@ impl Desk for DeskService {
     async fn sign_in_with_password(
         &self,
         attempt: PasswordSignIn,
-    ) -> Result<AgentAccount, ApiError> {
+    ) -> Result<PasswordOutcome, ApiError> {
         self.check_password_and_sign_in(attempt).await
+    }
+
+    async fn add_sign_in(&self, sign_in: NewSignIn) -> Result<SignInId, ApiError> {
+        Ok(self.store.add_sign_in(&sign_in).await.map_err(DeskError::from)?)
     }
 
     async fn sign_in_with_provider(
@@ -116,19 +124,19 @@ impl Desk for DeskService {
     async fn sign_in_without_site(
         &self,
         attempt: PasswordSignIn,
-    ) -> Result<SitelessSignIn, ApiError> {
+    ) -> Result<PasswordOutcome, ApiError> {
         self.find_site_and_sign_in(attempt).await
     }
 
-    async fn create_password_link(
+    async fn create_requested_password_link(
         &self,
         site: &SiteId,
-        account: &str,
-        purpose: LinkPurpose,
+        email: &str,
         token_hash: LinkTokenHash,
-        author: AuditAuthor,
+        origin: SignInTimeAndAddress,
     ) -> Result<PasswordLinkWithAccount, ApiError> {
-        Ok(self.store_password_link(site, account, purpose, token_hash, author).await?)
+        let (purpose, author) = (LinkPurpose::Reset, unknown_author(&origin));
+        Ok(self.store_password_link(site, email, purpose, token_hash, author).await?)
     }
 
     async fn list_accounts_with_email(&self, email: &str) -> Result<Vec<AgentAccount>, ApiError> {
@@ -161,7 +169,10 @@ impl Desk for DeskService {
         Ok(self.load_usable_password_link(token_hash, now).await?)
     }
 
-    async fn use_password_link(&self, link_use: PasswordLinkUse) -> Result<AgentAccount, ApiError> {
+    async fn use_password_link(
+        &self,
+        link_use: PasswordLinkUse,
+    ) -> Result<PasswordOutcome, ApiError> {
         Ok(self.set_password_by_link(link_use).await?)
     }
 
@@ -184,17 +195,17 @@ impl Desk for DeskService {
         Ok(block.map_err(DeskError::from)?.is_some())
     }
 
-    async fn list_token_generations(
+    async fn list_token_revocations(
         &self,
         site: &SiteId,
-    ) -> Result<Arc<BTreeMap<AgentId, u32>>, ApiError> {
-        if let Some(generations) = self.token_generations.get(site) {
-            return Ok(generations);
+    ) -> Result<Arc<BTreeMap<AgentId, TokenRevocations>>, ApiError> {
+        if let Some(revocations) = self.token_revocations.get(site) {
+            return Ok(revocations);
         }
-        let stored = self.store.list_token_generations(site).await.map_err(DeskError::from)?;
-        let generations = Arc::new(stored);
-        self.token_generations.put(site.clone(), generations.clone());
-        Ok(generations)
+        let stored = self.store.list_token_revocations(site).await.map_err(DeskError::from)?;
+        let revocations = Arc::new(stored);
+        self.token_revocations.put(site.clone(), revocations.clone());
+        Ok(revocations)
     }
 
     async fn sign_in_with_api_key(

@@ -13,7 +13,7 @@ use crate::sign_in::without_site::SiteTitles;
 use crate::store::DeskStore;
 use frontdesk_core::identity::sign_in_settings::ApiKeyRevocations;
 use frontdesk_core::ids::{AgentId, SiteId};
-use frontdesk_rpc::{AgentAccount, SiteConfig};
+use frontdesk_rpc::{AgentAccount, SiteConfig, TokenRevocations};
 use frontdesk_store::desk::{DeskDatabase, Versioned};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -30,7 +30,7 @@ pub struct DeskService {
     pub(crate) sites_by_id: ExpiringCache<SiteId, Arc<SiteConfig>>,
     pub(crate) sites_by_widget_key: ExpiringCache<String, Arc<SiteConfig>>,
     pub(crate) accounts_by_id: ExpiringCache<(SiteId, AgentId), Arc<AgentAccount>>,
-    pub(crate) token_generations: ExpiringCache<SiteId, Arc<BTreeMap<AgentId, u32>>>,
+    pub(crate) token_revocations: ExpiringCache<SiteId, Arc<BTreeMap<AgentId, TokenRevocations>>>,
     pub(crate) api_key_revocations: ExpiringCache<SiteId, Arc<ApiKeyRevocations>>,
     pub(crate) recently_used_keys: ExpiringCache<(SiteId, u32), ()>,
     pub(crate) site_titles: ExpiringCache<(), SiteTitles>,
@@ -54,7 +54,7 @@ impl DeskService {
             sites_by_id: ExpiringCache::new(keep_for),
             sites_by_widget_key: ExpiringCache::new(keep_for),
             accounts_by_id: ExpiringCache::new(keep_for),
-            token_generations: ExpiringCache::new(keep_for.min(MAX_TOKEN_GENERATIONS_AGE)),
+            token_revocations: ExpiringCache::new(keep_for.min(MAX_TOKEN_GENERATIONS_AGE)),
             api_key_revocations: ExpiringCache::new(keep_for.min(MAX_TOKEN_GENERATIONS_AGE)),
             recently_used_keys: ExpiringCache::new(KEY_USE_INTERVAL),
             site_titles: ExpiringCache::new(keep_for),
@@ -71,7 +71,7 @@ impl DeskService {
         self.sites_by_widget_key.clear();
         self.accounts_by_id.clear();
         self.site_titles.clear();
-        self.token_generations.clear();
+        self.token_revocations.clear();
         self.api_key_revocations.clear();
     }
 

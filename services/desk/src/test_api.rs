@@ -54,6 +54,7 @@ impl TestApi {
             method: R::PATH.into(),
             request: request.encode_to_vec(),
             caller: test_principal(UserRole::Administrator, operator_author().id.as_uuid()),
+            sign_in: None,
             author: operator_author(),
             audit_action: method.unwrap().audit_action.clone(),
             random_bytes: rand::random(),

@@ -8,7 +8,8 @@ use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{
-    AgentAccount, ApiError, AttachmentRecord, Desk, PasswordSignIn, SignInTimeAndAddress,
+    AgentAccount, ApiError, AttachmentRecord, Desk, PasswordOutcome, PasswordSignIn,
+    SecondFactorProof, SecondFactorStep, SignInTimeAndAddress,
 };
 use frontdesk_store::desk::DeskDatabase;
 use frontdesk_store::sqlite::DataFolder;
@@ -43,7 +44,14 @@ async fn sign_in(
     email: &str,
     password: &str,
 ) -> Result<AgentAccount, ApiError> {
-    desk.sign_in_with_password(password_sign_in("demo", email, password)).await
+    desk.sign_in_with_password(password_sign_in("demo", email, password))
+        .await
+        .map(signed_in_account)
+}
+
+pub(crate) fn signed_in_account(outcome: PasswordOutcome) -> AgentAccount {
+    let PasswordOutcome::SignedIn(verified) = outcome else { panic!("{outcome:?}") };
+    verified.account
 }
 
 /// The audit log of the site `demo`, newest first.
@@ -62,7 +70,9 @@ pub(crate) fn sign_in_origin() -> SignInTimeAndAddress {
 
 pub(crate) fn password_sign_in(site: &str, email: &str, password: &str) -> PasswordSignIn {
     let (site, email, password) = (site.into(), email.into(), password.into());
-    PasswordSignIn { site, email, password, is_known_browser: false, origin: sign_in_origin() }
+    let (second_factor, origin) =
+        (SecondFactorProof::new(SecondFactorStep::Check, ""), sign_in_origin());
+    PasswordSignIn { site, email, password, is_known_browser: false, second_factor, origin }
 }
 
 pub(crate) fn operator_author() -> AuditAuthor {
@@ -210,6 +220,7 @@ async fn invalid_new_accounts_are_refused() {
         NewAgent { profile: agent_profile("Kim", 0, "sales"), ..valid_agent() },
         NewAgent { role: UserRole::Visitor, ..valid_agent() },
         NewAgent { profile: agent_profile("Kim", 2, "nowhere"), ..valid_agent() },
+        NewAgent { password: Some("1234567890".into()), ..valid_agent() },
         NewAgent { password: Some("short".into()), ..valid_agent() },
     ];
     for new in bad {

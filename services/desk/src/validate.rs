@@ -1,14 +1,18 @@
 //! Checks values that people type. Each error says what is wrong and names the limit.
 
+use crate::accounts::password::Password;
 use crate::error::DeskError;
 use frontdesk_core::ids::QueueId;
 use frontdesk_core::presence::limits::MAX_CAPACITY;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::site::{SiteConfig, agents};
+use frontdesk_rpc::WEAK_PASSWORD_PROBLEM;
 
 const MIN_PASSWORD_BYTES: usize = 10;
 /// Longer passwords would only take more time to check.
 pub(crate) const MAX_PASSWORD_BYTES: usize = 1024;
+/// The time of a rating grows faster than the square of this length.
+const MAX_RATED_PASSWORD_CHARS: usize = 32;
 const MAX_FILE_NAME_BYTES: usize = 200;
 
 fn invalid_value_error<T>(reason: impl Into<String>) -> Result<T, DeskError> {
@@ -49,14 +53,25 @@ pub(crate) fn check_queues_exist(
     }
 }
 
-pub(crate) fn check_password_length(typed: &str) -> Result<(), DeskError> {
-    if (MIN_PASSWORD_BYTES..=MAX_PASSWORD_BYTES).contains(&typed.len()) {
-        Ok(())
-    } else {
-        invalid_value_error(format!(
+/// Checks a password that a person has chosen. zxcvbn must estimate 100 million guesses for it.
+pub(crate) async fn check_new_password(typed: &str, email: &str) -> Result<Password, DeskError> {
+    if !(MIN_PASSWORD_BYTES..=MAX_PASSWORD_BYTES).contains(&typed.len()) {
+        return invalid_value_error(format!(
             "the password must have {MIN_PASSWORD_BYTES} to {MAX_PASSWORD_BYTES} bytes"
-        ))
+        ));
     }
+    let email = normalize_email(email)?;
+    let contains_email = typed.to_lowercase().contains(&email);
+    let start: String = typed.chars().take(MAX_RATED_PASSWORD_CHARS).collect();
+    let rating = tokio::task::spawn_blocking(move || {
+        let words = email.split('@').chain(email.split(['@', '.'])).chain(["frontdesk"]);
+        zxcvbn::zxcvbn(&start, &words.collect::<Vec<_>>()).score()
+    });
+    let score = rating.await.map_err(|error| DeskError::Internal(error.to_string()))?;
+    if contains_email || score < zxcvbn::Score::Three {
+        return invalid_value_error(WEAK_PASSWORD_PROBLEM);
+    }
+    Ok(Password::from_typed_text(typed))
 }
 
 pub(crate) fn check_file_name(name: &str) -> Result<(), DeskError> {

@@ -1,9 +1,16 @@
 //! Gets a token for the terminal commands.
 
 use crate::cli::GatewaySignInArgs;
-use frontdesk_client::{ConnectError, GatewayAddressError, TokenClient, TokenError};
+use frontdesk_client::grpc_error::error_of_status;
+use frontdesk_client::{
+    ApiClient, ConnectError, GatewayAddress, GatewayAddressError, TokenClient, TokenError,
+};
+use frontdesk_proto::v1::{EndOwnSignInRequest, SignInRequest};
 use rustix::termios::{LocalModes, OptionalActions, tcgetattr, tcsetattr};
 use std::io::{BufRead as _, IsTerminal as _, Write as _};
+use std::time::Duration;
+
+const SIGN_OUT_DEADLINE: Duration = Duration::from_secs(2);
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum SignInError {
@@ -15,6 +22,8 @@ pub(crate) enum SignInError {
     Token(#[from] TokenError),
     #[error("cannot sign in: add --email")]
     NoEmail,
+    #[error("cannot sign in: the account has a second factor, add --code")]
+    NoCode,
     #[error("cannot read the password: {0}")]
     Password(#[from] std::io::Error),
     #[error(
@@ -25,9 +34,34 @@ pub(crate) enum SignInError {
 
 pub(crate) async fn fetch_staff_token(target: &GatewaySignInArgs) -> Result<String, SignInError> {
     let email = target.email.as_deref().ok_or(SignInError::NoEmail)?;
-    let password = read_password(target)?;
+    let mut request = SignInRequest {
+        site: target.site.clone(),
+        email: email.into(),
+        password: read_password(target)?,
+        code: target.code.clone().unwrap_or_default(),
+        ..Default::default()
+    };
     let tokens = TokenClient::connect(&target.gateway_address()?).await?;
-    Ok(tokens.sign_in(&target.site, email, &password).await?.token)
+    match tokens.request_staff_token(&request).await {
+        Err(TokenError::Refused(status))
+            if error_of_status(&status).is_some_and(|e| e.reason == "second_factor_missing") => {}
+        answer => return Ok(answer?.token),
+    }
+    if !std::io::stdin().is_terminal() {
+        return Err(SignInError::NoCode);
+    }
+    eprint!("Code of your authenticator app: ");
+    request.code = read_input_line()?;
+    Ok(tokens.request_staff_token(&request).await?.token)
+}
+
+/// Keeps finished commands out of the list of sign-ins. After a failure the sign-in expires.
+pub(crate) async fn sign_out(gateway: &GatewayAddress, token: &str) {
+    let end_sign_in = async {
+        let api = ApiClient::connect(gateway, token).await.ok()?;
+        api.call(EndOwnSignInRequest { sign_in_id: "current".into() }).await.ok()
+    };
+    let _ = tokio::time::timeout(SIGN_OUT_DEADLINE, end_sign_in).await;
 }
 
 /// Creates an anonymous visitor.

@@ -109,6 +109,7 @@ pub fn agent_account_from_proto(
         },
         disabled: recorded.disabled,
         token_generation: 0,
+        sign_ins: Default::default(),
     })
 }
 

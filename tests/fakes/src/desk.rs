@@ -4,12 +4,14 @@ use crate::{Calls, PASSWORD, TestSite};
 use async_trait::async_trait;
 use frontdesk_core::audit::AuditEntry;
 use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::identity::open_sign_ins::SignInId;
 use frontdesk_core::identity::sign_in_settings::ApiKeyRevocations;
 use frontdesk_core::ids::{AgentId, AttachmentId, SiteId, VisitorId};
 use frontdesk_rpc::{
     AgentAccount, ApiError, ApiKeyWithAccount, AttachmentFilter, AttachmentRecord, AttachmentState,
-    Desk, DeskApi, ForwardedAnswer, ForwardedCall, PasswordSignIn, ProviderSignIn, SentApiKey,
-    SiteConfig, Statistics, VisitorData,
+    Desk, DeskApi, ForwardedAnswer, ForwardedCall, NewSignIn, PasswordOutcome, PasswordSignIn,
+    ProviderSignIn, SentApiKey, SiteConfig, Statistics, TokenRevocations, VerifiedAccount,
+    VisitorData,
 };
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
@@ -86,13 +88,19 @@ impl Desk for FakeDesk {
     async fn sign_in_with_password(
         &self,
         attempt: PasswordSignIn,
-    ) -> Result<AgentAccount, ApiError> {
+    ) -> Result<PasswordOutcome, ApiError> {
         let find =
             || self.find_account(|a| a.site.as_str() == attempt.site && a.email == attempt.email);
         let account = self.answer("sign_in_with_password", find).await?;
         account
             .filter(|_| attempt.password == PASSWORD)
+            .map(|account| VerifiedAccount { account, recovery_codes: Vec::new() })
+            .map(|verified| PasswordOutcome::SignedIn(verified.into()))
             .ok_or_else(|| ApiError::Unauthenticated("wrong".into()))
+    }
+
+    async fn add_sign_in(&self, _: NewSignIn) -> Result<SignInId, ApiError> {
+        self.answer("add_sign_in", || SignInId(1)).await
     }
 
     async fn sign_in_with_provider(
@@ -117,13 +125,16 @@ impl Desk for FakeDesk {
         self.answer("find_agent_account", find).await
     }
 
-    async fn list_token_generations(
+    async fn list_token_revocations(
         &self,
         _: &SiteId,
-    ) -> Result<Arc<BTreeMap<AgentId, u32>>, ApiError> {
-        let list =
-            || self.site.lock().accounts.iter().map(|a| (a.id, a.token_generation)).collect();
-        self.answer("list_token_generations", list).await.map(Arc::new)
+    ) -> Result<Arc<BTreeMap<AgentId, TokenRevocations>>, ApiError> {
+        let of = |a: &AgentAccount| TokenRevocations {
+            generation: a.token_generation,
+            sign_ins: a.sign_ins.clone(),
+        };
+        let list = || self.site.lock().accounts.iter().map(|a| (a.id, of(a))).collect();
+        self.answer("list_token_revocations", list).await.map(Arc::new)
     }
 
     async fn find_api_key(&self, sent: SentApiKey) -> Result<ApiKeyWithAccount, ApiError> {

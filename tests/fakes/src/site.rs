@@ -76,6 +76,7 @@ impl TestSite {
             },
             disabled: false,
             token_generation: 0,
+            sign_ins: Default::default(),
         })
     }
 }

@@ -84,7 +84,7 @@ fn sample_command_log() -> String {
 fn sample_desk_calls() -> [&'static str; 3] {
     [
         r#"list_site_configs {}"#,
-        r#"list_token_generations {"site":"demo"}"#,
+        r#"list_token_revocations {"site":"demo"}"#,
         r#"list_attachment_records {"site":"demo","filter":{"uploaded_before":1000}}"#,
     ]
 }

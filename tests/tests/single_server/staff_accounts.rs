@@ -43,6 +43,9 @@ async fn invited_person_chooses_and_changes_the_password() {
         call(&server, "", "UsePasswordLink", body).await
     };
     assert_eq!(use_link("short").await.0, 400);
+    for weak in ["1234567890", "Password123!", &email] {
+        assert_eq!(use_link(weak).await.1["reason"], "weak_password", "{weak}");
+    }
     let (_, signed_in) = use_link("first password").await;
     assert_eq!(signed_in["subject"]["name"], "Kim", "{signed_in}");
     assert_eq!(use_link("stolen password").await.0, 404);
@@ -56,6 +59,8 @@ async fn invited_person_chooses_and_changes_the_password() {
     };
     let (status, refusal) = change_password("a wrong password").await;
     assert_eq!((status, &refusal["reason"]), (403, &json!("wrong_password")));
+    let weak = json!({ "oldPassword": "first password", "newPassword": "qwertyuiop" });
+    assert_eq!(call(&server, old_token, "ChangeOwnPassword", weak).await.0, 400);
     let (_, changed) = change_password("first password").await;
     assert_eq!(other_device.wait_for_close().await, SIGNED_OUT_CLOSE_CODE);
     let new_token = changed["token"].as_str().expect("there is no token");
@@ -87,4 +92,22 @@ async fn agent_changes_name_and_picture() {
     assert_eq!(load_picture("another-site").await.0, 204);
     assert_eq!(change(json!({ "name": "Kim Novak", "picture": "" })).await, 200);
     assert_eq!(load_picture(&signed_in.site).await.0, 204);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn password_link_ends_when_its_creator_is_disabled() {
+    let server = TestServer::start().await;
+    let (creator, boss) = (server.agent_account(0), server.supervisor_account());
+    let change_creator = |disabled: bool| {
+        let (email, role) = (&creator.email, &boss.role);
+        let agent = json!({ "email": email, "name": "Al", "role": role, "disabled": disabled });
+        server.apply_document(&json!({ "agents": [agent] }).to_string());
+    };
+    change_creator(false);
+    let request = json!({ "account": boss.email, "purpose": "PASSWORD_LINK_PURPOSE_RESET" });
+    let caller = server.caller(&server.sign_in(&creator).await.token);
+    let link = caller.call_json("CreatePasswordLink", request).await;
+    change_creator(true);
+    let request = json!({ "token": link["token"], "password": "a long enough password" });
+    assert_eq!(call(&server, "", "UsePasswordLink", request).await.0, 404);
 }

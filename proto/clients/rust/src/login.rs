@@ -52,8 +52,20 @@ impl Login {
         email: impl Into<String>,
         password: impl Into<String>,
     ) -> Self {
-        let (site, email, password) = (site.into(), email.into(), password.into());
-        let request = SignInRequest { site, email, password, ..SignInRequest::default() };
+        Self::password_and_code(site, email, password, "")
+    }
+
+    /// A person with a second factor. A code works once, so the client cannot sign in again by
+    /// itself when the session ends.
+    pub fn password_and_code(
+        site: impl Into<String>,
+        email: impl Into<String>,
+        password: impl Into<String>,
+        code: impl Into<String>,
+    ) -> Self {
+        let (site, email, password, code) =
+            (site.into(), email.into(), password.into(), code.into());
+        let request = SignInRequest { site, email, password, code, ..SignInRequest::default() };
         Self(Arc::new(Credentials::Staff(request)))
     }
 

@@ -5,6 +5,7 @@ use crate::connection::ConnectError;
 use crate::gateway_address::{GatewayAddress, GatewayAddressError};
 use crate::{http_post, proof_of_work};
 use bytes::Bytes;
+use frontdesk_schema::grpc_error::status_with_error;
 use frontdesk_schema::grpc_retry::{RETRY_DELAY_METADATA, grpc_retry_delay};
 use frontdesk_schema::method::UnaryRequest;
 use frontdesk_schema::v1::{
@@ -106,10 +107,11 @@ impl TokenClient {
             .await
     }
 
-    pub(crate) async fn request_staff_token(
-        &self,
-        request: &SignInRequest,
-    ) -> Result<Token, TokenError> {
+    /// Like [`Self::sign_in`], with all fields of the request, such as the code of a second factor.
+    ///
+    /// # Errors
+    /// [`TokenError::Refused`] if the credentials are wrong.
+    pub async fn request_staff_token(&self, request: &SignInRequest) -> Result<Token, TokenError> {
         Ok(self.call_with_retries(SIGN_IN_PATH, request).await?)
     }
 
@@ -203,7 +205,7 @@ fn http_refusal_to_status(response: &http::Response<Bytes>) -> Status {
     if error.message.is_empty() {
         error.message = format!("the server answered {}", response.status());
     }
-    let mut status = Status::new(code, error.message);
+    let mut status = status_with_error(code, error);
     if let Some(wait) = http_post::retry_after(response) {
         status.metadata_mut().insert(RETRY_DELAY_METADATA, (wait.as_secs() * 1_000).into());
     }

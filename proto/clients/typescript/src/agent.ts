@@ -25,8 +25,10 @@ import { Observable } from "./observable.js";
 import { JsonStore, type StorageChoice } from "./storage.js";
 import type { ClientRequest } from "./wire/client-requests.js";
 
-/** A bot's API key, or the password of a person. */
-export type AgentLogin = { key: string } | { site: string; email: string; password: string };
+/** A bot's API key, or the password of a person. `code` is a second factor, and works once. */
+export type AgentLogin =
+  | { key: string }
+  | { site: string; email: string; password: string; code?: string };
 
 export type AgentOptions = AgentLogin &
   ConnectionOptions & {
@@ -252,7 +254,7 @@ function createTokenSource(baseUrl: string, login: AgentLogin): TokenSource {
     const request =
       "key" in login
         ? { apiKey: login.key }
-        : { site: login.site, email: login.email, password: login.password };
+        : { site: login.site, email: login.email, password: login.password, code: login.code };
     token = (await callMethod({ baseUrl }, SignIn, request)).token;
     return token;
   };

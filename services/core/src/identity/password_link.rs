@@ -25,13 +25,15 @@ impl LinkPurpose {
     }
 }
 
-/// An account has at most one.
+/// An account has at most one with a creator and one without.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PasswordLinkRecord {
     pub site: SiteId,
     pub account: AgentId,
     pub token_hash: LinkTokenHash,
     pub purpose: LinkPurpose,
+    /// `None` if somebody has asked for a new password, which anybody may do.
+    pub creator: Option<AgentId>,
     /// The account's generation when the link was made. Anything that ends the account's tokens
     /// therefore ends the link too.
     pub token_generation: u32,

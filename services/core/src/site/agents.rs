@@ -142,6 +142,7 @@ impl AgentSettings {
             profile,
             disabled: self.disabled,
             token_generation,
+            sign_ins: Default::default(),
         }
     }
 }

@@ -14,6 +14,7 @@ pub mod widget;
 
 pub use queue::QueueConfig;
 
+use crate::identity::open_sign_ins::OpenSignIns;
 use crate::identity::page_origins::OriginRule;
 use crate::identity::sign_in_settings::{IdentitySettings, SignInSettings};
 use crate::ids::{AgentId, AttachmentId, CalendarId, ConversationId, QueueId, SiteId};
@@ -94,6 +95,9 @@ pub struct SiteConfig {
     // 24 bits take 17 million hashes on average.
     #[schemars(range(min = 1, max = 24))]
     pub proof_of_work_bits: Option<u32>,
+    /// A sign-in with a password needs a second factor. People without one are signed out, and set
+    /// it up at their next sign-in.
+    pub require_second_factor: bool,
     #[serde(flatten)]
     pub privacy: PrivacySettings,
     /// How signed-in customers are recognised, and whether others may chat.
@@ -123,6 +127,7 @@ impl Default for SiteConfig {
             webhooks: Vec::new(),
             away_after_missed: None,
             proof_of_work_bits: None,
+            require_second_factor: false,
             privacy: PrivacySettings::default(),
             identity: IdentitySettings::default(),
             queues: vec![queue],
@@ -171,6 +176,8 @@ pub struct AgentAccount {
     pub disabled: bool,
     /// Tokens of an earlier generation are refused. 0 for a new account. Only the store changes it.
     pub token_generation: u32,
+    /// Tokens of an ended sign-in are refused. Only the store changes it.
+    pub sign_ins: OpenSignIns,
 }
 
 /// An uploaded file. Its bytes are in the attachment store.

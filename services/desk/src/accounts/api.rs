@@ -115,14 +115,14 @@ mod tests {
         let kim =
             api.desk.create_agent(sample_new_agent("kim@demo.example")).await.unwrap().account;
         let sign_out = |account: &str| v1::SignOutAccountRequest { account: account.into() };
-        assert!(api.desk.list_token_generations(&site).await.unwrap().is_empty());
+        assert!(api.desk.list_token_revocations(&site).await.unwrap().is_empty());
         for (generation, account) in (1..).zip([&kim.id.to_string(), "Kim@demo.example"]) {
             assert_eq!(api.call(sign_out(account)).await.unwrap().agent_id, kim.id.to_string());
             let account = api.desk.find_agent_account(&site, kim.id).await.unwrap().unwrap();
             assert_eq!(account.token_generation, generation);
         }
         api.desk.reset_password(&site, &kim.email, operator_author()).await.unwrap();
-        assert_eq!(api.desk.list_token_generations(&site).await.unwrap()[&kim.id], 3);
+        assert_eq!(api.desk.list_token_revocations(&site).await.unwrap()[&kim.id].generation, 3);
         let log = api.call(v1::ListAuditEntriesRequest::default()).await.unwrap().entries;
         let actions: Vec<_> = log.iter().map(|entry| &entry.action).collect();
         assert_eq!(actions, ["change_password", "sign_out_account", "sign_out_account"]);

@@ -54,10 +54,7 @@ impl DeskService {
         validate::check_queues_exist(&new.profile.queues, &site.value)?;
         validate::check_account_role(new.role)?;
         let password = match &new.password {
-            Some(chosen) => {
-                validate::check_password_length(chosen)?;
-                Password::from_typed_text(chosen)
-            }
+            Some(chosen) => validate::check_new_password(chosen, &new.email).await?,
             None => Password::random(),
         };
         let account = AgentAccount {
@@ -73,6 +70,7 @@ impl DeskService {
             role: new.role,
             disabled: false,
             token_generation: 0,
+            sign_ins: Default::default(),
         };
         let hash = self.password_checker.hash_password(&password).await?;
         self.store.add_account(account.clone(), hash).await?;

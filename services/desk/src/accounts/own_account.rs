@@ -18,7 +18,8 @@ impl DeskService {
         author: AuditAuthor,
     ) -> Result<AgentAccount, DeskError> {
         let account = self.load_own_account(site, &author).await?;
-        let hash = self.audit_and_hash_new_password(&account, password, author.clone()).await?;
+        let password = validate::check_new_password(password, &account.email).await?;
+        let hash = self.audit_and_hash_new_password(&account, &password, author.clone()).await?;
         self.store.set_password_hash(site, account.id, hash).await?;
         self.clear_caches();
         self.load_own_account(site, &author).await
@@ -27,14 +28,13 @@ impl DeskService {
     pub(crate) async fn audit_and_hash_new_password(
         &self,
         account: &AgentAccount,
-        password: &str,
+        password: &Password,
         author: AuditAuthor,
     ) -> Result<String, DeskError> {
-        validate::check_password_length(password)?;
         let (action, details) = (AuditAction::CHANGE_PASSWORD, json!({ "email": account.email }));
         self.write_audit_entry(account_change_audit_entry(account, action, author, details))
             .await?;
-        self.password_checker.hash_password(&Password::from_typed_text(password)).await
+        self.password_checker.hash_password(password).await
     }
 
     pub(crate) async fn audit_and_store_own_profile(
@@ -52,7 +52,7 @@ impl DeskService {
         Ok(())
     }
 
-    pub(super) async fn load_own_account(
+    pub(crate) async fn load_own_account(
         &self,
         site: &SiteId,
         author: &AuditAuthor,

@@ -10,7 +10,9 @@ use frontdesk_core::audit::{AuditAction, AuditAuthor};
 use frontdesk_core::identity::password_link::{LinkPurpose, LinkTokenHash, PasswordLinkRecord};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{AgentAccount, PasswordLinkUse, PasswordLinkWithAccount};
+use frontdesk_rpc::{
+    AgentAccount, PasswordLinkUse, PasswordLinkWithAccount, PasswordOutcome, VerifiedAccount,
+};
 use serde_json::json;
 
 impl DeskService {
@@ -28,6 +30,7 @@ impl DeskService {
             account: account.id,
             token_hash,
             purpose,
+            creator: Some(author.id).filter(|id| !id.as_uuid().is_nil()),
             token_generation: account.token_generation,
             expires_at: author.at + purpose.link_lifetime(),
         };
@@ -63,13 +66,19 @@ impl DeskService {
         Ok(PasswordLinkWithAccount { link, account })
     }
 
-    /// The link stays usable if the name or the password is refused.
+    /// The link stays usable if the name, the password or the code is refused.
     pub(crate) async fn set_password_by_link(
         &self,
-        PasswordLinkUse { token_hash, password, name, origin }: PasswordLinkUse,
-    ) -> Result<AgentAccount, DeskError> {
+        PasswordLinkUse { token_hash, password, name, second_factor, origin }: PasswordLinkUse,
+    ) -> Result<PasswordOutcome, DeskError> {
         let mut account = self.load_usable_password_link(token_hash, origin.at).await?.account;
         let name = name.as_deref().map(validate::normalize_name).transpose()?;
+        let password = validate::check_new_password(&password, &account.email).await?;
+        let checked = self.check_second_factor(&account, &second_factor, &origin).await?;
+        let recovery_codes = match checked {
+            Ok(codes) => codes,
+            Err(refusal) => return Ok(PasswordOutcome::SecondFactorNeeded(refusal)),
+        };
         let author = account_as_author(&account, &origin);
         let hash = self.audit_and_hash_new_password(&account, &password, author.clone()).await?;
         if let Some(name) = name.filter(|name| **name != *account.profile.name) {
@@ -79,6 +88,6 @@ impl DeskService {
         account.token_generation = self.store.use_password_link(token_hash, hash).await?;
         self.clear_caches();
         self.record_successful_sign_in(&account, &SignInMethod::Password, &origin).await?;
-        Ok(account)
+        Ok(PasswordOutcome::SignedIn(VerifiedAccount { account, recovery_codes }.into()))
     }
 }

@@ -8,17 +8,23 @@ CREATE TABLE accounts (
     disabled boolean NOT NULL,
     password_hash text NOT NULL,
     generation bigint NOT NULL DEFAULT 0,
+    last_sign_in bigint NOT NULL DEFAULT 0,
     UNIQUE (site, email)
 );
 
 CREATE INDEX accounts_with_email ON accounts (email);
 
--- Links with which people choose a password. An account has at most one.
+-- Links with which people choose a password. Anybody can request one, so a requested link does not
+-- replace the one that the staff has created.
 CREATE TABLE password_links (
-    account uuid PRIMARY KEY REFERENCES accounts (id),
+    account uuid NOT NULL REFERENCES accounts (id),
     site text NOT NULL,
     token_hash bytea NOT NULL UNIQUE,
     purpose text NOT NULL,
     generation bigint NOT NULL,
-    expires_at bigint NOT NULL
+    expires_at bigint NOT NULL,
+    is_requested boolean NOT NULL,
+    creator uuid,
+    creator_role text,
+    PRIMARY KEY (account, is_requested)
 );

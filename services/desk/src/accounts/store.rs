@@ -2,9 +2,11 @@
 //! change of an account that the site does not have fails with `Missing`.
 
 use crate::store::DeskStore;
+use frontdesk_core::identity::open_sign_ins::{OpenSignIns, SignInId};
 use frontdesk_core::identity::password_link::{LinkTokenHash, PasswordLinkRecord};
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::site::AgentAccount;
+use frontdesk_rpc::TokenRevocations;
 use frontdesk_store::desk::{
     DeskStoreError, Row, Statement, StoreResult, as_json, as_list, as_name, confirm_if_unanswered,
 };
@@ -12,9 +14,14 @@ use frontdesk_store::sql;
 use std::collections::BTreeMap;
 
 pub(crate) const SELECT_ACCOUNTS: &str =
-    "SELECT id, site, email, role, profile, disabled, generation, password_hash FROM accounts";
+    "SELECT id, site, email, role, profile, disabled, generation, last_sign_in,
+        (SELECT string_agg(s.id::text, ',') FROM sign_ins s WHERE s.account = accounts.id),
+        password_hash FROM accounts";
+/// Leaves out links whose creator is disabled or has another role by now.
 const SELECT_LINKS: &str =
-    "SELECT site, account, token_hash, purpose, generation, expires_at FROM password_links";
+    "SELECT site, account, token_hash, purpose, creator, generation, expires_at FROM password_links
+    WHERE NOT EXISTS (SELECT 1 FROM accounts a
+        WHERE a.id = creator AND (a.disabled OR a.role <> creator_role))";
 
 impl DeskStore {
     pub(crate) async fn list_accounts(&self, site: &SiteId) -> StoreResult<Vec<AgentAccount>> {
@@ -117,29 +124,41 @@ impl DeskStore {
         self.fetch_one(revoke_tokens_statement(site, id), Row::read).await
     }
 
-    pub(crate) async fn list_token_generations(
+    pub(crate) async fn list_token_revocations(
         &self,
         site: &SiteId,
-    ) -> StoreResult<BTreeMap<AgentId, u32>> {
-        let select =
-            sql!("SELECT id, generation FROM accounts WHERE site = $1 AND generation > 0", site);
-        let generations = self.fetch_all(select, |row| Ok((row.read()?, row.read()?))).await?;
-        Ok(generations.into_iter().collect())
+    ) -> StoreResult<BTreeMap<AgentId, TokenRevocations>> {
+        let select = sql!(
+            "SELECT a.id, a.generation, a.last_sign_in, string_agg(s.id::text, ',')
+            FROM accounts a LEFT JOIN sign_ins s ON s.account = a.id WHERE a.site = $1
+            GROUP BY a.id HAVING a.generation > 0 OR a.last_sign_in > count(s.id)",
+            site
+        );
+        let found = self.fetch_all(select, |row| {
+            let (id, generation) = (row.read()?, row.read()?);
+            Ok((id, TokenRevocations { generation, sign_ins: read_open_sign_ins(row)? }))
+        });
+        Ok(found.await?.into_iter().collect())
     }
 
-    /// Replaces the account's previous link.
+    /// Replaces the account's previous link of the same kind.
     pub(crate) async fn put_password_link(&self, link: PasswordLinkRecord) -> StoreResult<()> {
         let insert = sql!(
-            "INSERT INTO password_links (site, account, token_hash, purpose, generation, expires_at)
-            SELECT site, id, $3, $4, $5, $6 FROM accounts WHERE site = $1 AND id = $2
-            ON CONFLICT (account) DO UPDATE
-            SET token_hash = $3, purpose = $4, generation = $5, expires_at = $6",
+            "INSERT INTO password_links (site, account, token_hash, purpose, generation, expires_at,
+                is_requested, creator, creator_role)
+            SELECT site, id, $3, $4, $5, $6,
+                $7::uuid IS NULL, $7, (SELECT role FROM accounts WHERE id = $7)
+            FROM accounts WHERE site = $1 AND id = $2
+            ON CONFLICT (account, is_requested) DO UPDATE
+            SET token_hash = $3, purpose = $4, generation = $5, expires_at = $6,
+                creator = $7, creator_role = excluded.creator_role",
             link.site,
             link.account,
             link.token_hash,
             as_name(&link.purpose),
             link.token_generation,
             link.expires_at,
+link.creator,
         );
         self.execute(insert.or_missing("account")).await
     }
@@ -148,20 +167,21 @@ impl DeskStore {
         &self,
         token_hash: LinkTokenHash,
     ) -> StoreResult<Option<PasswordLinkRecord>> {
-        let select = sql!("{SELECT_LINKS} WHERE token_hash = $1", token_hash);
+        let select = sql!("{SELECT_LINKS} AND token_hash = $1", token_hash);
         self.fetch_optional(select, read_link).await
     }
 
-    /// Includes expired links.
+    /// Includes expired links, but no requested ones.
     pub(crate) async fn list_password_links(
         &self,
         site: &SiteId,
     ) -> StoreResult<Vec<PasswordLinkRecord>> {
-        let select = sql!("{SELECT_LINKS} WHERE site = $1 ORDER BY account", site);
+        let select =
+            sql!("{SELECT_LINKS} AND site = $1 AND NOT is_requested ORDER BY account", site);
         self.fetch_all(select, read_link).await
     }
 
-    /// Removes a link, and sets the password unless the account has another token generation by
+    /// Removes the account's links, and sets its password unless it has another token generation by
     /// now. Returns the new generation.
     pub(crate) async fn use_password_link(
         &self,
@@ -176,7 +196,11 @@ impl DeskStore {
             token_hash,
             password_hash,
         );
-        let delete = sql!("DELETE FROM password_links WHERE token_hash = $1", token_hash);
+        let delete = sql!(
+            "DELETE FROM password_links
+            WHERE account = (SELECT account FROM password_links WHERE token_hash = $1)",
+            token_hash
+        );
         let mut updated = self.transaction(vec![update, delete]).await?;
         updated.pop().ok_or(DeskStoreError::Missing("link"))?.read()
     }
@@ -235,7 +259,15 @@ pub(crate) fn read_account(row: &mut Row) -> StoreResult<AgentAccount> {
         profile: row.read_json()?,
         disabled: row.read()?,
         token_generation: row.read()?,
+        sign_ins: read_open_sign_ins(row)?,
     })
+}
+
+fn read_open_sign_ins(row: &mut Row) -> StoreResult<OpenSignIns> {
+    let (last_id, list) =
+        (SignInId(row.read()?), row.read::<Option<String>>()?.unwrap_or_default());
+    let open_ids = list.split(',').flat_map(str::parse::<u32>).map(SignInId).collect();
+    Ok(OpenSignIns { last_id, open_ids })
 }
 
 fn read_account_and_hash(row: &mut Row) -> StoreResult<(AgentAccount, String)> {
@@ -248,6 +280,7 @@ fn read_link(row: &mut Row) -> StoreResult<PasswordLinkRecord> {
         account: row.read()?,
         token_hash: row.read()?,
         purpose: row.read_name()?,
+        creator: row.read()?,
         token_generation: row.read()?,
         expires_at: row.read()?,
     })

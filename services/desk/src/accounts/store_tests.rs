@@ -10,7 +10,7 @@ use frontdesk_core::site::AgentAccount;
 use frontdesk_core::site::language::Language;
 use frontdesk_core::time::Timestamp;
 use frontdesk_store::conformance::desk::{HARD_TO_ENCODE_TEXTS, add_sites, site_id};
-use frontdesk_store::desk::DeskStoreError;
+use frontdesk_store::desk::{DeskStoreError, StoreResult};
 use futures::future::join_all;
 use std::collections::BTreeMap;
 use uuid::Uuid;
@@ -52,6 +52,7 @@ pub(crate) fn sample_account(site: &str, n: u128, email: &str) -> AgentAccount {
         },
         disabled: true,
         token_generation: 0,
+        sign_ins: Default::default(),
     }
 }
 
@@ -211,6 +212,11 @@ async fn password_change_affects_only_one_account(desk: &mut TestStore) {
 
 /// The generation rises with each new password or role, when the account is disabled, and on
 /// request. It never falls, whatever an older copy of the account contains.
+async fn list_generations(desk: &DeskStore, site: &str) -> StoreResult<BTreeMap<AgentId, u32>> {
+    let revocations = desk.list_token_revocations(&site_id(site)).await?;
+    Ok(revocations.into_iter().map(|(id, revoked)| (id, revoked.generation)).collect())
+}
+
 async fn token_generation_never_falls(desk: &mut TestStore) {
     add_sites(desk, &["one", "two"]).await;
     let enabled = AgentAccount { disabled: false, ..sample_account("one", 1, "a@b") };
@@ -220,14 +226,14 @@ async fn token_generation_never_falls(desk: &mut TestStore) {
     let missing = Err(DeskStoreError::Missing("account"));
     assert_eq!(desk.revoke_account_tokens(&site_id("two"), id).await, missing);
     assert_eq!(desk.revoke_account_tokens(&site, agent_id(3)).await, missing);
-    assert_eq!(desk.list_token_generations(&site).await, Ok(BTreeMap::new()));
+    assert_eq!(list_generations(desk, "one").await, Ok(BTreeMap::new()));
 
     assert_eq!(desk.revoke_account_tokens(&site, id).await, Ok(1));
     assert_eq!(desk.revoke_account_tokens(&site, id).await, Ok(2));
     // A changed name does not affect the account's tokens.
     let named = AgentAccount { profile: sample_profile(5, "Ada"), ..enabled.clone() };
     assert_eq!(desk.change_account(named).await, Ok(()));
-    assert_eq!(desk.list_token_generations(&site).await, Ok(BTreeMap::from([(id, 2)])));
+    assert_eq!(list_generations(desk, "one").await, Ok(BTreeMap::from([(id, 2)])));
     let disabled = AgentAccount { disabled: true, ..enabled.clone() };
     for (change, generation) in [
         (disabled.clone(), 3),
@@ -237,22 +243,16 @@ async fn token_generation_never_falls(desk: &mut TestStore) {
         (enabled, 5),
     ] {
         assert_eq!(desk.change_account(change).await, Ok(()));
-        assert_eq!(
-            desk.list_token_generations(&site).await,
-            Ok(BTreeMap::from([(id, generation)]))
-        );
+        assert_eq!(list_generations(desk, "one").await, Ok(BTreeMap::from([(id, generation)])));
     }
     for generation in [6, 6] {
         assert_eq!(desk.set_password_hash(&site, id, "other".into()).await, Ok(()));
-        assert_eq!(
-            desk.list_token_generations(&site).await,
-            Ok(BTreeMap::from([(id, generation)]))
-        );
+        assert_eq!(list_generations(desk, "one").await, Ok(BTreeMap::from([(id, generation)])));
     }
     desk.crash_and_reopen().await;
     let stored = desk.find_account(&site, id).await.map(|found| found.map(|a| a.token_generation));
     assert_eq!(stored, Ok(Some(6)));
-    assert_eq!(desk.list_token_generations(&site_id("two")).await, Ok(BTreeMap::new()));
+    assert_eq!(list_generations(desk, "two").await, Ok(BTreeMap::new()));
 }
 
 fn sample_link(token: u8, purpose: LinkPurpose) -> PasswordLinkRecord {
@@ -261,6 +261,7 @@ fn sample_link(token: u8, purpose: LinkPurpose) -> PasswordLinkRecord {
         account: agent_id(1),
         token_hash: [token; 32],
         purpose,
+        creator: Some(agent_id(2)),
         token_generation: 0,
         expires_at: Timestamp::from_millis(1_700_000_000_123),
     }
@@ -302,7 +303,8 @@ async fn password_link_works_once(desk: &mut TestStore) {
         desk.put_password_link(of_other_site).await,
         Err(DeskStoreError::Missing("account"))
     );
-    for link in [first, second.clone()] {
+    let requested = PasswordLinkRecord { creator: None, ..sample_link(3, LinkPurpose::Reset) };
+    for link in [first, second.clone(), requested] {
         assert_eq!(desk.put_password_link(link.clone()).await, Ok(()));
         assert_eq!(desk.find_password_link(link.token_hash).await, Ok(Some(link)));
     }

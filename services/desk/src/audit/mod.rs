@@ -24,7 +24,7 @@ use uuid::Uuid;
 
 /// The name of an identity provider in the log.
 const PROVIDER_AUTHOR_NAME: &str = "provider";
-/// The name in the log for a person whose sign-in was refused.
+/// The name in the log for a person who has not proved who they are.
 const UNKNOWN_AUTHOR_NAME: &str = "unknown person";
 
 /// Limit for the listed changes of a configuration. With quotes and escapes they stay below
@@ -148,7 +148,7 @@ pub(crate) fn refused_sign_in_audit_entry(
     method: &SignInMethod,
     origin: &SignInTimeAndAddress,
 ) -> AuditEntry {
-    let author = author_without_account(UNKNOWN_AUTHOR_NAME, UserRole::Agent, origin);
+    let author = unknown_author(origin);
     let mut details = method.audit_details();
     details["reason"] = json!(reason.as_str());
     details["email"] = json!(account.email);
@@ -179,6 +179,10 @@ pub(crate) fn account_as_author(
         id: account.id,
         ..author_without_account(&account.profile.name, account.role, origin)
     }
+}
+
+pub(crate) fn unknown_author(origin: &SignInTimeAndAddress) -> AuditAuthor {
+    author_without_account(UNKNOWN_AUTHOR_NAME, UserRole::Agent, origin)
 }
 
 fn author_without_account(

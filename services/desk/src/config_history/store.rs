@@ -1,6 +1,7 @@
 //! The table of versions, and the transaction that stores a new one.
 
 use crate::accounts::store::{add_accounts_statement, change_accounts_statement};
+use crate::sign_in::open_sign_ins::end_password_only_sign_ins_statement;
 use crate::store::DeskStore;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::site::history::ConfigVersion;
@@ -44,11 +45,14 @@ impl DeskStore {
             as_json(&entry.version),
             entry.document,
         );
-        let statements = vec![
+        let mut statements = vec![
             insert.or_taken("version"),
             change_accounts_statement(&site.id, &change.changed_accounts),
             add_accounts_statement(&change.new_accounts),
         ];
+        if site.require_second_factor {
+            statements.push(end_password_only_sign_ins_statement(&site.id));
+        }
         let written = self.put_site_together_with(site, change.site.version, statements).await;
         let is_stored = async {
             let stored = self.find_config_version(&site.id, Some(entry.version.number)).await?;

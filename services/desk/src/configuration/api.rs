@@ -128,10 +128,11 @@ mod tests {
         by_key("webhooks: [{ name: crm, url: 'https://a' }]").await.unwrap();
         let secret = v1::CreateWebhookSecretRequest { name: "crm".into(), ..Default::default() };
         api.call(secret).await.unwrap();
-        by_key("limit_agents_to_own_queues: true").await.unwrap();
+        by_key("limit_agents_to_own_queues: true\nrequire_second_factor: true").await.unwrap();
         for document in [
             "webhooks: [{ name: crm, url: 'https://b' }]",
             "limit_agents_to_own_queues: false",
+            "require_second_factor: false",
             &format!("identity: {{ public_keys: ['{}='] }}", "A".repeat(43)),
         ] {
             assert!(matches!(by_key(document).await, Err(ApiError::Forbidden(_))), "{document}");

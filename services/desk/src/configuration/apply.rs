@@ -174,6 +174,8 @@ fn refuse_new_readers(new: &SiteConfig, old: &SiteConfig) -> Result<(), ApiError
         "add a public key for customers"
     } else if old.privacy.limit_agents_to_own_queues && !new.privacy.limit_agents_to_own_queues {
         "turn off limit_agents_to_own_queues"
+    } else if old.require_second_factor && !new.require_second_factor {
+        "turn off require_second_factor"
     } else {
         return Ok(());
     };

@@ -43,7 +43,10 @@ fn accounts_of_document(
     let (site, mut existing, mut new) = (&document.site.id, Vec::new(), Vec::new());
     for agent in &document.agents {
         match by_email.get(&agent.email) {
-            Some(old) => existing.push(agent.to_account(site, old.id, old.token_generation)),
+            Some(old) => existing.push(AgentAccount {
+                sign_ins: old.sign_ins.clone(),
+                ..agent.to_account(site, old.id, old.token_generation)
+            }),
             None => new.push(agent.to_account(site, AgentId::from_uuid(new_id()), 0)),
         }
     }

@@ -1,7 +1,9 @@
 //! Signs staff in, with a password or through an identity provider.
 
 pub(crate) mod known_networks;
+pub(crate) mod open_sign_ins;
 pub(crate) mod refusals;
+pub(crate) mod second_factor;
 pub(crate) mod settings;
 mod store;
 #[cfg(test)]

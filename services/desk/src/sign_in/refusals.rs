@@ -34,6 +34,8 @@ pub(crate) enum SignInRefusalReason {
     /// Too many earlier failures.
     TooManyFailures,
     AccountDisabled,
+    /// The code of the second factor was wrong or used.
+    WrongCode,
     /// The account is linked to another identity of the same provider.
     BoundToOther,
 }
@@ -43,6 +45,7 @@ impl SignInRefusalReason {
         match self {
             Self::TooManyFailures => "throttled",
             Self::AccountDisabled => "disabled",
+            Self::WrongCode => "wrong_code",
             Self::BoundToOther => "linked_to_another",
         }
     }

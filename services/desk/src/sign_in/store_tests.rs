@@ -1,9 +1,12 @@
-//! Tests the links between accounts and identities on both databases.
+//! Tests the links between accounts and identities, and the open sign-ins, on both databases.
 
+use super::open_sign_ins::{MAX_OPEN_SIGN_INS, end_password_only_sign_ins_statement};
 use crate::accounts::store_tests::{add_account, agent_id, sample_account};
 use crate::store::{DeskStore, TestStore};
 use frontdesk_core::identity::oidc_identity::OidcIdentity;
 use frontdesk_core::site::AgentAccount;
+use frontdesk_core::time::Timestamp;
+use frontdesk_rpc::NewSignIn;
 use frontdesk_store::conformance::desk::{add_sites, site_id};
 use frontdesk_store::desk::DeskStoreError;
 use futures::future::join_all;
@@ -13,6 +16,7 @@ frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
     account_has_one_identity_per_provider,
     one_of_concurrent_identity_bindings_succeeds,
     unbinding_removes_identities_and_revokes_tokens,
+    sign_ins_end_by_number_age_and_requirement,
 );
 
 const IDENTITY_TAKEN: Result<(), DeskStoreError> = Err(DeskStoreError::Taken("identity"));
@@ -153,4 +157,31 @@ async fn binding_with_lost_answer_succeeds() {
         desk.bind_identity(&account.site, account.id, &new_identity(&n.to_string(), "ana")).await
     };
     assert_eq!(proxy.lose_third_answer(bind).await, Ok(()));
+}
+
+async fn sign_ins_end_by_number_age_and_requirement(desk: &mut TestStore) {
+    add_sites(desk, &["one"]).await;
+    let AgentAccount { site, id: account, .. } = add_sample_account(desk, "one", 1, "a@b").await;
+    let add = async |with_provider, expiry| {
+        let new = NewSignIn {
+            site: site.clone(),
+            account,
+            token_generation: 0,
+            with_provider,
+            origin: crate::tests::sign_in_origin(),
+            user_agent: String::new(),
+            expires_at: Timestamp::from_millis(expiry),
+        };
+        desk.add_sign_in(&new).await.unwrap()
+    };
+    let load =
+        async || desk.list_token_revocations(&site).await.unwrap()[&account].sign_ins.clone();
+    let (expired, oldest) = (add(false, 1).await, add(false, 99).await);
+    let (cached, by_provider) = (load().await, add(true, 99).await);
+    assert_eq!([expired, oldest, by_provider].map(|id| cached.has_ended(id)), [true, false, false]);
+    join_all((1..MAX_OPEN_SIGN_INS).map(|_| add(false, 99))).await;
+    assert!(load().await.has_ended(oldest));
+    desk.execute(end_password_only_sign_ins_statement(&site)).await.unwrap();
+    let listed = desk.list_sign_ins(&site, account, Some(by_provider), Timestamp::ZERO).await;
+    assert!(matches!(&listed.unwrap()[..], [only] if only.current));
 }

@@ -9,7 +9,10 @@ use crate::sign_in::refusals::SignInRefusalReason;
 use crate::sign_in::throttle::{SignInAllowance, SignInThrottleKey, typed_account_name};
 use crate::validate;
 use frontdesk_core::ids::SiteId;
-use frontdesk_rpc::{AgentAccount, ApiError, PasswordSignIn, SignInTimeAndAddress};
+use frontdesk_rpc::{
+    AgentAccount, ApiError, PasswordOutcome, PasswordSignIn, SecondFactorProof,
+    SignInTimeAndAddress, VerifiedAccount,
+};
 use std::time::Duration;
 
 /// Time after which clients may retry if there were too many concurrent sign-ins.
@@ -20,13 +23,13 @@ impl DeskService {
     pub(crate) async fn check_password_and_sign_in(
         &self,
         attempt: PasswordSignIn,
-    ) -> Result<AgentAccount, ApiError> {
+    ) -> Result<PasswordOutcome, ApiError> {
         if attempt.password.len() > validate::MAX_PASSWORD_BYTES {
             return Err(ApiError::InvalidArgument("the password is too long".into()));
         }
         // Checked before the account is read, so that the answer does not reveal whether it exists.
         let (throttle_key, admission) = self.begin_throttled_attempt(&attempt);
-        let PasswordSignIn { site, email, password, origin, .. } = attempt;
+        let PasswordSignIn { site, email, password, second_factor, origin, .. } = attempt;
         let site_and_email = parse_site_id_and_email(&site, &email);
         if let Err(retry_after) = admission {
             metrics::count_sign_in(SignInOutcome::Throttled);
@@ -53,11 +56,8 @@ impl DeskService {
         };
         match account.filter(|_| matches) {
             Some(account) if !account.disabled => {
-                self.record_successful_sign_in(&account, &SignInMethod::Password, &origin)
-                    .await
-                    .inspect_err(take_back_attempt)?;
                 self.login_throttle.clear_failures(&throttle_key);
-                Ok(account)
+                Ok(self.finish_password_sign_in(account, &second_factor, &origin).await?)
             }
             refused_account => {
                 metrics::count_sign_in(SignInOutcome::Refused);
@@ -72,6 +72,27 @@ impl DeskService {
                 Err(ApiError::Unauthenticated("wrong site, e-mail address or password".into()))
             }
         }
+    }
+
+    /// Every correct password leads here, so none skips the second factor.
+    pub(super) async fn finish_password_sign_in(
+        &self,
+        mut account: AgentAccount,
+        proof: &SecondFactorProof,
+        origin: &SignInTimeAndAddress,
+    ) -> Result<PasswordOutcome, DeskError> {
+        let recovery_codes = match self.check_second_factor(&account, proof, origin).await? {
+            Ok(codes) => codes,
+            Err(refusal) => return Ok(PasswordOutcome::SecondFactorNeeded(refusal)),
+        };
+        if !recovery_codes.is_empty() {
+            self.store.revoke_account_tokens(&account.site, account.id).await?;
+            // Not the stored generation, so that a parallel sign-out also ends this sign-in.
+            account.token_generation += 1;
+            self.clear_caches();
+        }
+        self.record_successful_sign_in(&account, &SignInMethod::Password, origin).await?;
+        Ok(PasswordOutcome::SignedIn(VerifiedAccount { account, recovery_codes }.into()))
     }
 
     /// Returns the count that the attempt draws on, and the remaining delay if it is too early.

@@ -10,7 +10,7 @@ use crate::sign_in::throttle::{SignInThrottleKey, typed_account_name};
 use crate::sign_in::with_password::RETRY_AFTER_OVERLOAD;
 use crate::validate;
 use frontdesk_core::ids::SiteId;
-use frontdesk_rpc::{AgentAccount, ApiError, PasswordSignIn, SitelessSignIn};
+use frontdesk_rpc::{AgentAccount, ApiError, PasswordOutcome, PasswordSignIn};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -25,12 +25,11 @@ impl DeskService {
     pub(crate) async fn find_site_and_sign_in(
         &self,
         attempt: PasswordSignIn,
-    ) -> Result<SitelessSignIn, ApiError> {
+    ) -> Result<PasswordOutcome, ApiError> {
         let sites = self.load_site_titles().await?;
         if sites.len() <= 1 {
             let site = sites.keys().next().map(ToString::to_string).unwrap_or_default();
-            let account = self.check_password_and_sign_in(PasswordSignIn { site, ..attempt });
-            return Ok(SitelessSignIn::SignedIn(Box::new(account.await?)));
+            return self.check_password_and_sign_in(PasswordSignIn { site, ..attempt }).await;
         }
         let email = validate::normalize_email(&attempt.email).unwrap_or_default();
         let candidates = self.store.list_accounts_with_email(&email, MAX_TRIED_ACCOUNTS).await;
@@ -40,8 +39,7 @@ impl DeskService {
             if let Some(site) = self.find_site_that_knows_network(&attempt, &candidates) {
                 // The browser token may belong to an account of another site.
                 let attempt = PasswordSignIn { site, is_known_browser: false, ..attempt };
-                let account = self.check_password_and_sign_in(attempt).await?;
-                return Ok(SitelessSignIn::SignedIn(Box::new(account)));
+                return self.check_password_and_sign_in(attempt).await;
             }
             metrics::count_sign_in(SignInOutcome::Throttled);
             if self.login_throttle.mark_refusal_reported(&throttle_key) {
@@ -60,14 +58,13 @@ impl DeskService {
                 |site: &SiteId| sites.get(site).cloned().unwrap_or_else(|| site.to_string());
             let choices =
                 accounts.iter().map(|account| (account.site.clone(), title(&account.site)));
-            return Ok(SitelessSignIn::SiteRequired(choices.collect()));
+            return Ok(PasswordOutcome::SiteRequired(choices.collect()));
         }
         let Some(account) = accounts.pop() else {
             metrics::count_sign_in(SignInOutcome::Refused);
             return Err(ApiError::Unauthenticated("wrong site, e-mail address or password".into()));
         };
-        self.record_successful_sign_in(&account, &SignInMethod::Password, &attempt.origin).await?;
-        Ok(SitelessSignIn::SignedIn(Box::new(account)))
+        Ok(self.finish_password_sign_in(account, &attempt.second_factor, &attempt.origin).await?)
     }
 
     /// Strangers must not lock the owner out. Only the account that knows the network is tried, so
@@ -131,7 +128,9 @@ impl DeskService {
 mod tests {
     use super::*;
     use crate::NewAgent;
-    use crate::tests::{demo_site_id, password_sign_in, sample_new_agent, start_demo_desk};
+    use crate::tests::{
+        demo_site_id, password_sign_in, sample_new_agent, signed_in_account, start_demo_desk,
+    };
     use frontdesk_rpc::Desk as _;
 
     const EMAIL: &str = "kim@demo.example";
@@ -149,10 +148,10 @@ mod tests {
     /// The sites that the answer names.
     async fn sign_in(desk: &DeskService, email: &str, password: &str) -> Result<String, ApiError> {
         Ok(match desk.sign_in_without_site(password_sign_in("", email, password)).await? {
-            SitelessSignIn::SignedIn(account) => account.site.to_string(),
-            SitelessSignIn::SiteRequired(sites) => {
+            PasswordOutcome::SiteRequired(sites) => {
                 sites.into_values().collect::<Vec<_>>().join(" or ")
             }
+            outcome => signed_in_account(outcome).site.to_string(),
         })
     }
 

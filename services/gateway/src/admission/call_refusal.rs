@@ -2,7 +2,7 @@
 
 use frontdesk_proto::client_errors::{error_to_client_error, grpc_status_with_body};
 use frontdesk_proto::v1;
-use frontdesk_rpc::ApiError;
+use frontdesk_rpc::{ApiError, WEAK_PASSWORD_PROBLEM};
 use std::collections::BTreeMap;
 use tonic::Status;
 
@@ -37,7 +37,9 @@ impl CallRefusal {
 
 impl<E: Into<ApiError>> From<E> for CallRefusal {
     fn from(error: E) -> Self {
-        Self { error: error.into(), reason: None, details: BTreeMap::new() }
+        let error = error.into();
+        let is_weak = error.to_string().ends_with(WEAK_PASSWORD_PROBLEM);
+        Self { error, reason: is_weak.then_some("weak_password"), details: BTreeMap::new() }
     }
 }
 

@@ -11,6 +11,7 @@ use crate::deps::with_deadline;
 use crate::identity::audit;
 use crate::identity::http_callers::authenticate_request;
 use crate::identity::page_origins::{CallingPage, page_refused_error};
+use crate::identity::sign_in::ClientDevice;
 use crate::identity::tokens::VerifiedToken;
 use crate::live::open_connections::revoked_sessions::close_revoked_connections_now;
 use axum::http::HeaderMap;
@@ -44,6 +45,7 @@ pub(super) enum Answer {
 pub(super) struct PublicCall {
     pub(super) gateway: Arc<ApiState>,
     pub(super) peer: PeerAddress,
+    pub(super) device: ClientDevice,
     pub(super) page: Option<CallingPage>,
 }
 
@@ -52,6 +54,7 @@ pub(super) struct Call {
     pub(super) gateway: Arc<ApiState>,
     method: &'static ApiMethod,
     pub(super) peer: PeerAddress,
+    pub(super) device: ClientDevice,
     pub(super) token: VerifiedToken,
     /// The caller as the audit log names them.
     pub(super) author: AuditAuthor,
@@ -115,12 +118,13 @@ impl PublicCall {
         peer: PeerAddress,
         headers: &HeaderMap,
     ) -> Result<Self, ApiError> {
+        let device = ClientDevice::new(peer, headers);
         match CallingPage::from_headers(headers) {
             // Such a page could use up the sign-in attempts of its visitors' networks.
             Some(page) if !page.is_served_by_gateway() && !method.rules.cross_origin => {
                 Err(page_refused_error(&page.origin))
             }
-            page => Ok(Self { gateway: gateway.clone(), peer, page }),
+            page => Ok(Self { gateway: gateway.clone(), peer, device, page }),
         }
     }
 }
@@ -147,7 +151,8 @@ impl Call {
                 None
             }
         };
-        Ok(Self { gateway: gateway.clone(), method, peer, token, author, _budget })
+        let device = ClientDevice::new(peer, headers);
+        Ok(Self { gateway: gateway.clone(), method, peer, device, token, author, _budget })
     }
 
     pub(super) fn caller(&self) -> &Principal {
@@ -187,6 +192,7 @@ impl Call {
             method: self.method.grpc_path.clone(),
             request,
             caller: self.caller().clone(),
+            sign_in: self.token.basis.sign_in_id(),
             author: self.author.clone(),
             audit_action: self.method.audit_action.clone(),
             random_bytes: rand::random(),

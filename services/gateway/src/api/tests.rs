@@ -3,7 +3,7 @@
 use super::handlers::Handlers;
 use super::request_check::check_request;
 use crate::admission::peer_address::PeerAddress;
-use crate::identity::auth::issue_staff_token;
+use crate::identity::auth::issue_account_token;
 use crate::testing::{GatewayFixture, HttpAnswer, SITE_KEY, send_request, test_principal};
 use crate::testing::{test_agent_id, test_supervisor_id};
 use axum::body::{Body, BodyDataStream};
@@ -211,7 +211,7 @@ async fn bot_with_a_password_cannot_call_methods_for_people() {
     let state = &fixture.gateway.shared;
     let site = test_principal(UserRole::Agent, Uuid::nil()).site;
     let bot = state.deps.desk.find_agent_account(&site, test_agent_id()).await.unwrap().unwrap();
-    let token = issue_staff_token(state, &bot).unwrap().token;
+    let token = issue_account_token(state, &bot, &Default::default()).unwrap().token;
     assert_eq!(call(&fixture, &token, "PATCH /v1/profile", "").await.status, 403);
     assert_eq!(call(&fixture, &token, "GET /v1/customers", "").await.status, 200);
 }

@@ -5,32 +5,26 @@ use crate::admission::limiter::LimitPermit;
 use crate::admission::peer_address::PeerAddress;
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::IdentityState;
-use crate::identity::api_keys::{is_api_key_revoked, sign_in_with_api_key, verify_api_key};
-use crate::identity::browser_tokens::{is_known_browser, issue_browser_token};
+use crate::identity::api_keys::{is_api_key_revoked, verify_api_key};
 use crate::identity::customers::{check_anonymous_visitors_allowed, issue_customer_token};
 use crate::identity::page_origins::{CallingPage, check_page_origin};
 use crate::identity::proof_of_work::verify_proof;
 use crate::identity::session_basis::SessionBasis;
 use crate::identity::token_lifetimes::token_lifetime;
-use crate::identity::tokens::{TokenContent, VerifiedToken};
-use frontdesk_core::ids::{SiteId, VisitorId};
+use crate::identity::tokens::{IssuedToken, TokenContent, VerifiedToken};
+use frontdesk_core::ids::VisitorId;
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_proto::convert::{customer_to_proto, participant_to_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
-use frontdesk_rpc::{
-    API_KEY_PREFIX, AgentAccount, ApiError, PasswordSignIn, SignInTimeAndAddress, SiteConfig,
-    SitelessSignIn,
-};
-use frontdesk_telemetry::metric_catalog;
+use frontdesk_rpc::{API_KEY_PREFIX, AgentAccount, ApiError, SiteConfig};
 use std::net::IpAddr;
 use std::sync::Arc;
 use uuid::Uuid;
 
 /// An expired token can still identify its visitor for this long.
 const EXPIRED_VISITOR_TOKEN_GRACE: Millis = Millis::from_mins(30 * 24 * 60);
-const MAX_EMAIL_BYTES: usize = 254;
 pub(crate) const MAX_PASSWORD_BYTES: usize = 200;
 pub(crate) const MAX_SITE_KEY_BYTES: usize = 200;
 
@@ -112,85 +106,6 @@ fn admit_new_visitor(
     Ok(id)
 }
 
-/// Issues a token for an account, with its password or with an API key.
-pub(crate) async fn sign_in_to_account(
-    shared: &IdentityState,
-    address: IpAddr,
-    request: &v1::SignInRequest,
-) -> Result<v1::Token, CallRefusal> {
-    if request.api_key.is_empty() {
-        sign_in_with_password(shared, address, request).await
-    } else {
-        sign_in_with_api_key(shared, address, &request.api_key).await
-    }
-}
-
-/// Issues a token for an agent or supervisor with a password.
-pub(crate) async fn sign_in_with_password(
-    shared: &IdentityState,
-    address: IpAddr,
-    request: &v1::SignInRequest,
-) -> Result<v1::Token, CallRefusal> {
-    if request.email.len() > MAX_EMAIL_BYTES
-        || request.site.len() > SiteId::MAX_BYTES
-        || request.password.is_empty()
-        || request.password.len() > MAX_PASSWORD_BYTES
-    {
-        let problem = "site, email or password is missing or too long";
-        return Err(ApiError::InvalidArgument(problem.into()).into());
-    }
-    check_password_allowed(shared, &request.email)?;
-    let _check_permit = admit_password_check(shared, address).inspect_err(|_| {
-        metric_catalog::GATEWAY_SIGN_INS.with_labels(["limited"]).increment(1);
-    })?;
-    let attempt = PasswordSignIn {
-        site: request.site.clone(),
-        email: request.email.clone(),
-        password: request.password.clone(),
-        is_known_browser: is_known_browser(shared, request, shared.now()).await,
-        origin: SignInTimeAndAddress { at: shared.now(), client_address: address.to_string() },
-    };
-    let call = async {
-        if attempt.site.is_empty() {
-            return shared.deps.desk.sign_in_without_site(attempt).await;
-        }
-        let account = shared.deps.desk.sign_in_with_password(attempt).await?;
-        Ok(SitelessSignIn::SignedIn(Box::new(account)))
-    };
-    let result = with_deadline(CALL_DEADLINE, "desk", call).await;
-    if !matches!(result, Err(ApiError::Unauthenticated(_))) {
-        shared.login_throttle.forgive_attempt(address);
-    }
-    let label = if result.is_ok() { "ok" } else { "refused" };
-    metric_catalog::GATEWAY_SIGN_INS.with_labels([label]).increment(1);
-    match result? {
-        SitelessSignIn::SignedIn(account) => {
-            Ok(issue_tokens_after_password(shared, request, &account)?)
-        }
-        SitelessSignIn::SiteRequired(sites) => {
-            let error =
-                ApiError::InvalidState("the account exists in several sites, name one".into());
-            let details =
-                sites.into_iter().map(|(site, title)| (site.to_string(), title)).collect();
-            Err(CallRefusal { error, reason: Some("site_required"), details })
-        }
-    }
-}
-
-/// Issues a staff token with a browser token. The person must have proved or set the password.
-pub(crate) fn issue_tokens_after_password(
-    shared: &IdentityState,
-    request: &v1::SignInRequest,
-    account: &AgentAccount,
-) -> Result<v1::Token, ApiError> {
-    if account.disabled {
-        return Err(ApiError::Unauthenticated("site, email or password is wrong".into()));
-    }
-    let browser_token = issue_browser_token(&shared.token_issuer, request, account, shared.now())
-        .map_err(|e| ApiError::Internal(e.to_string()))?;
-    Ok(v1::Token { browser_token, ..issue_staff_token(shared, account)? })
-}
-
 /// Refuses addresses that must sign in with the OpenID provider.
 pub(crate) fn check_password_allowed(shared: &IdentityState, email: &str) -> Result<(), ApiError> {
     match &shared.oidc {
@@ -213,14 +128,6 @@ pub(crate) fn admit_password_check(
     shared.login_throttle.begin_attempt(address).map_err(throttled)?;
     let permit = shared.limiter.hold(Resource::PasswordChecks, &requester, 1);
     Ok(permit.inspect_err(|_| shared.login_throttle.forgive_attempt(address))?)
-}
-
-/// Issues a token for an account. The caller must have verified the person before.
-pub(crate) fn issue_staff_token(
-    shared: &IdentityState,
-    account: &AgentAccount,
-) -> Result<v1::Token, ApiError> {
-    issue_account_token(shared, account, &SessionBasis::Ordinary)
 }
 
 pub(crate) fn issue_account_token(
@@ -273,7 +180,7 @@ pub(crate) async fn check_not_revoked(
         .deps
         .find_account(&principal.site, agent)
         .await?
-        .filter(|account| account_accepts_token(account, principal, *generation))
+        .filter(|account| account_accepts_token(account, principal, *generation, basis))
         .ok_or_else(|| ApiError::Unauthenticated("the account has been signed out".into()))?;
     if is_api_key_revoked(shared, &principal.site, basis).await? {
         return Err(ApiError::Unauthenticated("the API key is revoked or expired".into()));
@@ -287,10 +194,12 @@ pub(crate) fn account_accepts_token(
     account: &AgentAccount,
     principal: &Principal,
     generation: u32,
+    basis: &SessionBasis,
 ) -> bool {
     !account.disabled
         && account.role == principal.role
         && account.token_generation <= generation
+        && !basis.sign_in_id().is_some_and(|id| account.sign_ins.has_ended(id))
         && (account.profile.bot || !principal.is_bot)
 }
 
@@ -315,19 +224,26 @@ pub(crate) fn issue_token_with_lifetime(
     now: Timestamp,
     lifetime: Millis,
 ) -> Result<v1::Token, ApiError> {
-    let principal = grant.principal;
     let issued = shared
         .token_issuer
         .issue(grant, now, lifetime)
         .map_err(|e| ApiError::Internal(e.to_string()))?;
-    Ok(v1::Token {
+    Ok(describe_token(issued, grant, now))
+}
+
+pub(super) fn describe_token(
+    issued: IssuedToken,
+    grant: TokenContent<'_>,
+    now: Timestamp,
+) -> v1::Token {
+    let principal = grant.principal;
+    v1::Token {
         token: issued.token,
         expires_at: Some(timestamp_to_proto(issued.expires_at)),
         issued_at: Some(timestamp_to_proto(now)),
         subject: Some(participant_to_proto(&principal.to_participant())),
         site: principal.site.to_string(),
-        browser_token: String::new(),
         customer: grant.basis.customer().map(Arc::as_ref).map(customer_to_proto),
-        scopes: Vec::new(),
-    })
+        ..Default::default()
+    }
 }

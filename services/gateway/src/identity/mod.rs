@@ -13,6 +13,7 @@ pub(crate) mod page_origins;
 pub(crate) mod proof_of_work;
 pub(crate) mod queue_limit;
 pub(crate) mod session_basis;
+pub(crate) mod sign_in;
 pub(crate) mod token_lifetimes;
 pub(crate) mod tokens;
 pub(crate) mod visitor_blocks;

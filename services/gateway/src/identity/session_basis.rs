@@ -2,6 +2,7 @@
 //! conversation. Both only take rights away: they never allow what the caller's role forbids.
 
 use frontdesk_core::conversation::Customer;
+use frontdesk_core::identity::open_sign_ins::SignInId;
 use frontdesk_core::identity::sign_in_settings::{ApiKeyId, ApiKeyScope};
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::principal::Principal;
@@ -13,9 +14,11 @@ use std::sync::Arc;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum SessionBasis {
-    /// An anonymous visitor, or a member of the staff who has signed in.
+    /// An anonymous visitor.
     #[default]
     Ordinary,
+    /// A member of the staff who has signed in.
+    SignIn(SignInId),
     /// A JWT from the site's back end. The token must not outlive it.
     Customer(Arc<Customer>),
     ApiKey {
@@ -31,24 +34,34 @@ impl SessionBasis {
         matches!(self, Self::Ordinary)
     }
 
+    pub(crate) fn sign_in_id(&self) -> Option<SignInId> {
+        if let Self::SignIn(id) = self { Some(*id) } else { None }
+    }
+
     pub(crate) fn customer(&self) -> Option<&Arc<Customer>> {
         match self {
             Self::Customer(customer) => Some(customer),
-            Self::Ordinary | Self::ApiKey { .. } | Self::ConversationLink(_) => None,
+            Self::Ordinary | Self::SignIn(_) | Self::ApiKey { .. } | Self::ConversationLink(_) => {
+                None
+            }
         }
     }
 
     pub(crate) fn api_key_id(&self) -> Option<ApiKeyId> {
         match self {
             Self::ApiKey { id, .. } => Some(*id),
-            Self::Ordinary | Self::Customer(_) | Self::ConversationLink(_) => None,
+            Self::Ordinary | Self::SignIn(_) | Self::Customer(_) | Self::ConversationLink(_) => {
+                None
+            }
         }
     }
 
     pub(crate) fn conversation_scope(&self) -> ConversationScope {
         match self {
             Self::ConversationLink(conversation) => ConversationScope::Only(*conversation),
-            Self::Ordinary | Self::Customer(_) | Self::ApiKey { .. } => ConversationScope::Any,
+            Self::Ordinary | Self::SignIn(_) | Self::Customer(_) | Self::ApiKey { .. } => {
+                ConversationScope::Any
+            }
         }
     }
 
@@ -88,13 +101,16 @@ pub(crate) fn outside_link_error() -> ApiError {
     ApiError::Forbidden("a link opens only its own conversation".into())
 }
 
+/// The account, with the token's generation and sign-in.
+type AccountOfToken = (SiteId, AgentId, u32, Option<SignInId>);
+
 /// The credentials of a connection after its Hello.
 #[derive(Debug, Clone)]
 pub(crate) struct ConnectionCredentials {
     /// The key that signed the token.
     pub(crate) kid: Arc<str>,
-    /// The account, with its generation when the token was issued. Only for staff.
-    pub(crate) account: Option<Box<(SiteId, AgentId, u32)>>,
+    /// Only for staff.
+    pub(crate) account: Option<Box<AccountOfToken>>,
     /// The key with which a bot has signed in.
     pub(crate) api_key: Option<ApiKeyId>,
 }
@@ -106,8 +122,9 @@ impl ConnectionCredentials {
         kid: Arc<str>,
         basis: &SessionBasis,
     ) -> Self {
-        let account =
-            principal.agent_id().map(|id| Box::new((principal.site.clone(), id, generation)));
+        let account = principal
+            .agent_id()
+            .map(|id| Box::new((principal.site.clone(), id, generation, basis.sign_in_id())));
         Self { kid, account, api_key: basis.api_key_id() }
     }
 

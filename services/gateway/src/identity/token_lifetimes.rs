@@ -32,8 +32,12 @@ pub(crate) fn renewed_token_lifetime(
     if role == UserRole::Visitor {
         return Some(lifetime);
     }
-    let session_end = current.signed_in_at + Millis::from_mins(settings.agent_session_hours * 60);
+    let session_end = staff_session_end(settings, current.signed_in_at);
     (current.expires_at < session_end).then(|| lifetime.min(session_end.since(now)))
+}
+
+pub(crate) fn staff_session_end(settings: &GatewaySettings, signed_in_at: Timestamp) -> Timestamp {
+    signed_in_at + Millis::from_mins(settings.agent_session_hours * 60)
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ pub(crate) mod terminal;
 mod visitor;
 
 use crate::cli::{ChatArgs, ChatRole};
-use crate::sign_in::{SignInError, create_visitor_token, fetch_staff_token};
+use crate::sign_in::{SignInError, create_visitor_token, fetch_staff_token, sign_out};
 use frontdesk_client::{
     ClientSession, ClientSessionError, ClientSessionSettings, GatewayAddress, GatewayAddressError,
     Login, SessionUpdate, TooManyRequestsError, Transport,
@@ -50,9 +50,11 @@ pub(crate) async fn run_chat(args: ChatArgs) -> Result<(), ChatError> {
         }
         ChatRole::Agent | ChatRole::Supervisor => {
             let token = fetch_staff_token(&args.target).await?;
+            let handler = agent::AgentChatHandler::new(args.auto_accept);
             // The password is not kept: a staff session ends at its greatest age.
-            run_chat_session(address, token, None, agent::AgentChatHandler::new(args.auto_accept))
-                .await
+            let result = run_chat_session(address.clone(), token.clone(), None, handler).await;
+            sign_out(&address, &token).await;
+            result
         }
     }
 }

@@ -352,6 +352,10 @@ pub(crate) struct GatewaySignInArgs {
     /// FRONTDESK_PASSWORD, or asks for the password.
     #[arg(long, global = true, value_name = "FILE")]
     pub(crate) password_file: Option<PathBuf>,
+    /// Code of the authenticator app, or a recovery code. By default, the command asks for it if
+    /// the account has a second factor.
+    #[arg(long, global = true)]
+    pub(crate) code: Option<String>,
 }
 
 impl GatewaySignInArgs {

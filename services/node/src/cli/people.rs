@@ -24,6 +24,12 @@ pub(crate) enum AgentsCommand {
         #[arg(value_name = "EMAIL|ID")]
         account: String,
     },
+    /// Remove the second factor of a colleague, and sign them out on all devices.
+    ResetSecondFactor {
+        /// E-mail address or id of the account.
+        #[arg(value_name = "EMAIL|ID")]
+        account: String,
+    },
     /// Unlink an account from its identity at the OpenID provider, and sign it out on all
     /// devices. The next person who signs in with its e-mail address gets the account.
     UnlinkProvider {

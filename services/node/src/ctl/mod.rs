@@ -31,7 +31,7 @@ use crate::cli::{
     AgentsArgs, ConversationCommand, CtlArgs, CtlCommand, OutputFormat, RebuildCommand,
 };
 use crate::settings::SettingsError;
-use crate::sign_in::{SignInError, fetch_staff_token};
+use crate::sign_in::{SignInError, fetch_staff_token, sign_out};
 use conversation_status::print_conversation_status;
 use frontdesk_client::{ApiClient, ConnectError, GatewayAddressError};
 use frontdesk_core::ids::InvalidId;
@@ -127,7 +127,7 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
     let token = fetch_staff_token(&target).await?;
     let gateway = target.gateway_address()?;
     let api = &ApiClient::connect(&gateway, &token).await?;
-    match command {
+    let result = match command {
         CtlCommand::Cluster(_)
         | CtlCommand::LogLevel(_)
         | CtlCommand::Debug(_)
@@ -178,7 +178,9 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
         CtlCommand::Explain { conversation } => {
             explain::explain_assignment(api, output, conversation).await
         }
-    }
+    };
+    sign_out(&gateway, &token).await;
+    result
 }
 
 pub(crate) fn print_json(value: &impl Serialize) -> Result<(), serde_json::Error> {

@@ -1,12 +1,15 @@
 //! The role `desk`: configuration, accounts, the audit log and the list of uploaded files.
 
 use super::{ApiKeyWithAccount, PasswordSignIn, ProviderSignIn, SentApiKey, SignInTimeAndAddress};
-use super::{PasswordLinkUse, PasswordLinkWithAccount, SitelessSignIn};
+use super::{
+    NewSignIn, PasswordLinkUse, PasswordLinkWithAccount, PasswordOutcome, TokenRevocations,
+};
 use crate::calls::{CallRoute, CallTarget, role_calls};
 use crate::remote::RemoteDesk;
 use frontdesk_core::audit::{AuditAuthor, AuditEntry};
 use frontdesk_core::identity::conversation_link::ConversationLink;
-use frontdesk_core::identity::password_link::{LinkPurpose, LinkTokenHash};
+use frontdesk_core::identity::open_sign_ins::SignInId;
+use frontdesk_core::identity::password_link::LinkTokenHash;
 use frontdesk_core::identity::sign_in_settings::{ApiKeyRevocations, IdentitySecretRecord};
 use frontdesk_core::ids::{AgentId, AttachmentId, CalendarId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::presence::NodeRole;
@@ -70,7 +73,12 @@ role_calls! {
         /// the password was wrong, and takes equally long for each. A success is written to the
         /// audit log before the answer. A series of failures is written once, if the account
         /// exists.
-        async fn sign_in_with_password(attempt: PasswordSignIn) -> AgentAccount => any_desk_route();
+        async fn sign_in_with_password(attempt: PasswordSignIn) -> PasswordOutcome
+            => any_desk_route();
+
+        /// Adds a verified sign-in to its account's list. A repetition leaves an entry for which
+        /// nobody has a token.
+        async fn add_sign_in(sign_in: NewSignIn) -> SignInId => any_desk_route();
 
         /// Returns the account of a person verified by an identity provider. This is the account
         /// bound to that identity; otherwise the account with the same address, which is then bound
@@ -95,17 +103,15 @@ role_calls! {
         async fn list_seen_origins(&site: SiteId) -> Vec<(String, Timestamp)> => any_desk_route();
 
         /// Like `sign_in_with_password`, but finds the site. `attempt.site` must be empty.
-        async fn sign_in_without_site(attempt: PasswordSignIn) -> SitelessSignIn
+        async fn sign_in_without_site(attempt: PasswordSignIn) -> PasswordOutcome
             => any_desk_route();
 
-        /// Replaces the link of an account, after writing `by` to the audit log. `account` is an id
-        /// or an e-mail address.
-        async fn create_password_link(
+        /// Replaces the link that anybody may ask for, after writing to the audit log.
+        async fn create_requested_password_link(
             &site: SiteId,
-            &account: str,
-            purpose: LinkPurpose,
+            &email: str,
             token_hash: LinkTokenHash,
-            by: AuditAuthor,
+            origin: SignInTimeAndAddress,
         ) -> PasswordLinkWithAccount => any_desk_route();
 
         /// The oldest few accounts with this address, of all sites.
@@ -129,7 +135,7 @@ role_calls! {
             -> PasswordLinkWithAccount => any_desk_route();
 
         /// Sets the password and signs the person in, after writing both to the audit log.
-        async fn use_password_link(link_use: PasswordLinkUse) -> AgentAccount
+        async fn use_password_link(link_use: PasswordLinkUse) -> PasswordOutcome
             => any_desk_route().changing_site_of_answer();
 
         /// Sets the password of `by`, after writing it to the audit log. The caller must have
@@ -142,9 +148,9 @@ role_calls! {
         async fn is_visitor_blocked(&site: SiteId, visitor: VisitorId, now: Timestamp) -> bool
             => any_desk_route();
 
-        /// Token generations above 0 of a site's accounts. Each gateway with signed-in staff of the
+        /// Only for accounts of which a token has ended. Each gateway with signed-in staff of the
         /// site asks every few seconds.
-        async fn list_token_generations(&site: SiteId) -> Arc<BTreeMap<AgentId, u32>>
+        async fn list_token_revocations(&site: SiteId) -> Arc<BTreeMap<AgentId, TokenRevocations>>
             => any_desk_route();
 
         /// `Unauthenticated` if the key is unknown or its account may not sign in. A success is

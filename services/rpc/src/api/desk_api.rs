@@ -7,6 +7,7 @@ use crate::ApiError;
 use crate::calls::{CallRoute, role_calls};
 use crate::remote::RemoteDesk;
 use frontdesk_core::audit::{AuditAction, AuditAuthor};
+use frontdesk_core::identity::open_sign_ins::SignInId;
 use frontdesk_core::principal::Principal;
 use frontdesk_proto::method::UnaryRequest;
 use frontdesk_proto::v1;
@@ -26,6 +27,8 @@ pub struct ForwardedCall {
     #[serde(serialize_with = "encode_base64", deserialize_with = "decode_base64")]
     pub request: Vec<u8>,
     pub caller: Principal,
+    /// The sign-in to which the caller's token belongs.
+    pub sign_in: Option<SignInId>,
     pub author: AuditAuthor,
     /// The action that the method's rules name.
     pub audit_action: Option<AuditAction>,

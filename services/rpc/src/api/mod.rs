@@ -46,7 +46,10 @@ pub use outgoing_mail::{
     DevMail, DevMailDraft, MAIL_CALL_DEADLINE, OutgoingMail, PasswordLinkMail,
 };
 pub use paging::OpenConversationPager;
-pub use people::{PasswordLinkUse, PasswordLinkWithAccount, SitelessSignIn};
+pub use people::{
+    PasswordLinkUse, PasswordLinkWithAccount, PasswordOutcome, VerifiedAccount,
+    WEAK_PASSWORD_PROBLEM,
+};
 pub use presence::{NewAgentConnection, Presence, PresenceChange, ReserveRequest};
 pub use presence_backend::{PresenceBackend, refusal_to_default_error};
 pub use process::{ProcessCalls, ProcessInfo};
@@ -61,7 +64,10 @@ pub use sessions::{
     FollowedEventPage, GatewayAttachReply, GatewayAttachRequest, ScannedEventPage, Sessions,
     StatisticsRecordPage, TicketPage, count_visitor_chats,
 };
-pub use sign_in::{PasswordSignIn, ProviderSignIn, SignInTimeAndAddress};
+pub use sign_in::{
+    NewSignIn, PasswordSignIn, ProviderSignIn, SecondFactorProof, SecondFactorRefusal,
+    SecondFactorStep, SignInTimeAndAddress, TokenRevocations,
+};
 pub use statistics::{QueueDayCounts, RecordedConversationsPage, Statistics};
 pub use visitor_data::{VisitorData, customer_visitor_id, resolve_visitor_selector};
 pub use voter::{

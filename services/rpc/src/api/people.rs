@@ -1,19 +1,32 @@
 //! Arguments and answers of the desk's calls about people's own accounts.
 
-use super::SignInTimeAndAddress;
+use super::{SecondFactorProof, SecondFactorRefusal, SignInTimeAndAddress};
 use frontdesk_core::identity::password_link::{LinkTokenHash, PasswordLinkRecord};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::site::AgentAccount;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// The result of a sign-in with a correct password that names no site.
+/// The text of `InvalidArgument` to which gateways add the reason `weak_password`.
+pub const WEAK_PASSWORD_PROBLEM: &str =
+    "the password is too easy to guess; choose several unrelated words, without your address";
+
+/// The result of a correct password or a usable password link.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum SitelessSignIn {
-    SignedIn(Box<AgentAccount>),
+pub enum PasswordOutcome {
+    SignedIn(Box<VerifiedAccount>),
+    SecondFactorNeeded(SecondFactorRefusal),
     /// Address and password fit these sites. The values are their titles.
     SiteRequired(BTreeMap<SiteId, String>),
+}
+
+#[derive(derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct VerifiedAccount {
+    pub account: AgentAccount,
+    /// Empty unless this call has set up a second factor.
+    #[debug(skip)]
+    pub recovery_codes: Vec<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -30,5 +43,6 @@ pub struct PasswordLinkUse {
     pub password: String,
     /// `None` keeps the name.
     pub name: Option<String>,
+    pub second_factor: SecondFactorProof,
     pub origin: SignInTimeAndAddress,
 }

@@ -1,7 +1,8 @@
 //! Requests and results of signing in, which gateways send to the desk.
 
 use frontdesk_core::identity::oidc_identity::OidcIdentity;
-use frontdesk_core::ids::SiteId;
+use frontdesk_core::identity::open_sign_ins::OpenSignIns;
+use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -24,7 +25,68 @@ pub struct PasswordSignIn {
     pub password: String,
     /// The gateway has verified that this client has signed in to the account before.
     pub is_known_browser: bool,
+    pub second_factor: SecondFactorProof,
     pub origin: SignInTimeAndAddress,
+}
+
+/// It has no `Debug`, because it contains secrets.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SecondFactorProof {
+    pub step: SecondFactorStep,
+    /// May be empty.
+    pub code: String,
+    /// The same in each attempt of a call, so that a repetition gets the same answer.
+    pub random_bytes: [u8; 32],
+}
+
+impl SecondFactorProof {
+    pub fn new(step: SecondFactorStep, code: &str) -> Self {
+        Self { step, code: code.into(), random_bytes: rand::random() }
+    }
+}
+
+/// What happens with the second factor after a correct password.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum SecondFactorStep {
+    /// Also sets it up if the site requires one.
+    Check,
+    SetUp,
+    Remove,
+    /// Only for a person who is signed in, and whose session gets no longer.
+    Skip,
+}
+
+#[derive(derive_more::Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum SecondFactorRefusal {
+    Missing,
+    Wrong,
+    Unreadable,
+    #[debug("Setup")]
+    Setup {
+        secret: String,
+        uri: String,
+    },
+}
+
+/// A sign-in for which a gateway is about to issue the first token.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NewSignIn {
+    pub site: SiteId,
+    pub account: AgentId,
+    pub token_generation: u32,
+    pub with_provider: bool,
+    pub origin: SignInTimeAndAddress,
+    pub user_agent: String,
+    pub expires_at: Timestamp,
+}
+
+/// The fields of an account that end its tokens.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TokenRevocations {
+    pub generation: u32,
+    pub sign_ins: OpenSignIns,
 }
 
 /// A person verified by an identity provider, with the result of the operator's sign-in rules.

@@ -5,7 +5,8 @@
 
 use crate::calls::{CallRoute, ChangedSite, RpcMethod};
 use crate::{
-    AgentAccount, ApiError, ApiKeyWithAccount, ClusterClient, ForwardedAnswer, SiteConfig,
+    AgentAccount, ApiError, ApiKeyWithAccount, ClusterClient, ForwardedAnswer, PasswordOutcome,
+    SiteConfig,
 };
 use bytes::Bytes;
 use frontdesk_core::ids::SiteId;
@@ -68,6 +69,9 @@ impl RemoteDesk {
 fn site_of_answer(answer: &dyn Any) -> Option<SiteId> {
     if let Some(config) = answer.downcast_ref::<Option<Arc<SiteConfig>>>() {
         return Some(config.as_ref()?.id.clone());
+    }
+    if let Some(PasswordOutcome::SignedIn(verified)) = answer.downcast_ref() {
+        return Some(verified.account.site.clone());
     }
     let account = (answer.downcast_ref::<AgentAccount>())
         .or_else(|| answer.downcast_ref::<Option<Arc<AgentAccount>>>()?.as_deref())

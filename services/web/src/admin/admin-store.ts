@@ -114,7 +114,7 @@ export class AdminStore extends ObservableStore {
     this.#hasEnded = true;
     clearTimeout(this.#pollTimer);
     removeEventListener("beforeunload", this.#warnOfUnsavedDraft);
-    this.session.signOut();
+    this.session.signOut({ onServer: reason === undefined });
     this.#onSignedOut(reason);
   }
 

@@ -31,7 +31,9 @@ fn few_methods_are_open_to_agents_and_their_bots() {
     let sending = "BlockVisitor CountCannedReplyUse";
     assert_only(reading, |method| method.rules.scope() == ApiKeyScope::Read);
     assert_only(sending, |method| method.rules.scope() == ApiKeyScope::Send);
-    let all = format!("{reading} {sending} ChangeOwnProfile ChangeOwnPassword");
+    let own = "ChangeOwnProfile ChangeOwnPassword ListOwnSignIns EndOwnSignIn GetOwnSecondFactor \
+               SetUpOwnSecondFactor RemoveOwnSecondFactor";
+    let all = format!("{reading} {sending} {own}");
     assert_only(&all, |method| method.rules.callers() == Callers::Staff);
 }
 

@@ -97,6 +97,7 @@ class Agent(Client[AgentChat]):
 
     `url` is the address of Frontdesk, and may have a path. The client signs in again when its
     session is over. A wrong password, a revoked key or a sign-out ends it with `ConnectionEnded`.
+    `code` is the second factor of a person. It works once, so the client ends with its session.
     """
 
     def __init__(
@@ -107,11 +108,14 @@ class Agent(Client[AgentChat]):
         site: str = "",
         email: str = "",
         password: str = "",
+        code: str = "",
         **options: Unpack[ClientOptions],
     ) -> None:
         if not (not password if key else site and email and password):
             raise ValueError("pass either key, or site, email and password")
-        request = schema.SignInRequest(api_key=key, site=site, email=email, password=password)
+        request = schema.SignInRequest(
+            api_key=key, site=site, email=email, password=password, code=code
+        )
         super().__init__(AgentCredentials(Gateway(url, options.get("ssl")), request), options)
         self._status: AgentStatus | None = None
         self._takes_chats = False

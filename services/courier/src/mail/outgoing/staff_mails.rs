@@ -7,7 +7,6 @@ use super::mailer::{AdmittedMail, MailDraft, MailFailure, Mailer, count_mail, se
 use super::texts::{fill_in_site, texts_for_language};
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::identity::password_link::LinkPurpose;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::mail::{MailAddress, MailClass};
@@ -75,17 +74,10 @@ impl Mailer {
         let (site, to) = (self.load_site(&account.site).await?, request.to.clone());
         // Admitted first, because a new link ends the previous one.
         let mail = self.admit_staff_mail(&site, to.clone(), MailClass::PasswordReset).await?;
-        let author = AuditAuthor {
-            at: request.origin.at,
-            id: account.id,
-            name: account.profile.name.clone(),
-            role: account.role,
-            network_address: request.origin.client_address.as_str().into(),
-        };
         let token = URL_SAFE_NO_PAD.encode(rand::random::<[u8; 32]>());
         let (purpose, hash) = (LinkPurpose::Reset, Sha256::digest(token.as_bytes()).into());
-        let call =
-            self.context.desk.create_password_link(&site.id, &account.email, purpose, hash, author);
+        let (desk, origin) = (&self.context.desk, request.origin.clone());
+        let call = desk.create_requested_password_link(&site.id, &account.email, hash, origin);
         with_deadline(CALL_DEADLINE, "desk", call).await?;
         let link = PasswordLinkMail { to, purpose, token, language: request.language.clone() };
         self.send_staff_mail(&site, mail, self.draft_password_link(&site, &link)?).await

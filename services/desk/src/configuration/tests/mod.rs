@@ -149,6 +149,7 @@ async fn document_is_previewed_then_applied_once() {
             &created_account.password,
         ))
         .await
+        .map(crate::tests::signed_in_account)
         .unwrap();
     assert_eq!(&*signed_in_account.profile.name, "Nora");
 

@@ -127,7 +127,8 @@ async fn unbound_account_can_be_bound_to_another_person() {
         let unlinked = api.call(v1::UnlinkProviderRequest { account: account.into() }).await?;
         Ok(unlinked.removed_identities.into_iter().map(|identity| identity.subject).collect())
     };
-    let generation = async || desk.list_token_generations(&demo_site_id()).await.unwrap()[&alex.id];
+    let generation =
+        async || desk.list_token_revocations(&demo_site_id()).await.unwrap()[&alex.id].generation;
     for id_or_email in ["nobody@demo.example", &uuid::Uuid::now_v7().to_string()] {
         assert_eq!(unlink(id_or_email).await, Err(ApiError::NotFound("account".into())));
     }

@@ -3,11 +3,13 @@
 use super::Handlers;
 use crate::admission::call_refusal::CallRefusal;
 use crate::api::calls::PublicCall;
+use crate::identity::api_keys::sign_in_with_api_key;
 use crate::identity::auth::{self, find_widget_site_checking_origin};
 use crate::identity::page_origins::{check_page_origin, page_refused_error};
 use crate::identity::proof_of_work::issue_challenge;
+use crate::identity::sign_in::{SignInProof, issue_tokens_after_password, verify_password};
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, SentApiKey};
+use frontdesk_rpc::{ApiError, SecondFactorStep, SentApiKey};
 
 pub(super) fn add_handlers(handlers: &mut Handlers) {
     handlers.public.add(issue_visitor_token);
@@ -35,7 +37,12 @@ async fn issue_visitor_challenge(
 
 async fn sign_in(call: PublicCall, request: v1::SignInRequest) -> Result<v1::Token, CallRefusal> {
     check_sign_in_origin(&call, &request).await?;
-    auth::sign_in_to_account(&call, call.peer.0, &request).await
+    if !request.api_key.is_empty() {
+        return sign_in_with_api_key(&call, call.peer.0, &request.api_key).await;
+    }
+    let verified = verify_password(&call, call.peer.0, &request, SecondFactorStep::Check).await?;
+    issue_tokens_after_password(&call, &call.device, &request.site, verified, SignInProof::Password)
+        .await
 }
 
 /// Refuses pages of other sites before any password is checked. Otherwise such a page could use its

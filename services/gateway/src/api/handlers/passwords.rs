@@ -1,4 +1,4 @@
-//! Sets passwords of the staff: by a link, or with the old password. It also mails links, because
+//! Sets passwords and second factors, by a link or with the password. It also mails links, because
 //! only the gateway knows who must sign in with an OpenID provider instead.
 
 use super::Handlers;
@@ -7,17 +7,17 @@ use crate::admission::call_refusal::CallRefusal;
 use crate::api::ApiState;
 use crate::api::calls::{Call, PublicCall};
 use crate::deps::{CALL_DEADLINE, with_deadline};
-use crate::identity::auth::{
-    MAX_PASSWORD_BYTES, admit_password_check, check_password_allowed, issue_tokens_after_password,
-    sign_in_with_password,
+use crate::identity::auth::{MAX_PASSWORD_BYTES, admit_password_check, check_password_allowed};
+use crate::identity::sign_in::{
+    SignInProof, issue_tokens_after_password, require_verified_account, verify_password,
 };
 use crate::pages::mailbox::parse_mail_address;
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_proto::v1;
 use frontdesk_rpc::convert::password_link_to_proto;
 use frontdesk_rpc::{
-    AgentAccount, ApiError, MAIL_CALL_DEADLINE, PasswordLinkMail, PasswordLinkUse,
-    PasswordLinkWithAccount, SignInTimeAndAddress, hash_secret,
+    ApiError, MAIL_CALL_DEADLINE, PasswordLinkMail, PasswordLinkUse, PasswordLinkWithAccount,
+    SecondFactorProof, SecondFactorStep, SignInTimeAndAddress, VerifiedAccount, hash_secret,
 };
 
 pub(super) fn add_handlers(handlers: &mut Handlers) {
@@ -26,6 +26,8 @@ pub(super) fn add_handlers(handlers: &mut Handlers) {
     handlers.public.add(request_password_reset);
     handlers.signed_in.add(mail_password_link);
     handlers.signed_in.add(change_own_password);
+    handlers.signed_in.add(set_up_own_second_factor);
+    handlers.signed_in.add(remove_own_second_factor);
 }
 
 async fn read_password_link(
@@ -44,7 +46,7 @@ async fn read_password_link(
 async fn use_password_link(
     call: PublicCall,
     request: v1::UsePasswordLinkRequest,
-) -> Result<v1::Token, ApiError> {
+) -> Result<v1::Token, CallRefusal> {
     let address = call.peer.0;
     check_new_password_fits_sign_in(&request.password)?;
     let _check_permit = admit_password_check(&call, address)?;
@@ -54,10 +56,12 @@ async fn use_password_link(
         token_hash: load_usable_link(&call, &request.token).await?.link.token_hash,
         password: request.password,
         name: Some(request.name).filter(|name| !name.is_empty()),
+        second_factor: SecondFactorProof::new(SecondFactorStep::Check, &request.code),
         origin: SignInTimeAndAddress { at: call.now(), client_address: address.to_string() },
     };
     let asked = call.deps.desk.use_password_link(link_use);
-    issue_tokens_for_new_password(&call, &with_deadline(CALL_DEADLINE, "desk", asked).await?)
+    let verified = require_verified_account(with_deadline(CALL_DEADLINE, "desk", asked).await?)?;
+    issue_tokens_after_password(&call, &call.device, "", verified, SignInProof::Password).await
 }
 
 /// The answer is the same whether or not an account has the address.
@@ -92,44 +96,56 @@ async fn mail_password_link(
     Ok(v1::MailPasswordLinkResponse {})
 }
 
-/// The old password is checked by a sign-in, so all its throttles apply.
 async fn change_own_password(
     call: Call,
     request: v1::ChangeOwnPasswordRequest,
 ) -> Result<v1::Token, CallRefusal> {
-    let account = load_own_account(&call).await?;
     check_new_password_fits_sign_in(&request.new_password)?;
-    let sign_in = v1::SignInRequest {
-        site: account.site.to_string(),
-        email: account.email.clone(),
-        password: request.old_password,
-        ..Default::default()
-    };
-    sign_in_with_password(&call, call.peer.0, &sign_in).await.map_err(|refusal| {
+    let mut verified =
+        verify_own_password(&call, request.old_password, String::new(), SecondFactorStep::Skip)
+            .await?;
+    let asked =
+        call.deps.desk.change_own_password(call.site(), &request.new_password, call.author.clone());
+    verified.account = with_deadline(CALL_DEADLINE, "desk", asked).await?;
+    let proof = SignInProof::EarlierSession(call.token.signed_in_at);
+    issue_tokens_after_password(&call, &call.device, "", verified, proof).await
+}
+
+async fn set_up_own_second_factor(
+    call: Call,
+    v1::SetUpOwnSecondFactorRequest { password, code }: v1::SetUpOwnSecondFactorRequest,
+) -> Result<v1::Token, CallRefusal> {
+    let verified = verify_own_password(&call, password, code, SecondFactorStep::SetUp).await?;
+    issue_tokens_after_password(&call, &call.device, "", verified, SignInProof::Password).await
+}
+
+async fn remove_own_second_factor(
+    call: Call,
+    request: v1::RemoveOwnSecondFactorRequest,
+) -> Result<v1::SecondFactor, CallRefusal> {
+    verify_own_password(&call, request.password, request.code, SecondFactorStep::Remove).await?;
+    Ok(v1::SecondFactor::default())
+}
+
+/// The password is checked by a sign-in, so all its throttles apply.
+async fn verify_own_password(
+    call: &Call,
+    password: String,
+    code: String,
+    step: SecondFactorStep,
+) -> Result<VerifiedAccount, CallRefusal> {
+    let (site, email) = (call.site().to_string(), load_own_account(call).await?.email.clone());
+    let sign_in = v1::SignInRequest { site, email, password, code, ..Default::default() };
+    verify_password(call, call.peer.0, &sign_in, step).await.map_err(|refusal| {
         match refusal.error {
             // That code would tell the client that its token has ended.
             ApiError::Unauthenticated(_) => {
-                let error = ApiError::Forbidden("the old password is wrong".into());
+                let error = ApiError::Forbidden("the password is wrong".into());
                 CallRefusal::with_reason("wrong_password", error)
             }
             _ => refusal,
         }
-    })?;
-    let asked = call.deps.desk.change_own_password(
-        &account.site,
-        &request.new_password,
-        call.author.clone(),
-    );
-    Ok(issue_tokens_for_new_password(&call, &with_deadline(CALL_DEADLINE, "desk", asked).await?)?)
-}
-
-/// The browser token is for the sign-in form, which names no site.
-fn issue_tokens_for_new_password(
-    shared: &ApiState,
-    account: &AgentAccount,
-) -> Result<v1::Token, ApiError> {
-    let next_sign_in = v1::SignInRequest { email: account.email.clone(), ..Default::default() };
-    issue_tokens_after_password(shared, &next_sign_in, account)
+    })
 }
 
 fn check_new_password_fits_sign_in(password: &str) -> Result<(), ApiError> {

@@ -5,12 +5,12 @@ use crate::admission::http_error::{HttpError, json_response};
 use crate::admission::peer_address::PeerAddress;
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::IdentityState;
-use crate::identity::auth;
 use crate::identity::oidc::{
     CallbackQuery, OidcClient, PENDING_SIGN_IN_LIFETIME, SignInPage, SignInProblem, SignInRefusal,
     TICKET_LIFETIME,
 };
 use crate::identity::page_origins::CallingPage;
+use crate::identity::sign_in::{ClientDevice, SignInProof, issue_staff_token};
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Extension, Query, State};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
@@ -195,7 +195,9 @@ pub(crate) async fn serve_staff_token(
     let account = account
         .filter(|account| !account.disabled)
         .ok_or_else(|| ApiError::Unauthenticated("the account is disabled".into()))?;
-    let mut response = json_response(StatusCode::OK, &auth::issue_staff_token(&shared, &account)?);
+    let device = ClientDevice::new(PeerAddress(address), &headers);
+    let token = issue_staff_token(&shared, &device, &account, SignInProof::Provider).await?;
+    let mut response = json_response(StatusCode::OK, &token);
     response.headers_mut().extend(TICKET_COOKIE.build_clear_cookie_header(oidc));
     Ok(response)
 }

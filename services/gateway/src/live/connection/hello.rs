@@ -92,7 +92,8 @@ pub(super) async fn open_connection(
     let VerifiedToken { mut principal, expires_at, signed_in_at, basis, generation, kid } =
         verified;
     check_connection_origin(&shared, &principal, page.as_ref()).await?;
-    let profile = check_account_and_load_profile(&shared, &mut principal, generation).await?;
+    let profile =
+        check_account_and_load_profile(&shared, &mut principal, generation, &basis).await?;
     check_api_key(&shared, &principal, &basis).await?;
     let person = admit_person(&shared, &peer.signed_in_requester(&principal), &hello, &origin)
         .map_err(|refusal| (refusal_close_code(&refusal), refusal.into()))?;
@@ -249,6 +250,7 @@ async fn check_account_and_load_profile(
     shared: &LiveState,
     principal: &mut Principal,
     generation: u32,
+    basis: &SessionBasis,
 ) -> Result<Option<AgentProfile>, HelloError> {
     let Some(agent) = principal.agent_id() else { return Ok(None) };
     let account = shared
@@ -256,7 +258,7 @@ async fn check_account_and_load_profile(
         .find_account(&principal.site, agent)
         .await
         .map_err(overloaded_hello_error)?
-        .filter(|account| auth::account_accepts_token(account, principal, generation))
+        .filter(|account| auth::account_accepts_token(account, principal, generation, basis))
         .ok_or_else(|| {
             unauthenticated_hello_error("the account is disabled, signed out or has another role")
         })?;

@@ -2,7 +2,7 @@
 
 use super::hello::{self, AuthenticatedConnection, HelloRefusal};
 use super::{ClientConnection, ConnectionEnd, ConnectionStage};
-use crate::identity::session_basis::ConnectionCredentials;
+use crate::identity::session_basis::{ConnectionCredentials, SessionBasis};
 use crate::identity::token_lifetimes::{TokenTimes, renewed_token_lifetime};
 use crate::identity::tokens::TokenContent;
 use crate::live::requests::{self, RequestExecution};
@@ -226,8 +226,9 @@ impl<C: ClientTransport> ClientConnection<C> {
         }
         let credentials = self.shared.connection_table.credentials_of(self.id);
         let account = credentials.and_then(|credentials| credentials.account);
-        // A token that the gateway renews keeps the generation, so that a sign-out also ends it.
-        let generation = account.map_or(0, |account| account.2);
+        // A token that the gateway renews keeps generation and sign-in, so a sign-out also ends it.
+        let (generation, sign_in) = account.map_or((0, None), |account| (account.2, account.3));
+        let mut basis = sign_in.map_or_else(|| basis.clone(), SessionBasis::SignIn);
         let mut signed_in_at = open.token_times.signed_in_at;
         let (token, expires_at, kid, generation) = if token.is_empty() {
             let (settings, times) = (&self.shared.settings, open.token_times);
@@ -235,7 +236,7 @@ impl<C: ClientTransport> ClientConnection<C> {
             else {
                 return refuse("the session cannot be extended, sign in again");
             };
-            let grant = TokenContent { principal, basis, generation };
+            let grant = TokenContent { principal, basis: &basis, generation };
             let issued = self
                 .shared
                 .token_issuer
@@ -263,12 +264,12 @@ impl<C: ClientTransport> ClientConnection<C> {
             if verified.generation < generation {
                 return refuse("the account has been signed out");
             }
-            signed_in_at = verified.signed_in_at;
+            (signed_in_at, basis) = (verified.signed_in_at, verified.basis);
             (token.to_owned(), verified.expires_at, verified.kid, verified.generation)
         };
         self.shared.connection_table.set_credentials(
             self.id,
-            ConnectionCredentials::new(principal, generation, kid, basis),
+            ConnectionCredentials::new(principal, generation, kid, &basis),
             &self.shared.token_issuer,
         );
         open.token_times = TokenTimes { signed_in_at, expires_at };

@@ -8,6 +8,7 @@ use crate::live::metrics::TransportKind;
 use frontdesk_core::identity::sign_in_settings::ApiKeyId;
 use frontdesk_core::ids::{AgentId, ConnectionId, SiteId};
 use frontdesk_proto::client_errors::CloseCode;
+use frontdesk_rpc::TokenRevocations;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -105,18 +106,21 @@ impl ConnectionTable {
         }
     }
 
-    /// Ends connections of a site whose account has a newer generation.
+    /// Ends connections of a site whose account has a newer generation, or whose sign-in has ended.
     pub(crate) fn close_signed_out_accounts(
         &self,
         site: &SiteId,
-        generations: &BTreeMap<AgentId, u32>,
+        revocations: &BTreeMap<AgentId, TokenRevocations>,
     ) {
         for entry in self.0.lock().values() {
             let account =
                 entry.credentials.as_ref().and_then(|credentials| credentials.account.as_ref());
             let is_outdated = account.is_some_and(|account| {
-                let (account_site, agent, generation) = &**account;
-                account_site == site && generations.get(agent).is_some_and(|now| now > generation)
+                let (account_site, agent, generation, sign_in) = &**account;
+                revocations.get(agent).filter(|_| account_site == site).is_some_and(|now| {
+                    now.generation > *generation
+                        || sign_in.is_some_and(|id| now.sign_ins.has_ended(id))
+                })
             });
             if is_outdated {
                 entry.outbox.request_close(CloseCode::SignedOut);

@@ -1,4 +1,4 @@
-//! Ends connections of accounts that were signed out everywhere, and of revoked API keys. It asks
+//! Ends connections of ended sign-ins, of signed-out accounts and of revoked API keys. It asks
 //! `desk` every few seconds, once for each site, however many connections it has.
 
 use crate::deps::{CALL_DEADLINE, with_deadline};
@@ -48,9 +48,9 @@ pub(crate) async fn close_revoked_connections_now(shared: &LiveState, site: &Sit
 }
 
 async fn close_signed_out_accounts(shared: &LiveState, site: &SiteId) {
-    let call = shared.deps.desk.list_token_generations(site);
+    let call = shared.deps.desk.list_token_revocations(site);
     match with_deadline(CALL_DEADLINE, "desk", call).await {
-        Ok(generations) => shared.connection_table.close_signed_out_accounts(site, &generations),
+        Ok(revocations) => shared.connection_table.close_signed_out_accounts(site, &revocations),
         // The next round asks again.
         Err(error) => tracing::debug!(%error, "failed to load revoked sessions, retrying"),
     }
@@ -74,6 +74,7 @@ mod tests {
     use crate::testing::{GatewayFixture, test_token_key};
     use crate::testing::{hmac_key, request_transcript_status};
     use crate::testing::{system_time, test_agent_id, test_principal};
+    use frontdesk_core::identity::open_sign_ins::SignInId;
     use frontdesk_core::identity::sign_in_settings::{ApiKeyId, ApiKeyScope};
     use frontdesk_core::principal::UserRole;
     use frontdesk_core::time::Millis;
@@ -110,6 +111,25 @@ mod tests {
         close_revoked_sessions(shared).await;
         let answer = fresh_client.send_and_wait(Request::ListTeam(Default::default())).await;
         assert!(matches!(answer, Frame::Team(_)), "{answer:?}");
+    }
+
+    #[tokio::test]
+    async fn sign_in_that_another_gateway_has_ended_ends_here_with_its_renewed_tokens() {
+        let fixture = GatewayFixture::start().await;
+        let shared = &fixture.gateway.shared.live;
+        let principal = &test_principal(UserRole::Agent, test_agent_id().as_uuid());
+        let grant =
+            TokenContent { principal, basis: &SessionBasis::SignIn(SignInId(1)), generation: 0 };
+        let token =
+            shared.token_issuer.issue(grant, system_time(), Millis::from_mins(10)).unwrap().token;
+        let mut agent = fixture.connect(fixture.agent_token()).await;
+        agent.send_and_wait(Request::RefreshToken(RefreshToken { token })).await;
+        let renewed = agent.send_and_wait(Request::RefreshToken(RefreshToken::default())).await;
+        let Frame::TokenRefreshed(renewed) = renewed else { panic!("not refreshed") };
+        fixture.desk.change_accounts(|account| account.sign_ins.last_id = SignInId(1));
+        close_revoked_sessions(shared).await;
+        assert_eq!(agent.wait_for_close_code().await, SIGNED_OUT);
+        assert_eq!(fixture.close_code_after_hello(renewed.token).await, TOKEN_REFUSED);
     }
 
     #[tokio::test]

@@ -48,6 +48,13 @@ export function PeoplePage({ rest: email }: { rest: string }) {
           {...document.bindSwitch(["limit_agents_to_own_queues"])}
         />
       </Card>
+      <Card title={t("access")}>
+        <SwitchField
+          label={common("field.require_second_factor")}
+          help={t("requireFactorHelp")}
+          {...document.bindSwitch(["require_second_factor"])}
+        />
+      </Card>
       <BlockedVisitors />
       {isInviting && <InviteDialog onInvited={reload} close={() => setInviting(false)} />}
     </Page>

@@ -148,8 +148,13 @@ function AccessActions({ person, isInvited }: { person: DocumentAgent; isInvited
   const admin = useAdmin();
   const [link, setLink] = useState<CreatedLink>();
   const [isSigningOut, setSigningOut] = useState(false);
+  const [isResetting, setResetting] = useState(false);
   const purpose = isInvited ? "PASSWORD_LINK_PURPOSE_INVITATION" : "PASSWORD_LINK_PURPOSE_RESET";
   const { name, email: account } = person;
+  const resetFactor = async () => {
+    if (await admin.attempt(() => admin.call("ResetSecondFactor", { account })))
+      admin.showToast(t("factorReset", { name }));
+  };
   const signOut = async () => {
     if (await admin.attempt(() => admin.call("SignOutAccount", { account })))
       admin.showToast(t("signedOut", { name }));
@@ -162,6 +167,17 @@ function AccessActions({ person, isInvited }: { person: DocumentAgent; isInvited
         {isInvited ? t("newInvitation") : t("resetPassword")}
       </Button>
       <Button onClick={() => setSigningOut(true)}>{t("signOut")}</Button>
+      <Button onClick={() => setResetting(true)}>{t("resetFactor")}</Button>
+      {isResetting && (
+        <ConfirmDialog
+          title={t("resetFactor")}
+          confirmLabel={t("resetFactor")}
+          confirm={resetFactor}
+          close={() => setResetting(false)}
+        >
+          <p>{t("resetFactorEffect", { name })}</p>
+        </ConfirmDialog>
+      )}
       {link && <LinkDialog link={link} close={() => setLink(undefined)} />}
       {isSigningOut && (
         <ConfirmDialog

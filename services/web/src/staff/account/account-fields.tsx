@@ -11,10 +11,14 @@ interface AccountFieldProps {
   onChange(value: string): void;
 }
 
+/** A form with a QR code may be higher than the window. */
+const scrollIntoView = (element: Element | null) =>
+  void element?.scrollIntoView({ block: "nearest" });
+
 export function FormProblem({ text }: { text: string | undefined }) {
   if (!text) return null;
   return (
-    <p class="form-problem" role="alert">
+    <p class="form-problem" role="alert" ref={scrollIntoView}>
       {text}
     </p>
   );
@@ -88,5 +92,21 @@ export function NewPasswordField({ value, onChange }: AccountFieldProps) {
         </div>
       )}
     </FieldWithHelp>
+  );
+}
+
+export function CurrentPasswordField({ value, onChange }: AccountFieldProps) {
+  return (
+    <label>
+      {t("currentPassword")}
+      <input
+        type="password"
+        required
+        maxLength={200}
+        autocomplete="current-password"
+        value={value}
+        onInput={(event) => onChange(event.currentTarget.value)}
+      />
+    </label>
   );
 }

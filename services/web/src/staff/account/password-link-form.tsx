@@ -5,8 +5,9 @@ import type { ReadPasswordLinkResponse } from "@frontdesk/client/api";
 import { HttpError } from "@frontdesk/client/staff";
 import { useEffect, useState } from "preact/hooks";
 import type { StaffSession } from "../store/staff-session";
-import { accountErrorText, callAnonymously, useSubmission } from "./account-calls";
+import { accountErrorText, callAnonymously } from "./account-calls";
 import { FormProblem, NameField, NewPasswordField } from "./account-fields";
+import { RecoveryCodes, useSubmissionWithCode } from "./second-factor";
 import { SignInCard } from "./sign-in-card";
 import { t } from "./texts";
 
@@ -25,7 +26,8 @@ export function PasswordLinkForm({ token, session, onDone }: PasswordLinkFormPro
   const [description, setDescription] = useState<ReadPasswordLinkResponse>();
   const [name, setName] = useState("");
   const [password, setPassword] = useState("");
-  const { problem, isBusy, run } = useSubmission(linkErrorText);
+  const { problem, isBusy, run, runWithCode, codeStep, recoveryCodes } =
+    useSubmissionWithCode(linkErrorText);
   useEffect(() => {
     void run(async () => {
       const found = await callAnonymously("ReadPasswordLink", { token });
@@ -37,6 +39,12 @@ export function PasswordLinkForm({ token, session, onDone }: PasswordLinkFormPro
     history.replaceState(null, "", location.pathname + location.search);
     onDone();
   };
+  if (recoveryCodes)
+    return (
+      <SignInCard purpose={t("secondFactor")} submit={finish}>
+        <RecoveryCodes codes={recoveryCodes} onDone={finish} />
+      </SignInCard>
+    );
   if (!description)
     return (
       <SignInCard purpose={problem ? undefined : t("checkingLink")} submit={finish}>
@@ -52,7 +60,8 @@ export function PasswordLinkForm({ token, session, onDone }: PasswordLinkFormPro
   const isInvitation = link.purpose === "PASSWORD_LINK_PURPOSE_INVITATION";
   const submit = async () => {
     const request = { token, password, name: isInvitation ? name : "" };
-    if (await run(() => session.signInWithLink(link.email, request))) finish();
+    if (await runWithCode((code) => session.signInWithLink(link.email, { ...request, code })))
+      finish();
   };
   return (
     <SignInCard purpose={t(isInvitation ? "welcome" : "choosePassword", { site })} submit={submit}>
@@ -63,6 +72,7 @@ export function PasswordLinkForm({ token, session, onDone }: PasswordLinkFormPro
       </label>
       {isInvitation && <NameField value={name} onChange={setName} />}
       <NewPasswordField value={password} onChange={setPassword} />
+      {codeStep}
       <button type="submit" class="primary" disabled={isBusy}>
         {isInvitation ? t("join") : t("savePassword")}
       </button>

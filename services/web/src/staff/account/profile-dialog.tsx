@@ -9,7 +9,8 @@ import { getPictureUrl } from "../agents/agent-avatar";
 import { FormDialog } from "../dialog";
 import type { StaffStore } from "../store/staff-store";
 import { useSubmission } from "./account-calls";
-import { FormProblem, NameField, NewPasswordField } from "./account-fields";
+import { CurrentPasswordField, FormProblem, NameField, NewPasswordField } from "./account-fields";
+import { SecurityDialog } from "./security-dialog";
 import { t } from "./texts";
 
 /** Enough for the largest avatar on a dense screen. */
@@ -30,6 +31,7 @@ export function ProfileDialog({ store, close }: ProfileDialogProps) {
   const [picture, setPicture] = useState(pictureUrl);
   const [hasNewPicture, setHasNewPicture] = useState(false);
   const [isChangingPassword, setChangingPassword] = useState(false);
+  const [showsSecurity, setShowsSecurity] = useState(false);
   const fileInput = useRef<HTMLInputElement>(null);
   const { problem, setProblem, run } = useSubmission();
   const changePicture = (next: string) => {
@@ -84,7 +86,11 @@ export function ProfileDialog({ store, close }: ProfileDialogProps) {
         <Button class="secondary change-password-button" onClick={() => setChangingPassword(true)}>
           <LockIcon /> {t("changePassword")}
         </Button>
+        <Button class="secondary change-password-button" onClick={() => setShowsSecurity(true)}>
+          <LockIcon /> {t("security")}
+        </Button>
       </FormDialog>
+      {showsSecurity && <SecurityDialog store={store} close={() => setShowsSecurity(false)} />}
       {isChangingPassword && (
         <PasswordDialog store={store} close={() => setChangingPassword(false)} />
       )}
@@ -109,17 +115,7 @@ function PasswordDialog({ store, close }: ProfileDialogProps) {
     >
       <p class="muted">{t("signsOutDevices")}</p>
       <FormProblem text={problem} />
-      <label>
-        {t("currentPassword")}
-        <input
-          type="password"
-          required
-          maxLength={200}
-          autocomplete="current-password"
-          value={oldPassword}
-          onInput={(event) => setOldPassword(event.currentTarget.value)}
-        />
-      </label>
+      <CurrentPasswordField value={oldPassword} onChange={setOldPassword} />
       <NewPasswordField value={newPassword} onChange={setNewPassword} />
     </FormDialog>
   );

@@ -3,10 +3,11 @@
 import { HttpError } from "@frontdesk/client/staff";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { StaffSession } from "../store/staff-session";
-import { accountErrorText, useSubmission } from "./account-calls";
+import { accountErrorText } from "./account-calls";
 import { FormProblem } from "./account-fields";
 import { ForgotPasswordForm } from "./forgot-password-form";
 import { fetchSignInMethods, providerSignInUrl, type SignInMethods } from "./provider-sign-in";
+import { RecoveryCodes, useSubmissionWithCode } from "./second-factor";
 import { SignInCard } from "./sign-in-card";
 import { t } from "./texts";
 
@@ -30,21 +31,31 @@ export function SignInForm({ page, purpose, session, reason, onSignedIn }: SignI
   }, []);
   /** Titles by the names of the sites. */
   const [sites, setSites] = useState<Record<string, string>>();
-  const { problem, isBusy, run } = useSubmission((error) => {
-    const isAmbiguous = error instanceof HttpError && error.reason === "site_required";
-    setSites(isAmbiguous ? error.details : undefined);
-    return isAmbiguous ? undefined : signInErrorText(error);
-  }, reason);
+  const { problem, isBusy, runWithCode, codeStep, recoveryCodes } = useSubmissionWithCode(
+    (error) => {
+      const isAmbiguous = error instanceof HttpError && error.reason === "site_required";
+      setSites(isAmbiguous ? error.details : undefined);
+      return isAmbiguous ? undefined : signInErrorText(error);
+    },
+    reason,
+  );
   /** Set while the person asks for a new password. */
   const [resetEmail, setResetEmail] = useState<string>();
   const emailInput = useRef<HTMLInputElement>(null);
   if (resetEmail !== undefined)
     return <ForgotPasswordForm email={resetEmail} back={() => setResetEmail(undefined)} />;
+  if (recoveryCodes)
+    return (
+      <SignInCard purpose={t("secondFactor")} submit={onSignedIn}>
+        <RecoveryCodes codes={recoveryCodes} onDone={onSignedIn} />
+      </SignInCard>
+    );
   const submit = async (form: FormData) => {
     const field = (name: string) => String(form.get(name) ?? "");
     const site = field("site") || (session.siteFromAddress ?? "");
-    if (await run(() => session.signIn(site, field("email").trim(), field("password"))))
-      onSignedIn();
+    const signIn = (code: string) =>
+      session.signIn(site, field("email").trim(), field("password"), code);
+    if (await runWithCode(signIn)) onSignedIn();
   };
   return (
     <SignInCard purpose={purpose} submit={submit}>
@@ -85,6 +96,7 @@ export function SignInForm({ page, purpose, session, reason, onSignedIn }: SignI
             />
           </label>
           {sites && <SiteChoice sites={sites} />}
+          {codeStep}
           <button type="submit" class="primary" disabled={isBusy}>
             {isBusy ? t("signingIn") : t("signIn")}
           </button>

@@ -46,16 +46,16 @@ export class StaffSession implements TokenSource {
   }
 
   /** `site` may be empty. Rejects with `HttpError`. */
-  async signIn(site: string, email: string, password: string): Promise<void> {
+  async signIn(site: string, email: string, password: string, code: string): Promise<Token> {
     const key = browserTokenKey(site, email);
     const browserToken = readStoredJson("localStorage", key, decodeString);
-    const token = await callAnonymously("SignIn", { site, email, password, browserToken });
-    this.#rememberSignIn(site, email, token);
+    const token = await callAnonymously("SignIn", { site, email, password, code, browserToken });
+    return this.#rememberSignIn(site, email, token);
   }
 
   /** Sets a password with the link of an invitation or a reset. Rejects with `HttpError`. */
-  async signInWithLink(email: string, request: ApiRequest<"UsePasswordLink">): Promise<void> {
-    this.#rememberSignIn("", email, await callAnonymously("UsePasswordLink", request));
+  async signInWithLink(email: string, request: ApiRequest<"UsePasswordLink">): Promise<Token> {
+    return this.#rememberSignIn("", email, await callAnonymously("UsePasswordLink", request));
   }
 
   /** Replaces the token, because all earlier ones end. Rejects with `HttpError`. */
@@ -64,10 +64,18 @@ export class StaffSession implements TokenSource {
     this.#rememberSignIn("", this.lastEmail, token);
   }
 
-  #rememberSignIn(site: string, email: string, { token, expiresAt, browserToken }: Token): void {
+  /** Replaces the token, as `changePassword` does. */
+  async setUpSecondFactor(password: string, code: string): Promise<Token> {
+    const token = await this.call("SetUpOwnSecondFactor", { password, code });
+    return this.#rememberSignIn("", this.lastEmail, token);
+  }
+
+  #rememberSignIn(site: string, email: string, answer: Token): Token {
+    const { token, expiresAt, browserToken } = answer;
     this.storeToken(token, expiresAt);
     writeStoredJson("localStorage", LAST_EMAIL_KEY, email);
     if (browserToken) writeStoredJson("localStorage", browserTokenKey(site, email), browserToken);
+    return answer;
   }
 
   /** Completes a sign-in through the provider. Rejects with `HttpError`. */
@@ -76,7 +84,9 @@ export class StaffSession implements TokenSource {
     this.storeToken(token.token, token.expiresAt);
   }
 
-  signOut(): void {
+  /** The tab forgets its token even if the server cannot be reached. */
+  signOut({ onServer }: { onServer: boolean }): void {
+    if (onServer) this.call("EndOwnSignIn", { signInId: "current" }).catch(() => undefined);
     this.#token = undefined;
     removeStoredKey("sessionStorage", STAFF_TOKEN_KEY);
   }

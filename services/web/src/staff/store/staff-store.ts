@@ -318,10 +318,10 @@ export abstract class StaffStore extends ObservableStore {
    * Changes the own account without a connection, and then connects with the new name or token.
    * The server would answer a new password by signing the open connection out.
    */
-  async changeOwnAccount(change: () => Promise<unknown>): Promise<void> {
+  async changeOwnAccount<Result>(change: () => Promise<Result>): Promise<Result> {
     this.client.disconnect();
     try {
-      await change();
+      return await change();
     } finally {
       if (this.session.isSignedIn) this.client.connect();
     }
@@ -348,7 +348,7 @@ export abstract class StaffStore extends ObservableStore {
     this.client.disconnect();
     this.offerList.clear();
     this.#ownStatus.clearStatusChoice();
-    this.session.signOut();
+    this.session.signOut({ onServer: reason === undefined });
     this.#onSignedOut(reason);
   }
 

@@ -2,10 +2,11 @@
 
 use super::browser::{Browser, sign_in, start_provider_and_gateway};
 use crate::admission::peer_address::PeerAddress;
-use crate::identity::auth::sign_in_with_password;
+use crate::identity::sign_in::verify_password;
 use crate::testing::agent_sign_in_request;
 use axum::http::StatusCode;
 use frontdesk_rpc::ApiError;
+use frontdesk_rpc::SecondFactorStep::Check;
 
 #[tokio::test]
 async fn refused_provider_sign_ins_throttle_the_address() {
@@ -34,10 +35,10 @@ async fn refused_provider_sign_ins_throttle_the_address() {
     let request = agent_sign_in_request();
     let shared = &fixture.gateway.shared;
     let refused =
-        sign_in_with_password(shared, PeerAddress::default().0, &request).await.unwrap_err();
+        verify_password(shared, PeerAddress::default().0, &request, Check).await.unwrap_err();
     assert!(matches!(refused.error, ApiError::RateLimited { .. }), "{refused:?}");
     let other_address = [192, 0, 2, 9].into();
-    assert!(sign_in_with_password(shared, other_address, &request).await.is_ok());
+    assert!(verify_password(shared, other_address, &request, Check).await.is_ok());
 }
 
 #[tokio::test]

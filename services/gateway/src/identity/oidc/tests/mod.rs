@@ -5,7 +5,8 @@ mod browser;
 mod limits;
 mod provider;
 
-use crate::identity::auth::{authenticate_bearer, sign_in_with_password};
+use crate::identity::auth::authenticate_bearer;
+use crate::identity::sign_in::verify_password;
 use crate::testing::{
     AGENT_EMAIL, GatewayFixture, agent_sign_in_request, override_fields, test_agent_id,
 };
@@ -15,6 +16,7 @@ use browser::{
     start_provider_and_gateway,
 };
 use frontdesk_rpc::ApiError;
+use frontdesk_rpc::SecondFactorStep::Check;
 use provider::{CLIENT_ID, CLIENT_SECRET, EMAIL, HostileProvider, SigningMode, parse_query};
 use serde_json::{Value, json};
 
@@ -309,7 +311,7 @@ async fn sign_in_methods_follow_the_settings() {
         assert_eq!(methods["oidc"]["start"], "http://127.0.0.1:8080/auth/oidc/start");
         let request = agent_sign_in_request();
         let shared = &fixture.gateway.shared;
-        let signed_in = sign_in_with_password(shared, [127, 0, 0, 1].into(), &request).await;
+        let signed_in = verify_password(shared, [127, 0, 0, 1].into(), &request, Check).await;
         (methods["password"].as_bool().unwrap(), signed_in.is_ok())
     };
     assert_eq!(available_methods(json!(null)).await, (true, true));

@@ -1,0 +1,22 @@
+//! Decides whether a sign-in of an account has ended.
+
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+/// Counts the sign-ins of one account, from 1.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct SignInId(pub u32);
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OpenSignIns {
+    /// The newest sign-in, even if it has ended.
+    pub last_id: SignInId,
+    pub open_ids: BTreeSet<SignInId>,
+}
+
+impl OpenSignIns {
+    /// A cached value does not refuse a sign-in that is newer than itself.
+    pub fn has_ended(&self, id: SignInId) -> bool {
+        id <= self.last_id && !self.open_ids.contains(&id)
+    }
+}

@@ -1,0 +1,127 @@
+//! The list of an account's open sign-ins. People see and end only their own.
+
+use crate::api::{Call, Handlers, parse_optional};
+use crate::error::DeskError;
+use crate::store::DeskStore;
+use frontdesk_core::identity::open_sign_ins::SignInId;
+use frontdesk_core::ids::{AgentId, SiteId};
+use frontdesk_core::time::Timestamp;
+use frontdesk_proto::convert::timestamp_to_proto;
+use frontdesk_proto::v1;
+use frontdesk_rpc::NewSignIn;
+use frontdesk_store::desk::{DeskStoreError, Statement, StoreResult};
+use frontdesk_store::sql;
+use serde_json::json;
+
+/// Their ids travel with the account, in about 1 KB.
+pub(super) const MAX_OPEN_SIGN_INS: u32 = 200;
+
+pub(crate) fn add_handlers(handlers: &mut Handlers) {
+    handlers.add(list_own_sign_ins);
+    handlers.add(end_own_sign_in);
+}
+
+async fn list_own_sign_ins(
+    call: Call,
+    _: v1::ListOwnSignInsRequest,
+) -> Result<v1::ListOwnSignInsResponse, DeskError> {
+    let list =
+        call.desk.store.list_sign_ins(call.site(), call.author.id, call.sign_in, call.author.at);
+    Ok(v1::ListOwnSignInsResponse { sign_ins: list.await? })
+}
+
+async fn end_own_sign_in(
+    call: Call,
+    request: v1::EndOwnSignInRequest,
+) -> Result<v1::EndOwnSignInResponse, DeskError> {
+    let id = match request.sign_in_id.as_str() {
+        "current" => call.sign_in,
+        id => parse_optional("sign_in_id", id)?.map(SignInId),
+    };
+    let (id, account) = (id.ok_or(DeskError::NotFound("sign-in"))?, call.author.id);
+    if Some(id) != call.sign_in {
+        call.audit(account, json!({ "sign_in_id": id })).await?;
+    }
+    let delete = sql!(
+        "DELETE FROM sign_ins WHERE site = $1 AND account = $2 AND id = $3",
+        call.site(),
+        account,
+        id.0
+    );
+    call.desk.store.execute(delete).await?;
+    call.desk.accounts_by_id.clear();
+    call.desk.token_revocations.clear();
+    Ok(v1::EndOwnSignInResponse {})
+}
+
+impl DeskStore {
+    /// Also deletes the site's expired sign-ins, and the account's oldest if it has too many.
+    pub(crate) async fn add_sign_in(&self, new: &NewSignIn) -> StoreResult<SignInId> {
+        let NewSignIn { site, account, origin, .. } = new;
+        let expire =
+            sql!("DELETE FROM sign_ins WHERE site = $1 AND expires_at <= $2", site, origin.at);
+        self.execute(expire).await?;
+        let count = sql!(
+            "UPDATE accounts SET last_sign_in = last_sign_in + 1 WHERE site = $1 AND id = $2
+            RETURNING last_sign_in",
+            site,
+            account,
+        );
+        let insert = sql!(
+            "INSERT INTO sign_ins (site, account, id, generation, with_provider, started_at,
+                expires_at, network_address, user_agent)
+            SELECT site, id, last_sign_in, $2, $3, $4, $5, $6, $7 FROM accounts WHERE id = $1",
+            account,
+            new.token_generation,
+            new.with_provider,
+            origin.at,
+            new.expires_at,
+            origin.client_address,
+            new.user_agent,
+        );
+        let trim = sql!(
+            "DELETE FROM sign_ins WHERE account = $1 AND id <= (SELECT id FROM sign_ins
+                WHERE account = $1 ORDER BY id DESC LIMIT 1 OFFSET {MAX_OPEN_SIGN_INS})",
+            account,
+        );
+        let mut counted = self.transaction(vec![count.or_missing("account"), insert, trim]).await?;
+        counted.pop().ok_or(DeskStoreError::Missing("account"))?.read().map(SignInId)
+    }
+
+    pub(super) async fn list_sign_ins(
+        &self,
+        site: &SiteId,
+        account: AgentId,
+        current: Option<SignInId>,
+        now: Timestamp,
+    ) -> StoreResult<Vec<v1::OpenSignIn>> {
+        let select = sql!(
+            "SELECT id, started_at, network_address, user_agent FROM sign_ins
+            WHERE site = $1 AND account = $2 AND expires_at > $3
+                AND generation = (SELECT generation FROM accounts WHERE id = $2) ORDER BY id DESC",
+            site,
+            account,
+            now,
+        );
+        let sign_ins = self.fetch_all(select, |row| {
+            let id: u32 = row.read()?;
+            Ok(v1::OpenSignIn {
+                id: id.to_string(),
+                started_at: Some(timestamp_to_proto(row.read()?)),
+                network_address: row.read()?,
+                user_agent: row.read()?,
+                current: current == Some(SignInId(id)),
+            })
+        });
+        sign_ins.await
+    }
+}
+
+/// Setting up a second factor ends all earlier sign-ins, so the remaining ones have used it.
+pub(crate) fn end_password_only_sign_ins_statement(site: &SiteId) -> Statement {
+    sql!(
+        "DELETE FROM sign_ins WHERE site = $1 AND NOT with_provider
+            AND account NOT IN (SELECT account FROM second_factors WHERE site = $1 AND enabled)",
+        site
+    )
+}

@@ -1,0 +1,181 @@
+//! Signs the staff in. Each token of a person belongs to a sign-in that the desk lists and can end.
+
+use crate::admission::call_refusal::CallRefusal;
+use crate::admission::peer_address::PeerAddress;
+use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::identity::IdentityState;
+use crate::identity::auth::{
+    MAX_PASSWORD_BYTES, admit_password_check, check_password_allowed, describe_token,
+    principal_of_account,
+};
+use crate::identity::browser_tokens::{is_known_browser, issue_browser_token};
+use crate::identity::session_basis::SessionBasis;
+use crate::identity::token_lifetimes::{staff_session_end, token_lifetime};
+use crate::identity::tokens::TokenContent;
+use axum::http::{HeaderMap, header};
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::time::Timestamp;
+use frontdesk_proto::v1;
+use frontdesk_rpc::{
+    AgentAccount, ApiError, NewSignIn, PasswordOutcome, PasswordSignIn, SecondFactorProof,
+    SecondFactorRefusal, SecondFactorStep, SignInTimeAndAddress, VerifiedAccount,
+};
+use frontdesk_telemetry::metric_catalog;
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+
+const MAX_EMAIL_BYTES: usize = 254;
+const MAX_USER_AGENT_CHARS: usize = 200;
+
+/// A client as the list of sign-ins shows it.
+pub(crate) struct ClientDevice {
+    address: IpAddr,
+    user_agent: String,
+}
+
+impl ClientDevice {
+    pub(crate) fn new(PeerAddress(address): PeerAddress, headers: &HeaderMap) -> Self {
+        let name = headers.get(header::USER_AGENT).and_then(|value| value.to_str().ok());
+        let user_agent = name.unwrap_or_default().chars().take(MAX_USER_AGENT_CHARS).collect();
+        Self { address, user_agent }
+    }
+}
+
+/// How a person has proved who they are.
+#[derive(Clone, Copy)]
+pub(crate) enum SignInProof {
+    Provider,
+    /// With the second factor, if the account has one.
+    Password,
+    /// With the token of a session that began at this time. That session gets no longer.
+    EarlierSession(Timestamp),
+}
+
+/// Checks a password, and then the second factor.
+pub(crate) async fn verify_password(
+    shared: &IdentityState,
+    address: IpAddr,
+    request: &v1::SignInRequest,
+    step: SecondFactorStep,
+) -> Result<VerifiedAccount, CallRefusal> {
+    if request.email.len() > MAX_EMAIL_BYTES
+        || request.site.len() > SiteId::MAX_BYTES
+        || request.password.is_empty()
+        || request.password.len() > MAX_PASSWORD_BYTES
+    {
+        let problem = "site, email or password is missing or too long";
+        return Err(ApiError::InvalidArgument(problem.into()).into());
+    }
+    check_password_allowed(shared, &request.email)?;
+    let _check_permit = admit_password_check(shared, address).inspect_err(|_| {
+        metric_catalog::GATEWAY_SIGN_INS.with_labels(["limited"]).increment(1);
+    })?;
+    let attempt = PasswordSignIn {
+        site: request.site.clone(),
+        email: request.email.clone(),
+        password: request.password.clone(),
+        is_known_browser: is_known_browser(shared, request, shared.now()).await,
+        second_factor: SecondFactorProof::new(step, &request.code),
+        origin: SignInTimeAndAddress { at: shared.now(), client_address: address.to_string() },
+    };
+    let call = async {
+        if attempt.site.is_empty() {
+            return shared.deps.desk.sign_in_without_site(attempt).await;
+        }
+        shared.deps.desk.sign_in_with_password(attempt).await
+    };
+    let result = with_deadline(CALL_DEADLINE, "desk", call).await;
+    if !matches!(result, Err(ApiError::Unauthenticated(_))) {
+        shared.login_throttle.forgive_attempt(address);
+    }
+    let label = match result {
+        Err(_) | Ok(PasswordOutcome::SecondFactorNeeded(SecondFactorRefusal::Wrong)) => "refused",
+        Ok(_) => "ok",
+    };
+    metric_catalog::GATEWAY_SIGN_INS.with_labels([label]).increment(1);
+    require_verified_account(result?)
+}
+
+pub(crate) fn require_verified_account(
+    outcome: PasswordOutcome,
+) -> Result<VerifiedAccount, CallRefusal> {
+    match outcome {
+        PasswordOutcome::SignedIn(verified) => Ok(*verified),
+        PasswordOutcome::SecondFactorNeeded(refusal) => Err(explain_second_factor(refusal)),
+        PasswordOutcome::SiteRequired(sites) => {
+            let error =
+                ApiError::InvalidState("the account exists in several sites, name one".into());
+            let details =
+                sites.into_iter().map(|(site, title)| (site.to_string(), title)).collect();
+            Err(CallRefusal { error, reason: Some("site_required"), details })
+        }
+    }
+}
+
+fn explain_second_factor(refusal: SecondFactorRefusal) -> CallRefusal {
+    let mut details = BTreeMap::new();
+    let (reason, advice) = match refusal {
+        SecondFactorRefusal::Missing => {
+            ("second_factor_missing", "give a code of your authenticator app, or a recovery code")
+        }
+        SecondFactorRefusal::Wrong => {
+            ("second_factor_wrong", "the code is wrong or used, try the next one")
+        }
+        SecondFactorRefusal::Unreadable => (
+            "second_factor_unreadable",
+            "the server cannot decrypt your second factor; use a recovery code, or ask the \
+             operator to restore the encryption key or to run `frontdesk recover secrets`",
+        ),
+        SecondFactorRefusal::Setup { secret, uri } => {
+            details.extend([("secret".into(), secret), ("uri".into(), uri)]);
+            ("second_factor_setup", "set up a second factor first, by signing in with a browser")
+        }
+    };
+    CallRefusal { error: ApiError::Forbidden(advice.into()), reason: Some(reason), details }
+}
+
+/// Issues a staff token, and a browser token for sign-ins that name `site`, which may be empty. The
+/// person must have proved or set the password.
+pub(crate) async fn issue_tokens_after_password(
+    shared: &IdentityState,
+    device: &ClientDevice,
+    site: &str,
+    VerifiedAccount { account, recovery_codes }: VerifiedAccount,
+    proof: SignInProof,
+) -> Result<v1::Token, CallRefusal> {
+    if account.disabled {
+        return Err(ApiError::Unauthenticated("site, email or password is wrong".into()).into());
+    }
+    let next =
+        v1::SignInRequest { site: site.into(), email: account.email.clone(), ..Default::default() };
+    let browser_token = issue_browser_token(&shared.token_issuer, &next, &account, shared.now())
+        .map_err(|e| ApiError::Internal(e.to_string()))?;
+    let token = issue_staff_token(shared, device, &account, proof).await?;
+    Ok(v1::Token { browser_token, recovery_codes, ..token })
+}
+
+/// Adds a sign-in and issues its first token. The caller must have verified the person before.
+pub(crate) async fn issue_staff_token(
+    shared: &IdentityState,
+    device: &ClientDevice,
+    account: &AgentAccount,
+    proof: SignInProof,
+) -> Result<v1::Token, ApiError> {
+    let (now, generation) = (shared.now(), account.token_generation);
+    let signed_in_at = if let SignInProof::EarlierSession(start) = proof { start } else { now };
+    let expires_at = staff_session_end(&shared.settings, signed_in_at);
+    let added = shared.deps.desk.add_sign_in(NewSignIn {
+        site: account.site.clone(),
+        account: account.id,
+        token_generation: generation,
+        with_provider: matches!(proof, SignInProof::Provider),
+        origin: SignInTimeAndAddress { at: now, client_address: device.address.to_string() },
+        user_agent: device.user_agent.clone(),
+        expires_at,
+    });
+    let basis = &SessionBasis::SignIn(with_deadline(CALL_DEADLINE, "desk", added).await?);
+    let grant = TokenContent { principal: &principal_of_account(account), basis, generation };
+    let lifetime = token_lifetime(&shared.settings, account.role).min(expires_at.since(now));
+    let issued = shared.token_issuer.issue_in_session(grant, signed_in_at, now, lifetime);
+    Ok(describe_token(issued.map_err(|e| ApiError::Internal(e.to_string()))?, grant, now))
+}

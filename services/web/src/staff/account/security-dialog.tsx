@@ -1,0 +1,126 @@
+// The dialogs in which people manage their second factor and end their sign-ins.
+
+import type { OpenSignIn, SecondFactor } from "@frontdesk/client/api";
+import { useEffect, useState } from "preact/hooks";
+import { Button } from "../../ui/buttons";
+import { Dialog, FormDialog } from "../dialog";
+import { PAGE_LANGUAGE } from "../page-language";
+import type { StaffStore } from "../store/staff-store";
+import { accountErrorText, useSubmission } from "./account-calls";
+import { CurrentPasswordField, FormProblem } from "./account-fields";
+import { RecoveryCodes, useSubmissionWithCode } from "./second-factor";
+import { t } from "./texts";
+
+/** A User-Agent also names the products that it imitates, so the first match counts. */
+const BROWSERS = ["Firefox", "Edge", "Chrome", "Safari"];
+const SYSTEMS = ["Android", "iPhone", "iPad", "Windows", "Mac", "Linux"];
+const TIME_FORMAT = new Intl.DateTimeFormat(PAGE_LANGUAGE, {
+  dateStyle: "medium",
+  timeStyle: "short",
+});
+
+interface SecurityDialogProps {
+  store: StaffStore;
+  close(): void;
+}
+
+export function SecurityDialog({ store, close }: SecurityDialogProps) {
+  const { session } = store;
+  const [factor, setFactor] = useState<SecondFactor>();
+  const [signIns, setSignIns] = useState<OpenSignIn[]>();
+  const [isChanging, setChanging] = useState(false);
+  const { problem, run } = useSubmission();
+  const load = async () => {
+    setFactor(await session.call("GetOwnSecondFactor", {}));
+    setSignIns((await session.call("ListOwnSignIns", {})).signIns);
+  };
+  useEffect(() => {
+    if (!isChanging) void run(load);
+  }, [isChanging]);
+  const end = (signInId = "") => run(() => session.call("EndOwnSignIn", { signInId }).then(load));
+  if (isChanging)
+    return (
+      <SecondFactorDialog
+        store={store}
+        removes={factor?.enabled}
+        close={() => setChanging(false)}
+      />
+    );
+  return (
+    <Dialog title={t("security")} close={close}>
+      <div class="security">
+        <FormProblem text={problem} />
+        <h3>{t("secondFactor")}</h3>
+        {factor && (
+          <div class="security-row">
+            <p>
+              {factor.enabled
+                ? t("factorOn", { number: factor.unusedRecoveryCodes ?? 0 })
+                : t("factorOff")}
+            </p>
+            <Button onClick={() => setChanging(true)}>
+              {factor.enabled ? t("turnOff") : t("setUp")}
+            </Button>
+          </div>
+        )}
+        <h3>{t("signIns")}</h3>
+        {signIns?.map(({ id, current, userAgent, networkAddress, startedAt }) => (
+          <div key={id} class="security-row">
+            <p id={`sign-in-${id}`}>
+              {describeDevice(userAgent)}
+              <small class="muted">
+                {TIME_FORMAT.format(new Date(startedAt ?? 0))} · {networkAddress}
+              </small>
+            </p>
+            {current ? (
+              <span class="muted">{t("thisSignIn")}</span>
+            ) : (
+              <Button aria-describedby={`sign-in-${id}`} onClick={() => end(id)}>
+                {t("endSignIn")}
+              </Button>
+            )}
+          </div>
+        ))}
+      </div>
+    </Dialog>
+  );
+}
+
+function describeDevice(userAgent = ""): string {
+  const isNamed = (name: string) => userAgent.replace("Edg/", "Edge/").includes(name);
+  const names = [BROWSERS.find(isNamed), SYSTEMS.find(isNamed)].filter(Boolean);
+  return names.join(", ") || userAgent || t("unknownDevice");
+}
+
+function SecondFactorDialog({
+  store,
+  removes,
+  close,
+}: SecurityDialogProps & { removes?: boolean }) {
+  const [password, setPassword] = useState("");
+  const { problem, runWithCode, codeStep, recoveryCodes } = useSubmissionWithCode(accountErrorText);
+  const change = async (code: string) => {
+    if (!removes)
+      return store.changeOwnAccount(() => store.session.setUpSecondFactor(password, code));
+    await store.session.call("RemoveOwnSecondFactor", { password, code });
+    return {};
+  };
+  if (recoveryCodes)
+    return (
+      <Dialog title={t("secondFactor")} close={close}>
+        <RecoveryCodes codes={recoveryCodes} onDone={close} />
+      </Dialog>
+    );
+  return (
+    <FormDialog
+      title={t("secondFactor")}
+      submitLabel={removes ? t("turnOff") : t("setUp")}
+      close={close}
+      submit={() => runWithCode(change)}
+    >
+      {!removes && <p class="muted">{t("signsOutDevices")}</p>}
+      <FormProblem text={problem} />
+      {codeStep ?? <CurrentPasswordField value={password} onChange={setPassword} />}
+    </FormDialog>
+  );
+}
