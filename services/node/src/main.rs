@@ -25,6 +25,7 @@ mod reference;
 mod scheduled_backups;
 mod secrets;
 mod settings;
+mod settings_check;
 mod sign_in;
 
 use clap::Parser as _;
@@ -114,6 +115,10 @@ async fn run_local_cluster_command(command: LocalClusterCommand) -> ExitCode {
             let result = cluster::create_local_certificates(&folder);
             return result_to_exit_code("cluster certificates", result);
         }
+        LocalClusterCommand::Check(args) => match settings_check::check_cluster_settings(&args) {
+            Err(error) => return print_error_and_return_code("settings", &*error, EXIT_USAGE),
+            Ok(()) => ("check", Ok(())),
+        },
         LocalClusterCommand::Demo(args) => match settings::load_settings(&args.settings) {
             Err(error) => return print_error_and_return_code("settings", &error, EXIT_USAGE),
             Ok(settings) => {

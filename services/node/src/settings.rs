@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 
 /// Variables that start with `FRONTDESK_` but are not settings.
-const IGNORED_VARIABLES: [&str; 3] = ["config", "password", "test_binary"];
+const IGNORED_VARIABLES: [&str; 4] = ["config", "password", "role", "test_binary"];
 
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]

@@ -127,7 +127,7 @@ impl QueueingReconciler {
             }
             Err(RecvError::Lagged(_)) => {
                 if let Err(e) = self.send_all_agents_to_groups().await {
-                    tracing::warn!(
+                    frontdesk_telemetry::warn_after_start!(
                         event = "queueing.agent_list_failed",
                         error = %e,
                         "failed to list agents, retrying at the next check of the queues"
@@ -238,7 +238,7 @@ impl QueueingReconciler {
     async fn reconcile_site_groups(&mut self) -> bool {
         if let Err(e) = self.sync_queues_with_conversations().await {
             metric_catalog::QUEUEING_RECONCILE_FAILURES.increment(1);
-            tracing::warn!(
+            frontdesk_telemetry::warn_after_start!(
                 event = "queueing.reconcile_failed",
                 error = %e,
                 "failed to compare the queues with the open conversations, retrying"
@@ -252,7 +252,7 @@ impl QueueingReconciler {
         }
         if let Err(e) = self.schedule_timers_of_parked_conversations().await {
             metric_catalog::QUEUEING_RECONCILE_FAILURES.increment(1);
-            tracing::warn!(
+            frontdesk_telemetry::warn_after_start!(
                 event = "queueing.parked_list_failed",
                 error = %e,
                 "failed to list the parked conversations that wake soon, retrying"

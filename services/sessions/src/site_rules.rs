@@ -81,7 +81,9 @@ pub(crate) async fn refresh_site_rules(
                 }
             }
             Err(error) => {
-                failures = failures.saturating_add(1);
+                if !frontdesk_telemetry::is_in_start_period() {
+                    failures = failures.saturating_add(1);
+                }
                 if failures == FAILURES_BEFORE_WARNING {
                     warn!(
                         event = "sessions.rules_not_loaded",

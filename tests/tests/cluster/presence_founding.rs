@@ -152,5 +152,18 @@ async fn voters_can_be_added_and_removed() {
         Some(1),
         "an even number of voters must be refused"
     );
+    // The removed voters return with their old data, and get new ids.
+    expect_success(voters.set_voters(&[1, 2, 4]));
+    let ids = voter_ids(&voters.wait_for_leader_status().await);
+    assert!(ids.len() == 3 && ids[1] >= 1_000, "{ids:?}");
     drop(running);
+}
+
+#[test]
+fn set_voters_says_what_it_waits_for() {
+    let voters = VoterProcesses::new(1);
+    let address = &voters.addresses[0];
+    let output = voters.run_ctl(&["raft", "set-voters", "--timeout", "8", address]);
+    let text = String::from_utf8_lossy(&output.stderr);
+    assert!(text.starts_with("waiting for") && text.contains(address), "{text}");
 }

@@ -4,7 +4,7 @@
 use crate::{assert_no_violations, read_files_with_endings};
 use std::collections::BTreeSet;
 
-const LOG_MACROS: [&str; 2] = ["warn!(", "error!("];
+const LOG_MACROS: [&str; 3] = ["warn!(", "warn_after_start!(", "error!("];
 
 /// The places that log a warning or an error, with the text after the opening bracket.
 fn find_warning_calls() -> Vec<(String, String)> {

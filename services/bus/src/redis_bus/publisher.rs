@@ -10,6 +10,7 @@ use crate::{GatewayRouteStatus, PublishOutcome};
 use bytes::Bytes;
 use frontdesk_core::cluster::delivery_key::DeliveryKey;
 use frontdesk_core::ids::NodeId;
+use frontdesk_telemetry::is_in_start_period;
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use parking_lot::Mutex;
 use redis::Cmd;
@@ -91,9 +92,9 @@ impl RedisPublisher {
                 }
                 Err(error) => error,
             };
-            // Logged once per outage, not once per attempt.
-            if !std::mem::replace(&mut outage_logged, true) {
-                tracing::warn!(
+            // One warning per outage, not one per attempt.
+            if !std::mem::replace(&mut outage_logged, !is_in_start_period()) {
+                frontdesk_telemetry::warn_after_start!(
                     event = "bus.publisher_disconnected",
                     %error,
                     "cannot publish to Redis, sending directly to the gateways and reconnecting"

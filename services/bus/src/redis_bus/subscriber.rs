@@ -14,7 +14,7 @@ use crate::subscription_queue::SubscriptionQueue;
 use backon::ExponentialBackoff;
 use bytes::Bytes;
 use frontdesk_core::ids::NodeId;
-use frontdesk_telemetry::LogLimit;
+use frontdesk_telemetry::{LogLimit, is_in_start_period};
 use parking_lot::Mutex;
 use redis::{PushInfo, PushKind, Value};
 use std::sync::Arc;
@@ -198,16 +198,16 @@ impl RedisSubscriber {
                             event = "bus.subscriber_disconnected",
                             "lost connection to Redis, subscribing again"
                         ),
-                        SubscriptionEnd::ProbeTimedOut => tracing::warn!(
+                        SubscriptionEnd::ProbeTimedOut => frontdesk_telemetry::warn_after_start!(
                             event = "bus.probe_timed_out",
                             "received no test message back from Redis, subscribing again"
                         ),
                     }
                     outage_logged = false;
                 }
-                // Logged once per outage, not once per attempt.
-                Err(error) if !std::mem::replace(&mut outage_logged, true) => {
-                    tracing::warn!(
+                // One warning per outage, not one per attempt.
+                Err(error) if !std::mem::replace(&mut outage_logged, !is_in_start_period()) => {
+                    frontdesk_telemetry::warn_after_start!(
                         event = "bus.subscribe_failed",
                         %error,
                         "cannot subscribe to Redis, retrying"

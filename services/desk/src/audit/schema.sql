@@ -1,7 +1,7 @@
 -- Actions of the staff and of operators. Entries are never changed or removed.
 CREATE TABLE audit (
     id uuid PRIMARY KEY,
-    site text NOT NULL REFERENCES sites (id),
+    site text NOT NULL, -- No reference: the entries outlive a temporary site.
     at bigint NOT NULL,
     actor uuid NOT NULL,
     actor_name text NOT NULL,

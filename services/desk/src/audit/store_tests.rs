@@ -43,7 +43,6 @@ async fn read_entries_of_site_one(desk: &DeskStore) -> Vec<AuditEntry> {
 /// An entry may be added repeatedly. Another entry with the same id is refused.
 async fn repeated_audit_entry_is_stored_once(desk: &mut TestStore) {
     let first = sample_audit_entry("one", 1, 1);
-    assert_eq!(desk.add_audit_entry(first.clone()).await, Err(DeskStoreError::Missing("site")));
     add_sites(desk, &["one", "two"]).await;
     for _ in 0..3 {
         assert_eq!(desk.add_audit_entry(first.clone()).await, Ok(()));
@@ -200,8 +199,8 @@ async fn on_postgres_only_the_owner_of_the_table_can_remove_entries() {
     let desk = TestStore::on_postgres(crate::DESK_SCHEMAS).await;
     let as_replica = "SET session_replication_role = replica; DELETE FROM audit";
     let upsert = "INSERT INTO audit SELECT * FROM audit ON CONFLICT (id) DO UPDATE SET at = 9";
-    assert_log_refuses(&desk, &["TRUNCATE audit", "TRUNCATE sites CASCADE", as_replica, upsert])
-        .await;
+    assert_log_refuses(&desk, &["TRUNCATE audit", as_replica, upsert]).await;
+    assert_eq!(desk.execute_sql("TRUNCATE sites CASCADE").await, Ok(()), "the log outlives sites");
     let removal = "BEGIN; ALTER TABLE audit DISABLE TRIGGER audit_entries_are_immutable;
         DELETE FROM audit WHERE at < 2;
         ALTER TABLE audit ENABLE ALWAYS TRIGGER audit_entries_are_immutable; COMMIT";

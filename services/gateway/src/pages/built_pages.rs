@@ -67,14 +67,18 @@ pub(crate) async fn serve_demo_file(
 
 /// The configuration of the widget in the demo shop.
 pub(crate) async fn serve_demo_config(State(shared): State<Arc<PagesState>>) -> Response {
-    match &shared.settings.demo {
-        Some(demo) => {
-            let has_mailbox = shared.settings.mailbox_key.is_some();
-            let config = serde_json::json!({ "siteKey": demo.site_key, "hasMailbox": has_mailbox });
-            json_response(StatusCode::OK, &config)
+    let Some(demo) = &shared.settings.demo else { return page_not_found() };
+    let mut site_key = demo.site_key.clone();
+    if site_key.is_empty() {
+        match shared.deps.desk.list_site_configs().await.map(|sites| sites.into_iter().next()) {
+            Ok(Some(site)) => site_key.clone_from(&site.widget_key),
+            Ok(None) => return page_not_found(),
+            Err(error) => return HttpError::from(error).into_response(),
         }
-        None => page_not_found(),
     }
+    let has_mailbox = shared.settings.mailbox_key.is_some();
+    let config = serde_json::json!({ "siteKey": site_key, "hasMailbox": has_mailbox });
+    json_response(StatusCode::OK, &config)
 }
 
 fn page_not_found() -> Response {

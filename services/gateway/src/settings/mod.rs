@@ -124,7 +124,7 @@ impl GatewaySettings {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DemoSettings {
-    /// The public key of the site for the demo's widget.
+    /// The public key of the site for the demo's widget. Empty: the first site by name.
     pub site_key: String,
 }
 

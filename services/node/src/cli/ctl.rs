@@ -379,6 +379,9 @@ pub(crate) struct SetVotersArgs {
     /// Only remove voters whose address is not listed.
     #[arg(long)]
     pub(crate) only_remove: bool,
+    /// Succeed without a change if the group has no leader for 10 seconds.
+    #[arg(long)]
+    pub(crate) skip_without_leader: bool,
     /// Give up after this many seconds.
     #[arg(long, value_name = "SECONDS", default_value_t = 60)]
     pub(crate) timeout: u64,

@@ -26,6 +26,7 @@ pub(crate) use staffing::StaffingArgs;
 pub(crate) use stored_data::{BackupArgs, RecoverCommand, RestoreArgs, VisitorDataCommand};
 pub(crate) use webhooks::WebhooksCommand;
 
+use crate::cluster::ProcessRole;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use frontdesk_client::{GatewayAddress, GatewayAddressError, TlsServerName};
 use frontdesk_core::identity::page_origins::OriginRule;
@@ -123,6 +124,9 @@ pub(crate) enum OutputFormat {
 pub(crate) struct DoctorArgs {
     #[command(flatten)]
     pub(crate) settings: SettingsArgs,
+    /// Skip the services and keys that this role does not use.
+    #[arg(long, value_enum, env = "FRONTDESK_ROLE")]
+    pub(crate) role: Option<ProcessRole>,
     /// Output format.
     #[arg(long, short, value_enum, default_value_t = OutputFormat::Text)]
     pub(crate) output: OutputFormat,
@@ -144,6 +148,8 @@ pub(crate) enum LocalClusterCommand {
         /// Folder for ca.pem, cert.pem and key.pem.
         folder: PathBuf,
     },
+    /// Check the settings of a cluster without its secrets, certificates and services.
+    Check(SettingsArgs),
     /// Create the demo site in a cluster's database, and print how to sign in.
     Demo(DemoSiteArgs),
     /// Send a signal to processes of the cluster.
@@ -203,6 +209,13 @@ pub(crate) struct DemoSiteArgs {
     /// Write to this file instead of standard output. Only its owner can read it.
     #[arg(long, value_name = "FILE")]
     pub(crate) output_file: Option<PathBuf>,
+    /// Add a random suffix to the site's name, and remove the site after the command. Only its
+    /// audit log and its files in a bucket remain.
+    #[arg(long, requires = "command")]
+    pub(crate) temporary: bool,
+    /// A program to run once the site exists, such as the load test, with its arguments.
+    #[arg(last = true)]
+    pub(crate) command: Vec<String>,
 }
 
 #[derive(Debug, Args)]

@@ -80,7 +80,7 @@ async fn retry_while_postgres_unreachable<T>(
     loop {
         match open().await {
             Err(error @ PostgresOpenError::Unreachable(_)) if Instant::now() < until => {
-                tracing::warn!(
+                frontdesk_telemetry::warn_after_start!(
                     event = "cluster.postgres_unreachable",
                     %error,
                     "cannot reach PostgreSQL, retrying"

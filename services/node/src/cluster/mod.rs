@@ -30,7 +30,9 @@ use frontdesk_telemetry::{LogError, MetricsError};
 use std::path::Path;
 
 /// In the order in which a local cluster starts them. The names are those on the command line.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::Display, strum::IntoStaticStr)]
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, strum::Display, strum::IntoStaticStr, clap::ValueEnum,
+)]
 #[strum(serialize_all = "lowercase")]
 pub(crate) enum ProcessRole {
     Presence,
@@ -40,6 +42,16 @@ pub(crate) enum ProcessRole {
     Routing,
     Courier,
     Gateway,
+}
+
+impl ProcessRole {
+    pub(crate) fn uses_postgres(self) -> bool {
+        matches!(self, Self::Sessions | Self::Desk | Self::Courier | Self::Gateway)
+    }
+
+    pub(crate) fn uses_redis(self) -> bool {
+        matches!(self, Self::Sessions | Self::Routing | Self::Gateway)
+    }
 }
 
 #[derive(Debug, thiserror::Error)]

@@ -51,6 +51,7 @@ impl RoleProcess {
         settings: FrontdeskSettings,
     ) -> Result<Self, ClusterRoleError> {
         let logs = frontdesk_telemetry::init_logs(&settings.log)?;
+        frontdesk_telemetry::begin_start_period();
         let metrics = frontdesk_telemetry::init_metrics()?;
         frontdesk_telemetry::tasks::install_panic_logger();
         let admin_token = AdminToken::new(&settings.telemetry.admin_token)?;

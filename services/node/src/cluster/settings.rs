@@ -35,6 +35,8 @@ pub(crate) struct ClusterSettingsSection {
     pub(crate) health_listen: Option<SocketAddr>,
     /// The `presence` processes of the first start: 1, 3 or 5. Do not change them later.
     pub(crate) voters: Vec<VoterSettings>,
+    /// A `presence` process that is no voter adds itself to the group when it starts.
+    pub(crate) auto_join: bool,
     /// How long a stop waits for other processes to take over this one's shards.
     pub(crate) drain_seconds: u64,
     /// A process without heartbeats for this many seconds counts as dead.
@@ -53,6 +55,7 @@ impl Default for ClusterSettingsSection {
             advertise: String::new(),
             health_listen: None,
             voters: Vec::new(),
+            auto_join: false,
             drain_seconds: 15,
             node_ttl_seconds: 3,
             tls: None,

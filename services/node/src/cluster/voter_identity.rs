@@ -9,11 +9,12 @@ use super::process_info::ProcessInfoService;
 use super::role_process::RoleProcess;
 use super::settings::{ClusterSettingsSection, VoterSettings};
 use crate::health_listener::DebugPages;
+use crate::private_folder::create_private_folder;
 use frontdesk_core::presence::{FoundingProgress, FoundingStep, next_founding_step};
 use frontdesk_presence::{FounderSettings, has_raft_log};
 use frontdesk_rpc::{
-    ClusterClient, ClusterSettings, ClusterTasks, LocalRoles, ProcessCalls as _, Voter as _,
-    VoterId, VoterStatus,
+    ChannelPool, ClusterClient, ClusterSettings, ClusterTasks, LocalRoles, ProcessCalls as _,
+    Voter as _, VoterClient, VoterId, VoterStatus,
 };
 use futures::FutureExt as _;
 use futures::future::join_all;
@@ -21,11 +22,12 @@ use std::fs::{self, File};
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
+/// Such a process is not ready, so that an orchestrator does not stop a real voter meanwhile.
+pub(super) const NOT_A_VOTER: &str = "this process is not a voter";
 /// Contains the id of a voter that joined later.
 const VOTER_ID_FILE: &str = "voter-id";
 /// Exists once this founder has reported that it is prepared.
@@ -64,30 +66,50 @@ pub(super) async fn determine_voter_identity(
     let prepared = folder.join(FOUNDING_PREPARED_FILE).exists();
     let (state_sender, own_state) =
         watch::channel(if prepared { FoundingProgress::Prepared } else { FoundingProgress::Empty });
-    let waits_to_be_added = Arc::new(AtomicBool::new(false));
     let local = ProcessInfoService {
         founding_state: Some(Arc::new(move || *own_state.borrow())),
         ..process.build_process_info_service()
     };
     let roles = LocalRoles::default().add_process(Arc::new(local));
-    let readiness = {
-        let waits_to_be_added = waits_to_be_added.clone();
-        // A process that waits to be added counts as ready, because it cannot do more by itself.
-        Arc::new(move || {
-            let ready = waits_to_be_added.load(Ordering::Relaxed);
-            let result = if ready { Ok(()) } else { Err("this process is not a voter yet".into()) };
-            std::future::ready(result).boxed()
-        })
-    };
+    let readiness = Arc::new(|| std::future::ready(Err(NOT_A_VOTER.into())).boxed());
     let listeners =
         process.serve_roles_and_health(listener, roles, readiness, DebugPages::default()).await?;
     let lookup = VoterIdentityLookup::new(process, section.clone(), folder, state_sender)?;
     let outcome = tokio::select! {
-        found = lookup.resolve_voter_identity(own_founder_entry, &address, &waits_to_be_added) => Some(found),
+        found = lookup.resolve_voter_identity(own_founder_entry, &address) => Some(found),
         () = process.wait_for_stop_signal() => None,
     };
     listeners.stop_listeners().await;
     outcome.transpose()
+}
+
+/// Waits until the group has added this address again, and returns its new id. Ids only rise, and
+/// an address has one id at a time. So this proves that the group has removed `own_id`.
+pub(super) async fn wait_for_newer_id(
+    channels: &ChannelPool,
+    section: &ClusterSettingsSection,
+    own_address: &str,
+    own_id: VoterId,
+) -> VoterId {
+    let is_newer = |v: &&VoterStatus| v.address == own_address && v.id > own_id && !v.can_vote;
+    loop {
+        for founder in &section.voters {
+            sleep(GROUP_POLL_INTERVAL).await;
+            if let Ok(channel) = channels.channel_to(&founder.address)
+                && let Ok(status) = VoterClient::new(channel).read_group_status().await
+                && let Some(learner) = status.voters.iter().find(is_newer)
+            {
+                return learner.id;
+            }
+        }
+    }
+}
+
+/// Replaces the data of a removed voter with a new id.
+pub(super) fn reset_voter_folder(folder: &Path, new_id: VoterId) -> io::Result<()> {
+    fs::remove_dir_all(folder)?;
+    create_private_folder(folder)?;
+    write_file_durably(folder, VOTER_ID_FILE, &new_id.to_string())
 }
 
 impl VoterIdentity {
@@ -131,7 +153,6 @@ impl<'f> VoterIdentityLookup<'f> {
         self,
         founder: Option<&VoterSettings>,
         address: &str,
-        waits_to_be_added: &AtomicBool,
     ) -> Result<VoterIdentity, ClusterRoleError> {
         let founds_group = match founder {
             Some(founder) => self.decide_group_founding(founder).await?,
@@ -140,7 +161,7 @@ impl<'f> VoterIdentityLookup<'f> {
         let identity = match founder.filter(|_| founds_group) {
             Some(founder) => VoterIdentity::from_founder_settings(founder, &self.section),
             None => {
-                let assigned_id = self.wait_for_assigned_id(address, waits_to_be_added).await;
+                let assigned_id = self.wait_for_assigned_id(address).await;
                 write_file_durably(self.folder, VOTER_ID_FILE, &assigned_id.to_string())?;
                 VoterIdentity { voter_id: assigned_id, founders: Vec::new() }
             }
@@ -196,18 +217,11 @@ impl<'f> VoterIdentityLookup<'f> {
 
     /// Waits until an operator or a hook has added this address to the group. Returns the id that
     /// the group assigned.
-    async fn wait_for_assigned_id(&self, address: &str, waits_to_be_added: &AtomicBool) -> VoterId {
+    async fn wait_for_assigned_id(&self, address: &str) -> VoterId {
         let mut last_logged_at: Option<Instant> = None;
         loop {
             let status = self.cluster.any_voter_client().read_group_status().await;
             let own_entry = status.map(|s| s.voters.into_iter().find(|v| v.address == address));
-            if let Ok(entry) = &own_entry {
-                // Not ready while the group counts this address as a voter, because the voter
-                // cannot vote without its disk. An orchestrator must not replace another voter
-                // meanwhile.
-                let is_voter = entry.as_ref().is_some_and(|voter| voter.can_vote);
-                waits_to_be_added.store(!is_voter, Ordering::Relaxed);
-            }
             let should_log = last_logged_at.is_none_or(|at| at.elapsed() >= WAIT_LOG_INTERVAL);
             match own_entry {
                 Ok(Some(learner)) if !learner.can_vote => return learner.id,
@@ -224,7 +238,7 @@ impl<'f> VoterIdentityLookup<'f> {
                     );
                 }
                 Err(error) if should_log => {
-                    tracing::warn!(
+                    frontdesk_telemetry::warn_after_start!(
                         event = "presence.voter_id_unavailable",
                         %error,
                         "failed to ask the presence group for this voter's id, retrying"

@@ -23,7 +23,7 @@ mod visitor_blocks;
 mod visitor_data;
 mod webhooks;
 
-pub(crate) use cluster::{ClusterLink, now};
+pub(crate) use cluster::{ClusterLink, join_as_voter, now};
 pub(crate) use health_requests::request_health_listener;
 
 use crate::chat::terminal;

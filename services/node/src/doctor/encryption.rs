@@ -19,8 +19,8 @@ pub(super) async fn check_stored_secrets(database: &DeskDatabase) -> DoctorFindi
 pub(super) fn check_encryption(
     postgres: &PostgresSettings,
     redis: &RedisSettings,
-) -> Vec<DoctorFinding> {
-    vec![
+) -> [DoctorFinding; 2] {
+    [
         evaluate_encryption(
             "postgres tls",
             postgres.remote_host_without_verified_tls(),

@@ -17,8 +17,7 @@ const CERTIFICATE_WARNING_PERIOD: Millis = Millis::from_mins(14 * 24 * 60);
 const MINUTES_PER_DAY: u64 = 24 * 60;
 
 pub(super) fn check_keys_and_certificates(settings: &FrontdeskSettings) -> Vec<DoctorFinding> {
-    let mut findings =
-        vec![check_configured_voters(settings), check_configured_token_keys(settings)];
+    let mut findings = vec![check_configured_voters(settings)];
     match &settings.cluster.tls {
         None => findings.push(DoctorFinding::new_warning(
             "cluster.tls",
@@ -149,11 +148,9 @@ fn check_configured_voters(settings: &FrontdeskSettings) -> DoctorFinding {
             "cluster.voters",
             "two voters have the same id: give each its own",
         ),
-        1 => DoctorFinding::new_warning(
-            "cluster.voters",
-            "1 voter: the cluster depends on it; 3 voters survive the failure of one",
-        ),
-        count @ (3 | 5) => DoctorFinding::new_passed("cluster.voters", format!("{count} voters")),
+        count @ (1 | 3 | 5) => {
+            DoctorFinding::new_passed("cluster.voters", format_count(count, "founder"))
+        }
         count => DoctorFinding::new_failed(
             "cluster.voters",
             format!("{count} voters: configure 1, 3 or 5"),
@@ -161,7 +158,7 @@ fn check_configured_voters(settings: &FrontdeskSettings) -> DoctorFinding {
     }
 }
 
-fn check_configured_token_keys(settings: &FrontdeskSettings) -> DoctorFinding {
+pub(super) fn check_configured_token_keys(settings: &FrontdeskSettings) -> DoctorFinding {
     let mut gateway = settings.gateway.clone();
     if let Err(error) = keys::load_configured_token_keys(&mut gateway) {
         return DoctorFinding::new_failed("gateway.token_keys", error.to_string());

@@ -15,6 +15,7 @@ mod processes;
 mod secret_files;
 
 use crate::cli::{DoctorArgs, OutputFormat};
+use crate::cluster::ProcessRole;
 use crate::ctl::{ClusterLink, CtlError, print_json};
 use crate::plural::format_count;
 use crate::settings::{self, FrontdeskSettings, SettingsError};
@@ -39,7 +40,7 @@ pub(crate) enum DoctorError {
 /// Runs all checks and prints the findings, the most serious first. Returns an error if any check fails.
 pub(crate) async fn run_doctor(args: &DoctorArgs) -> Result<(), DoctorError> {
     let settings = settings::load_settings(&args.settings)?;
-    let mut findings = run_all_checks(args.settings.config.as_deref(), settings).await?;
+    let mut findings = run_all_checks(args.settings.config.as_deref(), settings, args.role).await?;
     // Equally serious findings keep the order of the checks, in which causes come before effects.
     findings.sort_by_key(|finding| Reverse(finding.verdict));
     match args.output {
@@ -55,6 +56,7 @@ pub(crate) async fn run_doctor(args: &DoctorArgs) -> Result<(), DoctorError> {
 async fn run_all_checks(
     settings_file: Option<&Path>,
     settings: FrontdeskSettings,
+    role: Option<ProcessRole>,
 ) -> Result<Vec<DoctorFinding>, DoctorError> {
     if !settings.is_cluster() {
         let mut findings = one_machine::check_one_machine(&settings).await;
@@ -62,13 +64,21 @@ async fn run_all_checks(
         return Ok(findings);
     }
     let mut findings = keys_and_certificates::check_keys_and_certificates(&settings);
+    if role.is_none_or(|role| role == ProcessRole::Gateway) {
+        findings.push(keys_and_certificates::check_configured_token_keys(&settings));
+    }
+    let uses_postgres = role.is_none_or(ProcessRole::uses_postgres);
+    let uses_redis = role.is_none_or(ProcessRole::uses_redis);
     findings.extend(secret_files::check_secret_file_permissions(settings_file, &settings));
-    findings.extend(encryption::check_encryption(&settings.postgres, &settings.redis));
+    let [postgres_tls, redis_tls] =
+        encryption::check_encryption(&settings.postgres, &settings.redis);
+    findings.extend(uses_postgres.then_some(postgres_tls));
+    findings.extend(uses_redis.then_some(redis_tls));
     findings.extend(file_store::check_file_store(settings.attachments.s3.as_ref()).await);
     let link = ClusterLink::open_cluster_link(settings)?;
     let ((postgres, examination), redis, (group, view)) = tokio::join!(
-        postgres_and_redis::check_postgres(&link.settings.postgres),
-        postgres_and_redis::check_redis(&link.settings.redis),
+        check_if(uses_postgres, postgres_and_redis::check_postgres(&link.settings.postgres)),
+        check_if(uses_redis, postgres_and_redis::check_redis(&link.settings.redis)),
         presence_group::check_presence_group(&link),
     );
     findings.extend(postgres);
@@ -99,4 +109,8 @@ async fn run_all_checks(
     findings.extend(mail_servers::check_mail_servers(&link.settings.courier).await);
     link.close_cluster_link().await;
     Ok(findings)
+}
+
+async fn check_if<T: Default>(is_wanted: bool, check: impl Future<Output = T>) -> T {
+    if is_wanted { check.await } else { T::default() }
 }

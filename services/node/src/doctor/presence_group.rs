@@ -72,6 +72,10 @@ fn check_voter_answer(answer: &VoterAnswer) -> Vec<DoctorFinding> {
     let check = format!("voter {}", answer.address);
     let status = match &answer.status {
         Ok(status) => status,
+        Err(ApiError::Unimplemented(_)) => {
+            let detail = "this process is not a voter: add it with frontdesk ctl raft set-voters";
+            return vec![DoctorFinding::new_failed(check, detail)];
+        }
         Err(error) => {
             return vec![DoctorFinding::new_failed(
                 check,
@@ -129,6 +133,10 @@ fn check_quorum(answers: &[VoterAnswer]) -> DoctorFinding {
                 "{available} of {total} voters answer: {majority} are needed, start the others"
             ),
         );
+    }
+    if total == 1 {
+        let detail = "1 voter: the cluster depends on it; 3 voters survive the failure of one";
+        return DoctorFinding::new_warning("quorum", detail);
     }
     let spare = available - majority;
     let verdict = if available < total { DoctorVerdict::Warn } else { DoctorVerdict::Ok };
@@ -214,6 +222,7 @@ mod tests {
         assert_eq!(check_quorum(&all).verdict, DoctorVerdict::Ok);
         assert_eq!(check_quorum(&all[..2]).verdict, DoctorVerdict::Warn);
         assert_eq!(check_quorum(&all[..1]).verdict, DoctorVerdict::Fail);
+        assert_eq!(check_quorum(&[sample_answer(1, &voters[..1])]).verdict, DoctorVerdict::Warn);
         assert_eq!(check_quorum(&[]).verdict, DoctorVerdict::Fail);
     }
 

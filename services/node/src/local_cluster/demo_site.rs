@@ -4,6 +4,7 @@
 use super::LocalClusterError;
 use super::announcement::DemoSite;
 use super::cluster_files::write_private_file;
+use super::temporary_site::{remove_temporary_site, run_command_to_its_end};
 use crate::announcement::DemoAccount;
 use crate::cli::{DemoSiteArgs, OutputFormat};
 use crate::demo_accounts;
@@ -57,8 +58,27 @@ pub(crate) async fn create_and_print_demo_site(
     args: &DemoSiteArgs,
 ) -> Result<(), LocalClusterError> {
     let store = DeskDatabase::open_postgres(&settings.postgres, &all_desk_schemas()).await?;
+    if !args.temporary {
+        return create_site_and_run_command(store, &args.site, args).await;
+    }
+    // The name is new, so that the removal cannot hit a real site.
+    let site = format!("{}-{:08x}", args.site, rand::random::<u32>()).parse()?;
+    let result = create_site_and_run_command(store.clone(), &site, args).await;
+    let removal = remove_temporary_site(&store, &site).await;
+    match &removal {
+        Ok(()) => eprintln!("removed the site {site}"),
+        Err(error) => eprintln!("cannot remove the site {site}: {error}"),
+    }
+    result.and(removal)
+}
+
+async fn create_site_and_run_command(
+    store: DeskDatabase,
+    site: &SiteId,
+    args: &DemoSiteArgs,
+) -> Result<(), LocalClusterError> {
     let spec = DemoSiteSpec {
-        site: &args.site,
+        site,
         origins: &args.origin,
         reset_passwords: args.reset_passwords,
         extra_agents: args.extra_agents,
@@ -76,7 +96,7 @@ pub(crate) async fn create_and_print_demo_site(
         Some(file) => write_private_file(file, &text)?,
         None => io::stdout().write_all(text.as_bytes())?,
     }
-    Ok(())
+    run_command_to_its_end(&args.command).await
 }
 
 fn format_demo_site(site: &DemoSite, accounts: &[DemoAccount]) -> String {

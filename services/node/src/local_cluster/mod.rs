@@ -13,6 +13,7 @@ mod partition;
 mod process_list;
 mod signal;
 mod supervised_process;
+mod temporary_site;
 
 use crate::cli::ClusterUpArgs;
 use announcement::ClusterAnnouncement;
@@ -45,6 +46,8 @@ pub(crate) enum LocalClusterError {
     Program { program: &'static str, package: &'static str, source: io::Error },
     #[error("{process} did not become ready: see {log}")]
     NotReady { process: String, log: String },
+    #[error("{0} failed ({1})")]
+    CommandFailed(String, std::process::ExitStatus),
     #[error("{0}")]
     Settings(String),
     #[error(transparent)]

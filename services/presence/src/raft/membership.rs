@@ -150,7 +150,8 @@ impl LocalVoter {
             || !is_voter_available(member)
         {
             return Err(GroupError::Refused(format!(
-                "voter {voter} is unreachable or has not caught up yet"
+                "voter {voter} is unreachable or has not caught up yet: check {}",
+                member.address
             )));
         }
         let change = ChangeMembers::AddVoterIds(BTreeSet::from([voter]));

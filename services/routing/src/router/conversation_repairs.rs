@@ -84,7 +84,7 @@ impl Router {
             Ok(data) => data,
             Err(e) => {
                 metric_catalog::ROUTING_RECONCILE_FAILURES.increment(1);
-                tracing::warn!(
+                frontdesk_telemetry::warn_after_start!(
                     event = "routing.reconcile_failed",
                     error = %e,
                     "failed to look for interrupted assignments, retrying"

@@ -41,7 +41,10 @@ impl ChannelPool {
                 let connector = service_fn(move |address| connect_with_tls(tls.clone(), address));
                 endpoint.connect_with_connector_lazy(connector)
             })),
-            None => Self::with_connector(Box::new(|endpoint| endpoint.connect_lazy())),
+            None => Self::with_connector(Box::new(|endpoint| {
+                let connect = |address| async { connect_with_tcp(address).await.map(TokioIo::new) };
+                endpoint.connect_with_connector_lazy(service_fn(connect))
+            })),
         }
     }
 
@@ -71,11 +74,18 @@ async fn connect_with_tls(
     tls: TlsIdentity,
     address: Uri,
 ) -> io::Result<TokioIo<tokio_rustls::client::TlsStream<TcpStream>>> {
+    tls.handshake_as_client(connect_with_tcp(address).await?).await.map(TokioIo::new)
+}
+
+/// The error names the address, which the system's error does not.
+async fn connect_with_tcp(address: Uri) -> io::Result<TcpStream> {
     let host = address.host().unwrap_or_default().trim_matches(['[', ']']);
     let port = address.port_u16().unwrap_or_default();
-    let stream = TcpStream::connect((host, port)).await?;
+    let stream = TcpStream::connect((host, port)).await.map_err(|error| {
+        io::Error::new(error.kind(), format!("cannot connect to {host}:{port}: {error}"))
+    })?;
     stream.set_nodelay(true)?;
-    tls.handshake_as_client(stream).await.map(TokioIo::new)
+    Ok(stream)
 }
 
 fn configure_endpoint(address: &str) -> Result<Endpoint, ApiError> {

@@ -51,7 +51,7 @@ pub(super) async fn maintain_membership(
                         joined.send_replace(true);
                     }
                     Err(error) => {
-                        tracing::warn!(
+                        frontdesk_telemetry::warn_after_start!(
                             event = "cluster.join_failed",
                             %error,
                             "failed to join the cluster, retrying"
@@ -59,7 +59,7 @@ pub(super) async fn maintain_membership(
                     }
                 }
             }
-            Err(error) => tracing::warn!(
+            Err(error) => frontdesk_telemetry::warn_after_start!(
                 event = "cluster.heartbeat_failed",
                 %error,
                 "failed to send heartbeat to the presence group, retrying"

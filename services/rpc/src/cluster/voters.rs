@@ -128,6 +128,11 @@ pub(super) enum VoterTarget {
 }
 
 impl VoterClient {
+    /// Calls one voter, without repeating failed calls.
+    pub fn new(channel: Channel) -> Self {
+        Self(VoterTarget::One(channel))
+    }
+
     pub(crate) async fn send_call<T: DeserializeOwned>(
         &self,
         route: CallRoute,

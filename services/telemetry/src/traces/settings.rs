@@ -46,7 +46,7 @@ pub enum TracesError {
 }
 
 impl TraceSettings {
-    pub(super) fn check_trace_settings(&self) -> Result<(), TracesError> {
+    pub fn check_trace_settings(&self) -> Result<(), TracesError> {
         if !(0.0..=1.0).contains(&self.sample_ratio) {
             return Err(TracesError::InvalidRatio);
         }

@@ -8,7 +8,7 @@ use super::staff_mails::PasswordResetRequest;
 use super::subscriber::MailSubscriber;
 use crate::context::store_error_to_api_error;
 use crate::follow::{Subject, Subscriber};
-use crate::{CourierContext, CourierStartError};
+use crate::{CourierContext, CourierSettings, CourierStartError};
 use async_trait::async_trait;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::mail::{MailAddress, MailAddressHash};
@@ -35,18 +35,25 @@ pub(crate) struct OutgoingMailService {
     reset_added: Notify,
 }
 
+impl CourierSettings {
+    pub fn check_public_url(&self) -> Result<(), CourierStartError> {
+        let needs_url = !self.smtp_url.is_empty() && self.dev_url.is_none();
+        if is_page_url(&self.public_url) || self.public_url.is_empty() && !needs_url {
+            return Ok(());
+        }
+        Err(CourierStartError::InvalidSetting(
+            "courier.public_url: links in mails need an address such as https://chat.example.com"
+                .into(),
+        ))
+    }
+}
+
 impl OutgoingMailService {
     pub(crate) fn new(context: &CourierContext) -> Result<Self, CourierStartError> {
         let (settings, is_dev) = (&context.settings, context.settings.dev_url.is_some());
         let server =
             SmtpServer::from_settings(settings).map_err(CourierStartError::InvalidSetting)?;
-        let needs_url = !settings.public_url.is_empty() || server.is_some() && !is_dev;
-        if needs_url && !is_page_url(&settings.public_url) {
-            return Err(CourierStartError::InvalidSetting(
-                "courier.public_url: links in mails need an address such as https://chat.example.com"
-                    .into(),
-            ));
-        }
+        settings.check_public_url()?;
         let transport = match server {
             Some(server) => MailTransport::Smtp(server),
             None if is_dev => MailTransport::DevMailbox(DevMailbox::default()),

@@ -5,7 +5,7 @@ use crate::settings::OidcSettings;
 
 impl OidcSettings {
     /// Validates the settings. The error is one line.
-    pub(super) fn validate(&self) -> Result<(), String> {
+    pub fn validate(&self) -> Result<(), String> {
         ProviderEndpoint::parse_endpoint(&self.issuer).map_err(|e| format!("issuer: {e}"))?;
         ProviderEndpoint::parse_endpoint(&self.public_address)
             .map_err(|e| format!("public_address: {e}"))?;

@@ -54,10 +54,13 @@ pub(crate) async fn dispatch_bus_deliveries(
             Some(SubscriptionItem::Batch(bytes)) => deliver_batch(&shared, bytes),
             Some(SubscriptionItem::Lagged) => {
                 shared.metrics.bus_losses.increment(1);
-                tracing::warn!(
-                    event = "bus.deliveries_lost",
-                    "lost deliveries from the bus, checking all conversations for missed events"
-                );
+                // The first subscription reports a loss too, although nobody reads yet.
+                if !shared.registry.followed_conversations(|_| true).is_empty() {
+                    tracing::warn!(
+                        event = "bus.deliveries_lost",
+                        "lost deliveries from the bus, checking all conversations for missed events"
+                    );
+                }
                 recover_lost_deliveries(&shared);
             }
             None => {

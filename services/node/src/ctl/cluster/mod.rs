@@ -9,6 +9,8 @@ mod recorded_actions;
 mod reservations;
 mod set_voters;
 
+pub(crate) use set_voters::join_as_voter;
+
 use super::CtlError;
 use crate::cli::{CtlClusterCommand, OutputFormat, ShardedRole};
 use crate::cluster::load_cluster_tls;

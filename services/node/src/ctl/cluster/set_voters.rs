@@ -8,17 +8,19 @@ use crate::cli::{OutputFormat, SetVotersArgs};
 use crate::ctl::print_json;
 use frontdesk_rpc::{MembershipChange, PresenceGroupStatus, VoterStatus};
 use std::time::Duration;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 
 /// Pause after each step or failed attempt.
 const STEP_DELAY: Duration = Duration::from_millis(500);
+/// Enough for several elections.
+const LEADER_WAIT_LIMIT: Duration = Duration::from_secs(10);
 
 /// Which changes are allowed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum AllowedVoterChanges {
     /// Only add missing voters.
     AddOnly,
-    /// Only remove unwanted voters.
+    /// Only remove unwanted voters. Learners stay, because they may keep adding themselves.
     RemoveOnly,
     /// Add first, then remove.
     AddAndRemove,
@@ -47,6 +49,11 @@ pub(super) async fn set_voters(
         _ => AllowedVoterChanges::AddAndRemove,
     };
     let deadline = Instant::now() + Duration::from_secs(args.timeout);
+    if args.skip_without_leader && !has_leader_soon(link).await {
+        eprintln!("the presence group has no leader, so its voters stay as they are");
+        return Ok(());
+    }
+    let mut printed_reason = String::new();
     loop {
         let reason = match perform_next_step(link, output, &args.addresses, allowed).await {
             Ok(true) => return Ok(()),
@@ -56,8 +63,47 @@ pub(super) async fn set_voters(
         if Instant::now() >= deadline {
             return Err(CtlError::Usage(format!("gave up after {} s: {reason}", args.timeout)));
         }
+        if reason != printed_reason {
+            eprintln!("waiting for the presence group: {reason}");
+            printed_reason = reason;
+        }
         sleep(STEP_DELAY).await;
     }
+}
+
+/// Adds a `presence` process to the group, and returns once the leader lists it as a voter.
+pub(crate) async fn join_as_voter(link: &ClusterLink, address: &str) {
+    let try_next_step = async || match plan_next_step(
+        &fetch_raft_group_status(link).await?,
+        &[address.to_owned()],
+        AllowedVoterChanges::AddOnly,
+    ) {
+        VoterChangeStep::Change(change) => change_voters(link, change).await.map(|_| false),
+        VoterChangeStep::Wait(reason) => Err(CtlError::Usage(reason.into())),
+        VoterChangeStep::Done => Ok(true),
+    };
+    loop {
+        sleep(STEP_DELAY * 2).await;
+        match try_next_step().await {
+            Ok(true) => return,
+            Ok(false) => {}
+            Err(error) => frontdesk_telemetry::warn_after_start!(
+                event = "presence.auto_join_failed",
+                %error,
+                "waiting to become a voter"
+            ),
+        }
+    }
+}
+
+async fn has_leader_soon(link: &ClusterLink) -> bool {
+    let is_of_leader = |status: PresenceGroupStatus| status.leader == Some(status.reported_by);
+    let leader_answers = async {
+        while !fetch_raft_group_status(link).await.is_ok_and(is_of_leader) {
+            sleep(STEP_DELAY).await;
+        }
+    };
+    timeout(LEADER_WAIT_LIMIT, leader_answers).await.is_ok()
 }
 
 /// Carries out one step. Returns true if there was nothing left to do.
@@ -111,7 +157,7 @@ fn plan_next_step(
         .flatten();
     let removal = || {
         (allowed != AllowedVoterChanges::AddOnly)
-            .then(|| plan_voter_removal(group_status, wanted_addresses, leader))
+            .then(|| plan_voter_removal(group_status, wanted_addresses, leader, allowed))
             .flatten()
     };
     addition.or_else(removal).unwrap_or(VoterChangeStep::Done)
@@ -141,9 +187,12 @@ fn plan_voter_removal(
     group_status: &PresenceGroupStatus,
     wanted_addresses: &[String],
     leader: u64,
+    allowed: AllowedVoterChanges,
 ) -> Option<VoterChangeStep> {
     let stays = |voter: &&VoterStatus| wanted_addresses.contains(&voter.address);
-    let unwanted = group_status.voters.iter().filter(|voter| !stays(voter));
+    let may_go =
+        |voter: &&VoterStatus| voter.can_vote || allowed != AllowedVoterChanges::RemoveOnly;
+    let unwanted = group_status.voters.iter().filter(|voter| !stays(voter)).filter(may_go);
     let next_to_remove =
         unwanted.min_by_key(|voter| (voter.id == leader, voter.can_vote, voter.id))?;
     // If none of the addresses belongs to a live voter, they are a mistake. Never remove the whole
