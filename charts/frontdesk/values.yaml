@@ -7,6 +7,8 @@ nameOverride: ""
 fullnameOverride: ""
 
 image:
+  # -- Registry of all images, also of `devEngines`, such as `images.example`. Empty: the names say it.
+  registry: ""
   # -- Name of the image. The `Dockerfile` in Frontdesk's repository builds it.
   repository: frontdesk
   # -- Tag of the image. Empty: the chart's `appVersion`.
@@ -43,7 +45,7 @@ runAs:
 hostUsers: true
 
 jobs:
-  # -- Priority class of the pods that run only once: hooks, `helm test` and load tests.
+  # -- Priority class of the pods that run only once: hooks, `helm test` and load tests. Empty: hooks have that of the voters.
   priorityClassName: ""
   # -- Node selector of these pods.
   nodeSelector: {}
@@ -53,6 +55,33 @@ jobs:
   podLabels: {}
   # -- More annotations of these pods.
   podAnnotations: {}
+
+hooks:
+  # -- Let the new image check the new settings before an install or upgrade changes anything.
+  checkSettings: true
+  # -- Requests and limits of CPU and memory of each hook.
+  resources:
+    requests: { cpu: 10m, memory: 32Mi }
+    limits: { memory: 128Mi }
+
+# How an upgrade replaces the pods of each role. Voters are always replaced one by one.
+rollout:
+  # -- Extra pods of each role, as a number or a percentage. With 0, an upgrade needs no free room; then set `rollout.maxUnavailable` to 1.
+  maxSurge: 1
+  # -- Pods of each role that may be missing meanwhile.
+  maxUnavailable: 0
+  # -- Seconds that a new pod must be ready before the next one is replaced.
+  minReadySeconds: 10
+  # -- Seconds without progress after which a rollout counts as failed.
+  progressDeadlineSeconds: 900
+
+probes:
+  # -- Times of the startup probe. A voter may need minutes to load a snapshot.
+  startup: { periodSeconds: 2, timeoutSeconds: 3, failureThreshold: 300 }
+  # -- Times of the readiness probe. A `presence` pod is ready only while it is a voter and has a leader.
+  readiness: { periodSeconds: 2, timeoutSeconds: 3, failureThreshold: 7 }
+  # -- Times of the liveness probe. It does not depend on other processes.
+  liveness: { periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 }
 
 # -- More Kubernetes objects to install with the release. Each is a map or a string, and may contain Helm templates.
 extraObjects: []
@@ -118,10 +147,32 @@ redis:
     # -- `true` if the servers ask for a client certificate. The same secret must contain it (`tls.crt`, `tls.key`).
     clientCertificate: false
 
-# @section -- Token keys, OpenID, mail and files
+# @section -- First site, keys, OpenID, mail and files
+setup:
+  # -- Id of a site that the first start creates, such as `shop`. Empty: you create the site with the set-up link.
+  site: ""
+  existingSecret:
+    # -- With `setup.site`: secret with the first administrator. Without it: secret with the token of the set-up link. Empty: the chart generates a token.
+    name: ""
+    # -- Key of the token, which has 24 characters or more.
+    key: token
+    # -- Key of the administrator's e-mail address.
+    emailKey: email
+    # -- Key of the administrator's password.
+    passwordKey: password
+    # -- Key of the site's document. Empty: the site starts with the defaults.
+    documentKey: ""
+
+encryption:
+  existingSecret:
+    # -- Secret with the text that encrypts secrets in the database: 32 characters or more. Empty: the chart generates one, and keeps it after an uninstall.
+    name: ""
+    # -- Key of the text in this secret.
+    key: secret
+
 tokenKeys:
   existingSecret:
-    # -- **Required.** Secret with the keys that sign the tokens of visitors and agents.
+    # -- Secret with the keys that sign the tokens of visitors and agents. Empty: the chart generates one, and keeps it after an uninstall.
     name: ""
     # -- Key in this secret. Its content is a list such as `[{kid="2026-11",secret="…"}]`, where `secret` is the base64 form of 32 bytes or more. Gateways sign with the first key and accept all. They use a changed list after one or two minutes.
     key: keys
@@ -161,8 +212,8 @@ attachments:
 
 # @section -- Certificates between processes
 internalTls:
-  # -- Where the certificates for connections between processes come from: `certManager`, `existingSecret` or `none`. **With `none`, everybody who reaches the port `ports.peers` has full access.**
-  mode: certManager
+  # -- Where the certificates for connections between processes come from: `generated` (by the chart, valid for ten years), `certManager`, `existingSecret` or `none`. **With `none`, everybody who reaches the port `ports.peers` has full access.**
+  mode: generated
   # -- For the mode `existingSecret`: secret with `tls.crt`, `tls.key` and `ca.crt`, for the name `frontdesk.internal`.
   existingSecret: ""
   certManager:
@@ -202,7 +253,7 @@ settings:
 
 # @section -- Processes
 presence:
-  # -- Number of voters: 1, 3 or 5. Change it only with `helm upgrade`, because its hooks add and remove the voters.
+  # -- Number of voters: 1, 3 or 5. Change it only with `helm upgrade`, because its hooks remove surplus voters first.
   replicas: 3
   # -- Number of voters at the first install. **Never change it afterwards.**
   initialVoters: 3
@@ -213,14 +264,19 @@ presence:
     className: ""
     # -- Access mode of these volumes: `ReadWriteOncePod` or `ReadWriteOnce`.
     accessMode: ReadWriteOncePod
+  priorityClass:
+    # -- Create a priority class for the voters, unless `presence.priorityClassName` names one. It is an object outside the namespace.
+    create: true
+    # -- Its priority, which must be above that of the other roles. On a full node, a voter displaces any pod with a lower one. Kubernetes refuses to change it later.
+    value: 1000
   scaleGuard:
     # -- Let the API server refuse changes of the number of voters that do not come from Helm (such as `kubectl scale`), and every change of `initialVoters`. This creates two objects outside the namespace.
     enabled: true
   voterHooks:
-    # -- Run a hook before and after each upgrade or rollback. The first removes surplus voters, the second adds missing ones.
+    # -- Run a hook before and after each upgrade or rollback. The first removes surplus voters, the second waits for new ones.
     enabled: true
     # -- Seconds that each of these hooks may take. Helm waits no longer than its own `--timeout`, which is 5 minutes by default.
-    deadlineSeconds: 600
+    deadlineSeconds: 240
   # -- Seconds that a voter has to stop before Kubernetes kills it.
   gracePeriodSeconds: 30
   # -- Requests and limits of CPU and memory.
@@ -240,7 +296,7 @@ presence:
   tolerations: []
   # -- Affinity of the pods.
   affinity: {}
-  # -- Annotations of the Deployment or StatefulSet, such as one for a tool that restarts pods when a secret changes.
+  # -- Annotations of the Deployment or StatefulSet.
   annotations: {}
   # -- More labels of the pods.
   podLabels: {}
@@ -281,7 +337,7 @@ sessions:
   tolerations: []
   # -- Affinity of the pods.
   affinity: {}
-  # -- Annotations of the Deployment or StatefulSet, such as one for a tool that restarts pods when a secret changes.
+  # -- Annotations of the Deployment or StatefulSet.
   annotations: {}
   # -- More labels of the pods.
   podLabels: {}
@@ -322,7 +378,7 @@ queueing:
   tolerations: []
   # -- Affinity of the pods.
   affinity: {}
-  # -- Annotations of the Deployment or StatefulSet, such as one for a tool that restarts pods when a secret changes.
+  # -- Annotations of the Deployment or StatefulSet.
   annotations: {}
   # -- More labels of the pods.
   podLabels: {}
@@ -363,7 +419,7 @@ routing:
   tolerations: []
   # -- Affinity of the pods.
   affinity: {}
-  # -- Annotations of the Deployment or StatefulSet, such as one for a tool that restarts pods when a secret changes.
+  # -- Annotations of the Deployment or StatefulSet.
   annotations: {}
   # -- More labels of the pods.
   podLabels: {}
@@ -404,7 +460,7 @@ desk:
   tolerations: []
   # -- Affinity of the pods.
   affinity: {}
-  # -- Annotations of the Deployment or StatefulSet, such as one for a tool that restarts pods when a secret changes.
+  # -- Annotations of the Deployment or StatefulSet.
   annotations: {}
   # -- More labels of the pods.
   podLabels: {}
@@ -445,7 +501,7 @@ courier:
   tolerations: []
   # -- Affinity of the pods.
   affinity: {}
-  # -- Annotations of the Deployment or StatefulSet, such as one for a tool that restarts pods when a secret changes.
+  # -- Annotations of the Deployment or StatefulSet.
   annotations: {}
   # -- More labels of the pods.
   podLabels: {}
@@ -554,7 +610,7 @@ gateway:
   tolerations: []
   # -- Affinity of the pods.
   affinity: {}
-  # -- Annotations of the Deployment or StatefulSet, such as one for a tool that restarts pods when a secret changes.
+  # -- Annotations of the Deployment or StatefulSet.
   annotations: {}
   # -- More labels of the pods.
   podLabels: {}
@@ -576,7 +632,7 @@ gateway:
 # @section -- Access for clients
 # Clients never reach the health checks through these routes.
 routes:
-  # -- Make the demo shop (`/demo/`) reachable. Gateways serve it only if you also set the variable `FRONTDESK_GATEWAY__DEMO__SITE_KEY` in `gateway.extraEnv` to the key of a site.
+  # -- Serve a demo shop at `/demo/`, with the chat of your first site.
   demo: false
   gatewayApi:
     # -- Create an HTTPRoute and a GRPCRoute.

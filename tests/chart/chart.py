@@ -26,9 +26,12 @@ NAMESPACE = "chat"
 YAML_LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 ROLES = ["presence", "sessions", "queueing", "routing", "desk", "courier", "gateway"]
 
-#: The smallest valid values.
+#: Values with which the chart generates no secret.
 MINIMAL_VALUES = {
     "tokenKeys": {"existingSecret": {"name": "keys"}},
+    "encryption": {"existingSecret": {"name": "keys"}},
+    "setup": {"existingSecret": {"name": "keys"}},
+    "internalTls": {"mode": "certManager"},
     "postgres": {"existingSecret": {"name": "pg"}},
     "redis": {"host": "redis.internal", "existingSecret": {"name": "redis"}},
 }
@@ -62,6 +65,8 @@ def chart_cases():
         "small": example_values("small"),
         "production": example_values("production"),
         "multi-zone": example_values("production", "multi-zone"),
+        "cloudnative-pg": example_values("cloudnative-pg"),
+        "declared site": minimal_values(setup={"site": "shop", "existingSecret": {"documentKey": "site"}}),
         "postgres URL": minimal_values(postgres={"url": "postgresql://u@db/f", "existingSecret": {"name": ""}}),
         "sentinels": minimal_values(
             redis={
@@ -156,7 +161,7 @@ def chart_cases():
         "five voters, founded by three": minimal_values(presence={"replicas": 5}),
         "one voter left of three": minimal_values(presence={"replicas": 1}),
         "no cluster-wide objects": minimal_values(
-            presence={"scaleGuard": {"enabled": False}, "voterHooks": {"enabled": False}},
+            presence={"scaleGuard": {"enabled": False}, "priorityClass": {"create": False}, "voterHooks": {"enabled": False}},
             tests={"enabled": False},
         ),
         "IPv6": minimal_values(ipFamily="IPv6", clusterDomain="example.internal"),
@@ -430,7 +435,8 @@ def all_containers(template):
 
 
 def read_settings_text(objects):
-    return find_object(objects, "ConfigMap", "-settings")["data"]["cluster.toml"]
+    """The settings of all roles, as the hook checks them."""
+    return pod_template(find_object(objects, "Job", "-check"))["metadata"]["annotations"]["frontdesk/settings"]
 
 
 def read_settings(objects):

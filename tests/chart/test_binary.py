@@ -1,6 +1,5 @@
 """Checks that the real binary accepts the rendered settings files, variables and arguments."""
 
-import json
 import os
 import re
 import subprocess
@@ -54,10 +53,21 @@ class RenderedSettings(unittest.TestCase):
                 text = chart.read_settings_text(chart.render_objects(values))
                 self.assertEqual(find_differences(tomllib.loads(text), load_effective_settings(text)), [])
 
-    def test_unknown_setting_is_refused(self):
-        text = chart.read_settings_text(chart.render_objects(chart.minimal_values()))
-        with self.assertRaisesRegex(AssertionError, "listen_on"):
-            load_effective_settings(text.replace("[gateway]", '[gateway]\nlisten_on = "x"'))
+    def test_check_accepts_every_case_and_refuses_wrong_settings(self):
+        def check(values):
+            file = chart.write_temporary_file(chart.read_settings_text(chart.render_objects(values)), ".toml")
+            self.addCleanup(file.unlink)
+            return run_binary(FRONTDESK_BINARY, "cluster", "check", "--config", file)
+
+        for name, values in chart.chart_cases().items():
+            self.assertEqual(check(values).stderr, "", name)
+        for values, word in [
+            ({"log": {"level": "frontdesk=loud"}}, "level"),
+            ({"settings": {"gateway": {"limits": {"network_conections": 1}}}}, "network_conections"),
+            ({"settings": {"redis": {"probe_interval_ms": 9000}}}, "probe_deadline_ms"),
+        ]:
+            result = check(chart.minimal_values(**values))
+            self.assertEqual((result.returncode, word in result.stderr), (2, True), result.stderr)
 
     def test_service_links_stop_the_start(self):
         """Shows why the chart sets `enableServiceLinks` to false."""
@@ -134,14 +144,12 @@ class RenderedSettings(unittest.TestCase):
                     if "frontdesk" not in container["image"]:
                         continue
                     arguments = [a.replace("$(POD_NAME)", "p-0").replace("$(POD_IP)", "10.0.0.1") for a in container["args"]]
-                    binary = LOADTEST_BINARY if container.get("command") == ["frontdesk-loadtest"] else FRONTDESK_BINARY
-                    if (binary, *arguments) in seen:
-                        continue
-                    seen.add((binary, *arguments))
-                    with self.subTest(arguments=arguments):
-                        result = run_binary(binary, *arguments, "--help")
-                        self.assertEqual((result.returncode, result.stderr), (0, ""))
-        self.assertTrue(any(LOADTEST_BINARY in s for s in seen))
+                    end = arguments.index("--") if "--" in arguments else len(arguments)
+                    seen |= {(FRONTDESK_BINARY, *arguments[:end]), (LOADTEST_BINARY, *arguments[end + 2 :])}
+        for command in seen:
+            result = run_binary(*command, "--help")
+            self.assertEqual((result.returncode, result.stderr), (0, ""), command)
+        self.assertTrue(any("run" in s for s in seen))
 
     def test_loadtest_scenarios_need_no_shell(self):
         schema = chart.load_chart().schema["properties"]["loadtest"]["properties"]["scenario"]
@@ -151,14 +159,6 @@ class RenderedSettings(unittest.TestCase):
             self.assertEqual([f for f in scenario.get("faults", []) if "command" in f], [], name)
             self.assertEqual(run_binary(LOADTEST_BINARY, "check", str(file)).returncode, 0, name)
 
-    def test_commands_in_the_notes_exist(self):
-        notes = chart.render_templates(chart.minimal_values())["frontdesk/templates/NOTES.txt"]
-        commands = re.findall(r"(?:-- (?:\\\n\s*)?)frontdesk ([^\n]+)", notes)
-        self.assertEqual(len(commands), 2)
-        for command in commands:
-            result = run_binary(FRONTDESK_BINARY, *command.split(), "--help")
-            self.assertEqual((result.returncode, result.stderr), (0, ""), command)
-
     def test_loadtest_job_runs_once_against_every_gateway(self):
         objects = chart.render_objects(chart.chart_cases()["load test"])
         [job] = [j for j in chart.find_objects(objects, "Job") if "-load-" in j["metadata"]["name"]]
@@ -167,30 +167,10 @@ class RenderedSettings(unittest.TestCase):
         test = chart.find_object(objects, "Pod", "-chat-test")
         self.assertEqual(test["metadata"]["annotations"]["helm.sh/hook"], "test")
         for template in [job["spec"]["template"], test]:
-            accounts, load = chart.all_containers(template)
+            [load] = chart.all_containers(template)
             # Without this option all clients would use the first address of the name.
             self.assertIn("--each-address", load["args"])
             # Each run creates new passwords. They are only in memory, never on a disk.
-            self.assertIn("--reset-passwords", accounts["args"])
+            self.assertIn("--temporary" if template is test else "--reset-passwords", load["args"])
             [memory] = [v for v in template["spec"]["volumes"] if v["name"] == "accounts"]
             self.assertEqual(memory["emptyDir"]["medium"], "Memory")
-            for container in (accounts, load):
-                self.assertIn("/accounts", [m["mountPath"] for m in container["volumeMounts"]])
-
-    def test_helm_test_matches_its_scenario(self):
-        objects = chart.render_objects(chart.minimal_values())
-        spec = chart.find_object(objects, "Pod", "-chat-test")["spec"]
-        written = [a.split("=")[1] for a in spec["initContainers"][0]["args"] if a.startswith("--output-file=")]
-        read = [a.split("=")[1] for a in spec["containers"][0]["args"] if a.startswith("--accounts=")]
-        self.assertEqual(written, read)
-        target = [a for a in spec["containers"][0]["args"] if a.startswith("--target=")]
-        service = chart.find_object(objects, "Service", "-gateway-pods")
-        self.assertEqual(target, [f"--target=http://{service['metadata']['name']}:8080"])
-        self.assertEqual(service["spec"]["clusterIP"], "None")
-        self.assertEqual(service["spec"]["ports"][0]["port"], 8080)
-        scenario = tomllib.loads((chart.REPOSITORY_FOLDER / "loadtest/scenarios/across-gateways.toml").read_text())
-        self.assertEqual(set(scenario["transports"]["visitors"]), {"ws-json", "ws-proto"})
-        self.assertEqual(set(scenario["transports"]["agents"]), {"grpc"})
-        agents = [a.split("=")[1] for a in spec["initContainers"][0]["args"] if a.startswith("--extra-agents=")]
-        self.assertGreaterEqual(int(agents[0]), scenario["agents"]["count"])
-        self.assertNotIn("password", json.dumps(spec).replace("--reset-passwords", ""))

@@ -19,7 +19,7 @@ def flag_values(container, flag):
 
 
 def environment_variables(container):
-    return {e["name"]: e["value"] for e in container.get("env", [])}
+    return {e["name"]: e["value"] for e in container["env"] if e["name"].startswith("SSL_")}
 
 
 def authority_volumes(spec):

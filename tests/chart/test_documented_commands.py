@@ -1,4 +1,4 @@
-"""Checks the commands and YAML examples in the documents and in the notes after an installation.
+"""Checks the commands and YAML examples in the documents.
 
 Helm commands must render, kubectl commands must name existing objects, and the binary must know
 all frontdesk commands."""
@@ -23,7 +23,7 @@ RELEASE = NAMESPACE = "frontdesk"
 #: The options of Helm in the documents, and whether each has a value.
 HELM_OPTIONS = {
     "-n": True, "-f": True, "--set": True, "--timeout": True,
-    "--logs": False, "--reset-then-reuse-values": False,
+    "--wait": False, "--logs": False, "--reset-then-reuse-values": False,
 }
 
 
@@ -36,7 +36,8 @@ def code_blocks(text, language):
 def printed_commands():
     """Document and command: the lines of shell blocks, commands in the text and in comments."""
     for name, text in chart.DOCUMENTS.items():
-        for block in code_blocks(text, "sh"):
+        # tests/kube runs the commands of the chart's README.
+        for block in [] if name.startswith("charts/") else code_blocks(text, "sh"):
             for line in block.replace("\\\n", " ").splitlines():
                 yield name, line
         prose = re.sub(r"^( *)```.*?^\1```", "", text, flags=re.M | re.S)
@@ -108,6 +109,7 @@ class DocumentedCommands(unittest.TestCase):
                 if rest[0] in ("uninstall", "rollback", "test"):
                     self.assertEqual(rest[1:], [RELEASE][: len(rest) - 1])
                     continue
+                files = [file.replace("my-values", "production") for file in files]
                 if files and files[0] == "production.yaml":
                     files = [f"charts/frontdesk/examples/{f}" for f in files]
                     rest = ["install", RELEASE, "charts/frontdesk"]
@@ -139,15 +141,6 @@ class DocumentedCommands(unittest.TestCase):
         for document, words in commands_of_program("kubectl"):
             with self.subTest(document=document, command=" ".join(words)):
                 self.check_kubectl_command(words, objects, NAMESPACE)
-
-    def test_kubectl_commands_in_the_notes_name_existing_objects(self):
-        for name, values in chart.chart_cases().items():
-            notes = chart.render_templates(values)["frontdesk/templates/NOTES.txt"].replace("\\\n", " ")
-            lines = [l for l in notes.splitlines() if l.strip().startswith("kubectl ")]
-            self.assertGreaterEqual(len(lines), 3)
-            for line in lines:
-                with self.subTest(case=name, command=line):
-                    self.check_kubectl_command(shlex.split(line)[1:], chart.render_objects(values), chart.NAMESPACE)
 
     def check_kubectl_command(self, words, objects, namespace):
         """Checks that all objects in a kubectl command exist."""
@@ -206,7 +199,7 @@ class DocumentedCommands(unittest.TestCase):
         secret_sources = [defaults[part] for part in ("tokenKeys", "oidc", "postgres", "redis")]
         secret_sources.append(defaults["attachments"]["s3"])
         keys = [part["existingSecret"]["key"] for part in secret_sources]
-        self.assertIn(key, [*keys, defaults["mail"]["existingSecret"]["smtpKey"]])
+        self.assertIn(key, [*keys, defaults["setup"]["existingSecret"]["emailKey"], defaults["mail"]["existingSecret"]["smtpKey"]])
 
     def test_frontdesk_commands_exist(self):
         documented = [(document, words) for document, words in commands_of_program("frontdesk")]

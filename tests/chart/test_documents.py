@@ -69,6 +69,22 @@ class Documents(unittest.TestCase):
 
         check_objects_are_closed(chart.load_chart().schema, ["values"])
 
+    def test_readme_has_the_room_of_each_example(self):
+        def sum_requests(pods):
+            requests = [pod["spec"]["containers"][0]["resources"]["requests"] for pod in pods]
+            cpu, memory = (sum(int(r[kind].rstrip("mMi")) for r in requests) for kind in ("cpu", "memory"))
+            return f"{cpu}m | {memory} MiB"
+
+        rows = ""
+        for name in sorted(path.stem for path in chart.EXAMPLES_FOLDER.iterdir()):
+            values, pods, extra = chart.chart_cases()[name], [], []
+            for role, workload in chart.workloads_by_component(chart.render_objects(values)).items():
+                count = workload["spec"].get("replicas") or values["gateway"]["autoscaling"]["minReplicas"]
+                pods += [chart.pod_template(workload)] * count
+                extra += [chart.pod_template(workload)] * (role in chart.ROLES[1:])
+            rows += f"| [{name}](examples/{name}.yaml) | {len(pods)} | {sum_requests(pods)} | {sum_requests(pods + extra)} |\n"
+        self.assertTrue(rows in chart.DOCUMENTS["charts/frontdesk/README.md"], rows)
+
     def test_versions_agree(self):
         meta = yaml.safe_load((chart.CHART_FOLDER / "Chart.yaml").read_text())
         cargo = tomllib.loads((chart.REPOSITORY_FOLDER / "Cargo.toml").read_text())
@@ -107,7 +123,7 @@ class Documents(unittest.TestCase):
             with self.subTest(case=name):
                 notes = chart.render_templates(values)["frontdesk/templates/NOTES.txt"]
                 self.assertIn("/console/", notes)
-                self.assertIn("frontdesk cluster demo --origin http", notes)
+                self.assertEqual("/admin/#setup=" in notes, name != "declared site")
                 for deployment in re.findall(r"deployment/(\S+)", notes):
                     names = [o["metadata"]["name"] for o in chart.find_objects(chart.render_objects(values), "Deployment")]
                     self.assertIn(deployment, names)

@@ -91,7 +91,7 @@ SCHEMA_VIOLATIONS = [
 
 #: Values that the schema accepts but that do not work together, with a part of the error message.
 CONFLICTING_VALUES = [
-    ({"tokenKeys": {"existingSecret": {"name": ""}}}, "openssl rand -base64 32"),
+    ({"setup": {"site": "shop", "existingSecret": {"name": ""}}}, "setup.existingSecret.name"),
     ({"postgres": {"existingSecret": {"name": ""}}}, "exactly one of postgres.url, postgres.existingSecret.name"),
     ({"postgres": {"url": "postgres://db/f"}}, "You have set postgres.url and postgres.existingSecret.name."),
     ({"redis": {"host": ""}}, "exactly one of redis.host, redis.sentinels, redis.cluster"),

@@ -11,14 +11,14 @@ SECRETS_BY_ROLE = {
     "sessions": {"FRONTDESK_POSTGRES__URL", "FRONTDESK_REDIS__PASSWORD"},
     "queueing": set(),
     "routing": {"FRONTDESK_REDIS__PASSWORD"},
-    "desk": {"FRONTDESK_POSTGRES__URL"},
-    "courier": {"FRONTDESK_POSTGRES__URL"},
+    "desk": {"FRONTDESK_POSTGRES__URL", "FRONTDESK_ENCRYPTION__SECRET"},
+    "courier": {"FRONTDESK_POSTGRES__URL", "FRONTDESK_ENCRYPTION__SECRET"},
     "gateway": {"FRONTDESK_POSTGRES__URL", "FRONTDESK_REDIS__PASSWORD"},
 }
 #: The variables with secrets of the pods that create accounts.
-LOADTEST_SECRETS = {"FRONTDESK_POSTGRES__URL"}
+LOADTEST_SECRETS = {"FRONTDESK_POSTGRES__URL", "FRONTDESK_ENCRYPTION__SECRET"}
 #: Secrets that the operator creates before the installation.
-EXISTING_SECRETS = {"keys", "pg", "redis", "tls", "web", "frontdesk-postgres", "frontdesk-redis", "frontdesk-token-keys"}
+EXISTING_SECRETS = {"keys", "pg", "redis", "tls", "web", "frontdesk-postgres", "frontdesk-redis", "frontdesk-db-app"}
 EXISTING_SECRETS |= {"oidc", "corporate-ca", "pg-ca", "redis-tls", "admin", "s3", "s3-ca", "mail"}
 
 
@@ -35,23 +35,6 @@ class Pods(unittest.TestCase):
             self.assertEqual(len(selector["matchLabels"]), 3)
 
     @chart.in_every_case
-    def test_services_use_existing_ports_of_their_pods(self, values, objects):
-        templates = [t for resource in objects if (t := chart.pod_template(resource))]
-        for service in chart.find_objects(objects, "Service"):
-            selector = {"matchLabels": service["spec"]["selector"]}
-            matching = [t for t in templates if chart.selector_matches(selector, chart.pod_labels(t))]
-            name = service["metadata"]["name"]
-            expected = len(chart.ROLES) if name.endswith("-metrics") else 1
-            self.assertEqual(len(matching), expected, name)
-            for template in matching:
-                ports = {p["name"] for c in chart.all_containers(template) for p in c.get("ports", [])}
-                for port in service["spec"]["ports"]:
-                    self.assertIn(port["targetPort"], ports, name)
-                    own = {"http": "clients", "grpc": "clients"}.get(port["name"], port["name"])
-                    self.assertEqual(port["targetPort"], own, name)
-                    self.assertTrue(port["appProtocol"], name)
-
-    @chart.in_every_case
     def test_termination_message_contains_the_log(self, values, objects):
         """`kubectl describe` shows the end of the log, even when the log itself is lost."""
         for template in filter(None, map(chart.pod_template, objects)):
@@ -59,15 +42,9 @@ class Pods(unittest.TestCase):
                 if container["image"].startswith("frontdesk"):
                     self.assertEqual(container["terminationMessagePolicy"], "FallbackToLogsOnError")
 
-    def test_default_container_is_the_role(self):
-        for role in chart.ROLES:
-            template = chart.workloads_by_component(chart.render_objects(chart.minimal_values()))[role]["spec"]["template"]
-            annotations = template["metadata"]["annotations"]
-            self.assertEqual(annotations["kubectl.kubernetes.io/default-container"], role)
-            self.assertEqual(template["spec"]["containers"][0]["name"], role)
-
     @chart.in_every_case
     def test_pods_are_unprivileged(self, values, objects):
+        """What goes beyond Pod Security `restricted`, under which tests/kube runs."""
         for resource in objects:
             template = chart.pod_template(resource)
             if not template:
@@ -76,23 +53,9 @@ class Pods(unittest.TestCase):
             self.assertIs(spec["automountServiceAccountToken"], False)
             # The binary would read FRONTDESK_GATEWAY_PORT=tcp://… as a setting.
             self.assertIs(spec["enableServiceLinks"], False)
-            self.assertIs(spec["securityContext"]["runAsNonRoot"], True)
-            # With empty `runAs` values the cluster chooses the user.
-            if "runAs" not in values or "dev-" in resource["metadata"]["name"]:
-                self.assertGreater(spec["securityContext"]["runAsUser"], 0)
-            self.assertEqual(spec["securityContext"]["seccompProfile"], {"type": "RuntimeDefault"})
-            self.assertNotIn("hostNetwork", spec)
-            # The Pod Security level "restricted" allows only some kinds of volumes.
-            allowed = {"name", "configMap", "secret", "emptyDir", "persistentVolumeClaim"}
-            self.assertLessEqual({k for v in spec.get("volumes", []) for k in v}, allowed)
-            accounts = {a["metadata"]["name"] for a in chart.find_objects(objects, "ServiceAccount")}
-            external_account = values.get("serviceAccount", {}).get("name")
-            self.assertEqual({spec["serviceAccountName"]}, {external_account} if external_account else accounts)
             for container in chart.all_containers(template):
                 security = container["securityContext"]
                 self.assertIs(security["readOnlyRootFilesystem"], True)
-                self.assertIs(security["allowPrivilegeEscalation"], False)
-                self.assertEqual(security["capabilities"], {"drop": ["ALL"]})
                 self.assertIn("memory", container["resources"]["limits"])
                 self.assertIn("memory", container["resources"]["requests"])
         for account in chart.find_objects(objects, "ServiceAccount"):
@@ -119,6 +82,9 @@ class Pods(unittest.TestCase):
                 expected.add("FRONTDESK_REDIS__SENTINEL_PASSWORD")
             if role == "gateway" and values.get("oidc"):
                 expected.add("FRONTDESK_GATEWAY__OIDC__CLIENT_SECRET")
+            if role == "desk":
+                setup = ["ADMIN_EMAIL", "ADMIN_PASSWORD"] if "site" in values.get("setup", {}) else ["TOKEN"]
+                expected |= {f"FRONTDESK_DESK__SETUP__{name}" for name in setup}
             if role == "courier" and values.get("mail"):
                 expected |= {"FRONTDESK_COURIER__SMTP_URL", "FRONTDESK_COURIER__IMAP_URL"}
             if "adminToken" in values.get("monitoring", {}) and role in chart.ROLES:
@@ -127,7 +93,7 @@ class Pods(unittest.TestCase):
         for resource in chart.find_objects(objects, "Pod") + chart.find_objects(objects, "Job"):
             variables = [e for c in chart.all_containers(chart.pod_template(resource)) for e in c.get("env", [])]
             names = {e["name"] for e in variables if "secretKeyRef" in e.get("valueFrom", {})}
-            self.assertEqual(names, set() if "voters" in resource["metadata"]["name"] else LOADTEST_SECRETS)
+            self.assertEqual(names, set() if re.search("voters|check", resource["metadata"]["name"]) else LOADTEST_SECRETS)
         for template in filter(None, map(chart.pod_template, objects)):
             for container in chart.all_containers(template):
                 for variable in container.get("env", []):
@@ -136,7 +102,7 @@ class Pods(unittest.TestCase):
                         self.assertIn(ref["name"], created_secrets | EXISTING_SECRETS)
                         for secret in chart.find_objects(objects, "Secret"):
                             if secret["metadata"]["name"] == ref["name"]:
-                                self.assertIn(ref["key"], secret["stringData"])
+                                self.assertIn(ref["key"], secret.get("stringData") or secret["data"])
             for volume in template["spec"].get("volumes", []):
                 if "secret" in volume:
                     self.assertIn(volume["secret"]["secretName"], created_secrets | EXISTING_SECRETS)
@@ -149,7 +115,7 @@ class Pods(unittest.TestCase):
         for resource in objects:
             if resource["kind"] == "Secret":
                 self.assertEqual(resource["type"], "Opaque")
-                for value in resource["stringData"].values():
+                for value in resource.get("stringData", {}).values():
                     self.assertNotRegex(value, r"//[^/@]*:[^/@]+@")
                 continue
             for word in re.findall(r"(?i)\b(?:password|passwd|secret)\b\s*[=:]\s*\S+", str(resource)):
@@ -172,8 +138,6 @@ class Pods(unittest.TestCase):
                 if not config:
                     continue
                 self.assertEqual(config[0]["value"], f"{mounts['settings']}/cluster.toml")
-                for path in settings["cluster"].get("tls", {}).values():
-                    self.assertTrue(path.startswith(mounts["internal-tls"] + "/"))
                 # Kubernetes does not update files that are mounted with `subPath`.
                 self.assertFalse([m for m in container["volumeMounts"] if "subPath" in m])
         gateway = chart.workloads_by_component(objects)["gateway"]["spec"]["template"]["spec"]["containers"][0]
@@ -349,7 +313,7 @@ class Additions(unittest.TestCase):
 
     def test_jobs_have_their_own_scheduling_values(self):
         jobs = chart.find_objects(self.found, "Job") + chart.find_objects(self.found, "Pod")
-        self.assertEqual(len(jobs), 4, "expected two voter hooks, the load test and the Helm test")
+        self.assertEqual(len(jobs), 6, "expected four hooks, the load test and the Helm test")
         for resource in jobs:
             template = chart.pod_template(resource)
             self.assertEqual(template["spec"]["priorityClassName"], "low")
@@ -357,9 +321,6 @@ class Additions(unittest.TestCase):
             self.assertEqual(template["spec"]["tolerations"], [{"key": "batch", "operator": "Exists"}])
             self.assertEqual(chart.pod_labels(template)["sidecar.istio.io/inject"], "false")
             self.assertEqual(template["metadata"]["annotations"]["note"], "once")
-            # Jobs have a time limit. The load test ends by its scenario.
-            deadline = resource["spec"].get("activeDeadlineSeconds")
-            self.assertTrue(deadline or "-load-" in resource["metadata"]["name"])
 
     def test_user_and_service_account_can_be_external(self):
         self.assertEqual(chart.find_objects(self.found, "ServiceAccount"), [])

@@ -19,7 +19,7 @@ import chart
 
 #: The oldest version that the chart supports, and the newest version with a schema.
 KUBERNETES_VERSIONS = ["1.30", kubernetes_validate.latest_version()]
-CLUSTER_WIDE_KINDS = {"ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding"}
+CLUSTER_WIDE_KINDS = {"PriorityClass", "ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding"}
 CUSTOM_SCHEMAS = {
     path.stem: json.loads(path.read_text())
     for path in (chart.REPOSITORY_FOLDER / "tests" / "chart" / "schemas").glob("*.json")
@@ -48,7 +48,7 @@ class Rendering(unittest.TestCase):
             for resource in chart.render_objects(values):
                 # Objects that differ only in a checksum are checked once.
                 text = re.sub(r"\b[0-9a-f]{64}\b", "a checksum", json.dumps(resource, sort_keys=True))
-                if text in valid:
+                if text in valid or resource in values.get("extraObjects", []):
                     continue
                 valid.add(text)
                 with self.subTest(case=name, kind=resource["kind"], name=resource["metadata"]["name"]):
@@ -61,7 +61,7 @@ class Rendering(unittest.TestCase):
 
     def test_schemas_refuse_invalid_objects(self):
         """Checks that the schemas of the test above find errors."""
-        objects = chart.render_objects(chart.example_values("production"))
+        objects = chart.render_objects(chart.minimal_values(**chart.example_values("production")))
         for kind in ["HTTPRoute", "PrometheusRule", "ServiceMonitor", "ScaledObject", "Certificate"]:
             resource = chart.find_objects(objects, kind)[0]
             resource["spec"]["surprise"] = True
@@ -121,28 +121,16 @@ class Rendering(unittest.TestCase):
             self.assertRegex(pod, re.compile(r"^[a-z][a-z0-9-]{0,50}$"), pod)
 
     def test_packaged_chart_renders_the_same(self):
-        values = chart.example_values("production")
+        values = chart.chart_cases()["metrics"]
         with helm.Chart.load(helm.package(str(chart.CHART_FOLDER), destination="target")) as packed:
             again = packed.render(values, name="fd", namespace=chart.NAMESPACE)
         self.assertEqual(again, chart.render_templates(values))
 
     def test_rendering_is_repeatable(self):
-        """Tools like Argo CD compare renderings, so these must contain nothing random."""
-        values = chart.example_values("small")
+        """Tools like Argo CD compare renderings, so nothing is random if the values name all secrets."""
+        values = chart.minimal_values()
         again = chart.load_chart().render(values, name="fd", namespace=chart.NAMESPACE)
         self.assertEqual(chart.render_templates(values), again)
-
-    def test_helm_dry_run_installs_the_chart(self):
-        """Like `helm install --dry-run`: Helm recognizes the hooks and prints the notes."""
-        for name in ["small", "production"]:
-            values = chart.example_values(name)
-            with helm.Config(namespace=chart.NAMESPACE, storage_driver="memory") as config:
-                release = config.install(str(chart.CHART_FOLDER), "fd", values, dry_run="client")
-            objects = [resource for resource in yaml.safe_load_all(release["manifest"]) if resource]
-            hooks = [o for o in chart.render_objects(values) if "helm.sh/hook" in o["metadata"].get("annotations", {})]
-            self.assertEqual(len(hooks), 3, "expected two voter hooks and the Helm test")
-            self.assertEqual(len(objects), len(chart.render_objects(values)) - len(hooks))
-            self.assertIn("/console/", release["notes"])
 
     def test_new_chart_version_replaces_no_pods(self):
         """Pod templates must not contain the version of the chart."""

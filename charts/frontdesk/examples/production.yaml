@@ -1,7 +1,8 @@
 # For about ten thousand visitors and agents at once. It expects PostgreSQL, Redis, a Gateway (Gateway
 # API), KEDA, the Prometheus operator and Grafana. Replace all names and addresses with yours.
 image:
-  repository: images.example/support/frontdesk
+  registry: images.example
+  repository: support/frontdesk
   tag: "0.1.0"
 postgres:
   existingSecret:
@@ -10,9 +11,6 @@ redis:
   host: redis.example.internal
   existingSecret:
     name: frontdesk-redis
-tokenKeys:
-  existingSecret:
-    name: frontdesk-token-keys
 # Uploaded files are in a bucket at AWS. The pods get access by their service account (IRSA). For
 # another store, set attachments.s3.existingSecret and settings.attachments.s3.endpoint instead.
 serviceAccount:

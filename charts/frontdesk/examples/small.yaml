@@ -1,15 +1,9 @@
 # For trials, also on a laptop: one process of each role but two gateways, and a PostgreSQL and a Redis
-# that lose their data when they stop. Needs cert-manager, or internalTls.mode: none.
-#
-#   kubectl create namespace frontdesk
-#   kubectl -n frontdesk create secret generic frontdesk-token-keys \
-#     --from-literal=keys='[{kid="first",secret="'$(openssl rand -base64 32)'"}]'
-#   helm -n frontdesk install frontdesk charts/frontdesk -f charts/frontdesk/examples/small.yaml
+# that lose their data when they stop.
 devEngines:
   enabled: true
-tokenKeys:
-  existingSecret:
-    name: frontdesk-token-keys
+rollout:
+  minReadySeconds: 2
 routes:
   demo: true
 presence:
@@ -19,14 +13,20 @@ presence:
     size: 1Gi
     # Storage of small clusters often supports only this mode.
     accessMode: ReadWriteOnce
-sessions: { replicas: 1 }
-queueing: { replicas: 1 }
-routing: { replicas: 1 }
-desk: { replicas: 1 }
-courier: { replicas: 1 }
+  resources: { requests: { cpu: 150m } }
+  # More voters may share the one node.
+  spread: { hosts: ScheduleAnyway }
+sessions: { replicas: 1, resources: { requests: { cpu: 100m } } }
+queueing: &small { replicas: 1, resources: { requests: { cpu: 40m } } }
+routing: *small
+desk: *small
+courier: *small
 gateway:
   replicas: 2
   connectionsPerPod: 1000
+  resources: { requests: { cpu: 80m } }
+  # No load balancer has to notice a stop.
+  drain: { preStopSeconds: 3 }
 networkPolicy:
   # Prometheus may run in any namespace.
   metricsFrom:

@@ -14,6 +14,20 @@
 {{- include "frontdesk.checkOwnersDrain" . -}}
 {{- include "frontdesk.checkSources" . -}}
 {{- include "frontdesk.checkWays" . -}}
+{{- include "frontdesk.checkCluster" . -}}
+{{- end }}
+
+{{/* Compares the values with the cluster. `helm template` sees no cluster and skips this. */}}
+{{- define "frontdesk.checkCluster" -}}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "frontdesk.name" (list . "presence")) -}}
+{{- $founders := index .metadata.annotations "frontdesk/founders" -}}
+{{- if ne (int $founders) (int $.Values.presence.initialVoters) -}}
+{{- fail (printf "\n\npresence.initialVoters must stay %s, as at the first install. Change presence.replicas instead.\n" $founders) -}}
+{{- end -}}
+{{- end -}}
+{{- if and (eq .Values.internalTls.mode "certManager") (not (.Capabilities.APIVersions.Has "cert-manager.io/v1")) (lookup "v1" "ServiceAccount" .Release.Namespace "default") -}}
+{{- fail "\n\nThis cluster has no cert-manager. Install it, or set internalTls.mode to generated.\n" -}}
+{{- end -}}
 {{- end }}
 
 {{- define "frontdesk.checkGatewayDrain" -}}
@@ -65,8 +79,8 @@
 {{- define "frontdesk.checkSources" -}}
 {{- include "frontdesk.checkOneSource" (list . "postgres.url" "postgres.existingSecret.name") -}}
 {{- include "frontdesk.checkOneSource" (list . "redis.host" "redis.sentinels" "redis.cluster") -}}
-{{- if not .Values.tokenKeys.existingSecret.name -}}
-{{- fail (printf "\n\ntokenKeys.existingSecret.name: Frontdesk needs a secret with the keys that sign the tokens of visitors and agents. Create it:\n\n  kubectl -n %s create secret generic frontdesk-token-keys \\\n    --from-literal=keys='[{kid=\"first\",secret=\"'$(openssl rand -base64 32)'\"}]'\n\nThen add --set tokenKeys.existingSecret.name=frontdesk-token-keys\n" .Release.Namespace) -}}
+{{- if and (or .Values.setup.site .Values.setup.existingSecret.documentKey) (not (and .Values.setup.site .Values.setup.existingSecret.name)) -}}
+{{- fail "\n\nA declared site needs setup.site and setup.existingSecret.name, a secret with the first administrator's email and password.\n" -}}
 {{- end -}}
 {{- if and (or .Values.oidc.existingSecret.name .Values.oidc.caSecret.name) (not (get .Values.settings.gateway "oidc")) -}}
 {{- fail "\n\nsettings.gateway.oidc is missing, but oidc.existingSecret.name or oidc.caSecret.name is set. Set the provider in settings.gateway.oidc, or remove the secrets.\n" -}}

@@ -1,4 +1,4 @@
-{{/* Pods that run once: hooks of voters, the test, and load. */}}
+{{/* Pods that run once: hooks, the test, and load. */}}
 
 {{/* Metadata of such a pod: (dict "root" $ "component" "load" "is" (dict "frontdesk/clients" "true")). */}}
 {{- define "frontdesk.jobLabels" -}}
@@ -12,7 +12,6 @@
 {{/* The part of such a pod's spec that stands beside its containers. */}}
 {{- define "frontdesk.jobBase" -}}
 restartPolicy: Never
-serviceAccountName: {{ include "frontdesk.serviceAccount" . }}
 automountServiceAccountToken: false
 {{- if not .Values.hostUsers }}
 hostUsers: false
@@ -24,9 +23,6 @@ securityContext:
 imagePullSecrets:
   {{- toYaml . | nindent 2 }}
 {{- end }}
-{{- with .Values.jobs.priorityClassName }}
-priorityClassName: {{ . }}
-{{- end }}
 {{- with .Values.jobs.nodeSelector }}
 nodeSelector:
   {{- toYaml . | nindent 2 }}
@@ -35,4 +31,71 @@ nodeSelector:
 tolerations:
   {{- toYaml . | nindent 2 }}
 {{- end }}
+{{- end }}
+
+{{/* Annotations of such a pod: (list $ "load"). */}}
+{{- define "frontdesk.jobAnnotations" -}}
+{{ include "frontdesk.settingsAnnotation" . }}
+{{- with (index . 0).Values.jobs.podAnnotations }}
+{{ toYaml . }}
+{{- end }}
+{{- end }}
+
+{{/*
+A hook: (dict "root" $ "name" … "component" … "is" … "on" … "weight" … "priority" … "args" … "env" …).
+Its command gives up by itself. A deadline of the job would delete the pod and its log.
+*/}}
+{{- define "frontdesk.hook" -}}
+{{- $component := list .root .component -}}
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ include "frontdesk.name" (list .root .name) }}
+  labels:
+    {{- include "frontdesk.labels" $component | nindent 4 }}
+  annotations:
+    helm.sh/hook: {{ .on }}
+    helm.sh/hook-weight: {{ .weight | default 0 | quote }}
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-output-log-policy: hook-failed
+spec:
+  backoffLimit: 0
+  # A pod that was evicted runs again.
+  podFailurePolicy:
+    rules:
+      - action: Ignore
+        onPodConditions: [{ type: DisruptionTarget, status: "True" }]
+  template:
+    metadata:
+      labels:
+        {{- include "frontdesk.jobLabels" . | nindent 8 }}
+      annotations:
+        {{- include "frontdesk.jobAnnotations" $component | nindent 8 }}
+    spec:
+      {{- include "frontdesk.jobBase" .root | nindent 6 }}
+      {{- /* The check runs before the release's own account exists. */}}
+      serviceAccountName: {{ ternary "default" (include "frontdesk.serviceAccount" .root) (and (eq .component "check") .root.Values.serviceAccount.create) }}
+      {{- with .root.Values.jobs.priorityClassName | default .priority }}
+      priorityClassName: {{ . }}
+      {{- end }}
+      containers:
+        - name: {{ .component }}
+          image: {{ include "frontdesk.image" .root | quote }}
+          imagePullPolicy: {{ .root.Values.image.pullPolicy }}
+          terminationMessagePolicy: FallbackToLogsOnError
+          args:
+            {{- toYaml .args | nindent 12 }}
+          env:
+            {{- range $name, $value := merge (dict "FRONTDESK_CONFIG" "/etc/frontdesk/cluster.toml") (.env | default dict) }}
+            - name: {{ $name }}
+              value: {{ quote $value }}
+            {{- end }}
+          resources:
+            {{- toYaml .root.Values.hooks.resources | nindent 12 }}
+          securityContext:
+            {{- include "frontdesk.containerSecurity" .root | nindent 12 }}
+          volumeMounts:
+            {{- include "frontdesk.volumeMounts" $component | nindent 12 }}
+      volumes:
+        {{- include "frontdesk.volumes" $component | nindent 8 }}
 {{- end }}

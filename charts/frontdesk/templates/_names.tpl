@@ -55,6 +55,7 @@ helm.sh/chart: {{ printf "%s-%s" (index . 0).Chart.Name (index . 0).Chart.Versio
 {{/* The image of everything. */}}
 {{- define "frontdesk.image" -}}
 {{- with .Values.image -}}
+{{- with .registry }}{{ . }}/{{ end -}}
 {{- if .digest -}}
 {{ .repository }}@{{ .digest }}
 {{- else -}}
@@ -72,7 +73,7 @@ helm.sh/chart: {{ printf "%s-%s" (index . 0).Chart.Name (index . 0).Chart.Versio
 {{- define "frontdesk.voterAddress" -}}
 {{- $root := index . 0 -}}
 {{- $presence := include "frontdesk.name" (list $root "presence") -}}
-{{- printf "%s-%d.%s.%s.svc.%s:%d" $presence (int (index . 1)) $presence $root.Release.Namespace $root.Values.clusterDomain (int $root.Values.ports.peers) -}}
+{{- printf "%s-%d.%s.svc.%s:%d" $presence (int (index . 1)) $root.Release.Namespace $root.Values.clusterDomain (int $root.Values.ports.peers) -}}
 {{- end }}
 
 {{/* Whether a role speaks to an engine: (list "gateway" "redis"). */}}
@@ -89,4 +90,10 @@ helm.sh/chart: {{ printf "%s-%s" (index . 0).Chart.Name (index . 0).Chart.Versio
 {{/* Whether it does so with certificates: (list $ "gateway" "redis"). */}}
 {{- define "frontdesk.hasEngineTls" -}}
 {{- if and (include "frontdesk.usesEngine" (list (index . 1) (index . 2))) (index (index . 0).Values (index . 2)).tlsSecret.name }}yes{{ end -}}
+{{- end }}
+
+{{/* The voters' priority class. It has no namespace, so its name contains one. */}}
+{{- define "frontdesk.voterPriority" -}}
+{{- $own := printf "%s.%s" .Release.Namespace (include "frontdesk.name" (list . "presence")) -}}
+{{- .Values.presence.priorityClassName | default (ternary $own "" .Values.presence.priorityClass.create) -}}
 {{- end }}

@@ -34,15 +34,8 @@ labels:
   {{- end }}
 annotations:
   kubectl.kubernetes.io/default-container: {{ $role }}
-  # Other settings, other pods; but not for what only other roles go by.
-  checksum/settings: {{ include "frontdesk.settingsOf" . | sha256sum }}
-  {{- if and $root.Values.postgres.url (include "frontdesk.usesEngine" (list $role "postgres")) }}
-  checksum/postgres: {{ sha256sum $root.Values.postgres.url }}
-  {{- end }}
-  {{- if eq $role "courier" }}
-  # Limits for mail are among the settings of the gateways.
-  checksum/limits: {{ pick $root.Values.settings.gateway "limits" "attachment_max_bytes" | toJson | sha256sum }}
-  {{- end }}
+  {{- include "frontdesk.settingsAnnotation" . | nindent 2 }}
+  checksum/secrets: {{ include "frontdesk.secretsChecksum" . | quote }}
   {{- with $values.podAnnotations }}
   {{- toYaml . | nindent 2 }}
   {{- end }}
@@ -66,7 +59,7 @@ securityContext:
 imagePullSecrets:
   {{- toYaml . | nindent 2 }}
 {{- end }}
-{{- with $values.priorityClassName }}
+{{- with ternary (include "frontdesk.voterPriority" $root) $values.priorityClassName (eq $role "presence") }}
 priorityClassName: {{ . }}
 {{- end }}
 {{- with $values.nodeSelector }}
@@ -90,9 +83,22 @@ terminationGracePeriodSeconds: {{ $values.gracePeriodSeconds | default $root.Val
 {{- $root := index . 0 -}}
 {{- $role := index . 1 -}}
 - name: settings
-  configMap:
-    name: {{ include "frontdesk.name" (list $root "settings") }}
-{{- if ne $root.Values.internalTls.mode "none" }}
+  downwardAPI:
+    defaultMode: 0440
+    items:
+      - path: cluster.toml
+        fieldRef:
+          fieldPath: metadata.annotations['frontdesk/settings']
+{{- if and (eq $role "desk") $root.Values.setup.existingSecret.documentKey }}
+- name: setup
+  secret:
+    secretName: {{ $root.Values.setup.existingSecret.name }}
+    defaultMode: 0440
+    items:
+      - key: {{ $root.Values.setup.existingSecret.documentKey }}
+        path: site.yaml
+{{- end }}
+{{- if and (ne $root.Values.internalTls.mode "none") (not (has $role (list "check" "load"))) }}
 - name: internal-tls
   secret:
     secretName: {{ include "frontdesk.internalTlsSecret" $root }}
@@ -102,10 +108,10 @@ terminationGracePeriodSeconds: {{ $values.gracePeriodSeconds | default $root.Val
 # A file, not a variable: it is read again when the secret changes.
 - name: token-keys
   secret:
-    secretName: {{ $root.Values.tokenKeys.existingSecret.name }}
+    secretName: {{ include "frontdesk.secretName" (list $root "tokenKeys") }}
     defaultMode: 0440
     items:
-      - key: {{ $root.Values.tokenKeys.existingSecret.key }}
+      - key: {{ include "frontdesk.secretKey" (list $root "tokenKeys") }}
         path: keys
 {{- end }}
 {{- if and (eq $role "gateway") $root.Values.gateway.tls.enabled }}
@@ -163,7 +169,12 @@ terminationGracePeriodSeconds: {{ $values.gracePeriodSeconds | default $root.Val
 - name: settings
   mountPath: /etc/frontdesk
   readOnly: true
-{{- if ne $root.Values.internalTls.mode "none" }}
+{{- if and (eq $role "desk") $root.Values.setup.existingSecret.documentKey }}
+- name: setup
+  mountPath: /setup
+  readOnly: true
+{{- end }}
+{{- if and (ne $root.Values.internalTls.mode "none") (not (has $role (list "check" "load"))) }}
 - name: internal-tls
   mountPath: /tls/internal
   readOnly: true
@@ -211,76 +222,13 @@ terminationGracePeriodSeconds: {{ $values.gracePeriodSeconds | default $root.Val
 {{- end }}
 {{- end }}
 
-{{/* Secrets of a role as variables, only those that it uses: (list $ "gateway"). */}}
-{{- define "frontdesk.secretEnv" -}}
-{{- $root := index . 0 -}}
-{{- $role := index . 1 -}}
-{{- if include "frontdesk.usesEngine" (list $role "postgres") }}
-- name: FRONTDESK_POSTGRES__URL
-  valueFrom:
-    secretKeyRef:
-      name: {{ $root.Values.postgres.existingSecret.name | default (include "frontdesk.name" (list $root "postgres")) }}
-      key: {{ $root.Values.postgres.existingSecret.key }}
-{{- end }}
-{{- with $root.Values.redis.existingSecret }}
-{{- if and .name (include "frontdesk.usesEngine" (list $role "redis")) }}
-- name: FRONTDESK_REDIS__PASSWORD
-  valueFrom:
-    secretKeyRef:
-      name: {{ .name }}
-      key: {{ .key }}
-{{- if .sentinelKey }}
-- name: FRONTDESK_REDIS__SENTINEL_PASSWORD
-  valueFrom:
-    secretKeyRef:
-      name: {{ .name }}
-      key: {{ .sentinelKey }}
-{{- end }}
-{{- end }}
-{{- end }}
-{{- if eq $role "gateway" }}
-{{- with $root.Values.oidc.existingSecret }}
-{{- if .name }}
-- name: FRONTDESK_GATEWAY__OIDC__CLIENT_SECRET
-  valueFrom:
-    secretKeyRef:
-      name: {{ .name }}
-      key: {{ .key }}
-{{- end }}
-{{- end }}
-{{- end }}
-{{- with $root.Values.mail.existingSecret }}
-{{- if and .name (eq $role "courier") }}
-{{- range $setting, $key := dict "SMTP_URL" .smtpKey "IMAP_URL" .imapKey }}
-{{- if $key }}
-- name: FRONTDESK_COURIER__{{ $setting }}
-  valueFrom:
-    secretKeyRef:
-      name: {{ $root.Values.mail.existingSecret.name }}
-      key: {{ $key }}
-{{- end }}
-{{- end }}
-{{- end }}
-{{- end }}
-{{- with $root.Values.monitoring.adminToken.existingSecret }}
-{{- if and .name (ne $role "load") }}
-- name: FRONTDESK_TELEMETRY__ADMIN_TOKEN
-  valueFrom:
-    secretKeyRef:
-      name: {{ .name }}
-      key: {{ .key }}
-{{- end }}
-{{- end }}
-{{- end }}
-
 {{/* A role's container: (list $ "gateway"). */}}
 {{- define "frontdesk.container" -}}
 {{- $root := index . 0 -}}
 {{- $role := index . 1 -}}
 {{- $values := index $root.Values $role -}}
-{{- $presence := include "frontdesk.name" (list $root "presence") -}}
 {{- $host := ternary "[$(POD_IP)]" "$(POD_IP)" (eq $root.Values.ipFamily "IPv6") -}}
-{{- if eq $role "presence" }}{{ $host = printf "$(POD_NAME).%s.%s.svc.%s" $presence $root.Release.Namespace $root.Values.clusterDomain }}{{ end -}}
+{{- if eq $role "presence" }}{{ $host = printf "$(POD_NAME).%s.svc.%s" $root.Release.Namespace $root.Values.clusterDomain }}{{ end -}}
 name: {{ $role }}
 image: {{ include "frontdesk.image" $root | quote }}
 imagePullPolicy: {{ $root.Values.image.pullPolicy }}
@@ -293,6 +241,9 @@ args:
 env:
   - name: FRONTDESK_CONFIG
     value: /etc/frontdesk/cluster.toml
+  # Tells `frontdesk doctor` which secrets this pod has.
+  - name: FRONTDESK_ROLE
+    value: {{ $role }}
   - name: POD_NAME
     valueFrom:
       fieldRef:
@@ -320,23 +271,11 @@ ports:
   - name: clients
     containerPort: {{ int $root.Values.ports.clients }}
   {{- end }}
-# Ten minutes to begin: a voter may have a snapshot to take in, a database may come later.
-startupProbe:
-  httpGet: { path: /livez, port: health }
-  periodSeconds: 5
-  failureThreshold: 120
-# What this process can do itself; a part that all share must not take all of them out.
-readinessProbe:
-  httpGet: { path: /readyz, port: health }
-  periodSeconds: 5
-  timeoutSeconds: 3
-  failureThreshold: 3
-# Answers as long as the process runs: never asks the broker, the database or the group.
-livenessProbe:
-  httpGet: { path: /livez, port: health }
-  periodSeconds: 10
-  timeoutSeconds: 5
-  failureThreshold: 6
+{{- range $probe, $path := dict "startup" "/livez" "readiness" "/readyz" "liveness" "/livez" }}
+{{ $probe }}Probe:
+  httpGet: { path: {{ $path }}, port: health }
+  {{- index $root.Values.probes $probe | toYaml | nindent 2 }}
+{{- end }}
 {{- if eq $role "gateway" }}
 lifecycle:
   preStop:
@@ -381,23 +320,19 @@ metadata:
   name: {{ include "frontdesk.name" . }}
   labels:
     {{- include "frontdesk.labels" . | nindent 4 }}
-  {{- with $values.annotations }}
   annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+    {{- include "frontdesk.workloadAnnotations" . | nindent 4 }}
 spec:
   {{- if not (and (eq $role "gateway") (ne $root.Values.gateway.autoscaling.kind "none")) }}
   replicas: {{ int $values.replicas }}
   {{- end }}
   revisionHistoryLimit: 5
-  minReadySeconds: 10
-  progressDeadlineSeconds: 900
+  minReadySeconds: {{ int $root.Values.rollout.minReadySeconds }}
+  progressDeadlineSeconds: {{ int $root.Values.rollout.progressDeadlineSeconds }}
   strategy:
     type: RollingUpdate
     rollingUpdate:
-      # The new one is there before an old one gives up what it has.
-      maxSurge: 1
-      maxUnavailable: 0
+      {{- pick $root.Values.rollout "maxSurge" "maxUnavailable" | toYaml | nindent 6 }}
   selector:
     matchLabels:
       {{- include "frontdesk.selector" . | nindent 6 }}

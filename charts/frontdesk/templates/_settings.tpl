@@ -1,4 +1,7 @@
-{{/* The settings file: one for all roles. Secrets come from the environment instead. */}}
+{{/*
+The settings file. Each pod carries its own in an annotation, so an upgrade never changes the
+settings of an older pod. Secrets come from the environment instead.
+*/}}
 
 {{/* A value as TOML. YAML numbers arrive as floats, which the binary would refuse for counts. */}}
 {{- define "frontdesk.toml" -}}
@@ -24,6 +27,7 @@
 cluster:
   listen: {{ printf "%s:%d" $any (int .Values.ports.peers) | quote }}
   health_listen: {{ printf "%s:%d" $any (int .Values.ports.health) | quote }}
+  auto_join: true
   voters:
     {{- range $ordinal := until (int .Values.presence.initialVoters) }}
     - id: {{ add1 $ordinal }}
@@ -39,6 +43,9 @@ cluster:
 gateway:
   listen: {{ printf "%s:%d" (ternary "[::]" $any (hasSuffix "DualStack" .Values.gateway.service.ipFamilyPolicy)) (int .Values.ports.clients) | quote }}
   token_keys_file: /keys/keys
+  {{- if .Values.routes.demo }}
+  demo: { site_key: "" }
+  {{- end }}
   limits:
     process_connections: {{ int .Values.gateway.connectionsPerPod }}
     site_connections: {{ dig "gateway" "limits" "site_connections" (max 1 (div (mul .Values.gateway.connectionsPerPod 4) 5)) .Values.settings | int }}
@@ -56,6 +63,14 @@ gateway:
   oidc:
     ca: /tls/oidc/ca.crt
   {{- end }}
+{{- with .Values.setup.site }}
+desk:
+  setup:
+    site: {{ quote . }}
+    {{- if $.Values.setup.existingSecret.documentKey }}
+    document_file: /setup/site.yaml
+    {{- end }}
+{{- end }}
 {{- with .Values.attachments.s3 }}
 {{- if or .existingSecret.name .caSecret.name }}
 attachments:
@@ -96,29 +111,20 @@ client_key: /tls/{{ index . 0 }}/tls.key
 {{- end }}
 {{- end }}
 
-{{/* The file that every pod reads. */}}
-{{- define "frontdesk.settings" -}}
-{{- include "frontdesk.settingsWithout" (list . list) -}}
-{{- end }}
-
-{{/* What of it a role goes by: all but what is named after the others. (list $ "gateway") */}}
+{{/* The sections that a component uses. The check gets all: (list $ "gateway"). */}}
 {{- define "frontdesk.settingsOf" -}}
-{{- $role := index . 1 -}}
-{{- $others := without (list "sessions" "queueing" "routing" "desk" "courier" "gateway") $role -}}
-{{- range list "postgres" "redis" }}
-{{- if not (include "frontdesk.usesEngine" (list $role .)) }}{{ $others = append $others . }}{{ end }}
-{{- end -}}
-{{- include "frontdesk.settingsWithout" (list (index . 0) $others) -}}
-{{- end }}
-
-{{/* The file without some sections: (list $ (list "desk")). */}}
-{{- define "frontdesk.settingsWithout" -}}
 {{- $root := index . 0 -}}
+{{- $role := index . 1 -}}
 {{- $computed := include "frontdesk.computed" $root | fromYaml -}}
 {{- with get $computed "Error" }}{{ fail . }}{{ end -}}
-{{- $sections := mergeOverwrite (deepCopy $root.Values.settings) $computed -}}
-{{- range index . 1 }}{{ $_ := unset $sections . }}{{ end -}}
-# Written by the chart; every pod reads it. Secrets come from the environment.
+{{- $all := mergeOverwrite (deepCopy $root.Values.settings) $computed -}}
+{{- $sections := ternary $all (pick $all "log" "telemetry" "cluster" $role) (eq $role "check") -}}
+{{- range list "postgres" "redis" }}
+{{- if include "frontdesk.usesEngine" (list $role .) }}{{ $_ := set $sections . (get $all .) }}{{ end }}
+{{- end -}}
+{{- if include "frontdesk.usesFiles" $role }}{{ $_ := set $sections "attachments" $all.attachments }}{{ end -}}
+{{- /* Limits for mail are among the settings of the gateways. */ -}}
+{{- if eq $role "courier" }}{{ $_ := set $sections "gateway" (pick $root.Values.settings.gateway "limits" "attachment_max_bytes") }}{{ end -}}
 data = "/data"
 {{- range $section := keys $sections | sortAlpha }}
 {{- $settings := index $sections $section }}
@@ -130,4 +136,10 @@ data = "/data"
 {{- end }}
 {{- end }}
 {{- end }}
+{{- end }}
+
+{{/* The annotation with a pod's settings: (list $ "gateway"). */}}
+{{- define "frontdesk.settingsAnnotation" -}}
+frontdesk/settings: |
+  {{- include "frontdesk.settingsOf" . | nindent 2 }}
 {{- end }}

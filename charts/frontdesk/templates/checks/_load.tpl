@@ -49,8 +49,14 @@ The site is a tenant like any other; chats of other sites are not touched.
 {{- $tlsName := ternary (include "frontdesk.harnessTlsName" .root) "" .root.Values.gateway.tls.enabled -}}
 {{- $scheme := ternary "https" "http" .root.Values.gateway.tls.enabled -}}
 {{- include "frontdesk.jobBase" .root }}
-initContainers:
-  - name: accounts
+serviceAccountName: {{ include "frontdesk.serviceAccount" .root }}
+{{- with .root.Values.jobs.priorityClassName }}
+priorityClassName: {{ . }}
+{{- end }}
+# Time to close the conversations and remove the site.
+terminationGracePeriodSeconds: 60
+containers:
+  - name: load
     image: {{ include "frontdesk.image" .root | quote }}
     imagePullPolicy: {{ .root.Values.image.pullPolicy }}
     terminationMessagePolicy: FallbackToLogsOnError
@@ -59,30 +65,12 @@ initContainers:
       - demo
       - --site={{ .site }}
       - --extra-agents={{ int .agents }}
-      # New ones each time; they are only ever in this pod's memory.
-      - --reset-passwords
+      # The passwords are new each time, and only in this pod's memory.
+      - {{ ternary "--temporary" "--reset-passwords" (eq .site "helm-test") }}
       - --output=json
       - --output-file=/accounts/accounts.json
-    env:
-      - name: FRONTDESK_CONFIG
-        value: /etc/frontdesk/cluster.toml
-      {{- include "frontdesk.secretEnv" (list .root "load") | trim | nindent 6 }}
-    resources:
-      requests: { cpu: 50m, memory: 64Mi }
-      limits: { memory: 256Mi }
-    securityContext:
-      {{- include "frontdesk.containerSecurity" .root | nindent 6 }}
-    volumeMounts:
-      {{- include "frontdesk.volumeMounts" (list .root "load") | nindent 6 }}
-      - name: accounts
-        mountPath: /accounts
-containers:
-  - name: load
-    image: {{ include "frontdesk.image" .root | quote }}
-    imagePullPolicy: {{ .root.Values.image.pullPolicy }}
-    terminationMessagePolicy: FallbackToLogsOnError
-    command: [frontdesk-loadtest]
-    args:
+      - --
+      - frontdesk-loadtest
       - run
       - /usr/share/frontdesk/scenarios/{{ .scenario }}.toml
       - --target={{ $scheme }}://{{ include "frontdesk.name" (list .root "gateway-pods") }}:{{ int .root.Values.ports.clients }}
@@ -97,15 +85,19 @@ containers:
       {{- range .args }}
       - {{ . | quote }}
       {{- end }}
-    {{- if $tlsName }}
     env:
+      - name: FRONTDESK_CONFIG
+        value: /etc/frontdesk/cluster.toml
+      {{- include "frontdesk.secretEnv" (list .root "load") | trim | nindent 6 }}
+      {{- if $tlsName }}
       {{- include "frontdesk.harnessTrust" .root | nindent 6 }}
-    {{- end }}
+      {{- end }}
     resources:
       {{- toYaml .resources | nindent 6 }}
     securityContext:
       {{- include "frontdesk.containerSecurity" .root | nindent 6 }}
     volumeMounts:
+      {{- include "frontdesk.volumeMounts" (list .root "load") | nindent 6 }}
       - name: accounts
         mountPath: /accounts
       {{- if $tlsName }}

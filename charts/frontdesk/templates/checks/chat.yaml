@@ -8,13 +8,12 @@ metadata:
   labels:
     {{- include "frontdesk.jobLabels" (dict "root" $ "component" "chat-test" "is" (dict "frontdesk/clients" "true")) | nindent 4 }}
   annotations:
-    {{- with .Values.jobs.podAnnotations }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+    {{- include "frontdesk.jobAnnotations" (list $ "load") | nindent 4 }}
     helm.sh/hook: test
-    helm.sh/hook-delete-policy: before-hook-creation
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
 spec:
   # Ends before `helm test` gives up (5 min), so that there is a log to read.
-  activeDeadlineSeconds: 280
+  activeDeadlineSeconds: 220
   {{- include "frontdesk.loadPod" (dict "root" $ "site" "helm-test" "agents" 2 "scenario" "across-gateways" "args" (list) "resources" .Values.tests.resources "claim" "") | nindent 2 }}
 {{- end }}

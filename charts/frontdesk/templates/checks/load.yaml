@@ -15,10 +15,8 @@ spec:
     metadata:
       labels:
         {{- include "frontdesk.jobLabels" (dict "root" $ "component" "load" "is" (dict "frontdesk/clients" "true")) | nindent 8 }}
-      {{- with $.Values.jobs.podAnnotations }}
       annotations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
+        {{- include "frontdesk.jobAnnotations" (list $ "load") | nindent 8 }}
     spec:
       {{- $args := list }}
       {{- if .resultsClaim }}

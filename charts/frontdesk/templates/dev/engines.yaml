@@ -36,6 +36,14 @@ spec:
       serviceAccountName: {{ include "frontdesk.serviceAccount" $ }}
       automountServiceAccountToken: false
       enableServiceLinks: false
+      {{- with $.Values.image.pullSecrets }}
+      imagePullSecrets:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- with include "frontdesk.voterPriority" $ }}
+      # A voter must not take its room, because the data would be lost.
+      priorityClassName: {{ . }}
+      {{- end }}
       securityContext:
         runAsNonRoot: true
         {{- range $field, $id := dict "runAsUser" $.Values.runAs.user "runAsGroup" $.Values.runAs.group "fsGroup" $.Values.runAs.fsGroup }}
@@ -48,7 +56,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: {{ $engine }}
-          image: {{ $it.image | quote }}
+          image: {{ list $.Values.image.registry $it.image | compact | join "/" | quote }}
           args:
             {{- toYaml $it.args | nindent 12 }}
           {{- with $it.env }}

@@ -19,15 +19,9 @@ spec:
         operations: [CREATE, UPDATE]
         resources: [statefulsets, statefulsets/scale]
         resourceNames: [{{ $name }}]
-      # Helm changes it before the voters, so that nothing has changed when it is refused.
-      - apiGroups: [""]
-        apiVersions: [v1]
-        operations: [UPDATE]
-        resources: [configmaps]
-        resourceNames: [{{ include "frontdesk.name" (list $ "settings") }}]
   validations:
     # A scale of 0 has no number at all.
-    - expression: "object.kind == 'ConfigMap' || (has(object.spec.replicas) && object.spec.replicas in [1, 3, 5])"
+    - expression: "has(object.spec.replicas) && object.spec.replicas in [1, 3, 5]"
       message: "the number of voters must be 1, 3 or 5; an even number survives no more failures than one voter less"
       reason: Invalid
     - expression: "object.kind != 'Scale' || oldObject == null || (has(object.spec.replicas) && has(oldObject.spec.replicas) && object.spec.replicas == oldObject.spec.replicas)"

@@ -10,16 +10,15 @@ metadata:
     frontdesk/voters: {{ int .Values.presence.replicas | quote }}
     # And nobody ever changes who founded the group.
     frontdesk/founders: {{ int .Values.presence.initialVoters | quote }}
-    {{- with .Values.presence.annotations }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+    {{- include "frontdesk.workloadAnnotations" $role | nindent 4 }}
 spec:
   replicas: {{ int .Values.presence.replicas }}
   revisionHistoryLimit: 5
+  # Kubernetes asks for this name. Each voter has a service of its own instead.
   serviceName: {{ include "frontdesk.name" $role }}
   # Voters found the group together, so they start together.
   podManagementPolicy: Parallel
-  minReadySeconds: 10
+  minReadySeconds: {{ int .Values.rollout.minReadySeconds }}
   updateStrategy:
     # One at a time, as maxUnavailable is 1 where nothing is said (older API servers drop
     # the field), and the next one only when this one has its leader again.

@@ -1,6 +1,7 @@
 {{/* Where the certificates between processes are. */}}
 {{- define "frontdesk.internalTlsSecret" -}}
-{{- ternary .Values.internalTls.existingSecret (include "frontdesk.name" (list $ "internal-tls")) (eq .Values.internalTls.mode "existingSecret") -}}
+{{- $own := ternary "generated-tls" "internal-tls" (eq .Values.internalTls.mode "generated") -}}
+{{- ternary .Values.internalTls.existingSecret (include "frontdesk.name" (list $ $own)) (eq .Values.internalTls.mode "existingSecret") -}}
 {{- end }}
 
 {{/* Where the certificate for clients is. */}}

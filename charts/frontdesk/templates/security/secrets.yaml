@@ -4,7 +4,7 @@
 apiVersion: v1
 kind: Secret
 metadata:
-  name: {{ include "frontdesk.name" (list . "postgres") }}
+  name: {{ include "frontdesk.name" (list . "generated-postgres") }}
   labels:
     {{- include "frontdesk.labels" (list . "postgres") | nindent 4 }}
 type: Opaque

@@ -1,0 +1,31 @@
+# Frontdesk with a PostgreSQL that CloudNativePG runs. Install that operator first, and replace the
+# address of Redis with yours. The operator creates the secret frontdesk-db-app.
+#
+# Its address does not check the server's certificate. For that, name a secret of your own whose
+# address ends in ?sslmode=verify-full, and set postgres.tlsSecret.name.
+extraObjects:
+  - apiVersion: postgresql.cnpg.io/v1
+    kind: Cluster
+    metadata:
+      name: frontdesk-db
+      annotations: { helm.sh/resource-policy: keep }
+    spec:
+      instances: 3
+      bootstrap:
+        initdb: { database: frontdesk, owner: frontdesk }
+      postgresql:
+        # A failover must not lose a message that Frontdesk has acknowledged.
+        synchronous: { method: any, number: 1 }
+        parameters: { max_connections: "200" }
+      storage: { size: 20Gi }
+postgres:
+  existingSecret: { name: frontdesk-db-app, key: uri }
+redis:
+  host: redis.example.internal
+  existingSecret: { name: frontdesk-redis }
+networkPolicy:
+  egress:
+    enginesAt:
+      - podSelector: { matchLabels: { cnpg.io/cluster: frontdesk-db } }
+      # The network of Redis.
+      - ipBlock: { cidr: 10.30.0.0/24 }

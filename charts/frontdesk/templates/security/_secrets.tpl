@@ -1,0 +1,79 @@
+{{/* Which secrets a pod uses, and when it must restart for them. */}}
+
+{{/* The user's secret, or the generated one: (list $ "tokenKeys"). */}}
+{{- define "frontdesk.secretName" -}}
+{{- $generated := include "frontdesk.name" (list (index . 0) (print "generated-" (kebabcase (index . 1)))) -}}
+{{- (index (index . 0).Values (index . 1)).existingSecret.name | default $generated -}}
+{{- end }}
+
+{{/* The key in that secret: (list $ "tokenKeys"). */}}
+{{- define "frontdesk.secretKey" -}}
+{{- with (index (index . 0).Values (index . 1)).existingSecret }}{{ ternary "value" .key (empty .name) }}{{ end -}}
+{{- end }}
+
+{{/* Secrets of a role as variables, only those that it uses: (list $ "gateway"). */}}
+{{- define "frontdesk.secretEnv" -}}
+{{- $root := index . 0 -}}
+{{- $role := index . 1 -}}
+{{- $postgres := $root.Values.postgres.existingSecret -}}
+{{- $redis := $root.Values.redis.existingSecret -}}
+{{- $oidc := $root.Values.oidc.existingSecret -}}
+{{- $mail := $root.Values.mail.existingSecret -}}
+{{- $admin := $root.Values.monitoring.adminToken.existingSecret -}}
+{{- $setup := $root.Values.setup.existingSecret -}}
+{{- $site := $root.Values.setup.site -}}
+{{- $usesRedis := include "frontdesk.usesEngine" (list $role "redis") -}}
+{{- /* Each row: the setting, whether this role uses it, the secret, its key. */ -}}
+{{- range list
+  (list "POSTGRES__URL" (include "frontdesk.usesEngine" (list $role "postgres")) ($postgres.name | default (include "frontdesk.name" (list $root "generated-postgres"))) $postgres.key)
+  (list "REDIS__PASSWORD" $usesRedis $redis.name $redis.key)
+  (list "REDIS__SENTINEL_PASSWORD" $usesRedis $redis.name $redis.sentinelKey)
+  (list "GATEWAY__OIDC__CLIENT_SECRET" (eq $role "gateway") $oidc.name $oidc.key)
+  (list "COURIER__SMTP_URL" (eq $role "courier") $mail.name $mail.smtpKey)
+  (list "COURIER__IMAP_URL" (eq $role "courier") $mail.name $mail.imapKey)
+  (list "TELEMETRY__ADMIN_TOKEN" (ne $role "load") $admin.name $admin.key)
+  (list "ENCRYPTION__SECRET" (has $role (list "desk" "courier" "load")) (include "frontdesk.secretName" (list $root "encryption")) (include "frontdesk.secretKey" (list $root "encryption")))
+  (list "DESK__SETUP__TOKEN" (and (eq $role "desk") (not $site)) (include "frontdesk.secretName" (list $root "setup")) (include "frontdesk.secretKey" (list $root "setup")))
+  (list "DESK__SETUP__ADMIN_EMAIL" (and (eq $role "desk") $site) $setup.name $setup.emailKey)
+  (list "DESK__SETUP__ADMIN_PASSWORD" (and (eq $role "desk") $site) $setup.name $setup.passwordKey)
+}}
+{{- if and (index . 1) (index . 2) (index . 3) }}
+- name: FRONTDESK_{{ index . 0 }}
+  valueFrom:
+    secretKeyRef:
+      name: {{ index . 2 }}
+      key: {{ index . 3 }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The user's secrets that a role reads only when it starts, with commas: (list $ "gateway"). */}}
+{{- define "frontdesk.startSecrets" -}}
+{{- $values := index (index . 0).Values (index . 1) -}}
+{{- $generated := include "frontdesk.name" (list (index . 0) "generated-") -}}
+{{- $names := list -}}
+{{- range concat (include "frontdesk.secretEnv" . | fromYamlArray) ($values.extraEnv | default list) ($values.extraEnvFrom | default list) -}}
+{{- $name := dig "valueFrom" "secretKeyRef" "name" (dig "secretRef" "name" "" .) . -}}
+{{- if not (hasPrefix $generated $name) }}{{ $names = append $names $name }}{{ end -}}
+{{- end -}}
+{{- range include "frontdesk.volumes" . | fromYamlArray -}}
+{{- if has .name (list "redis-tls" "oidc-ca" "s3-ca") }}{{ $names = append $names .secret.secretName }}{{ end -}}
+{{- end -}}
+{{- compact $names | uniq | join "," -}}
+{{- end }}
+
+{{/* Changes with these secrets. Their UIDs keep readers of pods from guessing a password. */}}
+{{- define "frontdesk.secretsChecksum" -}}
+{{- $root := index . 0 -}}
+{{- $contents := list (and (include "frontdesk.usesEngine" (list (index . 1) "postgres")) $root.Values.postgres.url) -}}
+{{- range include "frontdesk.startSecrets" . | splitList "," | compact -}}
+{{- with lookup "v1" "Secret" $root.Release.Namespace . }}{{ $contents = append $contents (list .metadata.uid .data) }}{{ end -}}
+{{- end -}}
+{{- toJson $contents | sha256sum -}}
+{{- end }}
+
+{{/* Annotations of a role's workload. Reloader, if installed, restarts it without an upgrade. */}}
+{{- define "frontdesk.workloadAnnotations" -}}
+{{- $reload := dict "secret.reloader.stakater.com/reload" (include "frontdesk.startSecrets" .) -}}
+{{- mergeOverwrite $reload ((index (index . 0).Values (index . 1)).annotations | default dict) | toYaml -}}
+{{- end }}
