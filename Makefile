@@ -14,7 +14,7 @@ PAGE_SOURCES := $(shell find $(WEB)/src $(WEB)/public $(WEB)/scripts $(CLIENT)/s
 	proto/frontdesk/v1 -name generated -prune -o -type f -print 2>/dev/null) \
 	$(wildcard $(WEB)/*.json $(CLIENT)/*.json $(CLIENT)/*.yaml)
 
-.PHONY: help run build pages deny verify fix test test-all fuzz soak shift attack bad-day bench microbench click-bench rivals rivals-needs clean
+.PHONY: help run build pages deny verify fix test test-all kube-test fuzz soak shift attack bad-day bench microbench click-bench rivals rivals-needs clean
 
 help: ## List the targets.
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /  \1\t/' | expand -t 12
@@ -59,6 +59,10 @@ test: pages ## Run the tests that every change must pass, or some suites: make t
 
 test-all: pages ## Also run the suites that are slow or need root (tests/README.md).
 	tests/run.sh all
+
+kube-test: pages ## Test the chart on a real Kubernetes: make kube-test STEPS="upgrade eviction" KUBE_CONTEXT=kind-kind
+	$(if $(BINARIES)$(KUBE_CONTEXT),,tests/build.sh)
+	tests/kube/run.sh
 
 fuzz: ## Fuzz the decoders, 60 s each: make fuzz SECONDS=60 TARGETS="token voter-request"
 	tests/fuzz/run.sh $(or $(SECONDS),60) $(TARGETS)

@@ -6,7 +6,7 @@ set -uo pipefail
 cd "$(dirname "$0")/.."
 
 usual_suites=(unit server simulation cluster pages chart python browser)
-slow_suites=(seeds faults mail-servers partitions full-disk attacks api recipes examples benchmarks)
+slow_suites=(seeds faults mail-servers partitions full-disk attacks api recipes examples kube benchmarks)
 case "$*" in
   "") suites=("${usual_suites[@]}") ;;
   all) suites=("${usual_suites[@]}" "${slow_suites[@]}") ;;
@@ -78,7 +78,7 @@ run_suite() {
       node_modules/.bin/vitest run --reporter=default --reporter=junit --outputFile="$report" \
         proto/clients/typescript/src services/web/src
       ;;
-    chart | api) "tests/$1/run.sh" --junitxml="$report" ;;
+    chart | api | kube) "tests/$1/run.sh" --junitxml="$report" ;;
     python) tests/python/run.sh --junitxml="$report" -k 'not http_example' ;;
     examples) tests/python/run.sh --junitxml="$report" -k http_example ;;
     browser) browser "$report" "$PWD"/tests/browser/*.test.mjs ;;
