@@ -2,6 +2,7 @@
 
 use crate::is_in_data_folder;
 use frontdesk_client::Transport;
+use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::server::TestServer;
 use serde_json::{Value, json};
 
@@ -110,4 +111,23 @@ async fn password_link_ends_when_its_creator_is_disabled() {
     change_creator(true);
     let request = json!({ "token": link["token"], "password": "a long enough password" });
     assert_eq!(call(&server, "", "UsePasswordLink", request).await.0, 404);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn request_for_a_new_password_is_anonymous_and_keeps_the_invitation() {
+    let server = TestServer::start().await;
+    let (email, auditor) = (server.agent_account(0).email, server.supervisor().await);
+    let token = create_link_token(&server, "invite", &email);
+    // Requests are handled in their order, so the entry of the second follows the first link.
+    for _ in 0..2 {
+        server.stranger().call_json("RequestPasswordReset", json!({ "email": email })).await;
+    }
+    let newest = wait_until("the requests are logged", || async {
+        let filter = json!({ "action": "create_password_link" });
+        let log = auditor.call_json("ListAuditEntries", filter).await;
+        log["entries"].get(2).map(|_| log["entries"][0].to_string())
+    })
+    .await;
+    let status = call(&server, "", "ReadPasswordLink", json!({ "token": token })).await.0;
+    assert_eq!((status, newest.contains("unknown person")), (200, true), "{newest}");
 }

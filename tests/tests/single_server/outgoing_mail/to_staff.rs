@@ -51,9 +51,6 @@ async fn password_links_are_mailed_without_revealing_accounts() {
     for raw_mail in mail.wait_for_mails("agent", 4).await {
         statuses.push(describe_link(&server, &raw_mail).await.0);
     }
-    assert_eq!(describe_link(&server, invitation).await.0, 200, "a stranger ended the invitation");
-    let log = server.run_ctl_json(&["audit", "--action", "create_password_link"]);
-    assert!(log[0].to_string().contains("unknown person"), "{log}");
     statuses.sort_unstable();
     assert_eq!(statuses, [200, 200, 404, 404], "the request over the limit must keep the link");
     assert!(mail.read_mailbox("nobody").is_empty());
