@@ -69,6 +69,9 @@ async fn recover_secrets(settings: &FrontdeskSettings) -> Result<(), RecoverErro
             println!("The webhook {webhook} of the site {site} needs a new secret.");
         }
     }
+    for account in desk.reset_unreadable_second_factors(current_operator()).await? {
+        println!("{} of the site {} needs a new second factor.", account.email, account.site);
+    }
     if !settings.is_cluster() && reset_token_key_copy(&settings.data, &database)? {
         println!("If you restored a backup without its key, also replace the identity secrets.");
     }
@@ -90,6 +93,8 @@ async fn recover_account(
         (None, []) => return Err(DeskError::NotFound("account").into()),
         (None, _) => return Err(RecoverError::SeveralAccounts),
     };
+    desk.reset_second_factor(&site, email, current_operator()).await?;
+    println!("{email} of the site {site} is signed out, and has no second factor now.");
     if resets_password {
         let password = desk.reset_password(&site, email, current_operator()).await?;
         println!("New password: {}", password.reveal());

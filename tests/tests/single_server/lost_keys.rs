@@ -1,10 +1,11 @@
-//! Tests that backups reveal no secret, and that a server survives the loss of its encryption key.
+//! Tests that backups reveal no secret, and that an operator recovers from lost keys.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use frontdesk_client::Transport;
 use frontdesk_tests::process::expect_success;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::webhook_receiver::{WebhookReceiver, add_webhook};
+use serde_json::{Value, json};
 use std::fs;
 use std::time::Duration;
 
@@ -66,4 +67,32 @@ async fn lost_key_spares_conversations_and_can_be_put_back_or_given_up() {
     assert!(test_webhook(&server, "crm").unwrap_err().contains("has no secret"));
     test_webhook(&server, "readable").unwrap();
     assert!(server.run_ctl(&["audit"]).contains("reset_webhook_secrets"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn operator_removes_a_lost_or_unreadable_second_factor() {
+    let options = ServerOptions::default().expect_log_event("encryption.wrong_key");
+    let mut server = options.start_server().await;
+    let (mut agent, administrator) = (server.agent_account(0), server.supervisor_account());
+    for account in [&agent, &administrator] {
+        let caller = server.caller(&server.sign_in(account).await.token);
+        let (method, mut request) =
+            ("SetUpOwnSecondFactor", json!({ "password": account.password }));
+        let offer: Value = caller.call_over_http(method, request.clone()).await.parse_json_body();
+        let app = totp_rs::Totp::from_url(offer["details"]["uri"].as_str().unwrap()).unwrap();
+        request["code"] = app.generate_current().to_string().into();
+        caller.call_json(method, request).await;
+    }
+    let printed =
+        expect_success(server.run_on_data(&["recover", "account", &agent.email, "--password"]));
+    agent.password = printed.split_whitespace().last().map(str::to_owned);
+    server.sign_in(&agent).await;
+
+    let recover_secrets =
+        |server: &TestServer| expect_success(server.run_on_data(&["recover", "secrets"]));
+    assert!(!recover_secrets(&server).contains(&administrator.email));
+    fs::remove_file(server.data_folder().join("encryption-key")).unwrap();
+    server.kill_and_restart().await;
+    assert!(recover_secrets(&server).contains(&administrator.email));
+    assert_eq!(server.run_ctl(&["audit"]).matches("reset_second_factor").count(), 2);
 }
