@@ -16,7 +16,7 @@ SECRETS_BY_ROLE = {
     "gateway": {"FRONTDESK_POSTGRES__URL", "FRONTDESK_REDIS__PASSWORD"},
 }
 #: The variables with secrets of the pods that create accounts.
-LOADTEST_SECRETS = {"FRONTDESK_POSTGRES__URL", "FRONTDESK_ENCRYPTION__SECRET"}
+LOADTEST_SECRETS = {"FRONTDESK_POSTGRES__URL"}
 #: Secrets that the operator creates before the installation.
 EXISTING_SECRETS = {"keys", "pg", "redis", "tls", "web", "frontdesk-postgres", "frontdesk-redis", "frontdesk-db-app"}
 EXISTING_SECRETS |= {"oidc", "corporate-ca", "pg-ca", "redis-tls", "admin", "s3", "s3-ca", "mail"}
