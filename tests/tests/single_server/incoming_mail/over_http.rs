@@ -141,14 +141,18 @@ async fn reference_of_a_chat_that_claims_the_address_leads_to_a_linked_conversat
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn unverified_mails_do_not_use_the_budget_of_a_verified_sender() {
+async fn forged_unverified_and_verified_mails_have_their_own_budgets() {
     let options = ServerOptions::default()
         .with_setting("courier.trust_authentication_results", true)
+        .with_setting("gateway.limits.site_mail_starts_per_day", 2)
         .with_setting("gateway.limits.person_mail_starts_per_day", 1);
     let server = options.start_server().await;
     let poster = MailPoster::new(&server);
     let passed = "Authentication-Results: mx; dmarc=pass header.from=customer.test\n";
+    let failed = "Authentication-Results: mx; dmarc=fail\n";
     for (message_id, headers, outcome) in [
+        ("forged-1@x", failed, "started"),
+        ("forged-2@x", failed, "422"),
         ("1@x", "", "started"),
         ("2@x", "", "422"),
         ("3@x", passed, "started"),

@@ -46,7 +46,7 @@ impl MailReceiver {
         personal: &PersonalMail<'_>,
         conversation: ConversationId,
     ) -> Result<StoredMailFiles, ApiError> {
-        let site = personal.site;
+        let (site, budgets) = (personal.site, self.choose_budgets(personal.mail));
         let requester = Requester::of_mail(site.id.clone())
             .with_person(personal.sender.visitor.as_uuid())
             .with_conversation(conversation);
@@ -55,7 +55,7 @@ impl MailReceiver {
             // The bytes are counted once they are stored, so a failing store uses up no budget.
             let is_accepted = file.content.len() <= self.context.settings.attachment_max_bytes
                 && site.privacy.accepts_file_name(&file.name)
-                && self.budgets.spend_budget(Resource::UploadBytes, &requester, 0).is_ok();
+                && budgets.spend_budget(Resource::UploadBytes, &requester, 0).is_ok();
             if !is_accepted {
                 stored.has_refused_files = true;
                 continue;
@@ -63,7 +63,7 @@ impl MailReceiver {
             match self.store_mail_file(&site.id, conversation, file).await {
                 Ok(record) => {
                     let bytes = record.size_bytes.into();
-                    self.budgets.spend_budget_afterwards(Resource::UploadBytes, &requester, bytes);
+                    budgets.spend_budget_afterwards(Resource::UploadBytes, &requester, bytes);
                     stored.records.push(record);
                 }
                 Err(error) if error.is_retryable() && personal.file_need == FileNeed::Required => {

@@ -34,7 +34,8 @@ const MAX_PARSING_THREADS: usize = 2;
 
 pub(super) struct MailReceiver {
     pub(super) context: CourierContext,
-    pub(super) budgets: MailBudgets,
+    ordinary_budgets: MailBudgets,
+    forged_mail_budgets: MailBudgets,
     mail_key: OnceCell<MailKey>,
     parsing_places: Arc<Semaphore>,
 }
@@ -69,9 +70,19 @@ impl MailReceiver {
     pub(super) fn new(context: &CourierContext) -> Self {
         Self {
             context: context.clone(),
-            budgets: MailBudgets::new(&context.settings.limits),
+            ordinary_budgets: MailBudgets::new(&context.settings.limits),
+            forged_mail_budgets: MailBudgets::new(&context.settings.limits),
             mail_key: OnceCell::new(),
             parsing_places: Arc::new(Semaphore::new(MAX_PARSING_THREADS)),
+        }
+    }
+
+    /// Mails that failed their check share no budget with others, not even that of the site.
+    pub(super) fn choose_budgets(&self, mail: &ParsedMail) -> &MailBudgets {
+        let domain = mail.from.as_ref().map_or("", MailAddress::domain);
+        match check_sender(&mail.headers, domain, false) {
+            SenderCheck::Failed => &self.forged_mail_budgets,
+            SenderCheck::Verified | SenderCheck::Unverified => &self.ordinary_budgets,
         }
     }
 
@@ -243,12 +254,13 @@ impl MailReceiver {
             _ => sender_visitor_id(&site.id, from, SenderCheck::Failed),
         };
         let requester = Requester::of_mail(site.id.clone()).with_person(spender.as_uuid());
+        let budgets = self.choose_budgets(mail);
         let spent = match thread {
             Some(thread) => {
                 let requester = requester.with_conversation(thread.summary.id);
-                self.budgets.spend_budget(Resource::MailReplies, &requester, 1)
+                budgets.spend_budget(Resource::MailReplies, &requester, 1)
             }
-            None => self.budgets.spend_budget(Resource::DailyMailStarts, &requester, 1),
+            None => budgets.spend_budget(Resource::DailyMailStarts, &requester, 1),
         };
         let Err(exceeded) = spent else { return Ok(None) };
         if exceeded.limit.scope == LimitScope::Site {
@@ -290,7 +302,8 @@ impl MailReceiver {
     ) -> Result<(), ApiError> {
         let Some(thread) = thread else { return Ok(()) };
         let requester = Requester::of_mail(thread.site.clone()).with_conversation(thread.id);
-        if self.budgets.spend_budget(Resource::MailRefusalNotices, &requester, 1).is_err() {
+        let budgets = self.choose_budgets(mail);
+        if budgets.spend_budget(Resource::MailRefusalNotices, &requester, 1).is_err() {
             return Ok(());
         }
         // A sender's words must not be stored in the conversation of another person.
