@@ -46,6 +46,9 @@ impl DeskStore {
         confirm_if_unanswered(added, is_stored).await
     }
 
+    /// A second change to `Sending` gives `Sent`: two messages name the file, and the refusal of one
+    /// must not leave it to the sweep.
+    ///
     /// # Errors
     /// `Missing` unless the record is in `previous_state`, or already in the new state.
     pub(crate) async fn advance_attachment_record(
@@ -54,7 +57,8 @@ impl DeskStore {
         previous_state: AttachmentState,
     ) -> StoreResult<()> {
         let update = sql!(
-            "UPDATE attachments SET name = $3, media_type = $4, size = $5, created_at = $6, state = $7
+            "UPDATE attachments SET name = $3, media_type = $4, size = $5, created_at = $6,
+                state = CASE WHEN state = $7 AND state = 'sending' THEN 'sent' ELSE $7 END
             WHERE id = $1 AND site = $2 AND state IN ($7, $8)",
             record.id,
             record.site,

@@ -16,6 +16,7 @@ frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
     attachment_records_are_listed_and_removed,
     attachment_record_advances_only_from_expected_state,
     attachment_lists_depend_on_state,
+    refusal_leaves_a_file_to_the_sweep_unless_two_messages_name_it,
 );
 
 fn sample_attachment_record(site: &str, n: u128) -> AttachmentRecord {
@@ -140,6 +141,18 @@ async fn attachment_record_advances_only_from_expected_state(desk: &mut TestStor
     assert_eq!(desk.advance_attachment_record(in_state(Discarded), Uploaded).await, missing);
     let found = desk.find_attachment_record(&pending.site, pending.id).await;
     assert_eq!(found, Ok(Some(in_state(Sent))));
+}
+
+async fn refusal_leaves_a_file_to_the_sweep_unless_two_messages_name_it(desk: &mut TestStore) {
+    add_sites(desk, &["one"]).await;
+    let in_state = |state| AttachmentRecord { state, ..sample_attachment_record("one", 1) };
+    desk.add_attachment_record(in_state(Uploaded)).await.unwrap();
+    for (messages, expected) in [(1, Ok(())), (2, Err(DeskStoreError::Missing("attachment")))] {
+        for _ in 0..messages {
+            desk.advance_attachment_record(in_state(Sending), Uploaded).await.unwrap();
+        }
+        assert_eq!(desk.advance_attachment_record(in_state(Uploaded), Sending).await, expected);
+    }
 }
 
 /// Pending uploads are not among the files of a conversation, and sent files are not unsent.

@@ -1,5 +1,6 @@
 //! Records whether a message names a file. The sweep must never remove a file of a stored message,
-//! so a file is marked before its message is submitted, and unmarked only after a refusal.
+//! so a file is marked before its message is submitted, and unmarked only after a refusal. The desk
+//! turns the mark of a second message into `Sent`, which no refusal undoes.
 
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::live::connection::ConnectedClient;
@@ -27,8 +28,7 @@ impl MessageFiles {
                 .await?
                 .filter(|record| record.conversation == conversation && record.state.is_available())
                 .ok_or_else(|| ApiError::NotFound(format!("attachment {id}")))?;
-            self.0.push(record.clone());
-            if record.state == Uploaded {
+            if record.state != Sent {
                 match change_file_state(client, &record, Uploaded, Sending).await {
                     // Another message with this file may have been stored meanwhile.
                     Err(ApiError::NotFound(_)) => {
@@ -37,6 +37,8 @@ impl MessageFiles {
                     result => result?,
                 }
             }
+            // Only now, or a failure would remove the mark of another message.
+            self.0.push(record);
         }
         let to_attachment = |record: &AttachmentRecord| Attachment {
             id: record.id,

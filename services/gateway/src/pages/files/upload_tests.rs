@@ -186,4 +186,15 @@ async fn refused_message_leaves_only_unsent_files_to_the_sweep() {
         client.send_and_wait(client_frame::Request::Send(message)).await;
         assert_eq!(stored_files(&fixture).0, [expected], "message {client_msg_id:?}");
     }
+
+    // A message must not rely on the mark of another, whose refusal would remove it.
+    fixture.desk.attachments.lock().values_mut().for_each(|r| r.state = AttachmentState::Sending);
+    fixture.calls.inject("advance_attachment_record", Fault::Unavailable);
+    let second = client_frame::Request::Send(v1::SendMessage {
+        conversation_id: visitor.conversation.to_string(),
+        client_msg_id: "e".into(),
+        attachment_ids: vec![file],
+        ..Default::default()
+    });
+    assert_eq!(client.refusal_of(second).await, v1::ErrorCode::Unavailable);
 }
