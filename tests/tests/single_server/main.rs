@@ -55,6 +55,10 @@ use frontdesk_proto::v1::{AgentState, OfferRemovedPush, QueuePosition, QueuedRea
 use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::TestConnection;
 
+/// 69 bytes in Base64.
+const PIXEL_PNG: &str =
+    "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAIAAACQd1PeAAAADElEQVR4nGP4v5QBAARLAaU/Dnq2AAAAAElFTkSuQmCC";
+
 /// Waits until the conversation has this position in its queue.
 async fn wait_for_queue_position(
     connection: &mut TestConnection,

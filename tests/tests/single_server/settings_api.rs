@@ -48,7 +48,8 @@ async fn widget_gets_its_look_and_its_page_is_seen() {
     let server = TestServer::start().await;
     let (page, http) = (server.supervisor().await, server.http_client());
     let logo =
-        page.call_json("UploadImage", json!({ "content": "iVBORw0KGgo=" })).await["imageId"].take();
+        page.call_json("UploadImage", json!({ "content": crate::PIXEL_PNG })).await["imageId"]
+            .take();
     let widget =
         json!({ "color": "#7A1FA2", "logo": logo, "texts": { "de": { "chatTitle": "Hallo" } } });
     page.call_json(
@@ -72,7 +73,7 @@ async fn widget_gets_its_look_and_its_page_is_seen() {
     assert_eq!(http.get("/v1/widget/pk_unknown").await.status, 404);
     let image =
         http.get(&format!("/v1/images/{}", logo.as_str().expect("no id"))).await.expect_ok();
-    assert_eq!((image.header("content-type"), image.body.len()), ("image/png", 8));
+    assert_eq!((image.header("content-type"), image.body.len()), ("image/png", 69));
 
     let seen_origin =
         async || page.call_json("GetSetupStatus", json!({})).await["seenOrigins"][0].take();

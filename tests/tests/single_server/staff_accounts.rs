@@ -86,7 +86,7 @@ async fn agent_changes_name_and_picture() {
     };
     let change = async |body| call(&server, &signed_in.token, "ChangeOwnProfile", body).await.0;
     assert_eq!(change(json!({ "name": "Kim", "picture": "PHN2Zy8+" })).await, 400, "an SVG");
-    assert_eq!(change(json!({ "name": "Kim", "picture": "iVBORw==" })).await, 200);
+    assert_eq!(change(json!({ "name": "Kim", "picture": crate::PIXEL_PNG })).await, 200);
     assert_eq!(change(json!({ "name": "Kim Novak" })).await, 200);
     assert!(server.run_ctl(&["config", "get"]).contains("Kim Novak"));
     assert_eq!(load_picture(&signed_in.site).await, (200, "image/png".into()));

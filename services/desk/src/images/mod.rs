@@ -1,14 +1,16 @@
 //! Stores the public images of a site, and removes those that its document no longer names.
 
 pub(crate) mod api;
+mod cleaning;
 mod store;
 #[cfg(test)]
 mod store_tests;
 
 use crate::error::DeskError;
 use crate::service::DeskService;
+use cleaning::clean_image;
 use frontdesk_core::ids::{AgentId, SiteId};
-use frontdesk_core::site::images::{ImageId, ImageKey, MAX_IMAGE_BYTES, image_media_type};
+use frontdesk_core::site::images::{ImageId, ImageKey};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{Clock as _, SystemClock};
 use sha2::{Digest as _, Sha256};
@@ -23,7 +25,7 @@ impl DeskService {
         site: &SiteId,
         content: Vec<u8>,
     ) -> Result<ImageId, DeskError> {
-        check_image(&content)?;
+        let content = clean_image(content)?;
         let hash = Sha256::digest(&content);
         let id = ImageId(hash.iter().take(16).fold(0, |id, byte| id << 8 | u128::from(*byte)));
         let stored = self.store.find_site(site).await?.ok_or(DeskError::NotFound("site"))?;
@@ -44,7 +46,7 @@ impl DeskService {
         self.store.find_account(site, agent).await?.ok_or(DeskError::NotFound("account"))?;
         let key = ImageKey::AgentPicture(agent);
         let Some(content) = content else { return Ok(self.store.remove_image(site, key).await?) };
-        check_image(&content)?;
+        let content = clean_image(content)?;
         Ok(self.store.put_image(site, key, content, SystemClock.now()).await?)
     }
 
@@ -69,25 +71,19 @@ impl DeskService {
     }
 }
 
-fn check_image(content: &[u8]) -> Result<(), DeskError> {
-    if content.len() > MAX_IMAGE_BYTES {
-        let reason = format!("the image is larger than {} KiB", MAX_IMAGE_BYTES / 1024);
-        return Err(DeskError::Invalid(reason));
-    }
-    match image_media_type(content) {
-        Some(_) => Ok(()),
-        None => Err(DeskError::Invalid("the image must be a PNG, JPEG or WebP file".into())),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::configuration::tests::apply_document;
     use crate::tests::{demo_site_id, start_demo_desk, start_desk};
+    use frontdesk_core::site::images::MAX_IMAGE_BYTES;
+    use img_parts::png::PngChunk;
 
-    fn png(last_byte: u8) -> Vec<u8> {
-        vec![0x89, b'P', b'N', b'G', last_byte]
+    /// The header of a square image.
+    fn png(side: u32) -> Vec<u8> {
+        let header = [&side.to_be_bytes()[..], &side.to_be_bytes(), &[1, 0, 0, 0, 0]].concat();
+        let chunk = PngChunk::new(*b"IHDR", header.into()).encoder().bytes();
+        [b"\x89PNG\r\n\x1a\n", &chunk[..]].concat()
     }
 
     #[tokio::test]
@@ -96,12 +92,12 @@ mod tests {
         let desk = start_desk(temp.path()).await;
         let agent = desk.ensure_dev_site().await.unwrap().accounts[0].account.id;
         let site = demo_site_id();
-        for content in [b"<svg/>".to_vec(), Vec::new(), [png(0), vec![0; MAX_IMAGE_BYTES]].concat()]
-        {
+        let long = [&include_bytes!("samples/photo.png")[..], &vec![0; MAX_IMAGE_BYTES]].concat();
+        for content in [b"<svg/>".to_vec(), Vec::new(), long, png(4_097)] {
             assert!(desk.store_uploaded_image(&site, content.clone()).await.is_err());
             assert!(desk.store_agent_picture(&site, agent, Some(content)).await.is_err());
         }
-        for content in [Some(png(1)), None] {
+        for content in [Some(png(4_096)), None] {
             desk.store_agent_picture(&site, agent, content.clone()).await.unwrap();
             assert_eq!(desk.store.find_image(ImageKey::AgentPicture(agent)).await, Ok(content));
         }
@@ -111,7 +107,7 @@ mod tests {
     async fn sweep_keeps_the_logo_and_the_latest_uploads() {
         let (desk, _temp) = start_demo_desk().await;
         let site = demo_site_id();
-        let logo = desk.store_uploaded_image(&site, png(0)).await.unwrap();
+        let logo = desk.store_uploaded_image(&site, png(100)).await.unwrap();
         let text = format!("queues: [{{ name: a }}]\nwidget: {{ logo: '{logo}' }}");
         assert_eq!(apply_document(&desk, &text, false).await.problems, []);
         for n in 1..40 {
@@ -122,6 +118,6 @@ mod tests {
         let later = SystemClock.now() + UNUSED_IMAGE_LIFETIME + Millis::from_mins(1);
         desk.sweep_unused_images(&site, &[logo], later).await.unwrap();
         assert_eq!(count().await, 1);
-        assert_eq!(desk.store.find_image(ImageKey::Uploaded(logo)).await, Ok(Some(png(0))));
+        assert_eq!(desk.store.find_image(ImageKey::Uploaded(logo)).await, Ok(Some(png(100))));
     }
 }

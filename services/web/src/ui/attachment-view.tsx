@@ -9,6 +9,8 @@ import { saveBlob } from "./save-blob";
 
 /** Only these types are shown as pictures. All others are downloaded. */
 const PICTURE_TYPES = new Set(["image/png", "image/jpeg", "image/gif", "image/webp"]);
+/** A small file can claim gigabytes of pixels. These take 256 MB, and fit the photo of a phone. */
+const MAX_SHOWN_PIXELS = 64_000_000;
 
 function isPictureAttachment(attachment: Attachment): boolean {
   return PICTURE_TYPES.has(attachment.mediaType ?? "");
@@ -76,7 +78,10 @@ function AttachmentPicture({ id, name, downloadFile, onClick }: AttachmentPictur
       .then((blob) => {
         if (unmounted) return;
         objectUrl = URL.createObjectURL(blob);
-        setUrl(objectUrl);
+        // A browser decodes no pixels of a picture that is not on the page.
+        const probe = new Image();
+        probe.onload = () => probe.width * probe.height <= MAX_SHOWN_PIXELS && setUrl(objectUrl);
+        probe.src = objectUrl;
       })
       // The button below remains and shows the error when it is pressed.
       .catch(() => {});
