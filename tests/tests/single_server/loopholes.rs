@@ -4,8 +4,8 @@ use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{
-    AddNote, AgentStatus, Cursor, ErrorCode, ListConversations, ProvideContact, ReopenConversation,
-    StartConversation, Subscribe, Typing,
+    AddNote, AgentStatus, Cursor, ErrorCode, ListConversations, ProvideContact, RefreshToken,
+    ReopenConversation, StartConversation, Subscribe, Typing,
 };
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::server::TestServer;
@@ -46,7 +46,7 @@ async fn contact_details_do_not_open_a_sixth_chat() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn anonymous_visitor_cannot_reopen_on_a_site_for_customers() {
+async fn anonymous_visitor_cannot_reopen_or_refresh_on_a_site_for_customers() {
     let server = TestServer::start().await;
     server.replace_document(QUEUES);
     let mut visitor = server.connect_visitor(TRANSPORT).await;
@@ -61,6 +61,7 @@ async fn anonymous_visitor_cannot_reopen_on_a_site_for_customers() {
     assert_eq!(visitor.request_refusal(contact_details(&id)).await, ErrorCode::PermissionDenied);
     let reopen = ReopenConversation { conversation_id: id };
     assert_eq!(visitor.request_refusal(reopen).await, ErrorCode::PermissionDenied);
+    assert_eq!(visitor.request_refusal(RefreshToken::default()).await, ErrorCode::PermissionDenied);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -6,6 +6,7 @@ use crate::admission::peer_address::PeerAddress;
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::IdentityState;
 use crate::identity::api_keys::{is_api_key_revoked, verify_api_key};
+use crate::identity::conversation_links::check_link_not_ended;
 use crate::identity::customers::{check_anonymous_visitors_allowed, issue_customer_token};
 use crate::identity::page_origins::{CallingPage, check_page_origin};
 use crate::identity::proof_of_work::verify_proof;
@@ -175,6 +176,7 @@ pub(crate) async fn check_not_revoked(
     shared: &IdentityState,
     VerifiedToken { principal, generation, basis, .. }: &VerifiedToken,
 ) -> Result<Principal, ApiError> {
+    check_link_not_ended(shared, basis).await?;
     let Some(agent) = principal.agent_id() else { return Ok(principal.clone()) };
     let account = shared
         .deps

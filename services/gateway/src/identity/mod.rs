@@ -4,6 +4,7 @@ pub(crate) mod api_keys;
 pub(crate) mod audit;
 pub(crate) mod auth;
 pub(crate) mod browser_tokens;
+pub(crate) mod conversation_links;
 pub(crate) mod customers;
 pub(crate) mod http_callers;
 pub(crate) mod identity_secrets;

@@ -25,8 +25,11 @@ pub(crate) enum SessionBasis {
         id: ApiKeyId,
         scopes: BTreeSet<ApiKeyScope>,
     },
-    /// The link in a mail. The token is for this conversation only.
-    ConversationLink(ConversationId),
+    /// The link in a mail. The token is for this conversation only, while it has that address.
+    ConversationLink {
+        conversation: ConversationId,
+        address_hash: [u8; 8],
+    },
 }
 
 impl SessionBasis {
@@ -41,24 +44,26 @@ impl SessionBasis {
     pub(crate) fn customer(&self) -> Option<&Arc<Customer>> {
         match self {
             Self::Customer(customer) => Some(customer),
-            Self::Ordinary | Self::SignIn(_) | Self::ApiKey { .. } | Self::ConversationLink(_) => {
-                None
-            }
+            Self::Ordinary
+            | Self::SignIn(_)
+            | Self::ApiKey { .. }
+            | Self::ConversationLink { .. } => None,
         }
     }
 
     pub(crate) fn api_key_id(&self) -> Option<ApiKeyId> {
         match self {
             Self::ApiKey { id, .. } => Some(*id),
-            Self::Ordinary | Self::SignIn(_) | Self::Customer(_) | Self::ConversationLink(_) => {
-                None
-            }
+            Self::Ordinary
+            | Self::SignIn(_)
+            | Self::Customer(_)
+            | Self::ConversationLink { .. } => None,
         }
     }
 
     pub(crate) fn conversation_scope(&self) -> ConversationScope {
         match self {
-            Self::ConversationLink(conversation) => ConversationScope::Only(*conversation),
+            Self::ConversationLink { conversation, .. } => ConversationScope::Only(*conversation),
             Self::Ordinary | Self::SignIn(_) | Self::Customer(_) | Self::ApiKey { .. } => {
                 ConversationScope::Any
             }
@@ -67,7 +72,7 @@ impl SessionBasis {
 
     /// Whether the gateway may extend the token without seeing its credential again.
     pub(crate) fn is_extendable(&self) -> bool {
-        !matches!(self, Self::Customer(_) | Self::ConversationLink(_))
+        !matches!(self, Self::Customer(_) | Self::ConversationLink { .. })
     }
 
     /// Callers without an API key pass.

@@ -6,7 +6,7 @@ use crate::staff_accounts::call;
 use frontdesk_client::{Transport, upload_attachment};
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::{
-    Answer, Cursor, ErrorCode, GetHistory, IssueVisitorTokenRequest, ListConversations,
+    Answer, Cursor, ErrorCode, GetHistory, Hello, IssueVisitorTokenRequest, ListConversations,
     ProvideContact, RefreshToken, ReopenConversation, RunMacro, SendMessage, StartConversation,
     Subscribe, Token,
 };
@@ -68,6 +68,12 @@ async fn link_opens_only_its_conversation_and_ends_with_an_erasure() {
     visitor.request_or_panic(ReopenConversation { conversation_id: id.clone() }).await;
     visitor.request_or_panic(contact(&id, "bob@customer.test")).await;
     assert_eq!(open_link(&server, secret).await.0, 404, "the address has changed");
+    let transcript = format!("/v1/conversations/{id}/transcript");
+    assert_eq!(server.http_client().get_with_token(token, &transcript).await.status, 401);
+    let hello = Request::Hello(Hello { token: token.into(), ..Hello::default() });
+    let answer = server.connect_without_hello(WEB_SOCKET).await.request_reply(hello).await;
+    assert_eq!(answer.expect_err("the old link connects").code(), ErrorCode::Unauthenticated);
+    assert_eq!(portal.wait_for_close().await, 4200);
     agent.wait_for_offer_and_accept(&id).await;
     agent.send_message(&id, "It arrives today.").await;
     let received = ReadMail::parse(&mail.wait_for_mails("bob", 1).await[0]);

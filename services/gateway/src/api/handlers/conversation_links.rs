@@ -5,7 +5,7 @@ use super::Handlers;
 use crate::api::calls::PublicCall;
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::auth::issue_token_with_lifetime;
-use crate::identity::session_basis::SessionBasis;
+use crate::identity::conversation_links::current_link_basis;
 use crate::identity::tokens::TokenContent;
 use frontdesk_core::limits::Resource;
 use frontdesk_core::principal::{Principal, UserRole};
@@ -31,9 +31,10 @@ async fn open_conversation_link(
     let site = call.deps.find_site(&link.site).await?;
     let asked = call.deps.sessions.read_conversation_summary(link.conversation, None);
     let summary = with_deadline(CALL_DEADLINE, "sessions", asked).await?;
-    let is_valid = !summary.erased
-        && summary.mail_address.is_some_and(|address| is_link_for_address(secret, &address));
-    let site = site.filter(|_| is_valid).ok_or_else(|| ApiError::NotFound("link".into()))?;
+    let basis = current_link_basis(&summary);
+    let is_valid = summary.mail_address.is_some_and(|to| is_link_for_address(secret, &to));
+    let found = site.zip(basis).filter(|_| is_valid);
+    let (site, basis) = found.ok_or_else(|| ApiError::NotFound("link".into()))?;
     let principal = Principal {
         site: link.site,
         role: UserRole::Visitor,
@@ -41,7 +42,6 @@ async fn open_conversation_link(
         name: summary.visitor.name,
         is_bot: false,
     };
-    let basis = SessionBasis::ConversationLink(link.conversation);
     let content = TokenContent { principal: &principal, basis: &basis, generation: 0 };
     Ok(v1::OpenConversationLinkResponse {
         token: Some(issue_token_with_lifetime(&call, content, now, LINK_TOKEN_LIFETIME)?),

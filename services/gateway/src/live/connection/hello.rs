@@ -7,6 +7,7 @@ use super::{ConnectionOrigin, HttpMode, agent_poll};
 use crate::admission::limiter::LimitPermit;
 use crate::identity::api_keys::is_api_key_revoked;
 use crate::identity::auth;
+use crate::identity::conversation_links::check_link_not_ended;
 use crate::identity::page_origins::{CallingPage, check_page_origin};
 use crate::identity::session_basis::ConnectionCredentials;
 use crate::identity::session_basis::SessionBasis;
@@ -18,6 +19,7 @@ use crate::live::delivery::following;
 use crate::live::delivery::registry::ReaderConnection;
 use crate::live::frames::codec::{self, build_push_frame};
 use crate::live::frames::outbox::{FrameDurability, Outbox};
+use crate::live::open_connections::revoked_sessions::close_when_link_ends;
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary, MAX_TEXT_BYTES};
 use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_core::ids::{ConnectionId, ConversationId};
@@ -95,6 +97,10 @@ pub(super) async fn open_connection(
     let profile =
         check_account_and_load_profile(&shared, &mut principal, generation, &basis).await?;
     check_api_key(&shared, &principal, &basis).await?;
+    check_link_not_ended(&shared, &basis).await.map_err(|error| match error {
+        ApiError::Unauthenticated(_) => (CloseCode::TokenRefused, error),
+        _ => overloaded_hello_error(error),
+    })?;
     let person = admit_person(&shared, &peer.signed_in_requester(&principal), &hello, &origin)
         .map_err(|refusal| (refusal_close_code(&refusal), refusal.into()))?;
     let token_expires_at = token_expiry_instant(expires_at, shared.now());
@@ -103,6 +109,7 @@ pub(super) async fn open_connection(
         ConnectionCredentials::new(&principal, generation, kid, &basis),
         &shared.token_issuer,
     );
+    close_when_link_ends(&shared, &basis, &outbox);
     let reader = Arc::new(ReaderConnection::new(connection, principal, outbox));
     // Presence must not know a short request, so its client gets no profile.
     let (profile, short_lived_profile) =

@@ -310,6 +310,7 @@ impl<C: ClientTransport> ClientConnection<C> {
             OrderedRequestResult::AnswerPending(future) => {
                 self.running_requests.add_request(future)
             }
+            OrderedRequestResult::RefreshChecked(id, token) => self.answer_refresh(id, token),
             OrderedRequestResult::HelloAccepted(opened) => self.complete_hello(opened),
             OrderedRequestResult::HelloRefused(HelloRefusal { id, code, error }) => {
                 self.send_error(id, &error, None);

@@ -2,11 +2,13 @@
 
 use super::hello::{self, AuthenticatedConnection, HelloRefusal};
 use super::{ClientConnection, ConnectionEnd, ConnectionStage};
+use crate::identity::customers::check_anonymous_visitors_allowed;
 use crate::identity::session_basis::{ConnectionCredentials, SessionBasis};
 use crate::identity::token_lifetimes::{TokenTimes, renewed_token_lifetime};
 use crate::identity::tokens::TokenContent;
 use crate::live::requests::{self, RequestExecution};
 use crate::live::transports::ClientTransport;
+use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_proto::convert::timestamp_to_proto;
@@ -34,6 +36,8 @@ pub(super) enum OrderedRequestResult {
     AnswerPending(BoxFuture<'static, RequestReply>),
     HelloAccepted(Box<AuthenticatedConnection>),
     HelloRefused(HelloRefusal),
+    /// The id of a `RefreshToken`, and its token unless the site refuses the client.
+    RefreshChecked(u32, Result<String, ApiError>),
 }
 
 /// The conversation that the error of this request names. An error with the id 0 and a conversation
@@ -114,14 +118,7 @@ impl<C: ClientTransport> ClientConnection<C> {
             Some(Request::Hello(_)) => {
                 ApiError::InvalidArgument("Hello may be sent only once".into())
             }
-            Some(Request::RefreshToken(refresh)) => match self.refresh_token(&refresh.token) {
-                Ok(frame) => {
-                    let answer = Ok(Some(frame));
-                    let (conversation, is_traced) = (None, false);
-                    return self.send_reply(RequestReply { id, answer, conversation, is_traced });
-                }
-                Err(error) => error,
-            },
+            Some(Request::RefreshToken(refresh)) => return self.start_refresh(id, refresh.token),
             Some(Request::Send(send))
                 if send.attachment_ids.is_empty() && send.answer.is_none() =>
             {
@@ -211,6 +208,25 @@ impl<C: ClientTransport> ClientConnection<C> {
                 }));
             }
         }
+    }
+
+    /// The site may have stopped allowing anonymous visitors since their Hello.
+    fn start_refresh(&mut self, id: u32, token: String) {
+        let ConnectionStage::Open(open) = &self.stage else { return };
+        let client = open.client.clone();
+        if client.principal().role != UserRole::Visitor || !client.basis.is_ordinary() {
+            return self.answer_refresh(id, Ok(token));
+        }
+        self.ordered_request = Some(Box::pin(async move {
+            let site = client.shared.deps.load_site(&client.principal().site).await;
+            let checked = site.and_then(|site| check_anonymous_visitors_allowed(&site));
+            OrderedRequestResult::RefreshChecked(id, checked.map(|()| token))
+        }));
+    }
+
+    pub(super) fn answer_refresh(&mut self, id: u32, token: Result<String, ApiError>) {
+        let answer = token.and_then(|token| self.refresh_token(&token)).map(Some);
+        self.send_reply(RequestReply { id, answer, conversation: None, is_traced: false });
     }
 
     /// Continues with a new token of the same person.

@@ -2,8 +2,14 @@
 //! `desk` every few seconds, once for each site, however many connections it has.
 
 use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::identity::conversation_links::check_link_not_ended;
+use crate::identity::session_basis::SessionBasis;
 use crate::live::LiveState;
+use crate::live::frames::outbox::Outbox;
 use frontdesk_core::ids::SiteId;
+use frontdesk_proto::client_errors::CloseCode;
+use frontdesk_rpc::ApiError;
+use frontdesk_telemetry::tasks::spawn_tracked;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::sleep;
@@ -66,10 +72,27 @@ async fn close_revoked_keys(shared: &LiveState, site: &SiteId) {
     }
 }
 
+/// The connection of a mail's link asks `sessions` instead, in a task that ends soon after it.
+pub(crate) fn close_when_link_ends(
+    live: &Arc<LiveState>,
+    basis: &SessionBasis,
+    outbox: &Arc<Outbox>,
+) {
+    let SessionBasis::ConversationLink { .. } = basis else { return };
+    let (shared, basis, outbox) = (live.clone(), basis.clone(), Arc::downgrade(outbox));
+    spawn_tracked(&live.tasks, "gateway.link_check", async move {
+        while shared.stopping.run_until_cancelled(sleep(CHECK_INTERVAL)).await.is_some() {
+            let Some(outbox) = outbox.upgrade() else { return };
+            if let Err(ApiError::Unauthenticated(_)) = check_link_not_ended(&shared, &basis).await {
+                return outbox.request_close(CloseCode::TokenRefused);
+            }
+        }
+    });
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::identity::session_basis::SessionBasis;
     use crate::identity::tokens::TokenContent;
     use crate::testing::{GatewayFixture, test_token_key};
     use crate::testing::{hmac_key, request_transcript_status};

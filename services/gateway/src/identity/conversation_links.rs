@@ -1,0 +1,30 @@
+//! Ties the token of a mail's link to the address to which the mail went.
+
+use super::IdentityState;
+use super::session_basis::SessionBasis;
+use crate::deps::{CALL_DEADLINE, with_deadline};
+use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_rpc::ApiError;
+use ring::digest::{SHA256, digest};
+
+/// The basis of a token for the conversation's present address. `None` if no link may open it.
+pub(crate) fn current_link_basis(summary: &ConversationSummary) -> Option<SessionBasis> {
+    let address = summary.mail_address.as_ref().filter(|_| !summary.erased)?;
+    let hash = digest(&SHA256, format!("{} {}", summary.id, address.to_lowercase()).as_bytes());
+    let address_hash = *hash.as_ref().first_chunk()?;
+    Some(SessionBasis::ConversationLink { conversation: summary.id, address_hash })
+}
+
+/// Tokens that rest on no link pass without a call.
+pub(crate) async fn check_link_not_ended(
+    shared: &IdentityState,
+    basis: &SessionBasis,
+) -> Result<(), ApiError> {
+    let SessionBasis::ConversationLink { conversation, .. } = basis else { return Ok(()) };
+    let call = shared.deps.sessions.read_conversation_summary(*conversation, None);
+    match with_deadline(CALL_DEADLINE, "sessions", call).await {
+        Ok(summary) if current_link_basis(&summary).as_ref() == Some(basis) => Ok(()),
+        Err(error) if error.is_retryable() => Err(error),
+        _ => Err(ApiError::Unauthenticated("the link is no longer valid".into())),
+    }
+}
