@@ -86,7 +86,8 @@ fn repeat_frame(frame: &[u8]) -> Vec<u8> {
 
 /// A WebSocket frame with a 16-bit length and a mask of zeros.
 fn text_frame(batch: &serde_json::Value) -> Vec<u8> {
-    let text = batch.to_string();
+    // Such a length must be at least 126.
+    let text = format!("{:126}", batch.to_string());
     [&[0x81, 0xfe][..], &(text.len() as u16).to_be_bytes(), &[0; 4], text.as_bytes()].concat()
 }
 

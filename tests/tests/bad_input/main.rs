@@ -15,6 +15,7 @@ mod permissions;
 mod raw_websocket;
 mod seeded_fuzzing;
 mod slow_clients;
+mod websocket_conformance;
 mod websocket_handshake;
 
 use frontdesk_proto::v1::client_frame::Request;

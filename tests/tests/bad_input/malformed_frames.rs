@@ -1,6 +1,5 @@
 //! Tests invalid bytes, batches without valid requests, and requests of a later version.
 
-use crate::raw_websocket::{BINARY_OPCODE, RawWebSocket, TEXT_OPCODE};
 use crate::{expect_invalid, wait_for_error_push};
 use bytes::{Buf as _, Bytes};
 use frontdesk_client::Transport;
@@ -97,47 +96,6 @@ async fn malformed_grpc_messages_are_refused() {
             (ErrorCode::InvalidArgument, PROTOCOL_ERROR_CLOSE_CODE)
         );
     }
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn wrong_message_type_and_invalid_utf8_are_refused() {
-    let server = TestServer::start().await;
-    let token = server.request_visitor_token().await.token;
-    let mut socket = RawWebSocket::connect_and_send_protobuf_hello(&server, &token).await;
-    socket.send_message(TEXT_OPCODE, b"{}").await.expect("the server does not accept data");
-    assert_eq!(socket.wait_for_close_code().await, Some(4202));
-    let mut socket = RawWebSocket::connect_and_send_hello(&server, &token).await;
-    let invalid = b"{\"frames\":[{\"id\":1,\"send\":{\"text\":\"\xff\xfe\"}}]}";
-    socket.send_message(TEXT_OPCODE, invalid).await.expect("the server does not accept data");
-    assert_eq!(socket.wait_for_close_code().await, Some(4202));
-    let mut socket = RawWebSocket::connect_and_send_hello(&server, &token).await;
-    socket.send_message(BINARY_OPCODE, b"{}").await.expect("the server does not accept data");
-    assert_eq!(socket.wait_for_close_code().await, Some(4202));
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn invalid_websocket_frames_are_refused() {
-    let server = TestServer::start().await;
-    let token = server.request_visitor_token().await.token;
-    let invalid_frames: [&[u8]; 4] = [
-        // Not masked.
-        b"\x81\x02{}",
-        // A reserved bit.
-        b"\xc1\x80\x00\x00\x00\x00",
-        // An opcode that does not exist.
-        b"\x83\x80\x00\x00\x00\x00",
-        // A continuation of nothing.
-        b"\x80\x80\x00\x00\x00\x00",
-    ];
-    for bytes in invalid_frames {
-        let mut socket = RawWebSocket::connect_and_send_hello(&server, &token).await;
-        socket.send_raw_bytes(bytes).await;
-        assert_eq!(socket.wait_for_close_code().await, Some(4202), "{bytes:?}");
-    }
-    // The frame announces more bytes than a batch may have. The server must not wait for them.
-    let mut socket = RawWebSocket::connect_and_send_hello(&server, &token).await;
-    socket.send_raw_bytes(b"\x81\xff\x7f\xff\xff\xff\xff\xff\xff\xff\x00\x00\x00\x00").await;
-    assert!(matches!(socket.wait_for_close_code().await, Some(4202 | 4203)));
 }
 
 #[tokio::test(flavor = "multi_thread")]

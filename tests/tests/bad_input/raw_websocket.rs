@@ -4,13 +4,11 @@ use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::{ClientBatch, ClientFrame, Hello};
 use frontdesk_tests::deadline::with_step_timeout;
 use frontdesk_tests::server::TestServer;
-use prost::Message as _;
 use std::io;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpSocket, TcpStream};
 
 pub(crate) const TEXT_OPCODE: u8 = 1;
-pub(crate) const BINARY_OPCODE: u8 = 2;
 const CLOSE_OPCODE: u8 = 8;
 
 /// Small, so that the server soon notices a client that does not read.
@@ -24,12 +22,33 @@ fn single_request_batch(request: Request) -> ClientBatch {
     ClientBatch { frames: vec![ClientFrame { id: 1, request: Some(request) }] }
 }
 
+/// `first_byte` has the bit for the final fragment, three reserved bits, and the opcode.
+pub(crate) fn encode_frame(first_byte: u8, payload: &[u8]) -> Vec<u8> {
+    const MASK: [u8; 4] = [0x37, 0xfa, 0x21, 0x3d];
+    const MASKED: u8 = 0x80;
+    let mut bytes = vec![first_byte];
+    match payload.len() {
+        len @ 0..126 => bytes.push(MASKED | len as u8),
+        len @ 126..65_536 => {
+            bytes.push(MASKED | 126);
+            bytes.extend((len as u16).to_be_bytes());
+        }
+        len => {
+            bytes.push(MASKED | 127);
+            bytes.extend((len as u64).to_be_bytes());
+        }
+    }
+    bytes.extend(MASK);
+    bytes.extend(payload.iter().zip(MASK.iter().cycle()).map(|(byte, mask)| byte ^ mask));
+    bytes
+}
+
 pub(crate) struct RawWebSocket {
     stream: TcpStream,
 }
 
 impl RawWebSocket {
-    async fn connect_with_subprotocol(server: &TestServer, subprotocol: &str) -> Self {
+    pub(crate) async fn connect(server: &TestServer) -> Self {
         let socket = TcpSocket::new_v4().expect("cannot create a socket");
         socket
             .set_recv_buffer_size(RECEIVE_BUFFER_BYTES)
@@ -40,7 +59,7 @@ impl RawWebSocket {
         let request = format!(
             "GET /v1/ws HTTP/1.1\r\nHost: {}\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\
              Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\
-             Sec-WebSocket-Protocol: {subprotocol}\r\n\r\n",
+             Sec-WebSocket-Protocol: frontdesk.v1.json\r\n\r\n",
             server.listen_address()
         );
         websocket.send_raw_bytes(request.as_bytes()).await;
@@ -55,19 +74,8 @@ impl RawWebSocket {
 
     /// Connects and sends Hello with this token, without waiting for Welcome.
     pub(crate) async fn connect_and_send_hello(server: &TestServer, token: &str) -> Self {
-        let mut websocket = Self::connect_with_subprotocol(server, "frontdesk.v1.json").await;
+        let mut websocket = Self::connect(server).await;
         websocket.send_request(hello_request(token)).await;
-        websocket
-    }
-
-    /// The same with the Protobuf subprotocol.
-    pub(crate) async fn connect_and_send_protobuf_hello(server: &TestServer, token: &str) -> Self {
-        let mut websocket = Self::connect_with_subprotocol(server, "frontdesk.v1.proto").await;
-        let bytes = single_request_batch(hello_request(token)).encode_to_vec();
-        websocket
-            .send_message(BINARY_OPCODE, &bytes)
-            .await
-            .expect("the server does not accept data");
         websocket
     }
 
@@ -79,23 +87,7 @@ impl RawWebSocket {
 
     /// Sends a complete message with a mask, as clients must.
     pub(crate) async fn send_message(&mut self, opcode: u8, payload: &[u8]) -> io::Result<()> {
-        const MASK: [u8; 4] = [0x37, 0xfa, 0x21, 0x3d];
-        const MASKED: u8 = 0x80;
-        let mut bytes = vec![0x80 | opcode];
-        match payload.len() {
-            len @ 0..126 => bytes.push(MASKED | len as u8),
-            len @ 126..65_536 => {
-                bytes.push(MASKED | 126);
-                bytes.extend((len as u16).to_be_bytes());
-            }
-            len => {
-                bytes.push(MASKED | 127);
-                bytes.extend((len as u64).to_be_bytes());
-            }
-        }
-        bytes.extend(MASK);
-        bytes.extend(payload.iter().zip(MASK.iter().cycle()).map(|(byte, mask)| byte ^ mask));
-        self.stream.write_all(&bytes).await
+        self.stream.write_all(&encode_frame(0x80 | opcode, payload)).await
     }
 
     pub(crate) async fn send_raw_bytes(&mut self, bytes: &[u8]) {
@@ -118,7 +110,7 @@ impl RawWebSocket {
         .await
     }
 
-    async fn read_frame(&mut self) -> io::Result<(u8, Vec<u8>)> {
+    pub(crate) async fn read_frame(&mut self) -> io::Result<(u8, Vec<u8>)> {
         let opcode = self.stream.read_u8().await? & 0x0f;
         let len = match self.stream.read_u8().await? {
             126 => u64::from(self.stream.read_u16().await?),

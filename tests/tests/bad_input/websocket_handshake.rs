@@ -50,6 +50,26 @@ async fn unknown_subprotocols_are_refused() {
     assert_eq!(server.http_client().get("/v1/ws").await.status, 426);
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn refusal_names_the_right_method_and_version() {
+    let server = TestServer::start().await;
+    let http = server.http_client();
+    for (method, version, name, expected) in [
+        (Method::HEAD, 13, "allow", (405, "GET")),
+        (Method::GET, 8, "sec-websocket-version", (426, "13")),
+    ] {
+        let request = http
+            .build_request(method, "/v1/ws")
+            .header(header::CONNECTION, "upgrade")
+            .header(header::UPGRADE, "websocket")
+            .header(header::SEC_WEBSOCKET_KEY, "dGhlIHNhbXBsZSBub25jZQ==")
+            .header(header::SEC_WEBSOCKET_PROTOCOL, JSON_SUBPROTOCOL)
+            .header(header::SEC_WEBSOCKET_VERSION, version);
+        let answer = http.send_request(request, "".into()).await;
+        assert_eq!((answer.status.as_u16(), answer.header(name)), expected);
+    }
+}
+
 /// Connects like a page of this origin. Returns the close code, or 0 when the client was welcomed.
 async fn connect_from_origin(server: &TestServer, origin: &str, token: &str) -> u16 {
     let headers = [(header::SEC_WEBSOCKET_PROTOCOL, JSON_SUBPROTOCOL), (header::ORIGIN, origin)];

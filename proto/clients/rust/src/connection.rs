@@ -202,7 +202,7 @@ impl BatchSender {
 pub struct BatchReceiver {
     transport: Transport,
     reader: TransportReader,
-    /// The reason from the `ConnectionClosing` frame, kept because gRPC has no close code.
+    /// The reason from the `ConnectionClosing` frame, which is the same on every transport.
     announced_reason: Option<DisconnectReason>,
 }
 
@@ -229,7 +229,7 @@ impl BatchReceiver {
             Err(DisconnectReason::ConnectionLost(lost_reason)) => {
                 return Poll::Ready(Err(self.take_disconnect_reason(lost_reason)));
             }
-            Err(ended) => return Poll::Ready(Err(ended)),
+            Err(ended) => return Poll::Ready(Err(self.announced_reason.take().unwrap_or(ended))),
         };
         let batch = self.transport.decode_batch(&bytes)?;
         if let Some(Frame::ConnectionClosing(closing)) =

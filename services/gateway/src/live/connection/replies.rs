@@ -98,14 +98,15 @@ impl<C: ClientTransport> ClientConnection<C> {
     pub(super) async fn close_connection(&mut self, end: ConnectionEnd) {
         self.shared.connection_table.remove_connection(self.id);
         match end {
-            ConnectionEnd::Disconnected => {}
+            // The futures are boxed, so that an open connection has no memory for them.
+            ConnectionEnd::Disconnected => {
+                let closing = self.transport.answer_client_close();
+                let _ = tokio::time::timeout(CLOSE_DEADLINE, Box::pin(closing)).await;
+            }
             ConnectionEnd::AllAnswered => {
-                let _ = tokio::time::timeout(
-                    CLOSE_DEADLINE,
-                    self.transport
-                        .close_with_reason(CloseCode::Draining, "all requests are answered"),
-                )
-                .await;
+                let reason = "all requests are answered";
+                let closing = self.transport.close_with_reason(CloseCode::Draining, reason);
+                let _ = tokio::time::timeout(CLOSE_DEADLINE, Box::pin(closing)).await;
             }
             ConnectionEnd::ClosedByGateway(code, reason) => {
                 self.send_close_reason(code, reason).await;

@@ -193,10 +193,10 @@ async fn malformed_batches_disconnect_but_unknown_requests_do_not() {
     let fixture = GatewayFixture::start().await;
     for (json, raw, code) in [
         (true, Message::text("{\"frames\":["), 4202),
-        (true, Message::binary(vec![1, 2]), 4202),
+        (true, Message::binary(vec![1, 2]), 1003),
         (false, Message::binary(vec![0xFF; 8]), 4202),
-        (false, Message::text("{}"), 4202),
-        (true, Message::text(" ".repeat(65_537)), 4203),
+        (false, Message::text("{}"), 1003),
+        (true, Message::text(" ".repeat(65_537)), 1009),
     ] {
         let (mut client, _) =
             TestClient::connect_and_sign_in(&fixture, json, fixture.new_visitor_token(), vec![])

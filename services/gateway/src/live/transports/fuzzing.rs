@@ -18,7 +18,7 @@ pub fn fuzz_websocket(bytes: &[u8]) -> bool {
         let (len, max_len) = match incoming {
             WebSocketMessage::Data { payload, .. } => (payload.len(), MAX_BATCH_BYTES),
             WebSocketMessage::Ping(payload) => (payload.len(), MAX_CONTROL_PAYLOAD_BYTES),
-            WebSocketMessage::Pong | WebSocketMessage::Close => (0, 0),
+            WebSocketMessage::Pong | WebSocketMessage::Close { .. } => (0, 0),
         };
         assert!(len <= max_len.min(bytes.len()), "{len} bytes");
     }

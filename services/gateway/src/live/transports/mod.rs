@@ -51,6 +51,11 @@ pub(crate) trait ClientTransport: Send + Unpin + 'static {
     /// Bytes written so far.
     fn bytes_written(&self) -> u64;
 
+    /// Confirms `ClientInput::Closed`, if the client waits for that. The caller must set a time limit.
+    fn answer_client_close(&mut self) -> impl Future<Output = io::Result<()>> + Send {
+        std::future::ready(Ok(()))
+    }
+
     /// Writes everything that waits, sends the reason for closing, and waits until the client
     /// disconnects. The caller must set a time limit.
     fn close_with_reason(

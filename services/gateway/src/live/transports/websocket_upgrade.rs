@@ -10,7 +10,7 @@ use crate::live::metrics::TransportKind;
 use crate::live::transports::ws::WebSocketTransport;
 use axum::Extension;
 use axum::extract::{Request, State};
-use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -32,6 +32,20 @@ const UPGRADE_DEADLINE: Duration = Duration::from_secs(10);
 pub(crate) async fn serve_websocket_upgrade(
     State(shared): State<Arc<LiveState>>,
     Extension(peer): Extension<PeerAddress>,
+    request: Request,
+) -> Response {
+    // The router also passes HEAD to the handler of GET.
+    if request.method() != Method::GET {
+        return (StatusCode::METHOD_NOT_ALLOWED, [(header::ALLOW, "GET")]).into_response();
+    }
+    let refuse =
+        |error: HttpError| ([(header::SEC_WEBSOCKET_VERSION, "13")], error).into_response();
+    accept_upgrade(&shared, peer, request).unwrap_or_else(refuse)
+}
+
+fn accept_upgrade(
+    shared: &Arc<LiveState>,
+    peer: PeerAddress,
     mut request: Request,
 ) -> Result<Response, HttpError> {
     let headers = request.headers();
@@ -98,7 +112,8 @@ pub(crate) fn compute_accept_for_valid_handshake(
         return Err(HttpError::with_status(StatusCode::UPGRADE_REQUIRED, error));
     }
     if !header_has_token(headers, &header::SEC_WEBSOCKET_VERSION, "13") {
-        return Err(ApiError::InvalidArgument("Sec-WebSocket-Version must be 13".into()).into());
+        let error = ApiError::InvalidArgument("Sec-WebSocket-Version must be 13".into());
+        return Err(HttpError::with_status(StatusCode::UPGRADE_REQUIRED, error));
     }
     let key = headers
         .get(header::SEC_WEBSOCKET_KEY)

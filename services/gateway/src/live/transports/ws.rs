@@ -19,7 +19,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 /// Maximum number of bytes per read call.
 const MAX_READ_BYTES: usize = 16 * 1024;
-/// Pings are not answered while this many bytes wait to be written.
+/// The client is not read while a pong is among this many bytes that wait to be written.
 const MAX_UNSENT_BYTES_FOR_PONG: usize = 4 * 1024;
 /// The longest reason in a close frame, in bytes. Its payload may have 125 bytes, of which two are
 /// the code.
@@ -41,6 +41,9 @@ pub(crate) struct WebSocketTransport<S> {
     unsent_offset: usize,
     bytes_written: u64,
     wrote_since_last_poll: bool,
+    has_unsent_pong: bool,
+    /// The code that RFC 6455 demands after the client's Close, or after a fault of its framing.
+    required_close_code: Option<u16>,
 }
 
 impl<S: AsyncRead + AsyncWrite + Send + Unpin + 'static> WebSocketTransport<S> {
@@ -50,16 +53,16 @@ impl<S: AsyncRead + AsyncWrite + Send + Unpin + 'static> WebSocketTransport<S> {
         if !early_bytes.is_empty() {
             assembler.add_received_bytes(early_bytes);
         }
-        let (unsent, unsent_offset, bytes_written, wrote_since_last_poll) =
-            (Vec::new(), 0, 0, false);
         Self {
             socket,
             format,
             assembler,
-            unsent,
-            unsent_offset,
-            bytes_written,
-            wrote_since_last_poll,
+            unsent: Vec::new(),
+            unsent_offset: 0,
+            bytes_written: 0,
+            wrote_since_last_poll: false,
+            has_unsent_pong: false,
+            required_close_code: None,
         }
     }
 
@@ -70,28 +73,49 @@ impl<S: AsyncRead + AsyncWrite + Send + Unpin + 'static> WebSocketTransport<S> {
                 if is_text == (self.format == WireFormat::Json) {
                     ClientInput::Batch(payload.into())
                 } else {
-                    ClientInput::RuleViolated(
-                        CloseCode::ProtocolError,
-                        "text messages need the JSON subprotocol, binary messages the Protobuf one",
-                    )
+                    self.refuse_framing(FramingViolation::WrongMessageType)
                 }
             }
             Ok(Some(WebSocketMessage::Ping(payload))) => {
-                if self.unsent.len() < MAX_UNSENT_BYTES_FOR_PONG {
-                    self.queue_control_frame(WebSocketOpcode::Pong, &payload);
-                }
+                self.queue_control_frame(WebSocketOpcode::Pong, &payload);
+                self.has_unsent_pong = true;
                 ClientInput::KeepAlive
             }
             Ok(Some(WebSocketMessage::Pong)) => ClientInput::KeepAlive,
-            Ok(Some(WebSocketMessage::Close)) => ClientInput::Closed,
-            Err(FramingViolation::TooLarge) => ClientInput::RuleViolated(
-                CloseCode::FrameTooLarge,
-                "a batch is at most 65536 bytes",
-            ),
-            Err(FramingViolation::Protocol(reason)) => {
-                ClientInput::RuleViolated(CloseCode::ProtocolError, reason)
+            Ok(Some(WebSocketMessage::Close { code })) => {
+                self.required_close_code = Some(code);
+                ClientInput::Closed
             }
+            Err(violation) => self.refuse_framing(violation),
         })
+    }
+
+    /// `ConnectionClosing` has Frontdesk's own code, as on every other transport.
+    fn refuse_framing(&mut self, violation: FramingViolation) -> ClientInput {
+        use CloseCode::{FrameTooLarge, ProtocolError};
+        let (required_code, own_code, reason) = match violation {
+            FramingViolation::Protocol(reason) => (1002, ProtocolError, reason),
+            FramingViolation::WrongMessageType => (
+                1003,
+                ProtocolError,
+                "text messages need the JSON subprotocol, binary messages the Protobuf one",
+            ),
+            FramingViolation::InvalidUtf8 => (1007, ProtocolError, "a text that is not UTF-8"),
+            FramingViolation::TooLarge => (1009, FrameTooLarge, "a batch is at most 65536 bytes"),
+        };
+        self.required_close_code = Some(required_code);
+        ClientInput::RuleViolated(own_code, reason)
+    }
+
+    async fn send_close_frame(&mut self, code: u16, reason: &str) -> io::Result<()> {
+        let mut end = reason.len().min(MAX_CLOSE_REASON_BYTES);
+        while !reason.is_char_boundary(end) {
+            end -= 1;
+        }
+        let payload = [&code.to_be_bytes(), &reason.as_bytes()[..end]].concat();
+        self.queue_control_frame(WebSocketOpcode::Close, &payload);
+        poll_fn(|cx| self.poll_write_unsent_bytes(cx)).await?;
+        poll_fn(|cx| Pin::new(&mut self.socket).poll_shutdown(cx)).await
     }
 
     /// Queues a control frame after the waiting bytes.
@@ -114,6 +138,7 @@ impl<S: AsyncRead + AsyncWrite + Send + Unpin + 'static> WebSocketTransport<S> {
         }
         self.unsent = Vec::new();
         self.unsent_offset = 0;
+        self.has_unsent_pong = false;
         Poll::Ready(Ok(()))
     }
 
@@ -154,6 +179,12 @@ impl<S: AsyncRead + AsyncWrite + Send + Unpin + 'static> WebSocketTransport<S> {
 
 impl<S: AsyncRead + AsyncWrite + Send + Unpin + 'static> ClientTransport for WebSocketTransport<S> {
     fn poll_client_input(&mut self, cx: &mut Context<'_>) -> Poll<ClientInput> {
+        if self.has_unsent_pong
+            && self.unsent.len() >= MAX_UNSENT_BYTES_FOR_PONG
+            && ready!(self.poll_write_unsent_bytes(cx)).is_err()
+        {
+            return Poll::Ready(ClientInput::Closed);
+        }
         loop {
             if let Some(input) = self.next_client_input() {
                 return Poll::Ready(input);
@@ -193,17 +224,18 @@ impl<S: AsyncRead + AsyncWrite + Send + Unpin + 'static> ClientTransport for Web
         self.bytes_written
     }
 
+    async fn answer_client_close(&mut self) -> io::Result<()> {
+        let Some(code) = self.required_close_code else { return Ok(()) };
+        self.send_close_frame(code, "").await
+    }
+
     async fn close_with_reason(&mut self, code: CloseCode, reason: &str) -> io::Result<()> {
-        let mut end = reason.len().min(MAX_CLOSE_REASON_BYTES);
-        while !reason.is_char_boundary(end) {
-            end -= 1;
-        }
-        let payload = [&code.as_u16().to_be_bytes(), &reason.as_bytes()[..end]].concat();
-        self.queue_control_frame(WebSocketOpcode::Close, &payload);
-        poll_fn(|cx| self.poll_write_unsent_bytes(cx)).await?;
-        poll_fn(|cx| Pin::new(&mut self.socket).poll_shutdown(cx)).await?;
+        self.send_close_frame(self.required_close_code.unwrap_or(code.as_u16()), reason).await?;
         // Reads until the client disconnects. Otherwise the kernel could reset the connection
-        // before the client has read the reason.
+        // before the client has read the reason. After a fault, the bytes are no longer frames.
+        if self.required_close_code.is_some() {
+            return tokio::io::copy(&mut self.socket, &mut tokio::io::sink()).await.map(drop);
+        }
         loop {
             match poll_fn(|cx| self.poll_client_input(cx)).await {
                 ClientInput::Closed | ClientInput::HalfClosed | ClientInput::RuleViolated(..) => {

@@ -9,6 +9,7 @@ use crate::live::frames::codec::MAX_BATCH_BYTES;
 pub(super) const MAX_WRITTEN_HEADER_BYTES: usize = 10;
 /// The longest payload of a control frame, in bytes.
 const MAX_CONTROL_PAYLOAD_BYTES: usize = 125;
+const NORMAL_CLOSE_CODE: u16 = 1000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum WebSocketOpcode {
@@ -44,7 +45,7 @@ pub(super) enum WebSocketMessage {
     Data { is_text: bool, payload: Vec<u8> },
     Ping(Vec<u8>),
     Pong,
-    Close,
+    Close { code: u16 },
 }
 
 /// The rule that a client violated.
@@ -52,6 +53,9 @@ pub(super) enum WebSocketMessage {
 pub(super) enum FramingViolation {
     TooLarge,
     Protocol(&'static str),
+    InvalidUtf8,
+    /// Text where the subprotocol has binary messages, or the reverse.
+    WrongMessageType,
 }
 
 struct FrameHeader {
@@ -108,6 +112,9 @@ impl MessageAssembler {
             let payload = payload.to_vec();
             self.next_frame_at = start + header.payload_bytes;
             if let Some(incoming) = self.add_frame_to_message(&header, payload)? {
+                if let WebSocketMessage::Data { is_text: true, payload } = &incoming {
+                    check_utf8(payload)?;
+                }
                 return Ok(Some(incoming));
             }
         }
@@ -119,7 +126,7 @@ impl MessageAssembler {
         payload: Vec<u8>,
     ) -> Result<Option<WebSocketMessage>, FramingViolation> {
         match (header.opcode, self.partial_message.take()) {
-            (WebSocketOpcode::Close, _) => Ok(Some(WebSocketMessage::Close)),
+            (WebSocketOpcode::Close, _) => parse_close_payload(&payload).map(Some),
             (WebSocketOpcode::Ping, partial_message) => {
                 self.partial_message = partial_message;
                 Ok(Some(WebSocketMessage::Ping(payload)))
@@ -170,6 +177,21 @@ impl MessageAssembler {
     }
 }
 
+fn check_utf8(text: &[u8]) -> Result<(), FramingViolation> {
+    str::from_utf8(text).map(drop).map_err(|_| FramingViolation::InvalidUtf8)
+}
+
+fn parse_close_payload(payload: &[u8]) -> Result<WebSocketMessage, FramingViolation> {
+    match payload.split_first_chunk().map(|(code, reason)| (u16::from_be_bytes(*code), reason)) {
+        None if payload.is_empty() => Ok(WebSocketMessage::Close { code: NORMAL_CLOSE_CODE }),
+        // The codes that may be sent, by section 7.4 and IANA's registry.
+        Some((code @ (1000..=1003 | 1007..=1014 | 3000..=4999), reason)) => {
+            check_utf8(reason).map(|()| WebSocketMessage::Close { code })
+        }
+        _ => Err(FramingViolation::Protocol("an invalid close code")),
+    }
+}
+
 fn parse_frame_header(bytes: &[u8]) -> Result<Option<FrameHeader>, FramingViolation> {
     let [first, second, rest @ ..] = bytes else {
         return Ok(None);
@@ -187,10 +209,10 @@ fn parse_frame_header(bytes: &[u8]) -> Result<Option<FrameHeader>, FramingViolat
     if opcode.is_control_frame() && (short > MAX_CONTROL_PAYLOAD_BYTES || !is_final) {
         return Err(FramingViolation::Protocol("a long or fragmented control frame"));
     }
-    let len_bytes = match short {
-        126 => 2,
-        127 => 8,
-        _ => 0,
+    let (len_bytes, valid_lengths) = match short {
+        126 => (2, 126..1 << 16),
+        127 => (8, 1 << 16..1 << 63),
+        _ => (0, 0..126_u64),
     };
     let Some(extended) = rest.get(..len_bytes) else {
         return Ok(None);
@@ -199,6 +221,9 @@ fn parse_frame_header(bytes: &[u8]) -> Result<Option<FrameHeader>, FramingViolat
         126 | 127 => extended.iter().fold(0_u64, |n, b| n << 8 | u64::from(*b)),
         short => short as u64,
     };
+    if !valid_lengths.contains(&payload_bytes) {
+        return Err(FramingViolation::Protocol("a length that is not minimal or has 64 bits"));
+    }
     // Checked before any memory is used, whatever length the header claims.
     let payload_bytes = usize::try_from(payload_bytes).unwrap_or(usize::MAX);
     if payload_bytes > MAX_BATCH_BYTES {
