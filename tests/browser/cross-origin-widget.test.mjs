@@ -5,7 +5,7 @@ import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { after, before, test } from "node:test";
 import { expectEventually, expectMessages, retryUntilPassing, saveScreenshot } from "./support/browser.mjs";
-import { PICTURE } from "./support/samples.mjs";
+import { HUGE_PICTURE, PICTURE } from "./support/samples.mjs";
 import {
   acceptOffer,
   openWidget,
@@ -66,13 +66,17 @@ test("the widget works on a page of another origin", async () => {
     [visitor, agent],
     [agent, visitor],
   ]) {
-    await from.page.locator("input[type=file]").setInputFiles({ name: "Beleg.png", mimeType: "image/png", buffer: PICTURE });
+    await from.page.locator("input[type=file]").setInputFiles([
+      { name: "only-a-download.gif", mimeType: "image/gif", buffer: HUGE_PICTURE },
+      { name: "Beleg.png", mimeType: "image/png", buffer: PICTURE },
+    ]);
     const send = from.page.getByRole("button", { name: "Send", exact: true });
     await retryUntilPassing(async () => assert.ok(await send.isEnabled()));
     await send.click();
     await to.page.locator(".attachment-picture img").last().waitFor();
   }
   await expectEventually(() => visitor.page.locator(".attachment-picture img").count(), 2);
+  assert.equal(await agent.page.getByAltText("only-a-download.gif").count(), 0);
   const file = visitor.page.getByRole("button", { name: "Download Beleg.png" }).last();
   const [download] = await Promise.all([visitor.page.waitForEvent("download"), file.click()]);
   assert.deepEqual(await readFile(await download.path()), PICTURE);
@@ -83,6 +87,28 @@ test("the widget works on a page of another origin", async () => {
 
   assert.deepEqual(await visitor.context.cookies(), []);
   assert.deepEqual([...visitor.problems, ...agent.problems], []);
+});
+
+test("a page closes a WebSocket cleanly", async () => {
+  const closed = await visitor.page.evaluate((chat) => {
+    const socket = new WebSocket(`${chat.replace("http", "ws")}/v1/ws`, "frontdesk.v1.json");
+    socket.onopen = () => socket.close(1000);
+    return new Promise((resolve) => (socket.onclose = ({ code, wasClean }) => resolve([code, wasClean])));
+  }, frontdesk.listen);
+  assert.deepEqual(closed, [1000, true]);
+});
+
+test("a page calls over gRPC-Web", async () => {
+  const call = async ([chat, key]) => {
+    const answer = await fetch(`${chat}/frontdesk.v1.AuthService/IssueVisitorToken`, {
+      method: "POST",
+      headers: { "Content-Type": "application/grpc-web+proto", "X-Grpc-Web": "1" },
+      body: String.fromCharCode(0, 0, 0, 0, key.length + 2, 10, key.length) + key,
+    });
+    return answer.headers.get("grpc-status") ?? answer.text();
+  };
+  assert.match(await visitor.page.evaluate(call, [frontdesk.listen, frontdesk.siteKey]), /eyJ.*grpc-status:0/s);
+  assert.equal(await visitor.page.evaluate(call, [frontdesk.listen, "pk_unknown"]), "16");
 });
 
 test("a refused page is logged with the setting that allows it", async () => {

@@ -1,7 +1,9 @@
 //! Starts and stops a gateway.
 
 use crate::admission::AdmissionState;
+use crate::admission::health::grpc_health_service;
 use crate::admission::listener;
+use crate::admission::media_types::accept_grpc_and_grpc_web;
 use crate::api::{self, ApiState};
 use crate::deps::GatewayDeps;
 use crate::identity::IdentityState;
@@ -15,6 +17,7 @@ use crate::pages::PagesState;
 use crate::routes;
 use crate::settings::{GatewaySettings, TokenKey};
 use axum::Router;
+use axum::middleware::{from_fn, map_request};
 use frontdesk_proto::FILE_DESCRIPTOR_SET;
 use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_rpc::tls::{TlsError, TlsFiles, TlsIdentity};
@@ -192,7 +195,8 @@ impl TokenKeyring {
 }
 
 fn build_gateway_router(shared: &Arc<ApiState>) -> Result<Router, GatewayStartError> {
-    let mut grpc = tonic::service::Routes::new(GrpcChatService::new(shared.live.clone()));
+    let mut grpc = tonic::service::Routes::new(GrpcChatService::new(shared.live.clone()))
+        .add_service(grpc_health_service(shared.admission.clone()));
     if shared.settings.grpc_reflection {
         grpc = add_reflection(grpc).map_err(|e| GatewayStartError::Schema(e.to_string()))?;
     }
@@ -200,7 +204,9 @@ fn build_gateway_router(shared: &Arc<ApiState>) -> Result<Router, GatewayStartEr
     // The fallback of the HTTP routes answers all unknown paths.
     Ok(grpc
         .reset_fallback()
+        .route_layer(from_fn(accept_grpc_and_grpc_web))
         .merge(api::grpc_routes(shared))
+        .route_layer(map_request(routes::copy_authority_to_host_header))
         .merge(routes::build_http_router(shared)))
 }
 
@@ -210,6 +216,7 @@ fn add_reflection(
     let reflection = || {
         tonic_reflection::server::Builder::configure()
             .register_encoded_file_descriptor_set(FILE_DESCRIPTOR_SET)
+            .register_encoded_file_descriptor_set(tonic_health::pb::FILE_DESCRIPTOR_SET)
     };
     // The older version is for clients such as grpcurl before 1.8.8.
     Ok(routes.add_service(reflection().build_v1()?).add_service(reflection().build_v1alpha()?))

@@ -3,6 +3,7 @@
 mod documented_limits;
 mod floods;
 mod forbidden_requests;
+mod foreign_pages;
 mod full_disk;
 mod http_frames;
 mod http_requests;

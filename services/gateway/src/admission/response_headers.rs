@@ -35,14 +35,25 @@ pub(crate) fn default_header_layers(
 /// Any page may call and read the response, because no call uses cookies. Each handler refuses
 /// pages that the site does not allow, and a refused page can read the reason.
 pub(crate) fn cors_layer() -> CorsLayer {
+    let allowed = [
+        "authorization",
+        "content-type",
+        "x-file-name",
+        "x-grpc-web",
+        "x-user-agent",
+        "grpc-timeout",
+    ];
+    let exposed = [
+        "retry-after",
+        "content-disposition",
+        "grpc-status",
+        "grpc-message",
+        "grpc-status-details-bin",
+    ];
     CorsLayer::new()
         .allow_origin(Any)
         .allow_methods([Method::GET, Method::POST])
-        .allow_headers([
-            header::AUTHORIZATION,
-            header::CONTENT_TYPE,
-            HeaderName::from_static("x-file-name"),
-        ])
-        .expose_headers([header::RETRY_AFTER, header::CONTENT_DISPOSITION])
+        .allow_headers(allowed.map(HeaderName::from_static))
+        .expose_headers(exposed.map(HeaderName::from_static))
         .max_age(PREFLIGHT_CACHE_TIME)
 }

@@ -1,18 +1,18 @@
-//! Serves the methods of the schema over gRPC. This module allows nothing.
+//! Serves the methods of the schema over gRPC and gRPC-Web. This module allows nothing.
 
 use super::ApiState;
 use super::calls::{Answer, admit_call, answer_call};
 use super::request_check::max_request_bytes;
 use crate::admission::call_refusal::CallRefusal;
 use crate::admission::call_traces::trace_grpc_call;
-use crate::admission::http_error::HttpError;
+use crate::admission::media_types::accept_grpc_and_grpc_web;
 use crate::admission::peer_address::PeerAddress;
+use crate::admission::response_headers::cors_layer;
 use axum::Router;
 use axum::extract::Request;
-use axum::http::{StatusCode, header};
 use axum::middleware::from_fn;
 use axum::response::{IntoResponse, Response};
-use axum::routing::post;
+use axum::routing::{MethodRouter, post};
 use bytes::Bytes;
 use frontdesk_proto::api_methods::ApiMethod;
 use frontdesk_proto::raw_codec::RawCodec;
@@ -27,7 +27,12 @@ use tower::service_fn;
 pub(crate) fn grpc_routes(gateway: &Arc<ApiState>) -> Router {
     let add_route = |router: Router, method: &'static ApiMethod| {
         let gateway = gateway.clone();
-        router.route(&method.grpc_path, post(move |request| serve_method(gateway, method, request)))
+        let mut route: MethodRouter = post(move |request| serve_method(gateway, method, request))
+            .route_layer(from_fn(accept_grpc_and_grpc_web));
+        if method.rules.cross_origin {
+            route = route.layer(cors_layer());
+        }
+        router.route(&method.grpc_path, route)
     };
     gateway.methods.iter().fold(Router::new(), add_route).route_layer(from_fn(trace_grpc_call))
 }
@@ -37,12 +42,6 @@ async fn serve_method(
     method: &'static ApiMethod,
     request: Request,
 ) -> Response {
-    // Any web page can send other media types, without asking the gateway first.
-    let content_type = request.headers().get(header::CONTENT_TYPE);
-    if !content_type.is_some_and(|value| value.as_bytes().starts_with(b"application/grpc")) {
-        let error = ApiError::InvalidArgument("the Content-Type must be application/grpc".into());
-        return HttpError::with_status(StatusCode::UNSUPPORTED_MEDIA_TYPE, error).into_response();
-    }
     let service = service_fn(move |request| answer_message(gateway.clone(), method, request));
     let mut grpc =
         Grpc::new(RawCodec::default()).max_decoding_message_size(max_request_bytes(method));

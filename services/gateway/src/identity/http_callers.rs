@@ -1,7 +1,7 @@
 //! Finds out who sends an HTTP request.
 
 use super::auth;
-use super::page_origins::{CallingPage, check_page_origin};
+use super::page_origins::{CallingPage, check_page_origin, check_sign_in_origin};
 use super::session_basis::ConversationScope;
 use super::tokens::VerifiedToken;
 use crate::admission::peer_address::PeerAddress;
@@ -9,7 +9,7 @@ use crate::identity::IdentityState;
 use axum::http::{HeaderMap, header};
 use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_core::principal::Principal;
-use frontdesk_rpc::ApiError;
+use frontdesk_rpc::{ApiError, SentApiKey};
 
 /// The caller, and the conversations for which the token is valid. An API key needs `scope`.
 pub(crate) async fn authenticate_participant(
@@ -30,8 +30,12 @@ pub(crate) async fn authenticate_request(
     headers: &HeaderMap,
 ) -> Result<VerifiedToken, ApiError> {
     let value = headers.get(header::AUTHORIZATION).and_then(|v| v.to_str().ok());
-    let token = auth::authenticate_bearer(shared, peer, auth::parse_bearer_token(value)?).await?;
-    if let Some(page) = CallingPage::from_headers(headers) {
+    let (bearer, page) = (auth::parse_bearer_token(value)?, CallingPage::from_headers(headers));
+    if let Some(key) = SentApiKey::parse(bearer) {
+        check_sign_in_origin(shared, Some(key.site), page.as_ref()).await?;
+    }
+    let token = auth::authenticate_bearer(shared, peer, bearer).await?;
+    if let Some(page) = page {
         let site = shared.deps.load_site(&token.principal.site).await?;
         check_page_origin(shared, &site, Some(&page))?;
     }

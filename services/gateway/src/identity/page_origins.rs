@@ -70,6 +70,29 @@ pub(crate) fn check_page_origin(
     Err(page_refused_error(origin))
 }
 
+/// Refuses pages of other sites before a password or an API key is checked. Otherwise such a page
+/// could use its visitors' browsers to guess passwords, or to use up their network's sign-in
+/// attempts. An unknown site allows no page.
+pub(crate) async fn check_sign_in_origin(
+    shared: &IdentityState,
+    claimed_site: Option<SiteId>,
+    page: Option<&CallingPage>,
+) -> Result<(), ApiError> {
+    let Some(page) = page.filter(|page| !page.is_served_by_gateway()) else { return Ok(()) };
+    let site = claimed_site.ok_or_else(|| page_refused_error(&page.origin))?;
+    let site = shared.deps.find_site(&site).await?;
+    let site = site.ok_or_else(|| page_refused_error(&page.origin))?;
+    check_page_origin(shared, &site, Some(page))
+}
+
+/// Browsers send no origin for a picture, a frame or a `no-cors` GET, but they name its use.
+pub(crate) fn refuse_embedded_request(headers: &HeaderMap) -> Result<(), ApiError> {
+    match headers.get("sec-fetch-dest").is_none_or(|destination| destination == "document") {
+        true => Ok(()),
+        false => Err(ApiError::Forbidden("open this address in a browser's window".into())),
+    }
+}
+
 /// The error for the page, which browsers show in the console.
 pub(crate) fn page_refused_error(page: &PageOrigin) -> ApiError {
     let remedy = page.how_to_allow();

@@ -13,7 +13,7 @@ use std::sync::Arc;
 /// Pages load resources only from the gateway and connect only to it.
 const PAGE_CSP: &str = "default-src 'none'; script-src 'self'; style-src 'self'; \
     img-src 'self' blob: data:; font-src 'self'; media-src 'self' blob: data:; \
-    connect-src 'self' ws: wss:; frame-src 'self'; manifest-src 'self'; \
+    connect-src 'self'; frame-src 'self'; manifest-src 'self'; \
     base-uri 'none'; form-action 'none'; object-src 'none'";
 
 /// The name of an app is that of its folder.

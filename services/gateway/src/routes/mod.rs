@@ -34,7 +34,7 @@ pub(crate) fn build_http_router(shared: &Arc<ApiState>) -> Router {
 }
 
 /// HTTP/2 sends the host in the request's address. This copies it into the `Host` header.
-async fn copy_authority_to_host_header(mut request: Request) -> Request {
+pub(crate) async fn copy_authority_to_host_header(mut request: Request) -> Request {
     let host = request.uri().authority().map(|host| HeaderValue::from_str(host.as_str()));
     if let Some(Ok(host)) = host {
         request.headers_mut().entry(header::HOST).or_insert(host);

@@ -315,6 +315,7 @@ async fn pages_have_strict_csp_and_revalidate() {
         let policy = page.header("content-security-policy");
         assert!(policy.starts_with("default-src 'none'"), "{path}");
         assert!(!policy.contains("unsafe"), "{path}");
+        assert!(policy.contains("connect-src 'self';"), "{path}");
         assert_eq!(page.header("x-content-type-options"), "nosniff");
         let etag = page.header("etag").to_owned();
         let revalidated =

@@ -7,11 +7,12 @@ use crate::admission::AdmissionState;
 use crate::admission::busy_time::{check_busy_time, limit_busy_time};
 use crate::admission::http_error;
 use crate::admission::limiter::LimitPermit;
+use crate::admission::media_types::is_native_grpc;
 use crate::admission::peer_address::PeerAddress;
 use axum::Router;
 use axum::body::Body;
 use axum::extract::Request;
-use axum::http::{Version, header};
+use axum::http::Version;
 use axum::response::Response;
 use bytes::Bytes;
 use frontdesk_core::limits::{LimitExceeded, Resource};
@@ -72,8 +73,7 @@ impl SocketService {
 }
 
 fn choose_refusal_format(request: &Request<Incoming>) -> fn(LimitExceeded) -> Response {
-    let content_type = request.headers().get(header::CONTENT_TYPE);
-    if content_type.is_some_and(|value| value.as_bytes().starts_with(b"application/grpc")) {
+    if is_native_grpc(request.headers()) {
         |refusal| error_to_client_grpc_status(&refusal.into()).into_http()
     } else {
         http_error::build_refusal_response

@@ -5,7 +5,7 @@ use crate::admission::call_refusal::CallRefusal;
 use crate::api::calls::PublicCall;
 use crate::identity::api_keys::sign_in_with_api_key;
 use crate::identity::auth::{self, find_widget_site_checking_origin};
-use crate::identity::page_origins::{check_page_origin, page_refused_error};
+use crate::identity::page_origins::check_sign_in_origin;
 use crate::identity::proof_of_work::issue_challenge;
 use crate::identity::sign_in::{SignInProof, issue_tokens_after_password, verify_password};
 use frontdesk_proto::v1;
@@ -36,31 +36,15 @@ async fn issue_visitor_challenge(
 }
 
 async fn sign_in(call: PublicCall, request: v1::SignInRequest) -> Result<v1::Token, CallRefusal> {
-    check_sign_in_origin(&call, &request).await?;
+    let site = match request.api_key.as_str() {
+        "" => request.site.parse().ok(),
+        key => SentApiKey::parse(key).map(|key| key.site),
+    };
+    check_sign_in_origin(&call, site, call.page.as_ref()).await?;
     if !request.api_key.is_empty() {
         return sign_in_with_api_key(&call, call.peer.0, &request.api_key).await;
     }
     let verified = verify_password(&call, call.peer.0, &request, SecondFactorStep::Check).await?;
     issue_tokens_after_password(&call, &call.device, &request.site, verified, SignInProof::Password)
         .await
-}
-
-/// Refuses pages of other sites before any password is checked. Otherwise such a page could use its
-/// visitors' browsers to guess passwords, or to use up their network's sign-in attempts. An unknown
-/// site allows no page.
-async fn check_sign_in_origin(
-    call: &PublicCall,
-    request: &v1::SignInRequest,
-) -> Result<(), ApiError> {
-    let Some(page) = call.page.as_ref().filter(|page| !page.is_served_by_gateway()) else {
-        return Ok(());
-    };
-    let site = match request.api_key.as_str() {
-        "" => request.site.parse().ok(),
-        key => SentApiKey::parse(key).map(|key| key.site),
-    };
-    let site = site.ok_or_else(|| page_refused_error(&page.origin))?;
-    let site = call.deps.find_site(&site).await?;
-    let site = site.ok_or_else(|| page_refused_error(&page.origin))?;
-    check_page_origin(call, &site, Some(page))
 }

@@ -19,9 +19,9 @@ async fn count_invitation(
     call: PublicCall,
     request: v1::CountInvitationRequest,
 ) -> Result<v1::CountInvitationResponse, ApiError> {
-    call.limiter.spend(Resource::InvitationCounts, &call.peer.anonymous_requester(), 1)?;
     let site =
         find_widget_site_checking_origin(&call, &request.site_key, call.page.as_ref()).await?;
+    call.limiter.spend(Resource::InvitationCounts, &call.peer.anonymous_requester(), 1)?;
     let step = match request.step() {
         v1::InvitationStep::Shown => CountedStep::Shown,
         v1::InvitationStep::Clicked => CountedStep::Clicked,

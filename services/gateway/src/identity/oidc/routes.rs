@@ -9,7 +9,7 @@ use crate::identity::oidc::{
     CallbackQuery, OidcClient, PENDING_SIGN_IN_LIFETIME, SignInPage, SignInProblem, SignInRefusal,
     TICKET_LIFETIME,
 };
-use crate::identity::page_origins::CallingPage;
+use crate::identity::page_origins::{CallingPage, refuse_embedded_request};
 use crate::identity::sign_in::{ClientDevice, SignInProof, issue_staff_token};
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Extension, Query, State};
@@ -102,8 +102,10 @@ pub(crate) struct SignInStartQuery {
 pub(crate) async fn serve_sign_in_start(
     State(shared): State<Arc<IdentityState>>,
     Extension(PeerAddress(address)): Extension<PeerAddress>,
+    headers: HeaderMap,
     query: Result<Query<SignInStartQuery>, QueryRejection>,
 ) -> Result<Response, HttpError> {
+    refuse_embedded_request(&headers)?;
     let oidc = require_oidc_client(&shared)?;
     let Query(SignInStartQuery { page, site }) =
         query.map_err(|e| ApiError::InvalidArgument(e.body_text()))?;
@@ -126,6 +128,7 @@ pub(crate) async fn serve_provider_callback(
     headers: HeaderMap,
     query: Result<Query<CallbackQuery>, QueryRejection>,
 ) -> Result<Response, HttpError> {
+    refuse_embedded_request(&headers)?;
     let oidc = require_oidc_client(&shared)?;
     let cookie = PENDING_SIGN_IN_COOKIE.read_cookie_value(oidc, &headers);
     let page = oidc.requesting_page(cookie);

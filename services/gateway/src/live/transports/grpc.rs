@@ -4,6 +4,7 @@
 use super::{ClientInput, ClientTransport};
 use crate::admission::listener::CHAT_METHOD_PATH;
 use crate::admission::peer_address::PeerAddress;
+use crate::identity::page_origins::CallingPage;
 use crate::live::LiveState;
 use crate::live::connection::{self, ConnectionOrigin};
 use crate::live::frames::codec::MAX_BATCH_BYTES;
@@ -114,7 +115,8 @@ impl StreamingService<Bytes> for GrpcChatService {
             bytes_written: 0,
             wrote_since_last_poll: false,
         };
-        let origin = ConnectionOrigin::new(TransportKind::Grpc, peer, None)
+        let page = CallingPage::from_headers(&headers);
+        let origin = ConnectionOrigin::new(TransportKind::Grpc, peer, page)
             .with_trace_from_headers(&headers);
         let connection_task = connection::serve_connection(self.shared.clone(), transport, origin);
         // The task of one connection. It ends with the connection or when the gateway stops.
