@@ -1,10 +1,10 @@
 // An agent sets up a second factor and ends sign-ins. Then the site requires one from everybody.
 
 import assert from "node:assert/strict";
-import { createHmac } from "node:crypto";
 import { test } from "node:test";
 import { expectGoodPage, retryUntilPassing } from "./support/browser.mjs";
 import { frontdesk, setUpFixture } from "./support/fixture.mjs";
+import { enter, setUpApp } from "./support/second-factor.mjs";
 import { click, signInOnPage } from "./support/user-actions.mjs";
 
 let laptop;
@@ -16,31 +16,6 @@ setUpFixture(async (openUsers) => {
 
 const signInAsAgent = (user) => signInOnPage(user, frontdesk, "agent", `${frontdesk.listen}/console/`);
 const waitForSignInForm = (user) => user.page.getByRole("button", { name: "Forgot password?" }).waitFor();
-
-/** RFC 6238, independently of the server's library. */
-function computeCode(secret) {
-  const bits = [...secret].reduce((sum, c) => sum * 32n + BigInt("ABCDEFGHIJKLMNOPQRSTUVWXYZ234567".indexOf(c)), 0n);
-  const toBytes = (number, length) => Buffer.from(number.toString(16).padStart(2 * length, "0"), "hex");
-  const step = toBytes(Math.floor(Date.now() / 30_000), 8);
-  const hash = createHmac("sha1", toBytes(bits, 20)).update(step).digest();
-  return String((hash.readUInt32BE(hash[19] & 15) & 0x7fffffff) % 1e6).padStart(6, "0");
-}
-
-async function enter(user, label, text) {
-  await user.page.getByLabel(label).fill(text);
-  await user.page.keyboard.press("Enter");
-}
-
-/** Returns the recovery codes. */
-async function setUpApp(user, name) {
-  const secret = await user.page.locator(".second-factor-setup code").innerText();
-  await expectGoodPage(user, `factor-${name}`);
-  await enter(user, "Verification code", computeCode(secret));
-  const codes = await user.page.locator(".recovery-codes pre").innerText();
-  await expectGoodPage(user, `factor-${name}-codes`);
-  await click(user, "I have saved them");
-  return codes.split("\n");
-}
 
 test("signing out ends a copy of the token", async () => {
   await signInAsAgent(laptop);

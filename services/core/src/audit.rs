@@ -36,6 +36,7 @@ impl AuditAction {
     /// Returned a conversation to its queue.
     pub const FORCE_RELEASE: Self = Self::new("force_release");
     pub const SET_PRIORITY: Self = Self::new("set_priority");
+    pub const SET_UP_SITE: Self = Self::new("set_up_site");
     pub const ERASE_VISITOR: Self = Self::new("erase_visitor");
     /// Created an account for a person verified by an OpenID provider.
     pub const CREATE_ACCOUNT: Self = Self::new("create_account");

@@ -24,6 +24,7 @@ mod seen_origins;
 mod service;
 mod service_state;
 mod settings;
+mod setup;
 mod sign_in;
 mod statistics;
 mod store;
@@ -48,6 +49,7 @@ pub use configuration::{ConfigPreview, preview_config};
 pub use error::DeskError;
 pub use service::DeskService;
 pub use settings::{DeskSettings, PasswordCost};
+pub use setup::SetupSettings;
 pub use statistics::StatisticsService;
 pub use visitor_data::VisitorDataService;
 
@@ -66,6 +68,7 @@ pub const DESK_SCHEMAS: &[Schema] = &[
     schema!("conversation_links"),
     schema!("images"),
     schema!("seen_origins"),
+    schema!("setup"),
     schema!("sign_in"),
     schema!("statistics"),
 ];

@@ -17,6 +17,7 @@ use frontdesk_core::ids::VisitorId;
 use frontdesk_core::ids::{AgentId, AttachmentId, ConversationId, SiteId};
 use frontdesk_core::site::images::ImageKey;
 use frontdesk_core::time::Timestamp;
+use frontdesk_proto::v1;
 use frontdesk_rpc::{
     AgentAccount, ApiError, ApiKeyWithAccount, AttachmentFilter, AttachmentRecord, AttachmentState,
     Desk, PasswordSignIn, ProviderSignIn, SentApiKey, SignInTimeAndAddress, SiteConfig,
@@ -59,6 +60,15 @@ impl Desk for DeskService {
     async fn list_site_configs(&self) -> Result<Vec<Arc<SiteConfig>>, ApiError> {
         let stored = self.store.list_sites().await.map_err(DeskError::from)?;
         Ok(stored.into_iter().map(|site| self.cache_site(site)).collect())
+    }
+
+    async fn set_up_site(
+        &self,
+        request: v1::SetUpSiteRequest,
+        administrator: AgentId,
+        origin: SignInTimeAndAddress,
+    ) -> Result<v1::SetUpSiteResponse, ApiError> {
+        Ok(self.set_up_by_link(request, administrator, origin).await?)
     }
 
     async fn list_site_rules(

@@ -6,6 +6,7 @@ use crate::configuration::DocumentWorker;
 use crate::error::DeskError;
 use crate::expiring_cache::ExpiringCache;
 use crate::settings::DeskSettings;
+use crate::setup::SetupSettings;
 use crate::sign_in::known_networks::KnownNetworks;
 use crate::sign_in::refusals::RefusedSignInLog;
 use crate::sign_in::throttle::AccountLoginThrottle;
@@ -25,6 +26,7 @@ const MAX_TOKEN_GENERATIONS_AGE: Duration = Duration::from_secs(1);
 
 pub struct DeskService {
     pub(crate) store: DeskStore,
+    pub(crate) setup: SetupSettings,
     pub(crate) password_checker: PasswordChecker,
     pub(crate) document_worker: DocumentWorker,
     pub(crate) sites_by_id: ExpiringCache<SiteId, Arc<SiteConfig>>,
@@ -49,6 +51,7 @@ impl DeskService {
         let keep_for = settings.cache_for_ms.to_duration();
         Ok(Self {
             store: database.into(),
+            setup: settings.setup.clone(),
             password_checker: PasswordChecker::new(settings).await?,
             document_worker: DocumentWorker::default(),
             sites_by_id: ExpiringCache::new(keep_for),

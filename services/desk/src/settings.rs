@@ -1,5 +1,6 @@
 //! The settings of the desk.
 
+use crate::setup::SetupSettings;
 use frontdesk_core::time::Millis;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -19,6 +20,8 @@ pub struct DeskSettings {
     pub cache_for_ms: Millis,
     /// The cost of a password hash (argon2id), for new passwords.
     pub password_cost: PasswordCost,
+    /// The first site and its administrator. These settings have no effect once they exist.
+    pub setup: SetupSettings,
 }
 
 impl Default for DeskSettings {
@@ -28,6 +31,7 @@ impl Default for DeskSettings {
             max_waiting_sign_ins: 64,
             cache_for_ms: Millis::from_secs(5),
             password_cost: PasswordCost::default(),
+            setup: SetupSettings::default(),
         }
     }
 }

@@ -37,7 +37,7 @@ pub enum GatewayStartError {
     #[error(transparent)]
     InvalidTokenKey(#[from] TokenKeyError),
     /// The address is in use or does not belong to this machine.
-    #[error("cannot listen on {address}: {source}")]
+    #[error("cannot listen on {address}: {source}; {}", listen_advice(source))]
     Listen {
         address: SocketAddr,
         /// The error of the operating system.
@@ -67,6 +67,14 @@ pub enum GatewayStartError {
     Schema(String),
 }
 
+fn listen_advice(error: &io::Error) -> &'static str {
+    match error.kind() {
+        io::ErrorKind::PermissionDenied => "run as root or with CAP_NET_BIND_SERVICE",
+        io::ErrorKind::AddrInUse => "stop the program that has the port, or change --listen",
+        _ => "change --listen",
+    }
+}
+
 pub struct Gateway;
 
 impl Gateway {
@@ -89,10 +97,10 @@ impl Gateway {
             tasks::spawn_tracked(
                 &shared.tasks,
                 "gateway.listener",
-                listener::accept_sockets(shared.admission.clone(), listener, tls, router),
+                listener::accept_sockets(shared.admission.clone(), listener, tls.clone(), router),
             );
             tracing::info!(address = %local_addr, "gateway is listening");
-            Ok(RunningGateway { local_addr, shared })
+            Ok(RunningGateway { local_addr, tls, shared })
         }
         .boxed()
     }
@@ -106,7 +114,7 @@ impl Gateway {
         let token_issuer = TokenIssuer::new(&settings.token_keys)?;
         let local_addr = settings.listen;
         let (shared, router) = start_tasks(settings, deps, token_issuer)?;
-        Ok((RunningGateway { local_addr, shared }, router))
+        Ok((RunningGateway { local_addr, tls: None, shared }, router))
     }
 }
 
@@ -127,6 +135,7 @@ fn start_tasks(
 /// A running gateway. Dropping it stops nothing; call `stop`.
 pub struct RunningGateway {
     local_addr: SocketAddr,
+    tls: Option<TlsIdentity>,
     pub(crate) shared: Arc<ApiState>,
 }
 
@@ -134,6 +143,11 @@ impl RunningGateway {
     /// The listening address. Contains the real port even if port 0 was requested.
     pub fn local_addr(&self) -> SocketAddr {
         self.local_addr
+    }
+
+    /// The certificate that clients see.
+    pub fn tls_identity(&self) -> Option<TlsIdentity> {
+        self.tls.clone()
     }
 
     /// Access to statistics of the connections.

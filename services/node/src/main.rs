@@ -10,7 +10,6 @@ mod cluster;
 mod ctl;
 mod demo_accounts;
 mod desk_schemas;
-mod dev;
 mod doctor;
 mod gateway_attachments;
 mod health_listener;
@@ -27,10 +26,12 @@ mod secrets;
 mod settings;
 mod settings_check;
 mod sign_in;
+mod single_server;
 
 use clap::Parser as _;
 use cli::{FrontdeskCli, FrontdeskCommand, LocalClusterCommand, RoleProcessArgs};
 use cluster::ProcessRole;
+use single_server::{dev, serve};
 use std::process::ExitCode;
 
 /// Exit code for incorrect usage or settings, as in most command-line programs.
@@ -59,6 +60,10 @@ fn main() -> ExitCode {
 
 async fn run_command(command: FrontdeskCommand) -> ExitCode {
     match command {
+        FrontdeskCommand::Serve(args) => match serve::load_serve_settings(&args) {
+            Err(error) => print_error_and_return_code("settings", &error, EXIT_USAGE),
+            Ok(settings) => result_to_exit_code("serve", serve::run_serve(settings, &args).await),
+        },
         FrontdeskCommand::Dev(args) => match settings::load_settings(&args.settings) {
             Err(error) => print_error_and_return_code("settings", &error, EXIT_USAGE),
             Ok(settings) => result_to_exit_code("dev", dev::run_dev(settings, &args).await),

@@ -20,6 +20,8 @@ const IGNORED_VARIABLES: [&str; 4] = ["config", "password", "role", "test_binary
 pub(crate) struct FrontdeskSettings {
     /// The folder for data. In a cluster, only `presence` processes need one.
     pub(crate) data: PathBuf,
+    /// The domain and the certificate of `frontdesk serve`.
+    pub(crate) serve: crate::single_server::serve::ServeSettings,
     /// The level and the format of the log.
     pub(crate) log: LogSettings,
     /// Debug pages and traces.
@@ -54,6 +56,7 @@ impl Default for FrontdeskSettings {
     fn default() -> Self {
         Self {
             data: PathBuf::from("./data"),
+            serve: Default::default(),
             log: LogSettings::default(),
             telemetry: Default::default(),
             cluster: Default::default(),
@@ -95,7 +98,14 @@ pub(crate) enum SettingsError {
 }
 
 pub(crate) fn load_settings(args: &SettingsArgs) -> Result<FrontdeskSettings, SettingsError> {
-    let mut figment = Figment::from(Serialized::defaults(FrontdeskSettings::default()));
+    load_settings_over(FrontdeskSettings::default(), args)
+}
+
+pub(crate) fn load_settings_over(
+    defaults: FrontdeskSettings,
+    args: &SettingsArgs,
+) -> Result<FrontdeskSettings, SettingsError> {
+    let mut figment = Figment::from(Serialized::defaults(defaults));
     if let Some(file) = &args.config {
         if !file.is_file() {
             return Err(SettingsError::NoFile(file.display().to_string()));

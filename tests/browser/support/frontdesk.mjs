@@ -19,7 +19,7 @@ const STOP_TIMEOUT_MS = 15_000;
  */
 export async function startFrontdesk({ settings, listen = "127.0.0.1:0", extraAgents = 0 } = {}) {
   const data = await mkdtemp(path.join(tmpdir(), "frontdesk-browser-"));
-  const extraArgs = ["--extra-agents", String(extraAgents)];
+  const extraArgs = ["dev", "--extra-agents", String(extraAgents)];
   if (settings) {
     const file = path.join(data, "frontdesk.toml");
     await writeFile(file, settings);
@@ -76,10 +76,10 @@ export async function startFrontdesk({ settings, listen = "127.0.0.1:0", extraAg
   };
 }
 
-async function spawnFrontdesk(data, listen, extraArgs, log) {
+export async function spawnFrontdesk(data, listen, command, log) {
   const binary = process.env.FRONTDESK_BIN;
   if (!binary) throw new Error("set FRONTDESK_BIN to the path of the frontdesk binary");
-  const args = ["dev", "--data", data, "--listen", listen, "--output", "json", ...extraArgs];
+  const args = [...command, "--data", data, "--listen", listen, "--output", "json"];
   const child = spawn(binary, args, {
     stdio: ["ignore", "pipe", "pipe"],
     // All visitors of a test come from one address.
@@ -98,7 +98,7 @@ async function spawnFrontdesk(data, listen, extraArgs, log) {
   }
 }
 
-async function stopProcess({ child, exited }) {
+export async function stopProcess({ child, exited }) {
   child.kill("SIGTERM");
   const timer = setTimeout(() => child.kill("SIGKILL"), STOP_TIMEOUT_MS);
   await exited;
@@ -106,7 +106,7 @@ async function stopProcess({ child, exited }) {
 }
 
 /** Removes variables named FRONTDESK_…, which the binary would read as settings. */
-function envWithoutSettings() {
+export function envWithoutSettings() {
   const entries = Object.entries(process.env);
   return Object.fromEntries(entries.filter(([name]) => !name.startsWith("FRONTDESK_")));
 }

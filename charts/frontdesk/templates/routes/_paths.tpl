@@ -37,6 +37,7 @@ demo shop is not unless it is asked for.
 - frontdesk.v1.RoutingService
 - frontdesk.v1.RuleResultService
 - frontdesk.v1.SearchService
+- frontdesk.v1.SetupService
 - frontdesk.v1.SignInService
 - frontdesk.v1.StatisticsService
 - frontdesk.v1.VisitorDataService

@@ -2,8 +2,9 @@
 //!
 //! Every step is safe to repeat, so that the next start completes an interrupted one.
 
+use super::new_site::new_site_config;
 use crate::accounts::NewAgent;
-use crate::accounts::password::{Password, random_characters};
+use crate::accounts::password::Password;
 use crate::error::DeskError;
 use crate::service::DeskService;
 use frontdesk_core::identity::page_origins::OriginRule;
@@ -16,10 +17,6 @@ use frontdesk_rpc::{AgentAccount, QueueConfig, SiteConfig};
 use std::sync::Arc;
 
 const DEV_SITE_ID: &str = "demo";
-/// The first one is the default queue.
-const DEV_SITE_QUEUES: [&str; 2] = ["general", "sales"];
-/// Length of the site's public key, without the prefix `pk_`.
-const WIDGET_KEY_CHARS: usize = 28;
 /// The slots of each account.
 const DEV_ACCOUNT_CAPACITY: u32 = 4;
 
@@ -119,18 +116,14 @@ impl DeskService {
 }
 
 fn new_dev_site_config(id: SiteId) -> Result<SiteConfig, DeskError> {
-    let queue = |id: &str| Ok(QueueConfig { id: id.parse()?, ..QueueConfig::default() });
-    let is_demo = id.as_str() == DEV_SITE_ID;
-    Ok(SiteConfig {
-        title: if is_demo { "Demo shop".into() } else { id.to_string() },
-        // Another site must not send mail under a name that it has not chosen.
-        mail: Arc::new(if is_demo { demo_mail_settings() } else { MailSettings::default() }),
-        id,
-        widget_key: format!("pk_{}", random_characters(WIDGET_KEY_CHARS)),
-        default_queue: DEV_SITE_QUEUES[0].parse()?,
-        queues: DEV_SITE_QUEUES.into_iter().map(queue).collect::<Result<_, DeskError>>()?,
-        ..SiteConfig::default()
-    })
+    let mut site = new_site_config(id)?;
+    site.queues.push(QueueConfig { id: "sales".parse()?, ..QueueConfig::default() });
+    // Another site must not send mail under a name that it has not chosen.
+    if site.id.as_str() == DEV_SITE_ID {
+        site.title = "Demo shop".into();
+        site.mail = Arc::new(demo_mail_settings());
+    }
+    Ok(site)
 }
 
 fn demo_mail_settings() -> MailSettings {

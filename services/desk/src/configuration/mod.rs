@@ -14,6 +14,7 @@ mod document_worker;
 mod export;
 mod history;
 mod merge;
+pub(crate) mod new_site;
 pub(crate) mod outcome;
 mod preview_config;
 mod problems;

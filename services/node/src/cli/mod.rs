@@ -45,7 +45,9 @@ pub(crate) struct FrontdeskCli {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum FrontdeskCommand {
-    /// Run all of Frontdesk in one process, without other services.
+    /// Run Frontdesk in production on one machine, with a certificate from Let's Encrypt.
+    Serve(ServeArgs),
+    /// Try Frontdesk on this machine, with a demo shop, demo accounts and a mailbox.
     Dev(DevArgs),
     /// Run a gateway: it accepts the connections of browsers and apps.
     Gateway(RoleProcessArgs),
@@ -104,7 +106,7 @@ pub(crate) struct SettingsArgs {
     /// Folder that holds all state [default: ./data].
     #[arg(long, value_name = "DIR")]
     pub(crate) data: Option<PathBuf>,
-    /// Address to listen on [default: 127.0.0.1:8080].
+    /// Address to listen on [default: 127.0.0.1:8080; port 443 if `serve` has no proxy].
     #[arg(long, value_name = "ADDR")]
     pub(crate) listen: Option<SocketAddr>,
     /// Lowest level to log, such as `info` or `warn,frontdesk_gateway=debug`.
@@ -328,6 +330,24 @@ pub(crate) struct DemoAccountsArgs {
 }
 
 #[derive(Debug, Args)]
+pub(crate) struct ServeArgs {
+    /// Name at which people reach this server, such as support.shop.example.
+    #[arg(long, value_name = "NAME")]
+    pub(crate) domain: Option<String>,
+    /// Leave HTTPS to a proxy, and get no certificate.
+    #[arg(long)]
+    pub(crate) behind_proxy: bool,
+    #[command(flatten)]
+    pub(crate) settings: SettingsArgs,
+    /// Address for health checks, metrics and debug pages [default: a free port of 127.0.0.1].
+    #[arg(long, value_name = "ADDR")]
+    pub(crate) health_listen: Option<SocketAddr>,
+    /// Format in which the addresses are printed.
+    #[arg(long, short, value_enum, default_value_t = OutputFormat::Text)]
+    pub(crate) output: OutputFormat,
+}
+
+#[derive(Debug, Args)]
 pub(crate) struct DevArgs {
     #[command(flatten)]
     pub(crate) settings: SettingsArgs,
@@ -355,8 +375,8 @@ pub(crate) struct GatewaySignInArgs {
     /// Name in the gateway's certificate, if it differs from the host in --target.
     #[arg(long, global = true, value_name = "NAME")]
     pub(crate) tls_name: Option<TlsServerName>,
-    /// Name of the site.
-    #[arg(long, global = true, default_value = "demo")]
+    /// Name of the site. Needed only if address and password fit several sites.
+    #[arg(long, global = true, default_value = "", hide_default_value = true)]
     pub(crate) site: String,
     /// E-mail address to sign in with.
     #[arg(long, global = true)]

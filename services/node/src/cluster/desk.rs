@@ -4,6 +4,7 @@ use super::ClusterRoleError;
 use super::backends::{cluster_joined_readiness_check, open_attachment_store, open_desk_store};
 use super::role_process::{RoleProcess, leave_cluster};
 use crate::health_listener::DebugPages;
+use crate::operator_identity::current_operator;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_desk::{
     AttachmentSweep, DeskApiDeps, DeskApiService, DeskService, StatisticsService,
@@ -18,6 +19,7 @@ pub(super) async fn run_desk(mut process: RoleProcess) -> Result<(), ClusterRole
     let Some(store) = open_desk_store(&mut process).await? else { return Ok(()) };
     let Some(files) = open_attachment_store(&mut process).await? else { return Ok(()) };
     let desk = Arc::new(DeskService::new(store, &process.settings.desk).await?);
+    desk.set_up_from_settings(current_operator()).await?;
     let (cluster, tasks) = process.join_cluster(&listener, vec![NodeRole::Desk])?;
     let (sessions, sessions_tasks) = RemoteSessions::start_client(cluster.clone());
     let clock = cluster.cluster_clock();

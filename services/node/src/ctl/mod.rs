@@ -171,7 +171,7 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
             staffing::plan_staffing_for_measured_load(api, output, args).await
         }
         CtlCommand::Replay(replay_args) => {
-            replay::simulate_recorded_conversations(api, output, &target.site, replay_args).await
+            replay::simulate_recorded_conversations(api, output, replay_args).await
         }
         CtlCommand::Rules(command) => rules::run_rules_command(api, output, command).await,
         CtlCommand::TestRouting(args) => explain::explain_queue_choice(api, output, args).await,

@@ -35,11 +35,11 @@ struct RecordedHistory {
 pub(super) async fn simulate_recorded_conversations(
     api: &ApiClient,
     output: OutputFormat,
-    site: &str,
     args: ReplayArgs,
 ) -> Result<(), CtlError> {
     let (name, document) = read_document(&args.rules)?;
-    let site: SiteId = site.parse()?;
+    // The simulation stores nothing, so any id serves.
+    let site: SiteId = "replay".parse()?;
     let (from, to) = parse_replay_period(&args)?;
     let history = fetch_recorded_history(api, &site, from, to).await?;
     let rules = preview_config(&document, &site, &history.accounts)

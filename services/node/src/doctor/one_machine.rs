@@ -8,7 +8,9 @@ use crate::plural::format_count;
 use crate::recover::open_desk_database;
 use crate::scheduled_backups::backup_name;
 use crate::settings::FrontdeskSettings;
+use crate::single_server::acme::CERTIFICATE_LINK;
 use frontdesk_desk::BackupStatus;
+use frontdesk_rpc::tls::read_validities_in_file;
 use frontdesk_store::sqlite::DataFolder;
 use std::path::Path;
 
@@ -31,9 +33,24 @@ pub(super) async fn check_one_machine(settings: &FrontdeskSettings) -> Vec<Docto
         ],
     };
     findings.extend(keys_and_certificates::check_gateway_certificate(settings));
+    findings.extend(check_acme_certificate(&settings.data));
     findings.extend(openid_provider::check_openid_provider(&settings.gateway).await);
     findings.extend(mail_servers::check_mail_servers(&settings.courier).await);
     findings
+}
+
+fn check_acme_certificate(data: &Path) -> Option<DoctorFinding> {
+    let own = read_validities_in_file(&data.join(CERTIFICATE_LINK)).ok()?.into_iter().next()?;
+    let (domain, left) = (own.names.join(", "), own.valid_until.since(now()).get());
+    let days = format_count(left / 86_400_000, "more day");
+    let advice = "look for acme.order_failed in the server's log";
+    Some(if left == 0 {
+        DoctorFinding::new_failed("certificate", format!("{domain} has no valid one: {advice}"))
+    } else if left < own.valid_until.since(own.valid_from).get() / 4 {
+        DoctorFinding::new_warning("certificate", format!("{domain}: only {days}: {advice}"))
+    } else {
+        DoctorFinding::new_passed("certificate", format!("{domain}: valid for {days}"))
+    })
 }
 
 fn check_server_runs(data: &Path) -> DoctorFinding {

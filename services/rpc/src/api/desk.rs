@@ -19,6 +19,7 @@ use frontdesk_core::site::opening_hours::OpeningHours;
 use frontdesk_core::site::{AgentAccount, AttachmentRecord, AttachmentState, SiteConfig};
 use frontdesk_core::tickets::TicketPolicy;
 use frontdesk_core::time::Timestamp;
+use frontdesk_proto::v1;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -64,6 +65,13 @@ role_calls! {
         async fn find_site_config(&site: SiteId) -> Option<Arc<SiteConfig>> => any_desk_route();
 
         async fn list_site_configs() -> Vec<Arc<SiteConfig>> => any_desk_route();
+
+        /// Uses the set-up link. A repeated call has the same id for the new `administrator`.
+        async fn set_up_site(
+            request: v1::SetUpSiteRequest,
+            administrator: AgentId,
+            origin: SignInTimeAndAddress,
+        ) -> v1::SetUpSiteResponse => any_desk_route();
 
         /// `None` if the rules still have `known_version`.
         async fn list_site_rules(known_version: Option<u64>) -> Option<SiteRulesUpdate>

@@ -69,9 +69,9 @@ pub fn create_local_ca_and_certificate(folder: &Path) -> Result<TlsFiles, TlsErr
     let cert = leaf_params.signed_by(&leaf_key, &issuer).map_err(creation_error)?;
 
     let path = |name: &str| folder.join(name);
-    replace_file(&path("ca.pem"), &ca_cert.pem())?;
-    replace_file(&path("cert.pem"), &cert.pem())?;
-    replace_file(&path("key.pem"), &leaf_key.serialize_pem())?;
+    replace_private_file(&path("ca.pem"), &ca_cert.pem())?;
+    replace_private_file(&path("cert.pem"), &cert.pem())?;
+    replace_private_file(&path("key.pem"), &leaf_key.serialize_pem())?;
     Ok(tls_file_paths_in(folder))
 }
 
@@ -89,7 +89,7 @@ fn build_certificate_params(
 }
 
 /// Replaces the file atomically, because another process may be reading it.
-fn replace_file(path: &Path, text: &str) -> Result<(), TlsError> {
+pub fn replace_private_file(path: &Path, text: &str) -> Result<(), TlsError> {
     let file_error = |source| TlsError::FileAccess { path: path.to_owned(), source };
     let temporary = path.with_extension("new");
     let mut file = OpenOptions::new()

@@ -3,6 +3,7 @@
 //! Between roles both sides must present a certificate of the cluster's own authority. Certificates
 //! are reloaded when their files change; open connections are not affected.
 
+mod acme_challenge;
 mod certificate_validity;
 mod error;
 mod local_authority;
@@ -13,9 +14,12 @@ mod stream;
 mod tests;
 mod tls_configs;
 
+pub use acme_challenge::AcmeChallenge;
 pub use certificate_validity::{CertificateValidity, read_validities_in_file};
 pub use error::TlsError;
-pub use local_authority::{create_local_ca_and_certificate, load_or_renew_local_certificates};
+pub use local_authority::{
+    create_local_ca_and_certificate, load_or_renew_local_certificates, replace_private_file,
+};
 pub use outbound::outbound_client_config;
 pub use reload::{TlsIdentity, TlsReloadTask};
 pub use stream::ServerStream;

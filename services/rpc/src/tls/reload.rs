@@ -1,5 +1,6 @@
 //! The certificates in use, and the task that reloads them when their files change.
 
+use super::acme_challenge::{ALPN_ACME, AcmeChallenge};
 use super::stream::ServerStream;
 use super::tls_configs::{TlsConfigs, TlsFileContents};
 use super::{INTERNAL_NAME, TlsError, TlsFiles};
@@ -11,7 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::TcpStream;
 use tokio::time::{MissedTickBehavior, interval, timeout};
-use tokio_rustls::{TlsAcceptor, TlsConnector, client};
+use tokio_rustls::{LazyConfigAcceptor, TlsConnector, client};
 use tokio_util::task::AbortOnDropHandle;
 
 /// Interval of checking the files. Certificates are renewed days before they expire.
@@ -23,6 +24,7 @@ const HANDSHAKE_DEADLINE: Duration = Duration::from_secs(5);
 pub struct TlsIdentity {
     files: Arc<TlsFiles>,
     loaded: Arc<RwLock<LoadedTls>>,
+    acme_challenge: Arc<RwLock<Option<AcmeChallenge>>>,
 }
 
 struct LoadedTls {
@@ -38,7 +40,7 @@ impl TlsIdentity {
         let contents = TlsFileContents::read_files(&files)?;
         let configs = TlsConfigs::new(&files, &contents)?;
         let loaded = Arc::new(RwLock::new(LoadedTls { configs, file_contents: contents }));
-        Ok(Self { files: Arc::new(files), loaded })
+        Ok(Self { files: Arc::new(files), loaded, acme_challenge: Arc::default() })
     }
 
     /// Starts a task that reloads the files when they change.
@@ -90,10 +92,26 @@ impl TlsIdentity {
         Ok(true)
     }
 
+    /// While a challenge is set, clients that ask for it get its certificate and nothing else.
+    pub fn set_acme_challenge(&self, challenge: Option<AcmeChallenge>) {
+        *self.acme_challenge.write() = challenge;
+    }
+
     /// Performs the TLS handshake on an accepted connection.
     pub async fn handshake_as_server(&self, stream: TcpStream) -> io::Result<ServerStream> {
-        let acceptor = TlsAcceptor::from(self.loaded.read().configs.server_config.clone());
-        let accepted = timeout(HANDSHAKE_DEADLINE, acceptor.accept(stream)).await;
+        let handshake = async {
+            let start = LazyConfigAcceptor::new(Default::default(), stream).await?;
+            let is_acme = start.client_hello().alpn().is_some_and(|names| names.eq([ALPN_ACME]));
+            let challenge = self.acme_challenge.read().clone().filter(|_| is_acme);
+            if let Some(AcmeChallenge(config)) = challenge {
+                start.into_stream(config).await?;
+                return Err(io::Error::other("the client only checked the ACME challenge"));
+            }
+            let config = self.loaded.read().configs.server_config.clone();
+            start.into_stream(config).await
+        };
+        // Boxed, so that the task of a connection does not keep the room for its handshake.
+        let accepted = timeout(HANDSHAKE_DEADLINE, Box::pin(handshake)).await;
         let stream = accepted.map_err(|_| io::Error::from(io::ErrorKind::TimedOut))??;
         Ok(ServerStream::Tls(Box::new(stream)))
     }

@@ -15,5 +15,6 @@ import { t } from "./texts";
 void renderStaffPage("admin", {
   purpose: t("signInPurpose"),
   createStore: (session, onSignedOut) => new AdminStore(session, onSignedOut),
+  loadSetupForm: async () => (await import("./start/setup-form")).SetupForm,
   View: AdminShell,
 });

@@ -3,17 +3,28 @@
 import { HttpError } from "@frontdesk/client/staff";
 import { type ComponentType, render } from "preact";
 import { useState } from "preact/hooks";
-import { findPasswordLinkToken, PasswordLinkForm } from "./account/password-link-form";
+import { PasswordLinkForm } from "./account/password-link-form";
 import { consumeSignInOutcome, signInOutcomeText } from "./account/provider-sign-in";
 import { SignInForm, type StaffPageName } from "./account/sign-in-form";
 import { PAGE_LANGUAGE } from "./page-language";
 import { StaffSession } from "./store/staff-session";
+
+/** A link's token is in the address's fragment, which browsers send to no server. */
+const LINK_PATTERN = /^#(link|setup)=([\w+/=-]+)/;
+
+export interface LinkFormProps {
+  token: string;
+  session: StaffSession;
+  /** The person is signed in, or has given the link up. */
+  onDone(): void;
+}
 
 export interface StaffPageOptions<S> {
   /** Shown on the sign-in form: what the person signs in for. */
   purpose: string;
   createStore(session: StaffSession, onSignedOut: (reason: string | undefined) => void): S;
   View: ComponentType<{ store: S }>;
+  loadSetupForm?(): Promise<ComponentType<LinkFormProps>>;
 }
 
 /** Renders the page into the element with this id. */
@@ -27,15 +38,16 @@ export async function renderStaffPage<S>(
   const reason = await completeProviderSignIn(session);
   if (!container) return;
   // A link that is pasted into this tab changes only the fragment.
-  addEventListener("hashchange", () => findPasswordLinkToken() && location.reload());
+  addEventListener("hashchange", () => LINK_PATTERN.test(location.hash) && location.reload());
   const showPage = () =>
     render(
       <StaffPage id={id} pageOptions={pageOptions} session={session} reason={reason} />,
       container,
     );
-  const token = findPasswordLinkToken();
-  if (token)
-    render(<PasswordLinkForm token={token} session={session} onDone={showPage} />, container);
+  const [, kind, token] = LINK_PATTERN.exec(location.hash) ?? [];
+  const LinkForm = kind === "setup" ? await pageOptions.loadSetupForm?.() : PasswordLinkForm;
+  if (token && LinkForm)
+    render(<LinkForm token={token} session={session} onDone={showPage} />, container);
   else showPage();
 }
 

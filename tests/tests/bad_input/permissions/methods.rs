@@ -135,6 +135,8 @@ async fn every_method_writes_the_audit_entry_that_it_declares() {
     let mut methods: Vec<_> = all_methods().iter().collect();
     // These need an authenticator app, which the browser test has.
     methods.retain(|method| !method.http_path.starts_with("/v1/profile/secondFactor:"));
+    // Its entry is in the new site's log, which the desk's test reads.
+    methods.retain(|method| method.descriptor.name() != "SetUpSite");
     // A new password ends the caller's token.
     methods.sort_by_key(|method| method.descriptor.name() == "ChangeOwnPassword");
     for method in methods {

@@ -10,6 +10,7 @@ mod passwords;
 mod recorded_arrivals;
 mod routing;
 mod rule_counts;
+mod setup;
 mod setup_status;
 mod visitor_export;
 
@@ -48,6 +49,7 @@ impl Handlers {
         recorded_arrivals::add_handlers(&mut handlers);
         routing::add_handlers(&mut handlers);
         rule_counts::add_handlers(&mut handlers);
+        setup::add_handlers(&mut handlers);
         setup_status::add_handlers(&mut handlers);
         visitor_export::add_handlers(&mut handlers);
         for ApiMethod { descriptor, grpc_path: path, rules, .. } in methods {

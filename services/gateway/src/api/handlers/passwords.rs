@@ -148,7 +148,7 @@ async fn verify_own_password(
     })
 }
 
-fn check_new_password_fits_sign_in(password: &str) -> Result<(), ApiError> {
+pub(super) fn check_new_password_fits_sign_in(password: &str) -> Result<(), ApiError> {
     if password.len() > MAX_PASSWORD_BYTES {
         let problem = format!("the password is longer than {MAX_PASSWORD_BYTES} bytes");
         return Err(ApiError::InvalidArgument(problem));

@@ -1,28 +1,16 @@
-// The page on which a person accepts an invitation or chooses a new password. The link's token is
-// in the address's fragment, which browsers send to no server.
+// The page on which a person accepts an invitation or chooses a new password.
 
 import type { ReadPasswordLinkResponse } from "@frontdesk/client/api";
 import { HttpError } from "@frontdesk/client/staff";
 import { useEffect, useState } from "preact/hooks";
-import type { StaffSession } from "../store/staff-session";
+import type { LinkFormProps } from "../staff-page";
 import { accountErrorText, callAnonymously } from "./account-calls";
 import { FormProblem, NameField, NewPasswordField } from "./account-fields";
 import { RecoveryCodes, useSubmissionWithCode } from "./second-factor";
 import { SignInCard } from "./sign-in-card";
 import { t } from "./texts";
 
-export function findPasswordLinkToken(): string | undefined {
-  return /^#link=([\w-]+)/.exec(location.hash)?.[1];
-}
-
-interface PasswordLinkFormProps {
-  token: string;
-  session: StaffSession;
-  /** The person is signed in, or has given the link up. */
-  onDone(): void;
-}
-
-export function PasswordLinkForm({ token, session, onDone }: PasswordLinkFormProps) {
+export function PasswordLinkForm({ token, session, onDone }: LinkFormProps) {
   const [description, setDescription] = useState<ReadPasswordLinkResponse>();
   const [name, setName] = useState("");
   const [password, setPassword] = useState("");

@@ -1,19 +1,20 @@
-//! `frontdesk dev`: runs all roles in one process with embedded storage. The role crates are the
-//! same as in a cluster; this module only connects them.
+//! Runs all roles in one process with embedded storage, for `frontdesk serve` and `frontdesk dev`.
+//! The role crates are the same as in a cluster; this module only connects them.
 
+pub(crate) mod acme;
+pub(crate) mod dev;
 mod observer_relay;
+pub(crate) mod serve;
 
-use crate::announcement::DevAnnouncement;
-use crate::cli::{DemoAccountsArgs, DevArgs};
 use crate::desk_schemas::all_desk_schemas;
 use crate::gateway_attachments::GatewayAttachments;
 use crate::health_listener::{
     self, AdminToken, AdminTokenTooShort, DebugPages, GatewayInspectorCell, HealthListenerState,
 };
+use crate::keys;
 use crate::private_folder::create_private_folder;
 use crate::scheduled_backups::BackupSchedule;
 use crate::settings::FrontdeskSettings;
-use crate::{demo_accounts, keys};
 use frontdesk_bus::{Bus, LocalBus};
 use frontdesk_core::ids::{InvalidId, NodeId};
 use frontdesk_core::presence::{NodeRole, build_node_id};
@@ -23,25 +24,24 @@ use frontdesk_desk::{
     VisitorDataService,
 };
 use frontdesk_gateway::{
-    DemoSettings, Gateway, GatewayDeps, GatewayStartError, ReadinessCheck, TokenAlgorithm, TokenKey,
+    Gateway, GatewayDeps, GatewayStartError, ReadinessCheck, TokenAlgorithm, TokenKey,
 };
 use frontdesk_presence::{LocalRouter, PresenceService, PresenceSettings, PresenceStartError};
 use frontdesk_queueing::QueueingService;
-use frontdesk_rpc::{
-    ApiError, ConversationObserver, NetworkRange, Routing, ShardOwnership, SteadyClock,
-};
+use frontdesk_rpc::{ApiError, ConversationObserver, Routing, ShardOwnership, SteadyClock};
 use frontdesk_sessions::{SessionsDeps, SessionsService, SessionsStartError};
 use frontdesk_store::attachments::{AttachmentStore, LocalAttachments};
 use frontdesk_store::desk::DeskDatabase;
 use frontdesk_store::sqlite::{DataFolder, SqliteJournal, SqliteOpenError};
-use frontdesk_telemetry::traces::{ProcessIdentity, TracesError, init_traces};
-use frontdesk_telemetry::{LogError, MetricsError, tasks};
+use frontdesk_telemetry::traces::{ProcessIdentity, SpanExporterTask, TracesError, init_traces};
+use frontdesk_telemetry::{LogControl, LogError, MetricsError, MetricsHandle, tasks};
 use futures::FutureExt as _;
 use observer_relay::ObserverRelay;
 use std::net::{Ipv4Addr, SocketAddr};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::signal::unix::{SignalKind, signal};
+use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::task::JoinHandle;
 use tokio_util::sync::{CancellationToken, DropGuard};
 use tracing::info;
@@ -50,7 +50,7 @@ use tracing::info;
 const METRICS_UPKEEP_INTERVAL: Duration = Duration::from_secs(5);
 
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum DevError {
+pub(crate) enum SingleServerError {
     #[error(transparent)]
     Log(#[from] LogError),
     #[error(transparent)]
@@ -81,6 +81,8 @@ pub(crate) enum DevError {
     AdminToken(#[from] AdminTokenTooShort),
     #[error("cannot print the addresses and accounts: {0}")]
     Announce(#[from] serde_json::Error),
+    #[error("{0} has the data of `frontdesk {1}`: choose another folder with --data")]
+    FolderOfOtherCommand(PathBuf, &'static str),
 }
 
 /// The embedded storage and message bus that the roles share.
@@ -110,94 +112,92 @@ struct RunningRoles {
     courier: RunningCourier,
 }
 
-/// Runs until SIGINT or SIGTERM.
-pub(crate) async fn run_dev(
-    mut settings: FrontdeskSettings,
-    args: &DevArgs,
-) -> Result<(), DevError> {
-    let logs = frontdesk_telemetry::init_logs(&settings.log)?;
-    let metrics = frontdesk_telemetry::init_metrics()?;
-    frontdesk_telemetry::tasks::install_panic_logger();
-    let identity = ProcessIdentity { role: "dev".into(), instance: "dev".into() };
-    let traces = init_traces(&settings.telemetry.traces, &identity)?;
-    let mut interrupt = signal(SignalKind::interrupt())?;
-    let mut terminate = signal(SignalKind::terminate())?;
+/// A process whose roles run. Clients can connect after `listen`.
+struct SingleServer {
+    logs: LogControl,
+    metrics: MetricsHandle,
+    traces: Option<SpanExporterTask>,
+    interrupt: Signal,
+    terminate: Signal,
+    storage: EmbeddedStorage,
+    clock_task: JoinHandle<()>,
+    node: NodeId,
+    roles: RunningRoles,
+}
 
-    let storage = open_storage(&settings)?;
-    let clock_task = tasks::spawn("dev.clock", storage.clock.clone().follow_system_clock());
-    let node = build_node_id("dev", rand::random())?;
-    let dev_url = settings.courier.dev_url.insert(Arc::default()).clone();
-    let roles = start_roles(&settings, &storage, &node).await?;
-    let site = roles.desk.ensure_dev_site().await?;
-    let DemoAccountsArgs { output, reset_passwords, extra_agents } = args.accounts;
-    let accounts = demo_accounts::prepare_demo_accounts(
-        &roles.desk,
-        site.accounts,
-        reset_passwords,
-        extra_agents,
-    )
-    .await?;
-    let mut gateway_settings = settings.gateway.clone();
-    keys::load_configured_token_keys(&mut gateway_settings)?;
-    if gateway_settings.token_keys.is_empty() && gateway_settings.token_keys_file.is_none() {
-        gateway_settings
-            .token_keys
-            .push(build_dev_token_key(&keys::load_or_create_token_key(storage.folder.path())?));
-    }
-    let site_key = site.site.widget_key.clone();
-    gateway_settings.loopback_origins = true;
-    if settings.courier.smtp_url.is_empty() {
-        gateway_settings.mailbox_key = Some(keys::derive_mailbox_key(storage.folder.path())?);
-    }
-    let mailbox_key = gateway_settings.mailbox_key.clone();
-    gateway_settings.demo.get_or_insert(DemoSettings { site_key: site_key.clone() });
-    let gateway_deps = build_gateway_deps(&storage, &roles, &node);
-    let gateway = Gateway::start(gateway_settings, gateway_deps).await?;
-    let _keys = keys::reload_keys_on_change(gateway.token_keyring(), &settings.gateway);
-    let state = HealthListenerState {
-        metrics: metrics.clone(),
-        readiness: journal_readiness_check(storage.journal.clone()),
-        logs,
-        admin_token: AdminToken::new(&settings.telemetry.admin_token)?,
-        debug: build_debug_pages(&storage, &roles, &gateway),
-    };
-    let health_listen = args.health_listen.or(settings.cluster.health_listen);
-    let (health_address, health_listener_guard) =
-        start_health_listener(health_listen, state).await?;
-    let scheme = if settings.gateway.tls.is_some() { "https" } else { "http" };
-    let url = format!("{scheme}://{}", gateway.local_addr());
-    dev_url.get_or_init(|| url.clone());
-    DevAnnouncement::new(
-        url,
-        health_address,
-        site.site.id.as_str(),
-        &site_key,
-        &accounts,
-        storage.folder.path(),
-    )
-    .with_mailbox_key(mailbox_key)
-    .print_dev_announcement(output)?;
+struct Listeners {
+    gateway: frontdesk_gateway::RunningGateway,
+    health_address: SocketAddr,
+    health_guard: DropGuard,
+}
 
-    let mut metrics_upkeep = tokio::time::interval(METRICS_UPKEEP_INTERVAL);
-    loop {
-        tokio::select! {
-            _ = metrics_upkeep.tick() => {
-                metrics.drain_histogram_samples();
-                crate::allocator::return_freed_memory();
-            }
-            _ = interrupt.recv() => break,
-            _ = terminate.recv() => break,
+impl SingleServer {
+    async fn start(command: &str, settings: &FrontdeskSettings) -> Result<Self, SingleServerError> {
+        let logs = frontdesk_telemetry::init_logs(&settings.log)?;
+        let metrics = frontdesk_telemetry::init_metrics()?;
+        frontdesk_telemetry::tasks::install_panic_logger();
+        let identity = ProcessIdentity { role: command.into(), instance: command.into() };
+        let traces = init_traces(&settings.telemetry.traces, &identity)?;
+        let interrupt = signal(SignalKind::interrupt())?;
+        let terminate = signal(SignalKind::terminate())?;
+
+        let storage = open_storage(settings)?;
+        let clock_task = tasks::spawn("server.clock", storage.clock.clone().follow_system_clock());
+        // One name for both commands, because the Raft log remembers it.
+        let node = build_node_id("server", rand::random())?;
+        let roles = start_roles(settings, &storage, &node).await?;
+        Ok(Self { logs, metrics, traces, interrupt, terminate, storage, clock_task, node, roles })
+    }
+
+    async fn listen(
+        &self,
+        settings: &FrontdeskSettings,
+        health_listen: Option<SocketAddr>,
+    ) -> Result<Listeners, SingleServerError> {
+        let Self { storage, roles, node, .. } = self;
+        let mut gateway_settings = settings.gateway.clone();
+        keys::load_configured_token_keys(&mut gateway_settings)?;
+        if gateway_settings.token_keys.is_empty() && gateway_settings.token_keys_file.is_none() {
+            let secret = keys::load_or_create_token_key(storage.folder.path())?;
+            gateway_settings.token_keys.push(build_folder_token_key(&secret));
         }
+        let gateway =
+            Gateway::start(gateway_settings, build_gateway_deps(storage, roles, node)).await?;
+        let state = HealthListenerState {
+            metrics: self.metrics.clone(),
+            readiness: journal_readiness_check(storage.journal.clone()),
+            logs: self.logs.clone(),
+            admin_token: AdminToken::new(&settings.telemetry.admin_token)?,
+            debug: build_debug_pages(storage, roles, &gateway),
+        };
+        let health_listen = health_listen.or(settings.cluster.health_listen);
+        let (health_address, health_guard) = start_health_listener(health_listen, state).await?;
+        Ok(Listeners { gateway, health_address, health_guard })
     }
-    info!("received a stop signal, shutting down");
-    stop_roles_and_storage(gateway, roles, storage).await;
-    clock_task.abort();
-    if let Some(traces) = traces {
-        traces.stop().await;
+
+    async fn run_until_stop_signal(mut self, settings: &FrontdeskSettings, listeners: Listeners) {
+        let _keys =
+            keys::reload_keys_on_change(listeners.gateway.token_keyring(), &settings.gateway);
+        let mut metrics_upkeep = tokio::time::interval(METRICS_UPKEEP_INTERVAL);
+        loop {
+            tokio::select! {
+                _ = metrics_upkeep.tick() => {
+                    self.metrics.drain_histogram_samples();
+                    crate::allocator::return_freed_memory();
+                }
+                _ = self.interrupt.recv() => break,
+                _ = self.terminate.recv() => break,
+            }
+        }
+        info!("received a stop signal, shutting down");
+        stop_roles_and_storage(listeners.gateway, self.roles, self.storage).await;
+        self.clock_task.abort();
+        if let Some(traces) = self.traces {
+            traces.stop().await;
+        }
+        // Dropped last, so that the health listener answers until the end.
+        drop(listeners.health_guard);
     }
-    // Dropped last, so that the health listener answers until the end.
-    drop(health_listener_guard);
-    Ok(())
 }
 
 /// The debug pages, which here cover all roles.
@@ -222,7 +222,7 @@ fn build_debug_pages(
 async fn start_health_listener(
     address: Option<SocketAddr>,
     state: HealthListenerState,
-) -> Result<(SocketAddr, DropGuard), DevError> {
+) -> Result<(SocketAddr, DropGuard), SingleServerError> {
     let address = address.unwrap_or(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)));
     let stop = CancellationToken::new();
     // The task ends when the guard is dropped.
@@ -260,7 +260,7 @@ async fn stop_roles_and_storage(
     }
 }
 
-fn open_storage(settings: &FrontdeskSettings) -> Result<EmbeddedStorage, DevError> {
+fn open_storage(settings: &FrontdeskSettings) -> Result<EmbeddedStorage, SingleServerError> {
     create_private_folder(&settings.data)?;
     let folder = DataFolder::lock(&settings.data)?;
     let secret = settings.encryption.find_or_create_secret(folder.path())?;
@@ -281,7 +281,7 @@ async fn start_roles(
     settings: &FrontdeskSettings,
     storage: &EmbeddedStorage,
     node: &NodeId,
-) -> Result<RunningRoles, DevError> {
+) -> Result<RunningRoles, SingleServerError> {
     let backup_target = settings.backup.open_target().map_err(std::io::Error::other)?;
     keys::encryption::register_encryption_key(&storage.desk_store).await?;
     let presence = PresenceService::start_and_wait_for_leader(
@@ -339,7 +339,7 @@ async fn start_roles(
     );
     let observers: [Arc<dyn ConversationObserver>; 2] = [queueing.clone(), routing.clone()];
     relay.set_observers(observers);
-    let courier = start_dev_courier(settings, storage, &sessions, &desk)?;
+    let courier = start_embedded_courier(settings, storage, &sessions, &desk)?;
     let schedule = BackupSchedule {
         settings: settings.backup.clone(),
         data: settings.data.clone(),
@@ -363,7 +363,7 @@ async fn start_roles(
     })
 }
 
-fn start_dev_courier(
+fn start_embedded_courier(
     settings: &FrontdeskSettings,
     storage: &EmbeddedStorage,
     sessions: &Arc<SessionsService>,
@@ -377,9 +377,7 @@ fn start_dev_courier(
         clock: storage.clock.clone(),
         owned_shards: ShardOwnership::owning_all_shards(),
     };
-    let mut courier_settings = settings.courier.clone();
-    courier_settings.webhook_allowed_networks.get_or_insert_with(NetworkRange::loopback_ranges);
-    let courier = start_courier(deps, &courier_settings)?;
+    let courier = start_courier(deps, &settings.courier)?;
     sessions.notify_courier(courier.calls().notices);
     Ok(courier)
 }
@@ -422,7 +420,7 @@ fn journal_readiness_check(journal: Arc<SqliteJournal>) -> ReadinessCheck {
     })
 }
 
-fn build_dev_token_key(secret: &[u8]) -> TokenKey {
+fn build_folder_token_key(secret: &[u8]) -> TokenKey {
     use base64::Engine as _;
     TokenKey {
         kid: "dev".into(),

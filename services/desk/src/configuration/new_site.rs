@@ -1,0 +1,43 @@
+//! The configuration with which a site begins. Stores nothing.
+
+use super::api::invalid_document_error;
+use super::checks::TakenMailAddresses;
+use super::read_document::{DocumentBase, read_document};
+use super::{accounts_of_document, export};
+use crate::accounts::password::random_characters;
+use crate::error::DeskError;
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::time::Timestamp;
+use frontdesk_rpc::{AgentAccount, QueueConfig, SiteConfig};
+
+const FIRST_QUEUE: &str = "general";
+/// Length of the site's public key, without the prefix `pk_`.
+const WIDGET_KEY_CHARS: usize = 28;
+
+pub(super) fn new_site_config(id: SiteId) -> Result<SiteConfig, DeskError> {
+    Ok(SiteConfig {
+        title: id.to_string(),
+        id,
+        widget_key: format!("pk_{}", random_characters(WIDGET_KEY_CHARS)),
+        default_queue: FIRST_QUEUE.parse()?,
+        queues: vec![QueueConfig { id: FIRST_QUEUE.parse()?, ..QueueConfig::default() }],
+        ..SiteConfig::default()
+    })
+}
+
+/// Applies a document to a new site that has only its administrator. Returns the site, the
+/// administrator and the other accounts.
+pub(crate) fn plan_new_site(
+    text: &str,
+    administrator: AgentAccount,
+    now: Timestamp,
+) -> Result<(SiteConfig, AgentAccount, Vec<AgentAccount>), DeskError> {
+    let site = &new_site_config(administrator.site.clone())?;
+    let accounts = std::slice::from_ref(&administrator);
+    let exported = export::export_json(site, accounts)?;
+    let taken_addresses = &TakenMailAddresses::default();
+    let base = DocumentBase { site, accounts, kept_document: Some(&exported), taken_addresses };
+    let document = read_document(text, &base, now).map_err(invalid_document_error)?.document;
+    let (mut listed, colleagues) = accounts_of_document(&document, accounts, uuid::Uuid::now_v7);
+    Ok((document.site, listed.pop().unwrap_or(administrator), colleagues))
+}

@@ -1,0 +1,50 @@
+//! `frontdesk dev`: one process with a demo site, a mailbox and local origins, for trials only.
+
+use super::{SingleServer, SingleServerError};
+use crate::announcement::DevAnnouncement;
+use crate::cli::{DemoAccountsArgs, DevArgs};
+use crate::demo_accounts::prepare_demo_accounts;
+use crate::keys;
+use crate::settings::FrontdeskSettings;
+use frontdesk_gateway::DemoSettings;
+use frontdesk_rpc::NetworkRange;
+use std::sync::Arc;
+
+/// Runs until SIGINT or SIGTERM.
+pub(crate) async fn run_dev(
+    mut settings: FrontdeskSettings,
+    args: &DevArgs,
+) -> Result<(), SingleServerError> {
+    let dev_url = settings.courier.dev_url.insert(Arc::default()).clone();
+    settings.courier.webhook_allowed_networks.get_or_insert_with(NetworkRange::loopback_ranges);
+    settings.gateway.loopback_origins = true;
+    let server = SingleServer::start("dev", &settings).await?;
+    let (desk, data) = (&server.roles.desk, server.storage.folder.path());
+    if desk.is_set_up().await? {
+        return Err(SingleServerError::FolderOfOtherCommand(data.into(), "serve"));
+    }
+    let site = desk.ensure_dev_site().await?;
+    let DemoAccountsArgs { output, reset_passwords, extra_agents } = args.accounts;
+    let accounts =
+        prepare_demo_accounts(desk, site.accounts, reset_passwords, extra_agents).await?;
+    if settings.courier.smtp_url.is_empty() {
+        settings.gateway.mailbox_key = Some(keys::derive_mailbox_key(data)?);
+    }
+    let site_key = &site.site.widget_key;
+    settings.gateway.demo.get_or_insert(DemoSettings { site_key: site_key.clone() });
+    let listeners = server.listen(&settings, args.health_listen).await?;
+    let scheme = if settings.gateway.tls.is_some() { "https" } else { "http" };
+    let url = dev_url.get_or_init(|| format!("{scheme}://{}", listeners.gateway.local_addr()));
+    DevAnnouncement::new(
+        url.clone(),
+        listeners.health_address,
+        site.site.id.as_str(),
+        site_key,
+        &accounts,
+        data,
+    )
+    .with_mailbox_key(settings.gateway.mailbox_key.clone())
+    .print_dev_announcement(output)?;
+    server.run_until_stop_signal(&settings, listeners).await;
+    Ok(())
+}

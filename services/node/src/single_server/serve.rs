@@ -1,0 +1,154 @@
+//! `frontdesk serve`: production on one machine. It must never turn on a convenience of `dev`.
+
+use super::acme::{AcmeClient, CERTIFICATE_LINK};
+use super::{SingleServer, SingleServerError};
+use crate::cli::{OutputFormat, ServeArgs};
+use crate::operator_identity::current_operator;
+use crate::settings::{FrontdeskSettings, SettingsError, load_settings, load_settings_over};
+use frontdesk_rpc::{Desk as _, NetworkRange, encode_hex};
+use frontdesk_telemetry::tasks;
+use rustls::pki_types::DnsName;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
+use std::path::PathBuf;
+use tokio_util::task::AbortOnDropHandle;
+
+const HTTPS_PORT: u16 = 443;
+
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct ServeSettings {
+    /// The name at which people reach this server, such as `support.shop.example`.
+    pub(super) domain: String,
+    /// A proxy serves HTTPS. Frontdesk gets no certificate, and listens on 127.0.0.1:8080.
+    behind_proxy: bool,
+    /// The certificate authority. By using it, you agree to its terms of service.
+    pub(super) acme_directory: String,
+    /// An address to which the authority may write. It counts only at the first start.
+    pub(super) acme_email: Option<String>,
+    /// A PEM file with the root certificate for `acme_directory`, instead of the system's.
+    pub(super) acme_ca_file: Option<PathBuf>,
+}
+
+impl Default for ServeSettings {
+    fn default() -> Self {
+        Self {
+            domain: String::new(),
+            behind_proxy: false,
+            acme_directory: instant_acme::LetsEncrypt::Production.url().into(),
+            acme_email: None,
+            acme_ca_file: None,
+        }
+    }
+}
+
+/// Reads the settings twice, because the domain and the proxy decide the defaults of others.
+pub(crate) fn load_serve_settings(args: &ServeArgs) -> Result<FrontdeskSettings, SettingsError> {
+    let FrontdeskSettings { mut serve, data, backup, .. } = load_settings(&args.settings)?;
+    serve.domain = parse_domain(args.domain.as_ref().unwrap_or(&serve.domain))?;
+    serve.behind_proxy |= args.behind_proxy;
+    let mut defaults = FrontdeskSettings::default();
+    defaults.courier.public_url = format!("https://{}", serve.domain);
+    defaults.backup.folder = backup.s3.is_none().then(|| data.join("backups"));
+    defaults.desk.setup.token = Some(encode_hex(&rand::random::<[u8; 16]>()));
+    if serve.behind_proxy {
+        defaults.gateway.trusted_proxies = NetworkRange::loopback_ranges();
+    } else {
+        defaults.gateway.listen = SocketAddr::new(every_address(), HTTPS_PORT);
+    }
+    Ok(FrontdeskSettings { serve, ..load_settings_over(defaults, &args.settings)? })
+}
+
+fn parse_domain(text: &str) -> Result<String, SettingsError> {
+    let domain = text.trim_end_matches('.').to_ascii_lowercase();
+    if DnsName::try_from(domain.as_str()).is_ok() {
+        return Ok(domain);
+    }
+    let advice = "set --domain or serve.domain to a name such as support.shop.example, \
+                  in ASCII and without https://, port or path";
+    Err(SettingsError::Invalid(advice.into()))
+}
+
+/// `::` also takes IPv4, but some machines have no IPv6.
+fn every_address() -> IpAddr {
+    match UdpSocket::bind((Ipv6Addr::UNSPECIFIED, 0)) {
+        Ok(_) => Ipv6Addr::UNSPECIFIED.into(),
+        Err(_) => Ipv4Addr::UNSPECIFIED.into(),
+    }
+}
+
+/// Runs until SIGINT or SIGTERM.
+pub(crate) async fn run_serve(
+    mut settings: FrontdeskSettings,
+    args: &ServeArgs,
+) -> Result<(), SingleServerError> {
+    let server = SingleServer::start("serve", &settings).await?;
+    let (desk, data) = (&server.roles.desk, server.storage.folder.path());
+    if !desk.is_set_up().await? && !desk.list_site_configs().await?.is_empty() {
+        return Err(SingleServerError::FolderOfOtherCommand(data.into(), "dev"));
+    }
+    desk.set_up_from_settings(current_operator()).await?;
+    // The link is absent at the first start, and wrong if the settings have changed.
+    let _ = std::fs::remove_file(data.join(CERTIFICATE_LINK));
+    let mut acme = None;
+    if settings.gateway.tls.is_none() && !settings.serve.behind_proxy {
+        let (client, files) = AcmeClient::prepare(data, &settings.serve)?;
+        (acme, settings.gateway.tls) = (Some(client), Some(files));
+    }
+    let listeners = server.listen(&settings, args.health_listen).await?;
+    let url = settings.courier.public_url.trim_end_matches('/');
+    let token = if desk.is_set_up().await? { None } else { settings.desk.setup.token.as_ref() };
+    let announcement = ServeAnnouncement {
+        event: "ready",
+        setup: token.map(|token| format!("{url}/admin/#setup={token}")),
+        url: url.into(),
+        listen: listeners.gateway.local_addr(),
+        health: listeners.health_address,
+        data: data.into(),
+    };
+    let text = match args.output {
+        OutputFormat::Json => serde_json::to_string(&announcement)?,
+        OutputFormat::Text => announcement.to_text(),
+    };
+    let acme = acme.zip(listeners.gateway.tls_identity());
+    let _renewal = AbortOnDropHandle::new(tasks::spawn("serve.certificate", async move {
+        let Some((mut acme, tls)) = acme else { return println!("{text}") };
+        // First, so that the printed link works at once.
+        let mut pause = acme.renew_if_due(&tls).await;
+        println!("{text}");
+        loop {
+            tokio::time::sleep(pause).await;
+            pause = acme.renew_if_due(&tls).await;
+        }
+    }));
+    server.run_until_stop_signal(&settings, listeners).await;
+    Ok(())
+}
+
+#[derive(Serialize)]
+struct ServeAnnouncement {
+    event: &'static str,
+    url: String,
+    /// The one-time link, until somebody has used it.
+    setup: Option<String>,
+    listen: SocketAddr,
+    health: SocketAddr,
+    data: PathBuf,
+}
+
+impl ServeAnnouncement {
+    fn to_text(&self) -> String {
+        let Self { url, setup, listen, health, data, .. } = self;
+        let mut text = format!("\n  Frontdesk is running on {listen}.\n\n");
+        text += &format!("  Agent console  {url}/console/\n  Settings       {url}/admin/\n");
+        text += &format!("  Metrics        http://{health}/metrics\n");
+        text += &format!("  Data           {}\n", data.display());
+        if let Some(link) = setup {
+            text +=
+                "\n  Open this link to name your site and create your account. It works once.\n";
+            text += &format!("\n  {link}\n");
+        }
+        text
+    }
+}
