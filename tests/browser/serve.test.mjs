@@ -57,6 +57,7 @@ test("the printed link leads to a second factor and to a chat on another origin"
   await useLink(owner, "1234567890");
   await owner.page.getByText("too easy to guess").waitFor();
   await expectGoodPage(owner, "setup");
+  assert.ok(!(await readdir(server.data)).includes("backups"), "an empty server makes no backup");
   await useLink(owner, OWNER.password);
   await setUpApp(owner, "setup");
   await useLink(visitor, OWNER.password);

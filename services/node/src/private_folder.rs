@@ -2,7 +2,7 @@
 
 use std::fs::{self, DirBuilder, Permissions};
 use std::io;
-use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _};
+use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, PermissionsExt as _};
 use std::path::Path;
 
 const OWNER_ONLY_MODE: u32 = 0o700;
@@ -20,6 +20,18 @@ pub(crate) fn create_private_folder(folder: &Path) -> io::Result<()> {
             %error,
             "cannot set the data folder's mode to 0700, other users may read it"
         );
+    }
+    Ok(())
+}
+
+/// Root would follow the owner's links, and leave files that the owner cannot change.
+pub(crate) fn refuse_root_in_foreign_folder(folder: &Path) -> io::Result<()> {
+    let owner = fs::metadata(folder).map_or(0, |metadata| metadata.uid());
+    if owner != 0 && rustix::process::geteuid().is_root() {
+        let folder = folder.display();
+        return Err(io::Error::other(format!(
+            "{folder} belongs to another user: run this command with sudo -u '#{owner}'"
+        )));
     }
     Ok(())
 }

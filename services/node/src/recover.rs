@@ -5,6 +5,7 @@ use crate::cli::RecoverCommand;
 use crate::desk_schemas::all_desk_schemas;
 use crate::keys::encryption::reset_token_key_copy;
 use crate::operator_identity::current_operator;
+use crate::private_folder::refuse_root_in_foreign_folder;
 use crate::settings::{FrontdeskSettings, SettingsError, load_settings};
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk::{DeskError, DeskService};
@@ -56,6 +57,7 @@ pub(crate) async fn open_desk_database(
 }
 
 async fn recover_secrets(settings: &FrontdeskSettings) -> Result<(), RecoverError> {
+    refuse_root_in_foreign_folder(&settings.data)?;
     let database = open_desk_database(settings).await?;
     let secret = settings.encryption.find_secret(&settings.data)?;
     let database = database.with_encryption_secret(&secret.ok_or(RecoverError::KeyNotInUse)?);

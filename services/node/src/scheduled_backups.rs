@@ -15,6 +15,7 @@ use std::sync::Arc;
 
 /// The longest pause between two looks at the target, and the pause after a failure.
 const CHECK_INTERVAL: Millis = Millis::from_mins(15);
+const SITE_POLL_INTERVAL: Millis = Millis::from_secs(1);
 const NAME_FORMAT: &str = "frontdesk-%Y-%m-%dT%H-%M-%SZ";
 
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
@@ -79,6 +80,10 @@ impl BackupSchedule {
             last_error: None,
         };
         self.publish_status(Some(&status)).await;
+        // A server that starts on a new disk must not replace real backups with empty ones.
+        while !self.database.list_site_versions().await.is_ok_and(|sites| !sites.is_empty()) {
+            tokio::time::sleep(SITE_POLL_INTERVAL.to_duration()).await;
+        }
         loop {
             let result = self.back_up_if_due(&target, &mut status).await;
             status.last_error = result.err().map(|error| advise_on_failure(&error));

@@ -99,6 +99,7 @@ mod tests {
         };
         let accounts = "{ email: off@a.example, name: A, disabled: true }, \
                         { email: lead@a.example, name: A, role: supervisor }, \
+                        { email: boss@a.example, name: A, role: administrator }, \
                         { email: bot@a.example, name: A, bot: true }";
         api.call(listing(accounts)).await.unwrap();
         for (agent, is_refused) in [
@@ -108,6 +109,7 @@ mod tests {
             ("email: bot@a.example, bot: false", true),
             ("email: agent@demo.example, role: supervisor", true),
             ("email: lead@a.example, role: administrator", true),
+            ("email: boss@a.example, role: agent", true),
             ("email: agent@demo.example, disabled: true", false),
         ] {
             let request = listing(&format!("{{ name: A, {agent} }}"));
@@ -133,6 +135,7 @@ mod tests {
             "webhooks: [{ name: crm, url: 'https://b' }]",
             "limit_agents_to_own_queues: false",
             "require_second_factor: false",
+            "retention: { closed: 1h }",
             &format!("identity: {{ public_keys: ['{}='] }}", "A".repeat(43)),
         ] {
             assert!(matches!(by_key(document).await, Err(ApiError::Forbidden(_))), "{document}");

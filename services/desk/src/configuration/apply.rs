@@ -16,6 +16,7 @@ use crate::error::DeskError;
 use crate::service::DeskService;
 use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::ids::SiteId;
+use frontdesk_core::principal::UserRole;
 use frontdesk_core::site::SiteDocument;
 use frontdesk_rpc::{AgentAccount, ApiError, Clock as _, SiteConfig, SystemClock};
 use frontdesk_store::desk::Versioned;
@@ -149,23 +150,26 @@ impl DeskService {
 /// A key must never do more than its scopes say. A new bot is refused too, because it has a password.
 fn refuse_wider_access(plan: &PlannedChange, accounts: &[AgentAccount]) -> Result<(), ApiError> {
     let old_accounts: BTreeMap<_, _> = accounts.iter().map(|old| (&old.email, old)).collect();
-    let gains_access = |new: &&AgentAccount| {
+    let is_refused = |new: &&AgentAccount| {
         old_accounts.get(&new.email).is_none_or(|old| {
             old.disabled && !new.disabled
                 || old.profile.bot && !new.profile.bot
                 || old.role < new.role
+                || old.role == UserRole::Administrator
+                    && (new.role, new.disabled, new.profile.bot)
+                        != (old.role, old.disabled, old.profile.bot)
         })
     };
-    match plan.new_accounts.iter().chain(&plan.changed_accounts).find(gains_access) {
+    match plan.new_accounts.iter().chain(&plan.changed_accounts).find(is_refused) {
         None => Ok(()),
         Some(AgentAccount { email, .. }) => Err(ApiError::Forbidden(format!(
-            "an API key may not create, enable or promote the account {email}"
+            "an API key may not create, enable or promote an account, or remove an administrator: {email}"
         ))),
     }
 }
 
-/// These settings would let a key read conversations. A new webhook sends nothing until an
-/// administrator creates its secret.
+/// These settings would let a key read or erase conversations. A new webhook sends nothing until
+/// an administrator creates its secret.
 fn refuse_new_readers(new: &SiteConfig, old: &SiteConfig) -> Result<(), ApiError> {
     let mut sending = new.webhooks.iter().filter(|hook| hook.secrets.oldest_created_at().is_some());
     let change = if sending.any(|hook| !old.webhooks.contains(hook)) {
@@ -174,6 +178,8 @@ fn refuse_new_readers(new: &SiteConfig, old: &SiteConfig) -> Result<(), ApiError
         "add a public key for customers"
     } else if old.privacy.limit_agents_to_own_queues && !new.privacy.limit_agents_to_own_queues {
         "turn off limit_agents_to_own_queues"
+    } else if old.privacy.retention != new.privacy.retention {
+        "change retention"
     } else if old.require_second_factor && !new.require_second_factor {
         "turn off require_second_factor"
     } else {

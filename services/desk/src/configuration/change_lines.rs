@@ -82,7 +82,9 @@ fn describe_fields(
         return;
     }
     if [before, now].iter().any(|value| !value.is_object() && !value.is_null()) {
-        let change = format!("{path} {} -> {}", show_value(before), show_value(now));
+        let show =
+            if path == "url" && subject.starts_with("webhook") { show_host } else { show_value };
+        let change = format!("{path} {} -> {}", show(before), show(now));
         return lines.push(format!("~ {subject}: {}", change.trim_start()));
     }
     for name in field_names([before, now]) {
@@ -90,6 +92,12 @@ fn describe_fields(
         let schema = schema["properties"].get(name).unwrap_or(&schema["additionalProperties"]);
         describe_fields(lines, subject, &path, [&before[name], &now[name]], schema);
     }
+}
+
+/// The rest of a webhook's address may be a secret.
+fn show_host(url: &Value) -> String {
+    parse_webhook_url(&show_value(url))
+        .map_or(String::new(), |url| format!("{}/…", url.authority()))
 }
 
 /// Texts have no quotes, and everything else is JSON.

@@ -100,8 +100,7 @@ pub(crate) fn reset_token_key_copy(data: &Path, database: &DeskDatabase) -> io::
         .is_some_and(|copy| database.decrypt_secret(TOKEN_KEY_CONTEXT, &copy).is_err());
     if is_unreadable {
         let key = fs::read(data.join(TOKEN_KEY_FILE))?;
-        // In place, so that the file keeps its owner when root runs the command.
-        fs::write(path, database.encrypt_secret(TOKEN_KEY_CONTEXT, &key))?;
+        write_key_file(&path, &database.encrypt_secret(TOKEN_KEY_CONTEXT, &key))?;
     }
     Ok(is_unreadable)
 }

@@ -4,6 +4,7 @@ use super::acme::{AcmeClient, CERTIFICATE_LINK};
 use super::{SingleServer, SingleServerError};
 use crate::cli::{OutputFormat, ServeArgs};
 use crate::operator_identity::current_operator;
+use crate::private_folder::refuse_root_in_foreign_folder;
 use crate::settings::{FrontdeskSettings, SettingsError, load_settings, load_settings_over};
 use frontdesk_rpc::{Desk as _, NetworkRange, encode_hex};
 use frontdesk_telemetry::tasks;
@@ -83,6 +84,7 @@ pub(crate) async fn run_serve(
     mut settings: FrontdeskSettings,
     args: &ServeArgs,
 ) -> Result<(), SingleServerError> {
+    refuse_root_in_foreign_folder(&settings.data)?;
     let server = SingleServer::start("serve", &settings).await?;
     let (desk, data) = (&server.roles.desk, server.storage.folder.path());
     if !desk.is_set_up().await? && !desk.list_site_configs().await?.is_empty() {

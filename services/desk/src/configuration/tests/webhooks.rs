@@ -52,10 +52,12 @@ fn webhooks_that_cannot_work_are_refused() {
 fn changes_name_the_webhook_and_the_field() {
     let convert = |webhooks: &str| preview(webhooks).unwrap();
     let before = convert("{name: a, url: 'https://a'}, {name: b, url: 'https://b'}");
-    let now =
-        convert("{name: a, url: 'https://a', audience: internal}, {name: c, url: 'https://c'}");
+    let now = convert(
+        "{name: a, url: 'https://z/secret', audience: internal}, {name: c, url: 'https://c'}",
+    );
     let expected = [
         "~ webhook a: audience public -> internal",
+        "~ webhook a: url a/… -> z/…",
         "+ webhook c: host c, audience public",
         "- webhook b",
     ];

@@ -7,7 +7,9 @@ use crate::admission::call_refusal::CallRefusal;
 use crate::api::ApiState;
 use crate::api::calls::{Call, PublicCall};
 use crate::deps::{CALL_DEADLINE, with_deadline};
-use crate::identity::auth::{MAX_PASSWORD_BYTES, admit_password_check, check_password_allowed};
+use crate::identity::auth::{
+    MAX_PASSWORD_BYTES, account_accepts_token, admit_password_check, check_password_allowed,
+};
 use crate::identity::sign_in::{
     SignInProof, issue_tokens_after_password, require_verified_account, verify_password,
 };
@@ -104,6 +106,11 @@ async fn change_own_password(
     let mut verified =
         verify_own_password(&call, request.old_password, String::new(), SecondFactorStep::Skip)
             .await?;
+    // The token stands in for the second factor, and so far only a cached account has accepted it.
+    let token = &call.token;
+    if !account_accepts_token(&verified.account, &token.principal, token.generation, &token.basis) {
+        return Err(ApiError::Unauthenticated("the sign-in has ended".into()).into());
+    }
     let asked =
         call.deps.desk.change_own_password(call.site(), &request.new_password, call.author.clone());
     verified.account = with_deadline(CALL_DEADLINE, "desk", asked).await?;

@@ -20,8 +20,9 @@ const BUSY_TIMEOUT: Duration = Duration::from_secs(5);
 const ATTACHMENTS_FOLDER: &str = "attachments";
 /// The key that signs tokens. With it, users stay signed in after a restore.
 pub const ENCRYPTED_TOKEN_KEY_FILE: &str = "token-key.encrypted";
-/// A scheduled backup leaves this much of its disk free, because the server may need the same disk.
-const RESERVED_BYTES: u64 = 32 * 1024 * 1024;
+/// A scheduled backup leaves a tenth of its disk free, up to this size, because the server may need
+/// the same disk.
+const MAX_RESERVED_BYTES: u64 = 2 * 1024 * 1024 * 1024;
 /// A copy of the desk's tables from before the copy of the journal. It is not part of the backup.
 const EARLY_DESK_FILE: &str = "early-desk.db";
 const REPLACE_CURSORS: &str = "BEGIN;
@@ -93,8 +94,9 @@ pub(super) fn require_room_for_backup(data: &Path, folder: &Path) -> std::io::Re
     let database =
         |name| size_of_tree(&data.join(name)) + size_of_tree(&data.join(format!("{name}-wal")));
     let databases = database(journal::JOURNAL_FILE_NAME) + 2 * database(desk::DESK_FILE_NAME);
-    let needed = databases + size_of_tree(&data.join(ATTACHMENTS_FOLDER)) + RESERVED_BYTES;
     let disk = rustix::fs::statvfs(folder)?;
+    let reserved = MAX_RESERVED_BYTES.min(disk.f_blocks.saturating_mul(disk.f_frsize) / 10);
+    let needed = databases + size_of_tree(&data.join(ATTACHMENTS_FOLDER)) + reserved;
     // Some network file systems report no size at all.
     let is_full = disk.f_blocks > 0 && disk.f_bavail.saturating_mul(disk.f_frsize) < needed;
     if is_full { Err(std::io::ErrorKind::StorageFull.into()) } else { Ok(()) }
