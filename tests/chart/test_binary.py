@@ -90,7 +90,10 @@ class RenderedSettings(unittest.TestCase):
             # They come from secrets. The token keys are in a separate file.
             ("postgres", "url"), ("gateway", "token_keys"),
             ("telemetry", "admin_token"), ("courier", "smtp_url"), ("courier", "imap_url"),
-            # Only one machine makes these backups.
+            # The values in `setup` set it.
+            ("desk", "setup"),
+            # Only one machine uses these.
+            ("serve", "domain"), ("serve", "behind_proxy"), ("serve", "acme_directory"),
             ("backup", "enabled"), ("backup", "interval_hours"), ("backup", "keep"),
             # The pre-stop hook of the pod waits instead.
             ("gateway", "drain_notice_seconds"),
