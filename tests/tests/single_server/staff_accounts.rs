@@ -109,6 +109,7 @@ async fn password_link_ends_when_its_creator_is_disabled() {
     let caller = server.caller(&server.sign_in(&creator).await.token);
     let link = caller.call_json("CreatePasswordLink", request).await;
     change_creator(true);
+    change_creator(false);
     let request = json!({ "token": link["token"], "password": "a long enough password" });
     assert_eq!(call(&server, "", "UsePasswordLink", request).await.0, 404);
 }

@@ -25,6 +25,6 @@ CREATE TABLE password_links (
     expires_at bigint NOT NULL,
     is_requested boolean NOT NULL,
     creator uuid,
-    creator_role text,
+    creator_generation bigint,
     PRIMARY KEY (account, is_requested)
 );

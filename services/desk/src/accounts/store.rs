@@ -17,11 +17,11 @@ pub(crate) const SELECT_ACCOUNTS: &str =
     "SELECT id, site, email, role, profile, disabled, generation, last_sign_in,
         (SELECT string_agg(s.id::text, ',') FROM sign_ins s WHERE s.account = accounts.id),
         password_hash FROM accounts";
-/// Leaves out links whose creator is disabled or has another role by now.
+/// A link ends with all its creator's tokens, because an intruder may have made it.
 const SELECT_LINKS: &str =
     "SELECT site, account, token_hash, purpose, creator, generation, expires_at FROM password_links
     WHERE NOT EXISTS (SELECT 1 FROM accounts a
-        WHERE a.id = creator AND (a.disabled OR a.role <> creator_role))";
+        WHERE a.id = creator AND a.generation <> creator_generation)";
 
 impl DeskStore {
     pub(crate) async fn list_accounts(&self, site: &SiteId) -> StoreResult<Vec<AgentAccount>> {
@@ -145,20 +145,20 @@ impl DeskStore {
     pub(crate) async fn put_password_link(&self, link: PasswordLinkRecord) -> StoreResult<()> {
         let insert = sql!(
             "INSERT INTO password_links (site, account, token_hash, purpose, generation, expires_at,
-                is_requested, creator, creator_role)
+                is_requested, creator, creator_generation)
             SELECT site, id, $3, $4, $5, $6,
-                $7::uuid IS NULL, $7, (SELECT role FROM accounts WHERE id = $7)
+                $7::uuid IS NULL, $7, (SELECT generation FROM accounts WHERE id = $7)
             FROM accounts WHERE site = $1 AND id = $2
             ON CONFLICT (account, is_requested) DO UPDATE
             SET token_hash = $3, purpose = $4, generation = $5, expires_at = $6,
-                creator = $7, creator_role = excluded.creator_role",
+                creator = $7, creator_generation = excluded.creator_generation",
             link.site,
             link.account,
             link.token_hash,
             as_name(&link.purpose),
             link.token_generation,
             link.expires_at,
-link.creator,
+            link.creator,
         );
         self.execute(insert.or_missing("account")).await
     }
