@@ -6,11 +6,9 @@ use frontdesk_core::ids::QueueId;
 use frontdesk_core::presence::limits::MAX_CAPACITY;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::site::{SiteConfig, agents};
-use frontdesk_rpc::WEAK_PASSWORD_PROBLEM;
+use frontdesk_rpc::{MAX_PASSWORD_BYTES, WEAK_PASSWORD_PROBLEM};
 
 const MIN_PASSWORD_BYTES: usize = 10;
-/// Longer passwords would only take more time to check.
-pub(crate) const MAX_PASSWORD_BYTES: usize = 1024;
 /// The time of a rating grows faster than the square of this length.
 const MAX_RATED_PASSWORD_CHARS: usize = 32;
 const MAX_FILE_NAME_BYTES: usize = 200;

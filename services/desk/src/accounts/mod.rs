@@ -32,7 +32,7 @@ pub struct NewAgent {
     pub role: UserRole,
     /// Name, capacity and queues. Its `supervisor` flag is ignored; `role` decides.
     pub profile: AgentProfile,
-    /// 10 to 1,024 bytes. `None`: a random password is created.
+    /// 10 to 200 bytes. `None`: a random password is created.
     pub password: Option<String>,
 }
 

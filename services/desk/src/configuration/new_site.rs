@@ -7,6 +7,7 @@ use super::{accounts_of_document, export};
 use crate::accounts::password::random_characters;
 use crate::error::DeskError;
 use frontdesk_core::ids::SiteId;
+use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{AgentAccount, QueueConfig, SiteConfig};
 
@@ -39,5 +40,11 @@ pub(crate) fn plan_new_site(
     let base = DocumentBase { site, accounts, kept_document: Some(&exported), taken_addresses };
     let document = read_document(text, &base, now).map_err(invalid_document_error)?.document;
     let (mut listed, colleagues) = accounts_of_document(&document, accounts, uuid::Uuid::now_v7);
-    Ok((document.site, listed.pop().unwrap_or(administrator), colleagues))
+    let first = listed.pop().unwrap_or(administrator);
+    if first.role != UserRole::Administrator || first.disabled || first.profile.bot {
+        let advice =
+            format!("list {} as an enabled person with `role: administrator`", first.email);
+        return Err(DeskError::Invalid(advice));
+    }
+    Ok((document.site, first, colleagues))
 }

@@ -121,7 +121,7 @@ impl DeskService {
                 network_address: origin.client_address.into(),
             };
             let document = json!({
-                "title": request.site_name,
+                "title": validate::normalize_name(&request.site_name)?,
                 "origins": Vec::from_iter(Some(request.origin).filter(|text| !text.is_empty())),
                 "require_second_factor": request.require_second_factor,
             });

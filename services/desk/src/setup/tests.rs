@@ -38,6 +38,7 @@ async fn link_works_once(store: &mut TestStore) {
     assert_eq!(set_up(1, |r| r.token.clear()).await, Err(DeskError::NotFound("link")));
     assert!(set_up(1, |r| r.origin = "no address".into()).await.is_err());
     assert!(set_up(1, |r| r.password = "1234567890".into()).await.is_err());
+    assert!(set_up(1, |r| r.site_name.clear()).await.is_err());
     assert!(store.list_sites().await.unwrap().is_empty());
 
     let (first, second) = tokio::join!(set_up(1, |_| {}), set_up(2, |_| {}));
@@ -69,6 +70,9 @@ async fn declared_site_is_created_once(store: &mut TestStore) {
     };
     let refusal = start_with("title: Tea\nqueus: []").await.unwrap_err().to_string();
     assert!(refusal.contains("queus"), "{refusal}");
+    let demoting = "agents: [{ email: kim@shop.example, name: K },
+        { email: al@shop.example, name: Al, role: administrator }]";
+    assert!(start_with(demoting).await.unwrap_err().to_string().contains("list kim@"));
     start_with("title: Tea\nagents: [{ email: al@shop.example, name: Al }]").await.unwrap();
     start_with("title: Coffee").await.unwrap();
 

@@ -24,7 +24,7 @@ impl DeskService {
         &self,
         attempt: PasswordSignIn,
     ) -> Result<PasswordOutcome, ApiError> {
-        if attempt.password.len() > validate::MAX_PASSWORD_BYTES {
+        if attempt.password.len() > frontdesk_rpc::MAX_PASSWORD_BYTES {
             return Err(ApiError::InvalidArgument("the password is too long".into()));
         }
         // Checked before the account is read, so that the answer does not reveal whether it exists.

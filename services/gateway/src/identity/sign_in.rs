@@ -5,8 +5,7 @@ use crate::admission::peer_address::PeerAddress;
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::IdentityState;
 use crate::identity::auth::{
-    MAX_PASSWORD_BYTES, admit_password_check, check_password_allowed, describe_token,
-    principal_of_account,
+    admit_password_check, check_password_allowed, describe_token, principal_of_account,
 };
 use crate::identity::browser_tokens::{is_known_browser, issue_browser_token};
 use crate::identity::session_basis::SessionBasis;
@@ -17,8 +16,9 @@ use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{
-    AgentAccount, ApiError, NewSignIn, PasswordOutcome, PasswordSignIn, SecondFactorProof,
-    SecondFactorRefusal, SecondFactorStep, SignInTimeAndAddress, VerifiedAccount,
+    AgentAccount, ApiError, MAX_PASSWORD_BYTES, NewSignIn, PasswordOutcome, PasswordSignIn,
+    SecondFactorProof, SecondFactorRefusal, SecondFactorStep, SignInTimeAndAddress,
+    VerifiedAccount,
 };
 use frontdesk_telemetry::metric_catalog;
 use std::collections::BTreeMap;

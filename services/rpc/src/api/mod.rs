@@ -47,7 +47,7 @@ pub use outgoing_mail::{
 };
 pub use paging::OpenConversationPager;
 pub use people::{
-    PasswordLinkUse, PasswordLinkWithAccount, PasswordOutcome, VerifiedAccount,
+    MAX_PASSWORD_BYTES, PasswordLinkUse, PasswordLinkWithAccount, PasswordOutcome, VerifiedAccount,
     WEAK_PASSWORD_PROBLEM,
 };
 pub use presence::{NewAgentConnection, Presence, PresenceChange, ReserveRequest};

@@ -7,6 +7,8 @@ use frontdesk_core::site::AgentAccount;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
+/// Longer passwords would only take more time to check.
+pub const MAX_PASSWORD_BYTES: usize = 200;
 /// The text of `InvalidArgument` to which gateways add the reason `weak_password`.
 pub const WEAK_PASSWORD_PROBLEM: &str =
     "the password is too easy to guess; choose several unrelated words, without your address";

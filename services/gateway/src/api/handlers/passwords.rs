@@ -7,9 +7,7 @@ use crate::admission::call_refusal::CallRefusal;
 use crate::api::ApiState;
 use crate::api::calls::{Call, PublicCall};
 use crate::deps::{CALL_DEADLINE, with_deadline};
-use crate::identity::auth::{
-    MAX_PASSWORD_BYTES, account_accepts_token, admit_password_check, check_password_allowed,
-};
+use crate::identity::auth::{account_accepts_token, admit_password_check, check_password_allowed};
 use crate::identity::sign_in::{
     SignInProof, issue_tokens_after_password, require_verified_account, verify_password,
 };
@@ -50,7 +48,6 @@ async fn use_password_link(
     request: v1::UsePasswordLinkRequest,
 ) -> Result<v1::Token, CallRefusal> {
     let address = call.peer.0;
-    check_new_password_fits_sign_in(&request.password)?;
     let _check_permit = admit_password_check(&call, address)?;
     // Nobody can guess a token, so a refusal need not delay the network's sign-ins.
     call.login_throttle.forgive_attempt(address);
@@ -102,7 +99,6 @@ async fn change_own_password(
     call: Call,
     request: v1::ChangeOwnPasswordRequest,
 ) -> Result<v1::Token, CallRefusal> {
-    check_new_password_fits_sign_in(&request.new_password)?;
     let mut verified =
         verify_own_password(&call, request.old_password, String::new(), SecondFactorStep::Skip)
             .await?;
@@ -153,14 +149,6 @@ async fn verify_own_password(
             _ => refusal,
         }
     })
-}
-
-pub(super) fn check_new_password_fits_sign_in(password: &str) -> Result<(), ApiError> {
-    if password.len() > MAX_PASSWORD_BYTES {
-        let problem = format!("the password is longer than {MAX_PASSWORD_BYTES} bytes");
-        return Err(ApiError::InvalidArgument(problem));
-    }
-    Ok(())
 }
 
 async fn load_usable_link(

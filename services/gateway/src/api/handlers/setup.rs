@@ -1,7 +1,6 @@
 //! Passes the set-up link's form to the desk. It counts like a sign-in, because it hashes a password.
 
 use super::Handlers;
-use super::passwords::check_new_password_fits_sign_in;
 use crate::api::calls::PublicCall;
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::auth::admit_password_check;
@@ -18,7 +17,6 @@ async fn set_up_site(
     request: v1::SetUpSiteRequest,
 ) -> Result<v1::SetUpSiteResponse, ApiError> {
     let address = call.peer.0;
-    check_new_password_fits_sign_in(&request.password)?;
     let _check_permit = admit_password_check(&call, address)?;
     // Nobody can guess the token, so a refusal need not delay the network's sign-ins.
     call.login_throttle.forgive_attempt(address);
