@@ -99,9 +99,9 @@ test("a declared site behind a proxy has backups, and nothing of the demo", asyn
   const settings = `desk.setup = { admin_email = "${OWNER.email}", admin_password = "${OWNER.password}" }`;
   const server = await serve(t, "proxy", { settings }, ["--domain", DOMAIN, "--behind-proxy"]);
   const baseUrl = `http://${server.listen}`;
+  for (const page of ["mailbox", "demo"]) assert.equal((await fetch(`${baseUrl}/${page}/`)).status, 404);
   const { token } = await callApi({ baseUrl }, "SignIn", OWNER);
   const call = (method, request = {}) => callApi({ baseUrl, token }, method, request);
-  for (const page of ["demo", "mailbox"]) assert.equal((await fetch(`${baseUrl}/${page}/`)).status, 404);
   await assert.rejects(call("RequestPasswordReset", { email: OWNER.email }), /mail cannot be sent/);
   const fromLocalPage = await fetch(`${baseUrl}/v1/auth:issueVisitorToken`, {
     method: "POST",

@@ -79,6 +79,7 @@ async fn recover_secrets(settings: &FrontdeskSettings) -> Result<(), RecoverErro
     }
     database.expect_own_key().await?;
     println!("All stored secrets are readable. The server needs no restart.");
+    println!("Earlier backups need the old key. Save the new key, and make a backup now.");
     Ok(())
 }
 

@@ -138,10 +138,11 @@ impl BackupSchedule {
             }
         }
         status.last_backup_at = kept.first().copied();
+        let mut removed = Ok(());
         for name in unwanted {
-            target.remove_backup(&name).await?;
+            removed = removed.and(target.remove_backup(&name).await);
         }
-        Ok(())
+        removed
     }
 
     async fn publish_status(&self, status: Option<&BackupStatus>) {
@@ -167,7 +168,10 @@ fn advise_on_failure(error: &BackupError) -> String {
             path.display()
         ),
         None => {
-            format!("backups fail ({error}): check backup.folder or backup.s3, and its permissions")
+            format!(
+                "backups fail ({error}): check backup.folder or backup.s3, its permissions, \
+                 and ReadWritePaths under systemd"
+            )
         }
     }
 }

@@ -16,7 +16,7 @@ const SIGN_OUT_DEADLINE: Duration = Duration::from_secs(2);
 pub(crate) enum SignInError {
     #[error(transparent)]
     Address(#[from] GatewayAddressError),
-    #[error(transparent)]
+    #[error("{0}; name the server with --target")]
     Open(#[from] ConnectError),
     #[error(transparent)]
     Token(#[from] TokenError),

@@ -41,7 +41,7 @@ impl BackupTarget {
             Self::Folder(folder) => list_local_folder(&folder.join(name)).await,
             Self::Bucket(bucket) => bucket.list_folder(name).await,
         };
-        let files = files.map_err(file_error(&self.location()))?;
+        let files = files.map_err(file_error(&self.location().join(name)))?;
         Ok(files.iter().any(|file| file == MANIFEST_FILE_NAME))
     }
 
