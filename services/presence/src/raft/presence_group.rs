@@ -313,16 +313,22 @@ impl PresenceGroup {
     }
 
     /// Creates a snapshot of the applied state and removes older log entries. Waits at most
-    /// `settings.request_timeout`; the work then continues in the background.
+    /// `settings.request_timeout` for a snapshot; the work then continues in the background.
     pub fn compact_log(&self) -> BoxFuture<'_, Result<(), GroupError>> {
         async move {
             let LocalVoter { raft, settings, .. } = &self.inner.voter;
             let applied = raft.metrics().borrow_watched().last_applied;
-            raft.trigger().snapshot().await.map_err(fatal_to_group_error)?;
-            let wait = raft.wait(Some(settings.request_timeout));
-            let snapshot_result =
-                wait.metrics(|raft_metrics| raft_metrics.snapshot >= applied, "snapshot").await;
-            snapshot_result.map(|_| ()).map_err(|_| GroupError::Timeout(settings.request_timeout))
+            // Raft ignores the trigger while it builds an earlier snapshot, so two may be needed.
+            loop {
+                let last = raft.metrics().borrow_watched().snapshot;
+                if last >= applied {
+                    return Ok(());
+                }
+                raft.trigger().snapshot().await.map_err(fatal_to_group_error)?;
+                let wait = raft.wait(Some(settings.request_timeout));
+                let built = wait.metrics(|metrics| metrics.snapshot > last, "snapshot").await;
+                built.map_err(|_| GroupError::Timeout(settings.request_timeout))?;
+            }
         }
         .boxed()
     }
