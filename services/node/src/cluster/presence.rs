@@ -37,7 +37,10 @@ async fn run_voter_under_each_id(process: &mut RoleProcess) -> Result<(), Cluste
     let folder = process.settings.data.join("presence");
     create_private_folder(&folder)?;
     while let Some(new_id) = run_voter(process, folder.clone()).await? {
-        tracing::info!(new_id, "the group removed this voter and added it again, starting anew");
+        tracing::info!(
+            new_id,
+            "the group removed this voter and added it again, clearing its data"
+        );
         voter_identity::reset_voter_folder(&folder, new_id)?;
     }
     Ok(())

@@ -45,7 +45,7 @@ impl SecondFactorProof {
     }
 }
 
-/// What happens with the second factor after a correct password.
+/// The step for the second factor after a correct password.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum SecondFactorStep {
