@@ -212,7 +212,8 @@ async fn erasure_is_delivered_once_and_its_cursor_goes_away() {
     let erasure = test.apply_command(id, &erase, test.now());
     test.wait_until(async || prompt.has_reached(erasure)).await;
     test.wait_for_stored_cursors("prompt").await;
-    for _ in 0..4 {
+    // The removal needs four days. A jump of the clock may interrupt a step and cost another day.
+    for _ in 0..6 {
         tokio::time::advance(Duration::from_secs(24 * 3_600)).await;
         test.let_time_pass(SETTLING_TIME).await;
     }
