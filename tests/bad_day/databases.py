@@ -34,7 +34,7 @@ def expect_sound_conversations(cluster):
         events = cluster.read_events(token, conversation)
         texts = [event["message"]["text"] for event in events if "message" in event]
         count = lambda kind: sum(kind in event for event in events)
-        expect(count("closed"), f"{conversation} was never closed")
+        expect(count("resolved"), f"{conversation} was never resolved")
         expect(len(set(texts)) == len(texts), f"{conversation} contains a message twice")
         expect(count("assigned") <= count("released") + 1, f"{conversation} had two agents")
 

@@ -16,8 +16,8 @@ AFTERMATH_SECONDS = 12
 # A message that takes longer counts as disturbed.
 SLOW_MESSAGE_MS = 1000
 MESSAGES_PER_CHAT = 25
-# A message may cross the other side's close or transfer. No other refusal is allowed.
-HARMLESS_REFUSALS = ["the conversation is closed", "only the assigned agent or a guest"]
+# A message may cross the other side's resolve or transfer. No other refusal is allowed.
+HARMLESS_REFUSALS = ["the conversation is resolved", "only the assigned agent or a guest"]
 
 # Chats start and end all the time, so offers are needed.
 SCENARIO = f"""
@@ -35,7 +35,7 @@ count = 4
 messages = {MESSAGES_PER_CHAT}
 think_seconds = 0.3
 message_bytes = 400
-closed_by_visitor_share = 0
+resolved_by_visitor_share = 0
 [[faults]]
 name = "warm"
 at_seconds = {WARM_UP_SECONDS}

@@ -45,7 +45,7 @@ read_receipt_share = 0.2
 attachment_share = 0.002
 transfer_share = 0.05
 rating_share = 0.3
-closed_by_visitor_share = 0
+resolved_by_visitor_share = 0
 [transports]
 visitors = {{ ws-json = 8, ws-proto = 1, grpc = 1 }}
 """

@@ -28,9 +28,9 @@ queues:
 rules:
   - { name: Help at the checkout, on: visit, after: 15s, do: [{ invite: { a: { en: "Can I help?" } } }] }
   - { name: delivery, on: hand, do: [{ message: { en: We deliver within two days. } }] }
-  - { name: Ask for a rating, on: closed, do: [{ ask: rating }] }
+  - { name: Ask for a rating, on: resolved, do: [{ ask: rating }] }
 webhooks:
-  - { name: crm, url: "https://crm.example/frontdesk", events: [message, closed] }
+  - { name: crm, url: "https://crm.example/frontdesk", events: [message, resolved] }
 questions:
   - { name: rating, kind: stars, text: { en: "How was this chat?" } }
 `;

@@ -112,7 +112,7 @@ test("a new rule is tried on past chats, and a problem stands at its field", asy
   await page.getByText(/^When the visitor writes, if the message contains “refund”: send/).waitFor();
 });
 
-test("a follow-up with a mail of its own and a macro that parks are set up in forms", async () => {
+test("a follow-up with a mail of its own and a macro that snoozes are set up in forms", async () => {
   await goToPage("Rules");
   await click("Add rule");
   await textbox("Name").fill("Come back");
@@ -135,7 +135,7 @@ test("a follow-up with a mail of its own and a macro that parks are set up in fo
   await saveDraft(owner);
   assert.deepEqual(await readSavedRule("Come back"), {
     name: "Come back",
-    on: "closed",
+    on: "resolved",
     after: "45days",
     when: { chats: "2.." },
     do: [{ mail: "mail" }],
@@ -146,14 +146,14 @@ test("a follow-up with a mail of its own and a macro that parks are set up in fo
   await textbox("Name").fill("Your turn");
   await page.getByLabel("The rule runs when").selectOption("an agent picks it with /");
   await click("Add action");
-  await click("Park the chat");
-  await page.getByRole("combobox", { name: "Park the chat" }).selectOption("Until the visitor answers");
+  await click("Snooze the chat");
+  await page.getByRole("combobox", { name: "Snooze the chat" }).selectOption("Until the visitor answers");
   await click("Add action");
   await click("Move ahead in the queue");
   await page.getByRole("combobox", { name: "Move ahead in the queue" }).selectOption("Urgent");
   await expectGoodPage(owner, "admin-macro");
   await saveDraft(owner);
-  assert.deepEqual((await readSavedRule("Your turn")).do.slice(1), [{ priority: "urgent" }, { park: "reply" }]);
+  assert.deepEqual((await readSavedRule("Your turn")).do.slice(1), [{ priority: "urgent" }, { snooze: "reply" }]);
 });
 
 test("the server accepts every template", async () => {

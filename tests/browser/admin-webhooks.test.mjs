@@ -53,7 +53,7 @@ test("a supervisor adds a webhook, sees it fail, and repairs it", async (t) => {
   await card.getByText("Chosen events").first().click();
   await card.getByLabel("Chat ended").check();
   await saveDraft(owner);
-  assert.match(await frontdesk.ctl("config", "get"), /events: \[message, closed\]/);
+  assert.match(await frontdesk.ctl("config", "get"), /events: \[message, resolved\]/);
   await click(card, "Create secret");
   const secret = await takeSecret(page);
 

@@ -21,13 +21,13 @@ function connectVisitor(t) {
 
 async function startAndEndChat(visitor, name, text, email) {
   const chat = await visitor.start({ name, text, ...(email && { attributes: { email } }) });
-  await chat.close().stored;
+  await chat.resolve().stored;
 }
 
 /** A search shows the index as it was, so the tests wait for it before they search. */
 function waitUntilIndexed(text, count) {
   return retryUntilPassing(async () => {
-    const found = await fixture.frontdesk.ctl("-o", "json", "conversations", text, "--state", "closed");
+    const found = await fixture.frontdesk.ctl("-o", "json", "conversations", text, "--state", "resolved");
     assert.equal(JSON.parse(found).hits?.length, count);
   }, 30_000);
 }
@@ -35,7 +35,7 @@ function waitUntilIndexed(text, count) {
 const expectRows = (page, count) =>
   expectEventually(() => page.locator(".history-row").count(), count);
 
-test("an agent finds, saves, pages and reads closed chats, and each has a link", async (t) => {
+test("an agent finds, saves, pages and reads resolved chats, and each has a link", async (t) => {
   const { page } = fixture.agent;
   await startAndEndChat(connectVisitor(t), "Zoë Keller", "My parcel was refunded twice", "zoe@example.com");
   const regular = connectVisitor(t);
@@ -64,7 +64,7 @@ test("an agent finds, saves, pages and reads closed chats, and each has a link",
   await page.reload();
   await page.getByRole("button", { name: "Refunds", exact: true }).click();
   await expectRows(page, 1);
-  assert.equal(new URL(page.url()).hash, "#chats?q=refund&state=closed");
+  assert.equal(new URL(page.url()).hash, "#chats?q=refund&state=resolved");
   await field.press("ArrowDown");
   await page.keyboard.press("Enter");
   await expectMessages(page, ["My parcel was refunded twice"]);

@@ -32,7 +32,7 @@ rules:
   - name: refund
     on: hand
     do: [{ message: { en: "Your refund is on its way." } }, { tag: refund }]
-  - { name: survey, on: closed, when: { tag: [refund], by: agent }, do: [{ ask: recommend }] }
+  - { name: survey, on: resolved, when: { tag: [refund], by: agent }, do: [{ ask: recommend }] }
 questions:
   - { name: recommend, kind: score, text: { en: "Would you recommend us?" } }
 `);

@@ -1,4 +1,4 @@
-// "Rate us tomorrow": the link in a rule's mail opens the closed chat with its question.
+// "Rate us tomorrow": the link in a rule's mail opens the resolved chat with its question.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -16,7 +16,7 @@ questions:
   - { name: csat, kind: stars, text: { en: "How was yesterday's chat?" }, do: [{ message: { en: "Noted, thanks." } }] }
 rules:
   - { name: ask first, on: started, do: [{ ask: address }] }
-  - { name: rate us, on: closed, after: 1s, when: { rated: false }, do: [{ ask: csat }, { mail: rate-us }] }
+  - { name: rate us, on: resolved, after: 1s, when: { rated: false }, do: [{ ask: csat }, { mail: rate-us }] }
 `;
 
 let visitor;
@@ -51,5 +51,5 @@ test("a visitor who has left rates the chat through the link in a mail", async (
   await saveScreenshot(page, "portal-rating");
   await click(page, "Send rating");
   await page.getByRole("log").getByText("Noted, thanks.").waitFor();
-  assert.equal(await page.locator(".ticket-status").getByText("Solved").count(), 1);
+  assert.equal(await page.locator(".ticket-status").getByText("Resolved").count(), 1);
 });

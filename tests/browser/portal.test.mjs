@@ -71,11 +71,11 @@ test("the link opens the conversation, also after a reload", async () => {
   await expectAccessible(customer);
 });
 
-test("the customer sees when the conversation is solved, and can continue it", async () => {
+test("the customer sees when the conversation is resolved, and can continue it", async () => {
   await click(customer, "Options");
   await click(customer, "End chat");
   await customer.page.getByRole("alertdialog").getByRole("button", { name: "End chat" }).click();
-  await waitForState("Solved");
+  await waitForState("Resolved");
   assert.equal(await customer.page.getByRole("button", { name: "New chat" }).count(), 0);
   await customer.page.setViewportSize({ width: 390, height: 760 });
   await customer.page.emulateMedia({ colorScheme: "dark" });

@@ -56,7 +56,7 @@ async function recordChats() {
     return clients.at(-1).start({ text: "Hello", queue });
   };
   try {
-    await (await startChat("general")).close().stored;
+    await (await startChat("general")).resolve().stored;
     const agent = new Agent(listen, frontdesk.loginOf("agent"));
     clients.push(agent);
     const agentChats = agent.chats();
@@ -69,7 +69,7 @@ async function recordChats() {
       const { value: agentChat } = await agentChats.next();
       await agentChat.setTags(tags);
       await agentChat.send("Done").stored;
-      await agentChat.close().stored;
+      await agentChat.resolve().stored;
       await chat.rate(stars).stored;
       await answerScore(chat, score);
     }

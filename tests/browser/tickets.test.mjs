@@ -1,4 +1,4 @@
-// Tickets on the staff's pages: settings, parking, fields, due times and mails.
+// Tickets on the staff's pages: settings, snoozing, fields, due times and mails.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -25,7 +25,7 @@ fields:
   - { name: order, title: Order number, kind: text, required: true }
   - { name: cause, title: Cause, kind: choice, choices: [Delivery, Billing] }
 queues:
-  - { name: general, title: General, offer_timeout: 5m, wrap_up: 0s, solve_within: 3d }
+  - { name: general, title: General, offer_timeout: 5m, wrap_up: 0s, resolve_within: 3d }
   - { name: express, title: Express, offer_timeout: 5m, wrap_up: 0s, answer_within: 1s }
 agents:
   - { email: agent@demo.example, name: Alex, capacity: 1 }
@@ -44,7 +44,7 @@ async function deliverMail(lines) {
   assert.ok(response.ok, await response.text());
 }
 
-test("a parked chat frees its slot, and comes back when the customer answers", async (t) => {
+test("a snoozed chat frees its slot, and comes back when the customer answers", async (t) => {
   const { agent } = fixture;
   const { page } = agent;
   await setStatusOnline(agent);
@@ -59,17 +59,17 @@ test("a parked chat frees its slot, and comes back when the customer answers", a
   await showView(page, "Mine");
   await findChatRow(page, "Ada").click();
   await page.keyboard.press("Alt+p");
-  await page.getByRole("dialog", { name: "Park the chat with Ada" }).waitFor();
+  await page.getByRole("dialog", { name: "Snooze the chat with Ada" }).waitFor();
   await expectAccessible(agent);
   await page.keyboard.press("Enter");
   await acceptOffer(agent, "Do you ship to Oslo?");
   await findChatRow(page, "Ada").waitFor({ state: "detached" });
-  await bob.close().stored;
+  await bob.resolve().stored;
 
-  await showView(page, "Parked");
+  await showView(page, "Snoozed");
   await findChatRow(page, "Ada").getByText("Customer’s turn").click();
-  await page.locator(".parked-notice", { hasText: "until the customer answers" }).waitFor();
-  await expectAccessibleAtAllSizes(agent, "parked-chat");
+  await page.locator(".snoozed-notice", { hasText: "until the customer answers" }).waitFor();
+  await expectAccessibleAtAllSizes(agent, "snoozed-chat");
   await ada.send("It is A-1042").stored;
   await acceptOffer(agent, "Ada");
   await findNotice(page, "Woke up: the customer answered").waitFor();
@@ -77,15 +77,15 @@ test("a parked chat frees its slot, and comes back when the customer answers", a
   await findChatRow(page, "Ada").getByText("It is A-1042").waitFor();
 });
 
-test("a chat that is parked until tomorrow survives a reload, and can be woken", async (t) => {
+test("a chat that is snoozed until tomorrow survives a reload, and can be woken", async (t) => {
   const { agent } = fixture;
   const { page } = agent;
   await fixture.startAcceptedChat(t, "Cleo", "Please check with the warehouse");
-  await page.getByRole("button", { name: "Park", exact: true }).click();
+  await page.getByRole("button", { name: "Snooze", exact: true }).click();
   await page.getByRole("button", { name: "Until tomorrow morning" }).click();
-  await page.locator(".toast", { hasText: /^Parked until \w+ 09:00$/ }).waitFor();
+  await page.locator(".toast", { hasText: /^Snoozed until \w+ 09:00$/ }).waitFor();
   await page.reload();
-  await showView(page, "Parked");
+  await showView(page, "Snoozed");
   await findChatRow(page, "Cleo").getByText("09:00").click();
   await page.getByRole("button", { name: "Wake now" }).click();
   await acceptOffer(agent, "Cleo");
@@ -119,16 +119,16 @@ test("ending a chat asks for the required field", async (t) => {
   await page.keyboard.type("A-1042");
   await page.keyboard.press("Enter");
   await findNotice(page, "Order number: A-1042").waitFor();
-  await expectEventually(() => chat.state.phase, "closed");
+  await expectEventually(() => chat.state.phase, "resolved");
 });
 
-test("the board lists what is overdue first, and counts parked chats", async (t) => {
+test("the board lists what is overdue first, and counts snoozed chats", async (t) => {
   const { page } = fixture.agent;
   await fixture.startAcceptedChat(t, "Emmy", "The lamp is broken");
-  await page.getByRole("button", { name: "Park", exact: true }).click();
+  await page.getByRole("button", { name: "Snooze", exact: true }).click();
   const inTenDays = new Date(Date.now() + 10 * 86_400_000).toISOString().slice(0, 10);
   await page.getByLabel("Until another time").fill(`${inTenDays}T14:30`);
-  await page.getByRole("dialog").getByRole("button", { name: "Park" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Snooze" }).click();
   await page.locator(".toast", { hasText: "14:30" }).waitFor();
   await fixture.startChat(t, "Finn", "Quick, please", { queue: "express" });
   const supervisor = await fixture.openPage(t);
@@ -136,9 +136,9 @@ test("the board lists what is overdue first, and counts parked chats", async (t)
   const rows = supervisor.page.locator(".due tbody tr");
   await retryUntilPassing(async () => {
     const texts = (await rows.allInnerTexts()).map((text) => text.replace(/\s+/g, " "));
-    assert.match(texts.join("\n"), /^Finn.* overdue First answer Express.*\nEmmy.* Solution General Alex ?parked/);
+    assert.match(texts.join("\n"), /^Finn.* overdue First answer Express.*\nEmmy.* Solution General Alex ?snoozed/);
     const tiles = await supervisor.page.locator(".summary-tiles").innerText();
-    assert.match(tiles, /Parked\s+1\s+Overdue\s+1/);
+    assert.match(tiles, /Snoozed\s+1\s+Overdue\s+1/);
   });
   await expectAccessibleAtAllSizes(supervisor, "due-board");
   await rows.getByRole("button", { name: "Emmy" }).click();

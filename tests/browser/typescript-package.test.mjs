@@ -96,7 +96,7 @@ test("the README's visitor is answered by its bot, and handed to a person", BOUN
   }
   await supervisor.setStatus("AGENT_STATUS_ONLINE");
   await supervisor.request({ takeOver: { conversationId } });
-  await watched.close().stored;
+  await watched.resolve().stored;
   assert.deepEqual(await visitor.exited, [0, null]);
   const lines = (await visitor.output).trim().split("\n");
   assert.deepEqual(lines.sort(), [
@@ -116,7 +116,7 @@ test("visitor and agent poll behind a proxy that holds responses back", BOUNDED,
   await agentChat.note("Only for us").stored;
   await agentChat.send("Hi").stored;
   await expectTexts(() => chat, ["Hello", "Hi"]);
-  await chat.close().stored;
+  await chat.resolve().stored;
   await expectEventually(() => agent.state.chats, []);
   assert.deepEqual(listTexts(agentChat), ["Hello", "Only for us", "Hi"]);
 });

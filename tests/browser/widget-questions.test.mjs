@@ -13,7 +13,7 @@ queues: [{ name: general }, { name: plain }]
 agents: [{ email: agent@demo.example, name: Alex, capacity: 30 }]
 rules:
   - { name: topic, on: started, when: { queue: [general] }, do: [{ ask: topic }] }
-  - { name: survey, on: closed, when: { served: true }, do: [{ ask: stars }] }
+  - { name: survey, on: resolved, when: { served: true }, do: [{ ask: stars }] }
 questions:
   - name: topic
     kind: choice

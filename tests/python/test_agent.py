@@ -38,22 +38,22 @@ async def test_agent_serves_a_chat_although_each_kind_of_answer_is_lost(frontdes
         assert (await anext(chats)).id == next_id
 
 
-async def test_parked_chat_comes_again_when_the_visitor_writes(frontdesk):
+async def test_snoozed_chat_comes_again_when_the_visitor_writes(frontdesk):
     async with frontdesk.agent() as alex, frontdesk.visitor() as visitor:
         visitor_chat = await visitor.start("Hello")
         chats = alex.chats()
         chat = await anext(chats)
-        await chat.park()
-        assert [event async for event in chat.events()][-1].parked
-        await wait_for_event(visitor_chat, "parked")
+        await chat.snooze()
+        assert [event async for event in chat.events()][-1].snoozed
+        await wait_for_event(visitor_chat, "snoozed")
         state = visitor_chat.state
-        assert state.phase == ConversationPhase.PARKED
+        assert state.phase == ConversationPhase.SNOOZED
         assert state.customer_state == CustomerState.YOUR_TURN
-        parked = await alex.list_tickets(TicketView.PARKED)
-        assert [listed.reference for listed in parked.conversations] == [state.reference]
+        snoozed = await alex.list_tickets(TicketView.SNOOZED)
+        assert [listed.reference for listed in snoozed.conversations] == [state.reference]
         await visitor_chat.send("Here I am")
         again = await anext(chats)
-        assert (again.id, again.state.parked) == (chat.id, None)
+        assert (again.id, again.state.snoozed) == (chat.id, None)
 
 
 async def test_messages_leaves_out_what_is_answered(frontdesk):
@@ -80,7 +80,7 @@ async def test_messages_leaves_out_what_is_answered(frontdesk):
         async with frontdesk.agent() as restarted:
             messages = (await anext(restarted.chats())).messages()
             assert [(await anext(messages)).text for _ in range(2)] == ["skipped", "new"]
-            await visitor_chat.close()
+            await visitor_chat.resolve()
             assert [message async for message in messages] == []
 
 
@@ -94,8 +94,8 @@ async def test_reopened_chat_comes_again_after_a_restart_of_the_server(frontdesk
         while not (await pushes.get()).typing:
             pass
         await asyncio.gather(chat.add_note("secret"), chat.set_tags(["vip"]), chat.mark_read(2))
-        await chat.close()
-        assert [event async for event in chat.events()][-1].closed
+        await chat.resolve()
+        assert [event async for event in chat.events()][-1].resolved
         with pytest.raises(Refused, match="FAILED_PRECONDITION"):
             await visitor_chat.send("too late")
         frontdesk.kill()

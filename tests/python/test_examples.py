@@ -127,5 +127,5 @@ async def test_http_example_chats_although_answers_are_lost(frontdesk, language)
             assert await example.wait() == 0
         texts = [event.message.text async for event in chat.events() if event.message]
         assert texts == [question, answer, "Thank you!"]
-        assert len(await alex.list_conversations(include_closed=True)) == 1
+        assert len(await alex.list_conversations(include_resolved=True)) == 1
         assert proxy.markers == []

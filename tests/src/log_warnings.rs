@@ -72,7 +72,7 @@ const WARNINGS_DURING_FAULTS: &[AllowedWarning] = &[
         "a shard's owner is unavailable; they are listed again later",
     ),
     ("queueing.reconcile_failed", "a shard's owner is unavailable; it is retried soon"),
-    ("queueing.parked_list_failed", "a shard's owner is unavailable; they are listed again soon"),
+    ("queueing.snoozed_list_failed", "a shard's owner is unavailable; they are listed again soon"),
     ("courier.following_failed", "a shard's owner or PostgreSQL is unavailable; it is retried"),
     ("routing.reconcile_failed", "a shard's owner is unavailable; it is retried soon"),
     (

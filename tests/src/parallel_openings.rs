@@ -17,7 +17,7 @@ pub async fn check_open_conversation_limit(gateways: &[TestGateway]) {
     for gateway in gateways.iter().cycle().take(CONNECTION_COUNT) {
         connections.push(gateway.connect_with_token(Transport::WebSocketProtobuf, &token).await);
     }
-    let mut closed = Vec::new();
+    let mut resolved = Vec::new();
     for _ in 0..2 {
         let ids: Vec<String> = connections.iter().map(|_| new_uuid()).collect();
         let start = |conversation_id| {
@@ -26,12 +26,12 @@ pub async fn check_open_conversation_limit(gateways: &[TestGateway]) {
         let started = open_in_parallel(&mut connections, ids, start).await;
         assert_eq!(started.len(), MAX_OPEN_CONVERSATIONS, "parallel starts");
         for (connection, id) in connections.iter_mut().zip(&started) {
-            connection.close_conversation(id).await;
+            connection.resolve_conversation(id).await;
         }
-        closed.extend(started);
+        resolved.extend(started);
     }
     let reopen = |conversation_id| Request::Reopen(ReopenConversation { conversation_id });
-    let reopened = open_in_parallel(&mut connections, closed, reopen).await;
+    let reopened = open_in_parallel(&mut connections, resolved, reopen).await;
     assert_eq!(reopened.len(), MAX_OPEN_CONVERSATIONS, "parallel reopenings");
 }
 

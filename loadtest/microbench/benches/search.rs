@@ -75,7 +75,7 @@ fn generate_entry(site: &SiteId, queue: &QueueId, number: u64, count: u64) -> In
     terms.add_agent(numbered_agent(random_range(0..AGENTS)));
     terms.add_tag(&format!("tag-{}", random_range(0..TAGS)));
     terms.add_queue(queue);
-    terms.add_state(SearchedState::Closed);
+    terms.add_state(SearchedState::Resolved);
     let started_at = Timestamp::from_millis(FIRST_START_MILLIS + PERIOD_MILLIS / count * number);
     terms.into_entry(ConversationId::from_uuid(Uuid::now_v7()), started_at)
 }

@@ -19,9 +19,9 @@ pub struct ScriptedMessage {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ScriptedEnding {
-    pub closed_by: ChatSide,
+    pub resolved_by: ChatSide,
     /// Time since the side started to send.
-    pub close_at: Duration,
+    pub resolve_at: Duration,
     /// The visitor's rating, 1–5.
     pub rating: Option<u32>,
 }
@@ -75,7 +75,7 @@ impl ConversationScript {
             }
         }
         let is_transferred = random.draw_bool(settings.transfer_share) && count >= 2;
-        let closed_by = if random.draw_bool(settings.closed_by_visitor_share) {
+        let resolved_by = if random.draw_bool(settings.resolved_by_visitor_share) {
             ChatSide::Visitor
         } else {
             ChatSide::Agent
@@ -83,7 +83,7 @@ impl ConversationScript {
         let is_rated = random.draw_bool(settings.rating_share);
         let rating = is_rated.then(|| 5 - (random.draw_exponential() as u32).min(4));
         let ending =
-            Some(ScriptedEnding { closed_by, close_at: advance_time(&mut random), rating });
+            Some(ScriptedEnding { resolved_by, resolve_at: advance_time(&mut random), rating });
         Self {
             first_message_bytes,
             messages: scripted_messages,
@@ -128,7 +128,7 @@ mod tests {
             read_receipt_share: 0.5,
             attachment_share: 0.1,
             transfer_share: 0.2,
-            closed_by_visitor_share: 0.4,
+            resolved_by_visitor_share: 0.4,
             rating_share: 0.5,
         };
         let random = ReproducibleRandom::for_purpose(seed, "script", number);
@@ -143,7 +143,7 @@ mod tests {
             prop_assert!(script.messages.is_sorted_by_key(|message| message.send_at));
             prop_assert!(script.messages.len() < 40);
             let ending = script.ending.unwrap();
-            prop_assert!(script.messages.iter().all(|message| message.send_at <= ending.close_at));
+            prop_assert!(script.messages.iter().all(|message| message.send_at <= ending.resolve_at));
             prop_assert!(ending.rating.is_none_or(|r| (1..=5).contains(&r)));
             prop_assert!(script.transfer_after_messages.is_none_or(|after| after < script.messages.len()));
         }
@@ -157,7 +157,7 @@ mod tests {
         };
         let is_close = |value: f64, wanted: f64| (value - wanted).abs() < 0.04;
         assert!(is_close(
-            share_of_scripts(&|s| s.ending.unwrap().closed_by == ChatSide::Visitor),
+            share_of_scripts(&|s| s.ending.unwrap().resolved_by == ChatSide::Visitor),
             0.4
         ));
         assert!(is_close(share_of_scripts(&|s| s.ending.unwrap().rating.is_some()), 0.5));

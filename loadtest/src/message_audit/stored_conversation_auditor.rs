@@ -68,7 +68,7 @@ impl<'a> StoredConversationAuditor<'a> {
                     self.record_violation(AuditViolation::TwoAgents, None, event.seq, detail);
                 }
             }
-            Some(Body::Released(_) | Body::Closed(_)) => self.assigned_agent_id = None,
+            Some(Body::Released(_) | Body::Resolved(_)) => self.assigned_agent_id = None,
             _ => {}
         }
     }

@@ -17,8 +17,8 @@ pub enum CountedEvent {
     ConversationStarted,
     #[strum(to_string = "assigned", message = "conversations that an agent accepted")]
     ConversationAssigned,
-    #[strum(to_string = "closed", message = "conversations that were closed")]
-    ConversationClosed,
+    #[strum(to_string = "resolved", message = "conversations that were resolved")]
+    ConversationResolved,
     #[strum(to_string = "rated", message = "conversations that the visitor rated")]
     ConversationRated,
     #[strum(to_string = "transferred", message = "conversations that were returned to the queue")]

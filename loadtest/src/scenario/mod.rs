@@ -113,8 +113,8 @@ pub struct ConversationSettings {
     pub attachment_share: f64,
     /// Share of conversations that are returned to the queue half-way.
     pub transfer_share: f64,
-    /// Share of conversations that the visitor closes. The agent closes the others.
-    pub closed_by_visitor_share: f64,
+    /// Share of conversations that the visitor resolves. The agent resolves the others.
+    pub resolved_by_visitor_share: f64,
     /// Share of conversations that are rated.
     pub rating_share: f64,
 }

@@ -14,7 +14,7 @@ pub(super) enum UserAction {
     ShowTyping(u32),
     /// Return the conversation to its queue.
     TransferConversation(u32),
-    CloseConversation(u32),
+    ResolveConversation(u32),
     /// Accept an offer: conversation id and offer id.
     AcceptOffer(String, String),
     /// Close the connection; the client reconnects.

@@ -1,4 +1,4 @@
-//! One simulated agent: accepts offers, has several chats at once, transfers some and closes
+//! One simulated agent: accepts offers, has several chats at once, transfers some and resolves
 //! others.
 
 use super::action_schedule::UserAction;
@@ -28,7 +28,7 @@ use tokio::time::Instant;
 
 /// How often an agent who wants to leave a chat checks whether its messages have answers.
 const ANSWER_POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// How long an agent waits at the end for visitors to close their conversations.
+/// How long an agent waits at the end for visitors to resolve their conversations.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(12);
 
 pub(super) struct VirtualAgent {
@@ -120,13 +120,13 @@ impl VirtualAgent {
                 _ if self.user.stage >= RunStage::Draining => {}
                 UserAction::SendMessage(key) => self.user.send_due_message(key),
                 UserAction::ShowTyping(key) => self.user.show_typing(key),
-                UserAction::CloseConversation(key) | UserAction::TransferConversation(key)
+                UserAction::ResolveConversation(key) | UserAction::TransferConversation(key)
                     if self.stop_sending_and_check_unanswered(key) =>
                 {
                     let at = self.user.context.time_since_start() + ANSWER_POLL_INTERVAL;
                     self.user.schedule.add_action(at, action);
                 }
-                UserAction::CloseConversation(key) => self.user.close_conversation(key),
+                UserAction::ResolveConversation(key) => self.user.resolve_conversation(key),
                 UserAction::TransferConversation(key) => self.transfer_to_queue(key),
                 UserAction::Disconnect | UserAction::Leave => {}
             }
@@ -213,7 +213,7 @@ impl VirtualAgent {
                 self.handle_assignment(key)
             }
             Some(Body::Released(_)) => self.handle_release(key).await,
-            Some(Body::Closed(_)) => {
+            Some(Body::Resolved(_)) => {
                 self.past_assignment_counts.remove(&event.conversation_id);
                 self.user.finish_conversation(key, true).await;
                 // The subscription outlasts the chat, and a connection may have only 1,000.

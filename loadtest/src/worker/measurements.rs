@@ -159,7 +159,7 @@ mod tests {
                 Duration::from_micros(100 + u64::from(user_number)),
             );
         }
-        recorder.count_event(0, CountedEvent::ConversationClosed, Duration::from_secs(3));
+        recorder.count_event(0, CountedEvent::ConversationResolved, Duration::from_secs(3));
         let buckets = recorder.take_all_buckets();
         assert_eq!(buckets.keys().copied().collect::<Vec<_>>(), [1, 3]);
         let decoded =
@@ -167,7 +167,7 @@ mod tests {
         assert_eq!(
             (
                 decoded.event_count(CountedEvent::MessageSent),
-                decoded.event_count(CountedEvent::ConversationClosed)
+                decoded.event_count(CountedEvent::ConversationResolved)
             ),
             (8, 0)
         );

@@ -50,9 +50,9 @@ impl VirtualUser {
                 conversation.assigned_agent_id = None;
                 conversation.received_before_assignment = 0;
             }
-            Some(Body::Closed(_)) => {
+            Some(Body::Resolved(_)) => {
                 conversation.assigned_agent_id = None;
-                conversation.is_closed = true;
+                conversation.is_resolved = true;
                 conversation.is_sending = false;
             }
             _ => {}

@@ -127,7 +127,7 @@ impl VirtualSupervisor {
                     );
                 }
             }
-            Some(Body::Closed(_)) => {
+            Some(Body::Resolved(_)) => {
                 let conversation = event.conversation_id.clone();
                 self.stop_watching(&conversation, true).await;
             }

@@ -59,7 +59,7 @@ pub(super) struct UserConversation {
     pub(super) is_own: bool,
     /// Whether this user sends messages now.
     pub(super) is_sending: bool,
-    pub(super) is_closed: bool,
+    pub(super) is_resolved: bool,
     pub(super) random: ReproducibleRandom,
     sent_messages: BTreeMap<MessageSender, SentMessages>,
     sender: MessageSender,
@@ -98,7 +98,7 @@ impl UserConversation {
             own_assignment_count: 0,
             is_own: side == ChatSide::Visitor,
             is_sending: false,
-            is_closed: false,
+            is_resolved: false,
             random: ReproducibleRandom::for_purpose(
                 seed,
                 if side == ChatSide::Agent { "agent's" } else { "visitor's" },
@@ -173,10 +173,11 @@ impl UserConversation {
         Some(self.start + (last_before.send_at + first_after.send_at) / 2)
     }
 
-    pub(super) fn close_time(&self) -> Option<Duration> {
+    pub(super) fn resolve_time(&self) -> Option<Duration> {
         let is_transferred = self.side == ChatSide::Agent && self.transfer_time().is_some();
-        let ending = self.script.ending.filter(|e| e.closed_by == self.side && !is_transferred)?;
-        Some(self.start + ending.close_at)
+        let ending =
+            self.script.ending.filter(|e| e.resolved_by == self.side && !is_transferred)?;
+        Some(self.start + ending.resolve_at)
     }
 
     /// Messages that may be sent at once at the start.

@@ -11,7 +11,7 @@ use crate::results::{CountedEvent, MeasuredLatency};
 use frontdesk_client::{ClientSession, SessionUpdate, UploadError, upload_attachment};
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::server_frame::Frame;
-use frontdesk_proto::v1::{Attachment, CloseConversation, SendMessage, Typing};
+use frontdesk_proto::v1::{Attachment, ResolveConversation, SendMessage, Typing};
 use futures::future::BoxFuture;
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use std::collections::{BTreeMap, HashMap};
@@ -31,7 +31,7 @@ pub(super) enum UnansweredRequest {
     StartConversation,
     /// A message: key of the conversation, and number of the message.
     SendMessage(u32, u32),
-    CloseConversation,
+    ResolveConversation,
     TransferConversation,
     AnswerOffer,
     /// Any other request. The event is counted when it succeeds.
@@ -137,8 +137,8 @@ impl VirtualUser {
         let now = self.context.time_since_start();
         let Some(conversation) = self.conversations.get_mut(&key) else { return };
         conversation.start_sending(&self.context, start, now);
-        if let Some(at) = conversation.close_time() {
-            self.schedule.add_action(at, UserAction::CloseConversation(key));
+        if let Some(at) = conversation.resolve_time() {
+            self.schedule.add_action(at, UserAction::ResolveConversation(key));
         }
         if let Some(at) = conversation.transfer_time().filter(|_| self.side == ChatSide::Agent) {
             self.schedule.add_action(at, UserAction::TransferConversation(key));
@@ -220,7 +220,7 @@ impl VirtualUser {
 
     fn send_message(&mut self, key: u32, message: NextMessage, attachment_ids: Vec<String>) {
         let Some(conversation) =
-            self.conversations.get_mut(&key).filter(|conversation| !conversation.is_closed)
+            self.conversations.get_mut(&key).filter(|conversation| !conversation.is_resolved)
         else {
             return;
         };
@@ -254,15 +254,15 @@ impl VirtualUser {
         }
     }
 
-    pub(super) fn close_conversation(&mut self, key: u32) {
+    pub(super) fn resolve_conversation(&mut self, key: u32) {
         if let Some(conversation) =
-            self.conversations.get_mut(&key).filter(|conversation| !conversation.is_closed)
+            self.conversations.get_mut(&key).filter(|conversation| !conversation.is_resolved)
         {
             conversation.is_sending = false;
             let conversation_id = conversation.conversation_id.clone();
             self.submit_request(
-                Request::Close(CloseConversation { conversation_id }),
-                UnansweredRequest::CloseConversation,
+                Request::Resolve(ResolveConversation { conversation_id }),
+                UnansweredRequest::ResolveConversation,
             );
         }
     }
@@ -342,13 +342,13 @@ impl VirtualUser {
             UnansweredRequest::TransferConversation if !is_refused => {
                 self.count_event(CountedEvent::ConversationTransferred)
             }
-            // An offer may have expired, and both sides may close at the same time.
-            UnansweredRequest::AnswerOffer | UnansweredRequest::CloseConversation => {}
+            // An offer may have expired, and both sides may resolve at the same time.
+            UnansweredRequest::AnswerOffer | UnansweredRequest::ResolveConversation => {}
             UnansweredRequest::StartConversation if is_refused => {
                 // There is no conversation, so nothing more will arrive.
                 for conversation in self.conversations.values_mut() {
                     conversation.remove_refused_message(1);
-                    conversation.is_closed = true;
+                    conversation.is_resolved = true;
                 }
                 self.count_answered_message();
                 self.report_refused_request(frame);
@@ -360,14 +360,14 @@ impl VirtualUser {
 
     fn handle_message_answer(&mut self, key: u32, number: u32, frame: &Frame) {
         let Some(conversation) = self.conversations.get_mut(&key) else {
-            // The conversation was closed or transferred before the answer arrived.
+            // The conversation was resolved or transferred before the answer arrived.
             return self.count_answered_message();
         };
         let Frame::Sent(sent) = frame else {
             conversation.remove_refused_message(number);
-            // The server refuses messages to a conversation that was just closed or transferred.
+            // The server refuses messages to a conversation that was just resolved or transferred.
             // That is not a failure.
-            let is_unexpected = conversation.is_sending && !conversation.is_closed;
+            let is_unexpected = conversation.is_sending && !conversation.is_resolved;
             self.count_answered_message();
             if is_unexpected {
                 self.report_refused_request(frame);

@@ -20,7 +20,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use uuid::Uuid;
 
-/// How long a visitor waits at the end for the conversation to be closed.
+/// How long a visitor waits at the end for the conversation to be resolved.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The attribute that tells an agent which conversation this is: `RUN-NUMBER`, both in hexadecimal.
@@ -66,7 +66,7 @@ impl VirtualVisitor {
         result
     }
 
-    /// Runs until the conversation is closed and every request is answered.
+    /// Runs until the conversation is resolved and every request is answered.
     async fn handle_updates_until_end(
         &mut self,
         context: &WorkerContext,
@@ -78,7 +78,7 @@ impl VirtualVisitor {
             self.user.stage = *stage.borrow_and_update();
             if self.user.stage == RunStage::Ending && deadline.is_none() {
                 deadline = Some(Instant::now() + CLOSE_TIMEOUT);
-                self.user.close_conversation(self.conversation_key);
+                self.user.resolve_conversation(self.conversation_key);
             }
             tokio::select! {
                 biased;
@@ -128,19 +128,19 @@ impl VirtualVisitor {
 
     fn is_conversation_started(&self) -> bool {
         self.user.conversations.get(&self.conversation_key).is_some_and(|conversation| {
-            !conversation.is_closed
+            !conversation.is_resolved
                 && (conversation.is_sending || conversation.first_unanswered_message().is_none())
         })
     }
 
-    /// Whether the conversation is closed and every request is answered.
+    /// Whether the conversation is resolved and every request is answered.
     fn is_conversation_finished(&self) -> bool {
-        let closed = self
+        let resolved = self
             .user
             .conversations
             .get(&self.conversation_key)
-            .is_none_or(|conversation| conversation.is_closed);
-        closed && self.user.session.pending_request_count() == 0
+            .is_none_or(|conversation| conversation.is_resolved);
+        resolved && self.user.session.pending_request_count() == 0
     }
 
     fn perform_due_actions(&mut self) {
@@ -152,8 +152,8 @@ impl VirtualVisitor {
                 _ if self.user.stage >= RunStage::Draining => {}
                 UserAction::SendMessage(key) => self.user.send_due_message(key),
                 UserAction::ShowTyping(key) => self.user.show_typing(key),
-                UserAction::CloseConversation(key) => self.user.close_conversation(key),
-                UserAction::Leave => self.user.close_conversation(self.conversation_key),
+                UserAction::ResolveConversation(key) => self.user.resolve_conversation(key),
+                UserAction::Leave => self.user.resolve_conversation(self.conversation_key),
                 UserAction::TransferConversation(_) | UserAction::AcceptOffer(..) => {}
             }
         }
@@ -208,7 +208,7 @@ impl VirtualVisitor {
         self.user.audit_event(self.conversation_key, push);
         match push.event.as_ref().and_then(|event| event.body.as_ref()) {
             Some(Body::Assigned(_)) => self.handle_assignment(),
-            Some(Body::Closed(_)) => self.rate_closed_conversation(),
+            Some(Body::Resolved(_)) => self.rate_resolved_conversation(),
             _ => {}
         }
     }
@@ -227,8 +227,8 @@ impl VirtualVisitor {
         }
     }
 
-    fn rate_closed_conversation(&mut self) {
-        self.user.count_event(CountedEvent::ConversationClosed);
+    fn rate_resolved_conversation(&mut self) {
+        self.user.count_event(CountedEvent::ConversationResolved);
         let Some(conversation) = self.user.conversations.get(&self.conversation_key) else {
             return;
         };

@@ -29,7 +29,7 @@ pub(super) enum RunStage {
     Running,
     /// No new messages; those in transit still arrive.
     Draining,
-    /// Conversations are closed and all users disconnect.
+    /// Conversations are resolved and all users disconnect.
     Ending,
 }
 

@@ -41,7 +41,7 @@ type serverFrame struct {
 			Seq     int
 			By      struct{ Kind, Name string }
 			Message *struct{ Text string }
-			Closed  *struct{}
+			Resolved  *struct{}
 		}
 	}
 }
@@ -65,7 +65,7 @@ func main() {
 	me.request("start", object{"conversationId": chat, "firstMessage": question})
 	fmt.Println(me.waitForAnswer(chat))
 	me.request("send", object{"conversationId": chat, "clientMsgId": "thanks", "text": "Thank you!"})
-	me.request("close", object{"conversationId": chat})
+	me.request("resolve", object{"conversationId": chat})
 }
 
 func (v *visitor) signIn(siteKey string) {
@@ -105,7 +105,7 @@ func (v *visitor) waitForAnswer(chat string) string {
 			}
 			event := frame.Event.Event
 			lastSeq = event.Seq
-			if event.Closed != nil {
+			if event.Resolved != nil {
 				log.Fatal("the chat has ended without an answer")
 			}
 			if event.Message != nil && event.By.Kind != "PARTICIPANT_KIND_VISITOR" {

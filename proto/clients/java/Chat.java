@@ -41,7 +41,7 @@ public class Chat {
     visitor.request("""
         "send": {"conversationId": "%s", "clientMsgId": "thanks", "text": "Thank you!"}
         """.formatted(chat));
-    visitor.request("\"close\": {\"conversationId\": \"%s\"}".formatted(chat));
+    visitor.request("\"resolve\": {\"conversationId\": \"%s\"}".formatted(chat));
   }
 
   Chat(String url, String siteKey) throws Exception {
@@ -66,7 +66,7 @@ public class Chat {
         }
         Json event = frame.get("event").get("event");
         lastSeq = event.get("seq").number();
-        if (event.has("closed")) {
+        if (event.has("resolved")) {
           throw new IllegalStateException("the chat has ended without an answer");
         }
         Json sender = event.get("by");

@@ -44,7 +44,7 @@ pub(super) fn millis_from_proto(duration: &protobuf_time::ProtoDuration) -> Opti
 /// Every kind there is, for the test that they survive the wire.
 #[cfg(test)]
 pub(super) fn sample_alarm_event_bodies() -> Vec<frontdesk_core::conversation::EventBody> {
-    use frontdesk_core::conversation::{AlarmKind, ClosedReason, EventBody, QueuedReason};
+    use frontdesk_core::conversation::{AlarmKind, EventBody, QueuedReason, ResolvedReason};
     use frontdesk_core::principal::Participant;
     use frontdesk_core::rules::RuleActionKind;
     use frontdesk_core::time::Timestamp;
@@ -66,10 +66,10 @@ pub(super) fn sample_alarm_event_bodies() -> Vec<frontdesk_core::conversation::E
         EventBody::TransferReturned { to_agent: Participant::agent_participant(agent, "Ana") },
         EventBody::Queued { queue: queue(), reason: QueuedReason::TransferReturned },
         EventBody::Queued { queue: queue(), reason: QueuedReason::Alarm },
-        EventBody::Closed { reason: ClosedReason::VisitorLost },
+        EventBody::Resolved { reason: ResolvedReason::VisitorLost },
         EventBody::Queued { queue: queue(), reason: QueuedReason::Rule },
         EventBody::Queued { queue: queue(), reason: QueuedReason::QuickReplies },
-        EventBody::Closed { reason: ClosedReason::ByRule },
+        EventBody::Resolved { reason: ResolvedReason::ByRule },
     ];
     alarms.into_iter().chain(others).collect()
 }

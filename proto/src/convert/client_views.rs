@@ -18,8 +18,8 @@ pub fn phase_to_client_phase(phase: &ConversationPhase) -> v1::ConversationPhase
         ConversationPhase::Waiting => v1::ConversationPhase::Waiting,
         ConversationPhase::Offered(_) => v1::ConversationPhase::Offered,
         ConversationPhase::Assigned { .. } => v1::ConversationPhase::Assigned,
-        ConversationPhase::Parked(_) => v1::ConversationPhase::Parked,
-        ConversationPhase::Closed { .. } => v1::ConversationPhase::Closed,
+        ConversationPhase::Snoozed(_) => v1::ConversationPhase::Snoozed,
+        ConversationPhase::Resolved { .. } => v1::ConversationPhase::Resolved,
     }
 }
 
@@ -39,7 +39,7 @@ pub fn summary_to_conversation_state(
         _ => None,
     };
     let head = if is_staff { summary.head_seq } else { summary.public_head_seq };
-    let is_open = phase != v1::ConversationPhase::Closed;
+    let is_open = phase != v1::ConversationPhase::Resolved;
     let visitor_left_at = match summary.alarm_tracker.visitor_connection {
         Some(VisitorConnection::Disconnected { since }) if is_staff && is_open => Some(since),
         _ => None,
@@ -85,8 +85,8 @@ pub fn summary_to_conversation_state(
         erased: summary.erased,
         reference: summary.reference.to_string(),
         customer_state: summary.phase.customer_state().to_proto().into(),
-        parked: summary.phase.parking().map(|parking| {
-            tickets::parked_to_proto(parking.owner.as_ref(), parking.until, parking.wakes_on)
+        snoozed: summary.phase.snooze().map(|snooze| {
+            tickets::snoozed_to_proto(snooze.assignee.as_ref(), snooze.until, snooze.wakes_on)
         }),
         due_times: due_times.map(tickets::due_time_to_proto).collect(),
         fields: ticket

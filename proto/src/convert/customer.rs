@@ -2,12 +2,12 @@
 
 use super::{string_map_from_proto, string_map_to_proto};
 use crate::v1;
-use frontdesk_core::conversation::Customer;
+use frontdesk_core::conversation::SignedCustomer;
 use std::sync::Arc;
 
 /// To the wire.
-pub fn customer_to_proto(customer: &Customer) -> v1::Customer {
-    v1::Customer {
+pub fn customer_to_proto(customer: &SignedCustomer) -> v1::SignedCustomer {
+    v1::SignedCustomer {
         id: customer.id.to_string(),
         name: customer.name.to_string(),
         email: customer.email.to_string(),
@@ -15,8 +15,8 @@ pub fn customer_to_proto(customer: &Customer) -> v1::Customer {
     }
 }
 
-pub(super) fn customer_from_proto(customer: v1::Customer) -> Arc<Customer> {
-    Arc::new(Customer {
+pub(super) fn customer_from_proto(customer: v1::SignedCustomer) -> Arc<SignedCustomer> {
+    Arc::new(SignedCustomer {
         id: customer.id.into(),
         name: customer.name.into(),
         email: customer.email.into(),

@@ -4,8 +4,8 @@
 use super::ConvertError;
 use crate::v1;
 use frontdesk_core::conversation::{
-    AlarmKind, ClosedReason, CustomerState, ErasedReason, OfferOutcome, QueuedReason,
-    ReleasedReason, SenderCheck, UnservedReason, WakeReason, WakesOn,
+    AlarmKind, CustomerState, ErasedReason, OfferOutcome, QueuedReason, ReleasedReason,
+    ResolvedReason, SenderCheck, UnservedReason, WakeReason, WakesOn,
 };
 use frontdesk_core::presence::AgentStatus;
 use frontdesk_core::principal::{Audience, ParticipantKind};
@@ -57,7 +57,7 @@ macro_rules! wire_enum {
 wire_enum!(AgentStatus: Online, Busy, Away, Offline);
 wire_enum!(AlarmKind: AnswerOverdue, LongWait, Unanswered, Abandoned, VisitorLost);
 wire_enum!(Audience: Public, Internal);
-wire_enum!(CustomerState: InProgress, YourTurn, Solved);
+wire_enum!(CustomerState: InProgress, YourTurn, Resolved);
 wire_enum!(ErasedReason: Request, Retention);
 wire_enum!(FieldKind: Text, Number, Date, Choice);
 wire_enum!(OfferOutcome: Declined, Expired, Withdrawn);
@@ -65,10 +65,10 @@ wire_enum!(ParticipantKind: Visitor, Agent, Supervisor, System, Bot);
 wire_enum!(QuestionKind: Choice, Text, Email, Phone, Stars, Score, Code);
 wire_enum!(ReleasedReason: Transferred, AgentLost, TakenOver, Forced);
 wire_enum!(SenderCheck: Verified, Unverified, Failed);
-wire_enum!(Target: Answer, Reply, Solve);
+wire_enum!(Target: Answer, Reply, Resolve);
 wire_enum!(UnservedReason: OutOfHours, QueueFull, WaitedTooLong);
 wire_enum!(WakesOn: Time, Reply);
-wire_enum!(ClosedReason: ByVisitor, ByAgent, ByRule, VisitorLost, Blocked, Erased;
+wire_enum!(ResolvedReason: ByVisitor, ByAgent, ByRule, VisitorLost, Blocked, Erased;
     OutOfHours = Unserved(UnservedReason::OutOfHours),
     QueueFull = Unserved(UnservedReason::QueueFull),
     WaitedTooLong = Unserved(UnservedReason::WaitedTooLong)

@@ -226,7 +226,7 @@ mod tests {
                 Command::Typing { typing: false, text: None },
                 Command::Typing { typing: true, text: Some(text.as_str().into()) },
                 Command::RecordActivity(Box::new(activity)),
-                Command::Close,
+                Command::Resolve,
             ] {
                 let conversation = ConversationId::from_uuid(uuid);
                 let envelope = CommandEnvelope { conversation, origin: origin.clone(), command };
@@ -243,7 +243,7 @@ mod tests {
         let whole = command_envelope_to_proto(&CommandEnvelope {
             conversation,
             origin,
-            command: Command::Close,
+            command: Command::Resolve,
         });
         let short_id = Bytes::from_static(&[7; 15]);
         let empty_id = ProtoCommand::Json(r#"{"whisper":{"client_msg_id":"","text":"a"}}"#.into());

@@ -138,11 +138,11 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
         EventBody::TagsChanged { tags } => ProtoEventBody::TagsChanged(v1::TagsChanged {
             tags: tags.iter().map(ToString::to_string).collect(),
         }),
-        EventBody::Closed { reason } => {
-            ProtoEventBody::Closed(v1::Closed { reason: reason.to_proto().into() })
+        EventBody::Resolved { reason } => {
+            ProtoEventBody::Resolved(v1::Resolved { reason: reason.to_proto().into() })
         }
-        EventBody::Parked { owner, until, wakes_on } => {
-            ProtoEventBody::Parked(tickets::parked_to_proto(owner.as_ref(), *until, *wakes_on))
+        EventBody::Snoozed { assignee, until, wakes_on } => {
+            ProtoEventBody::Snoozed(tickets::snoozed_to_proto(assignee.as_ref(), *until, *wakes_on))
         }
         EventBody::FieldsChanged { values } => {
             ProtoEventBody::FieldsChanged(tickets::field_values_to_proto(values))
@@ -277,10 +277,10 @@ fn event_body_from_proto(
         ProtoEventBody::TagsChanged(b) => {
             EventBody::TagsChanged { tags: b.tags.into_iter().map(Into::into).collect() }
         }
-        ProtoEventBody::Closed(b) => {
-            EventBody::Closed { reason: required_enum(b.reason(), "closed.reason")? }
+        ProtoEventBody::Resolved(b) => {
+            EventBody::Resolved { reason: required_enum(b.reason(), "resolved.reason")? }
         }
-        ProtoEventBody::Parked(b) => tickets::parked_event_from_proto(b)?,
+        ProtoEventBody::Snoozed(b) => tickets::snoozed_event_from_proto(b)?,
         ProtoEventBody::FieldsChanged(b) => {
             EventBody::FieldsChanged { values: tickets::field_values_from_proto(b.values)? }
         }

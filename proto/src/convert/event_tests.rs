@@ -2,7 +2,7 @@
 
 use super::*;
 use frontdesk_core::conversation::{
-    Activity, ClosedReason, Consent, ErasedReason, OfferOutcome, QueuedReason, ReleasedReason,
+    Activity, Consent, ErasedReason, OfferOutcome, QueuedReason, ReleasedReason, ResolvedReason,
     UnservedReason,
 };
 use frontdesk_core::ids::{AgentId, ConversationId, VisitorId};
@@ -71,9 +71,9 @@ fn common_event_bodies() -> Vec<EventBody> {
             warm: false,
         },
         EventBody::TagsChanged { tags: vec!["a".into(), "b".into()] },
-        EventBody::Closed { reason: ClosedReason::ByAgent },
-        EventBody::Closed { reason: ClosedReason::Blocked },
-        EventBody::Closed { reason: ClosedReason::Erased },
+        EventBody::Resolved { reason: ResolvedReason::ByAgent },
+        EventBody::Resolved { reason: ResolvedReason::Blocked },
+        EventBody::Resolved { reason: ResolvedReason::Erased },
         EventBody::Erased { reason: ErasedReason::Request },
         EventBody::Erased { reason: ErasedReason::Retention },
         EventBody::Reopened,
@@ -128,7 +128,7 @@ fn unserved_event_bodies() -> Vec<EventBody> {
     let bodies_with_reason = |reason| {
         [
             EventBody::Queued { queue: queue(), reason: QueuedReason::Unserved(reason) },
-            EventBody::Closed { reason: ClosedReason::Unserved(reason) },
+            EventBody::Resolved { reason: ResolvedReason::Unserved(reason) },
             EventBody::ContactRequested { reason, opens_at: Some(Timestamp::from_millis(1_234)) },
         ]
     };

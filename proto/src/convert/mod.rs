@@ -44,7 +44,7 @@ pub use rules::{accepted_invitation_from_proto, answer_input_from_proto};
 pub use skills_and_invitations::{build_invitation_push, build_mention_push, skills_from_proto};
 pub use tickets::{
     field_definition_to_proto, field_values_from_proto, named_priorities_to_proto,
-    park_request_from_proto,
+    snooze_request_from_proto,
 };
 pub use trace::{trace_context_from_proto, trace_context_to_proto};
 

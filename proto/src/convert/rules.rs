@@ -100,7 +100,7 @@ pub(super) fn fired_rule_to_proto(fired: &FiredRule) -> v1::RuleFired {
         client_msg_id: fired.client_msg_id.as_ref().map_or("", ClientMsgId::as_str).to_owned(),
         mail_template: fired.mail_template.as_deref().unwrap_or_default().to_owned(),
         webhook: fired.webhook.as_deref().unwrap_or_default().to_owned(),
-        closed_at: fired.closed_at.map(timestamp_to_proto),
+        resolved_at: fired.resolved_at.map(timestamp_to_proto),
     }
 }
 
@@ -116,7 +116,7 @@ pub(super) fn fired_rule_from_proto(fired: v1::RuleFired) -> Result<Box<FiredRul
         client_msg_id: client_msg_id.transpose()?,
         mail_template: (!fired.mail_template.is_empty()).then(|| fired.mail_template.into()),
         webhook: (!fired.webhook.is_empty()).then(|| fired.webhook.into()),
-        closed_at: fired.closed_at.as_ref().and_then(timestamp_from_proto),
+        resolved_at: fired.resolved_at.as_ref().and_then(timestamp_from_proto),
     }))
 }
 
@@ -161,9 +161,10 @@ mod tests {
                 actions: RuleActionKind::ALL.to_vec(),
                 variant: (trigger == RuleTrigger::Visit).then(|| "b".into()),
                 client_msg_id: (trigger == RuleTrigger::Hand).then(|| "m-1".parse().unwrap()),
-                mail_template: (trigger == RuleTrigger::Closed).then(|| "come-back".into()),
+                mail_template: (trigger == RuleTrigger::Resolved).then(|| "come-back".into()),
                 webhook: (trigger == RuleTrigger::Alarm).then(|| "crm".into()),
-                closed_at: (trigger == RuleTrigger::Closed).then_some(Timestamp::from_millis(7)),
+                resolved_at: (trigger == RuleTrigger::Resolved)
+                    .then_some(Timestamp::from_millis(7)),
             };
             assert_eq!(fired_rule_from_proto(fired_rule_to_proto(&fired)), Ok(Box::new(fired)));
         }

@@ -1,4 +1,4 @@
-//! Parking, targets, fields and priorities, in both directions.
+//! Snoozing, targets, fields and priorities, in both directions.
 
 use super::alarm::millis_from_proto;
 use super::enums::{WireEnum as _, required_enum};
@@ -8,7 +8,7 @@ use super::{
 };
 use crate::protobuf_time::ProtoTimestamp;
 use crate::v1;
-use frontdesk_core::conversation::{EventBody, ParkRequest, WakesOn};
+use frontdesk_core::conversation::{EventBody, SnoozeRequest, WakesOn};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::principal::Participant;
 use frontdesk_core::tickets::{DueTime, FieldDefinition, FieldValues, NamedPriority};
@@ -20,31 +20,33 @@ fn wake_time_from_proto(until: Option<&ProtoTimestamp>) -> Result<Option<Timesta
 }
 
 /// From the wire, without the conversation's id.
-pub fn park_request_from_proto(park: &v1::ParkConversation) -> Result<ParkRequest, ConvertError> {
-    Ok(ParkRequest {
-        wakes_on: required_enum(park.wakes_on(), "wakes_on")?,
-        until: wake_time_from_proto(park.until.as_ref())?,
-        seen_seq: (park.seen_seq != 0).then_some(Seq::new(park.seen_seq)),
+pub fn snooze_request_from_proto(
+    snooze: &v1::SnoozeConversation,
+) -> Result<SnoozeRequest, ConvertError> {
+    Ok(SnoozeRequest {
+        wakes_on: required_enum(snooze.wakes_on(), "wakes_on")?,
+        until: wake_time_from_proto(snooze.until.as_ref())?,
+        seen_seq: (snooze.seen_seq != 0).then_some(Seq::new(snooze.seen_seq)),
     })
 }
 
-pub(super) fn parked_to_proto(
-    owner: Option<&Participant>,
+pub(super) fn snoozed_to_proto(
+    assignee: Option<&Participant>,
     until: Option<Timestamp>,
     wakes_on: WakesOn,
-) -> v1::Parked {
-    v1::Parked {
-        owner: owner.map(participant_to_proto),
+) -> v1::Snoozed {
+    v1::Snoozed {
+        assignee: assignee.map(participant_to_proto),
         until: until.map(timestamp_to_proto),
         wakes_on: wakes_on.to_proto().into(),
     }
 }
 
-pub(super) fn parked_event_from_proto(parked: v1::Parked) -> Result<EventBody, ConvertError> {
-    Ok(EventBody::Parked {
-        wakes_on: required_enum(parked.wakes_on(), "wakes_on")?,
-        until: wake_time_from_proto(parked.until.as_ref())?,
-        owner: parked.owner.map(participant_from_proto).transpose()?,
+pub(super) fn snoozed_event_from_proto(snoozed: v1::Snoozed) -> Result<EventBody, ConvertError> {
+    Ok(EventBody::Snoozed {
+        wakes_on: required_enum(snoozed.wakes_on(), "wakes_on")?,
+        until: wake_time_from_proto(snoozed.until.as_ref())?,
+        assignee: snoozed.assignee.map(participant_from_proto).transpose()?,
     })
 }
 
@@ -123,11 +125,15 @@ mod tests {
         let by = Participant::agent_participant(AgentId::from_uuid(Uuid::from_u128(7)), "Ana");
         let due_times = Target::ALL.map(|target| DueTime { at, target }).to_vec();
         let bodies = [
-            EventBody::Parked { owner: Some(by.clone()), until: Some(at), wakes_on: WakesOn::Time },
-            EventBody::Parked { owner: None, until: None, wakes_on: WakesOn::Reply },
+            EventBody::Snoozed {
+                assignee: Some(by.clone()),
+                until: Some(at),
+                wakes_on: WakesOn::Time,
+            },
+            EventBody::Snoozed { assignee: None, until: None, wakes_on: WakesOn::Reply },
             EventBody::FieldsChanged { values: [("order".parse().unwrap(), "".into())].into() },
             EventBody::DueTimesChanged { due_times, paused_for: Millis::new(90_001) },
-            EventBody::TargetMissed { target: Target::Solve },
+            EventBody::TargetMissed { target: Target::Resolve },
         ];
         let woken = [WakeReason::Time, WakeReason::VisitorReplied, WakeReason::Staff].map(|why| {
             EventBody::Queued { queue: "sales".parse().unwrap(), reason: QueuedReason::Woken(why) }

@@ -56,11 +56,11 @@ impl AuditAction {
     pub const SIGN_IN: Self = Self::new("sign_in");
     /// Refused the sign-in to an existing account. Only the first of a series is recorded.
     pub const REFUSED_SIGN_IN: Self = Self::new("refused_sign_in");
-    pub const CLOSE: Self = Self::new("close");
+    pub const RESOLVE: Self = Self::new("resolve");
     pub const ADD_NOTE: Self = Self::new("add_note");
     pub const SET_TAGS: Self = Self::new("set_tags");
     pub const SET_FIELDS: Self = Self::new("set_fields");
-    pub const PARK: Self = Self::new("park");
+    pub const SNOOZE: Self = Self::new("snooze");
     pub const WAKE: Self = Self::new("wake");
     pub const INVITE: Self = Self::new("invite");
     /// Put a configuration into force.

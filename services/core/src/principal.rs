@@ -69,7 +69,7 @@ impl Participant {
 pub enum UserRole {
     /// Sees public events of their own conversations.
     Visitor,
-    /// Sees conversations that the agent has, had or is offered, and all closed or parked ones.
+    /// Sees conversations that the agent has, had or is offered, and all resolved or snoozed ones.
     Agent,
     /// Sees every conversation of the site.
     Supervisor,

@@ -48,8 +48,8 @@ impl TestChats {
         self.apply_visitor_command(id, visitor, &Command::ProvideContact(contact));
     }
 
-    pub(crate) fn close_conversation(&self, id: ConversationId, visitor: VisitorId) {
-        self.apply_visitor_command(id, visitor, &Command::Close);
+    pub(crate) fn resolve_conversation(&self, id: ConversationId, visitor: VisitorId) {
+        self.apply_visitor_command(id, visitor, &Command::Resolve);
     }
 
     pub(crate) fn rate_conversation(&self, id: ConversationId, visitor: VisitorId) {

@@ -1,6 +1,6 @@
 //! Finds conversations that visitors abandoned while no node owned the site's queues. They are
-//! closed, so lists of open conversations do not contain them. Checking a known conversation again
-//! is harmless, because it raises each alarm only once.
+//! resolved, so lists of open conversations do not contain them. Checking a known conversation
+//! again is harmless, because it raises each alarm only once.
 
 use crate::calls::call_with_deadline;
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
@@ -53,7 +53,7 @@ impl AbandonedConversationScan {
         self.next_page = page.next_page.filter(|next| next.changed_since <= self.started_at);
         let mut abandoned = page.summaries;
         abandoned.retain(|summary| {
-            matches!(summary.phase, ConversationPhase::Closed { .. })
+            matches!(summary.phase, ConversationPhase::Resolved { .. })
                 && summary.alarm_tracker.abandoned_at.is_some()
         });
         Ok(abandoned)

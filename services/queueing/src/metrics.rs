@@ -32,7 +32,7 @@ pub(crate) fn count_unserved_conversation(
     };
     let action = match unserved_action {
         UnservedAction::MoveToQueue(_) => "queue",
-        UnservedAction::CloseWithForm => "form",
+        UnservedAction::ResolveWithForm => "form",
         UnservedAction::OfferCallback => "callback",
     };
     metric_catalog::QUEUEING_UNSERVED.with_labels([reason, action]).increment(1);

@@ -12,7 +12,7 @@ use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::presence::AgentView;
-use frontdesk_core::queue::PARKED_TIMER_HORIZON;
+use frontdesk_core::queue::SNOOZED_TIMER_HORIZON;
 use frontdesk_core::tickets::TicketFilter;
 use frontdesk_rpc::{ApiError, OpenConversationPager, PresenceChange};
 use frontdesk_telemetry::metric_catalog;
@@ -28,7 +28,7 @@ use tokio_util::sync::CancellationToken;
 const RECONCILE_PAUSE_FACTOR: u32 = 5;
 /// Missing conversations that one comparison looks up. The next one continues with the rest.
 const MAX_MISSING_LOOKUPS: usize = 256;
-const PARKED_PER_PAGE: u32 = 500;
+const SNOOZED_PER_PAGE: u32 = 500;
 /// Pause between attempts at the first listing. Until it succeeds, requests are refused.
 const FIRST_LISTING_RETRY_PAUSE: Duration = Duration::from_secs(1);
 
@@ -250,24 +250,24 @@ impl QueueingReconciler {
         for index in 0..self.groups.all_mailboxes().len() {
             self.send_to_group(index, SiteGroupMessage::ListingComplete).await;
         }
-        if let Err(e) = self.schedule_timers_of_parked_conversations().await {
+        if let Err(e) = self.schedule_timers_of_snoozed_conversations().await {
             metric_catalog::QUEUEING_RECONCILE_FAILURES.increment(1);
             frontdesk_telemetry::warn_after_start!(
-                event = "queueing.parked_list_failed",
+                event = "queueing.snoozed_list_failed",
                 error = %e,
-                "failed to list the parked conversations that wake soon, retrying"
+                "failed to list the snoozed conversations that wake soon, retrying"
             );
         }
         true
     }
 
-    /// The groups keep no other parked conversations, so their number costs nothing.
-    async fn schedule_timers_of_parked_conversations(&self) -> Result<(), ApiError> {
-        let filter = TicketFilter::TimerBefore(self.deps.clock.now() + PARKED_TIMER_HORIZON);
+    /// The groups keep no other snoozed conversations, so their number costs nothing.
+    async fn schedule_timers_of_snoozed_conversations(&self) -> Result<(), ApiError> {
+        let filter = TicketFilter::TimerBefore(self.deps.clock.now() + SNOOZED_TIMER_HORIZON);
         let mut after = None;
         loop {
-            let call = self.deps.sessions.list_tickets(&filter, after, PARKED_PER_PAGE);
-            let page = call_with_deadline("sessions.parked", call).await?;
+            let call = self.deps.sessions.list_tickets(&filter, after, SNOOZED_PER_PAGE);
+            let page = call_with_deadline("sessions.snoozed", call).await?;
             self.send_summaries_as(page.summaries, SiteGroupMessage::CompareWithJournal).await?;
             after = page.next_page;
             if after.is_none() {

@@ -182,7 +182,7 @@ impl SiteGroup {
             self.sites.keys().filter(|site| is_released(site)).cloned().collect();
         for site in released {
             let Some(site_state) = self.sites.remove(&site) else { continue };
-            for (conversation, _) in site_state.queues.unclosed_conversations() {
+            for (conversation, _) in site_state.queues.unresolved_conversations() {
                 let (waiting, offered) =
                     gauge_contribution_of_conversation(&site_state.queues, conversation);
                 metrics::adjust_queue_gauges(-waiting, -offered);
@@ -361,7 +361,7 @@ impl SiteGroup {
     fn list_known_open_conversations(&self) -> Vec<(SiteId, ConversationId, Seq)> {
         let conversations_of_site = |(id, site): (&SiteId, &SiteState)| {
             site.queues
-                .unclosed_conversations()
+                .unresolved_conversations()
                 .map(|(c, version)| (id.clone(), c, version))
                 .collect::<Vec<_>>()
         };

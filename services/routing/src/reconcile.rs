@@ -124,7 +124,7 @@ pub(crate) fn contradicts_agent_state(
             })
         }
         ConversationPhase::Waiting
-        | ConversationPhase::Parked(_)
-        | ConversationPhase::Closed { .. } => false,
+        | ConversationPhase::Snoozed(_)
+        | ConversationPhase::Resolved { .. } => false,
     }
 }

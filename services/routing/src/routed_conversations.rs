@@ -263,8 +263,8 @@ impl RoutedConversations {
         due
     }
 
-    /// Forgets a closed or parked conversation for which no agent holds capacity. Otherwise returns
-    /// whether its state is contradictory.
+    /// Forgets a resolved or snoozed conversation for which no agent holds capacity. Otherwise
+    /// returns whether its state is contradictory.
     pub(crate) fn remove_if_done_else_needs_repair(
         &mut self,
         conversation: ConversationId,

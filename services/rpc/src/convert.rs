@@ -119,6 +119,14 @@ pub fn scope_to_proto(scope: ApiKeyScope) -> v1::ApiKeyScope {
         ApiKeyScope::Send => v1::ApiKeyScope::Send,
         ApiKeyScope::Configure => v1::ApiKeyScope::Configure,
         ApiKeyScope::Mail => v1::ApiKeyScope::Mail,
+        ApiKeyScope::ConversationsRead => v1::ApiKeyScope::ConversationsRead,
+        ApiKeyScope::ConversationsWrite => v1::ApiKeyScope::ConversationsWrite,
+        ApiKeyScope::CustomersRead => v1::ApiKeyScope::CustomersRead,
+        ApiKeyScope::CustomersWrite => v1::ApiKeyScope::CustomersWrite,
+        ApiKeyScope::Reports => v1::ApiKeyScope::Reports,
+        ApiKeyScope::Agents => v1::ApiKeyScope::Agents,
+        ApiKeyScope::Privacy => v1::ApiKeyScope::Privacy,
+        ApiKeyScope::Import => v1::ApiKeyScope::Import,
     }
 }
 
@@ -129,6 +137,14 @@ pub fn scope_from_proto(scope: v1::ApiKeyScope) -> Option<ApiKeyScope> {
         v1::ApiKeyScope::Send => Some(ApiKeyScope::Send),
         v1::ApiKeyScope::Configure => Some(ApiKeyScope::Configure),
         v1::ApiKeyScope::Mail => Some(ApiKeyScope::Mail),
+        v1::ApiKeyScope::ConversationsRead => Some(ApiKeyScope::ConversationsRead),
+        v1::ApiKeyScope::ConversationsWrite => Some(ApiKeyScope::ConversationsWrite),
+        v1::ApiKeyScope::CustomersRead => Some(ApiKeyScope::CustomersRead),
+        v1::ApiKeyScope::CustomersWrite => Some(ApiKeyScope::CustomersWrite),
+        v1::ApiKeyScope::Reports => Some(ApiKeyScope::Reports),
+        v1::ApiKeyScope::Agents => Some(ApiKeyScope::Agents),
+        v1::ApiKeyScope::Privacy => Some(ApiKeyScope::Privacy),
+        v1::ApiKeyScope::Import => Some(ApiKeyScope::Import),
     }
 }
 

@@ -38,8 +38,8 @@ pub(crate) fn list_query_from_filter(
         ConversationFilter::OfVisitor(visitor) => {
             ConversationListQuery::OfVisitor(require_site()?, visitor)
         }
-        ConversationFilter::OfAgent { agent, include_closed } => {
-            ConversationListQuery::OfAgent { site: require_site()?, agent, include_closed }
+        ConversationFilter::OfAgent { agent, include_resolved } => {
+            ConversationListQuery::OfAgent { site: require_site()?, agent, include_resolved }
         }
         ConversationFilter::InQueue(queue) => {
             ConversationListQuery::InQueue(require_site()?, queue)
@@ -175,10 +175,10 @@ impl SessionsService {
 
 /// Whether a conversation still belongs in a list. It may have changed since the journal was read.
 fn still_matches_query(summary: &ConversationSummary, query: &ConversationListQuery) -> bool {
-    let is_closed = matches!(summary.phase, ConversationPhase::Closed { .. });
+    let is_resolved = matches!(summary.phase, ConversationPhase::Resolved { .. });
     match query {
         ConversationListQuery::OfVisitor(..) | ConversationListQuery::AllOfSite(_) => true,
-        ConversationListQuery::AllOpen => !is_closed,
+        ConversationListQuery::AllOpen => !is_resolved,
         // These queries are not used here, or their rows are not refreshed.
         ConversationListQuery::ChangedSince { .. }
         | ConversationListQuery::OpenChangedSince { .. }
@@ -194,12 +194,12 @@ fn still_matches_query(summary: &ConversationSummary, query: &ConversationListQu
                     ConversationPhase::Waiting | ConversationPhase::Offered { .. }
                 )
         }
-        ConversationListQuery::OfAgent { agent, include_closed, .. } => {
+        ConversationListQuery::OfAgent { agent, include_resolved, .. } => {
             let is_agent = |participant: Option<&Participant>| {
                 participant.and_then(Participant::agent_id) == Some(*agent)
             };
             is_agent(summary.phase.assigned_or_offered_agent())
-                || (*include_closed && is_closed && is_agent(summary.last_agent.as_ref()))
+                || (*include_resolved && is_resolved && is_agent(summary.last_agent.as_ref()))
         }
     }
 }

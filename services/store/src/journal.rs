@@ -173,7 +173,7 @@ pub struct StoredConversation {
 }
 
 /// Selects conversations. Lists begin with the latest activity, but lists of waiting conversations
-/// begin with the longest wait. Parked conversations do not count as open here.
+/// begin with the longest wait. Snoozed conversations do not count as open here.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ConversationListQuery {
     OfVisitor(SiteId, VisitorId),
@@ -190,8 +190,8 @@ pub enum ConversationListQuery {
     OfAgent {
         site: SiteId,
         agent: AgentId,
-        /// Adds closed conversations that the agent had last.
-        include_closed: bool,
+        /// Adds resolved conversations that the agent had last.
+        include_resolved: bool,
     },
     /// Conversations that wait in a queue or are offered from it.
     InQueue(SiteId, QueueId),

@@ -13,9 +13,9 @@ pub(crate) const MAX_CLIENT_MSG_ID_BYTES: usize = u8::MAX as usize;
 pub(crate) const PHASE_WAITING: u8 = 0;
 pub(crate) const PHASE_OFFERED: u8 = 1;
 pub(crate) const PHASE_ASSIGNED: u8 = 2;
-pub(crate) const PHASE_CLOSED: u8 = 3;
-/// Above `PHASE_CLOSED`, so that the lists of open conversations leave parked ones out.
-pub(crate) const PHASE_PARKED: u8 = 4;
+pub(crate) const PHASE_RESOLVED: u8 = 3;
+/// Above `PHASE_RESOLVED`, so that the lists of open conversations leave snoozed ones out.
+pub(crate) const PHASE_SNOOZED: u8 = 4;
 
 /// The code of a phase in its column.
 pub(crate) fn phase_code(phase: &ConversationPhase) -> u8 {
@@ -23,8 +23,8 @@ pub(crate) fn phase_code(phase: &ConversationPhase) -> u8 {
         ConversationPhase::Waiting => PHASE_WAITING,
         ConversationPhase::Offered(_) => PHASE_OFFERED,
         ConversationPhase::Assigned { .. } => PHASE_ASSIGNED,
-        ConversationPhase::Closed { .. } => PHASE_CLOSED,
-        ConversationPhase::Parked(_) => PHASE_PARKED,
+        ConversationPhase::Resolved { .. } => PHASE_RESOLVED,
+        ConversationPhase::Snoozed(_) => PHASE_SNOOZED,
     }
 }
 

@@ -4,7 +4,7 @@ use crate::clients::Refusal;
 use crate::suite::{Attacker, Pace, TRUSTED_PROXY};
 use frontdesk_client::TypedRequest as _;
 use frontdesk_core::conversation::MAX_TEXT_BYTES;
-use frontdesk_proto::v1::{CloseConversation, ListConversations, ReopenConversation};
+use frontdesk_proto::v1::{ListConversations, ReopenConversation, ResolveConversation};
 use frontdesk_tests::test_connection::new_message;
 use futures::future::{join_all, try_join_all};
 use serde_json::json;
@@ -29,8 +29,8 @@ pub(super) async fn rotate_ipv6_addresses(attacker: &Attacker) -> Result<(), Ref
     attacker.repeat(Pace { at_once: 600, per_second: 2_000 }, fetch_token).await
 }
 
-/// Tries to get more open chats than a visitor may have: it closes some, and then reopens them and
-/// starts 30 others at the same moment.
+/// Tries to get more open chats than a visitor may have: it resolves some, and then reopens them
+/// and starts 30 others at the same moment.
 pub(super) async fn race_for_open_chats(attacker: &Attacker) -> Result<(), Refusal> {
     attacker.repeat(Pace { at_once: 1, per_second: 5 }, async |_| race_once(attacker).await).await
 }
@@ -44,7 +44,7 @@ async fn race_once(attacker: &Attacker) -> Result<(), Refusal> {
             connections[0].request(attacker.chat_request()).await?.conversation_id;
         batches[0]
             .push(ReopenConversation { conversation_id: conversation_id.clone() }.into_request());
-        connections[0].request(CloseConversation { conversation_id }).await?;
+        connections[0].request(ResolveConversation { conversation_id }).await?;
     }
     for batch in &mut batches[1..] {
         batch.extend((0..15).map(|_| attacker.chat_request().into_request()));

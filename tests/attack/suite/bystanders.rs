@@ -8,7 +8,7 @@ use frontdesk_client::{Transport, upload_attachment};
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{
-    AcceptOffer, AgentStatus, CloseConversation, Event, ParticipantKind, SetStatus, Unsubscribe,
+    AcceptOffer, AgentStatus, Event, ParticipantKind, ResolveConversation, SetStatus, Unsubscribe,
 };
 use frontdesk_tests::deadline::STEP_TIMEOUT;
 use frontdesk_tests::test_connection::{message_text, new_message, new_uuid};
@@ -138,7 +138,8 @@ impl BystanderState {
         match action {
             OccasionalAction::SignIn => self.observe("sign-in", self.sign_in()).await,
             OccasionalAction::ShortVisit => {
-                self.observe("new visitor", async { self.start_chat().await?.close().await }).await
+                self.observe("new visitor", async { self.start_chat().await?.resolve().await })
+                    .await
             }
             OccasionalAction::Upload => self.observe("upload", self.visit_with_file()).await,
         };
@@ -159,7 +160,7 @@ impl BystanderState {
         if chat.client.download(&path, &chat.token).await? != content {
             return Err(Refusal::other("the downloaded file differs"));
         }
-        chat.close().await
+        chat.resolve().await
     }
 
     /// A new visitor starts a chat and waits for the agent's first answer.
@@ -236,8 +237,8 @@ impl BystanderChat {
         }
     }
 
-    async fn close(mut self) -> Result<(), Refusal> {
-        self.connection.request(CloseConversation { conversation_id: self.id }).await.map(drop)
+    async fn resolve(mut self) -> Result<(), Refusal> {
+        self.connection.request(ResolveConversation { conversation_id: self.id }).await.map(drop)
     }
 }
 
@@ -263,7 +264,7 @@ async fn answer_visitors(
                     {
                         connection.send(new_message(&conversation_id, &message.text)).await?;
                     }
-                    Some(Body::Closed(_)) => {
+                    Some(Body::Resolved(_)) => {
                         connection.send(Unsubscribe { conversation_id }).await?
                     }
                     _ => {}

@@ -46,7 +46,7 @@ export function setUpConsoleFixture(desk) {
       const chat = await visitor.start({ name, text, ...options });
       t.after(async () => {
         // The test may have ended the chat.
-        await chat.close().stored.catch(() => {});
+        await chat.resolve().stored.catch(() => {});
         visitor.close();
       });
       return chat;

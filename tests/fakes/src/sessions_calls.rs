@@ -26,8 +26,8 @@ fn audience_of(reader: Option<&Principal>) -> Audience {
     }
 }
 
-fn is_closed(summary: &ConversationSummary) -> bool {
-    matches!(summary.phase, ConversationPhase::Closed { .. })
+fn is_resolved(summary: &ConversationSummary) -> bool {
+    matches!(summary.phase, ConversationPhase::Resolved { .. })
 }
 
 fn is_selected(summary: &ConversationSummary, filter: &ConversationFilter) -> bool {
@@ -239,7 +239,7 @@ impl Sessions for FakeSessions {
         opening: &ConversationOpening,
     ) -> Result<(), ApiError> {
         self.admit("begin_conversation_opening").await?;
-        let open = self.list(|s| s.visitor.id == opening.visitor.as_uuid() && !is_closed(s));
+        let open = self.list(|s| s.visitor.id == opening.visitor.as_uuid() && !is_resolved(s));
         match has_room_to_open(opening.conversation, open.iter().map(|summary| summary.id)) {
             true => Ok(()),
             false => Err(ApiError::InvalidState("too many open conversations".into())),

@@ -30,7 +30,7 @@ pub(crate) fn cluster_fuzz_targets() -> Vec<FuzzTarget> {
         new_fuzz_target("raft-call", [""], fuzz_protobuf::<CallVoterRequest>),
         new_fuzz_target("desk-calls", sample_desk_calls(), rpc::fuzz_desk_call),
         new_fuzz_target("role-answers", sample_role_answers(), rpc::fuzz_role_answer),
-        new_fuzz_target("commands", [sample_close_command()], fuzz_command_envelope),
+        new_fuzz_target("commands", [sample_resolve_command()], fuzz_command_envelope),
         new_fuzz_target("link-requests", [sample_link_requests()], fuzz_link_requests),
         new_fuzz_target("link-replies", [""], fuzz_protobuf::<OwnerReplyBatch>),
         new_fuzz_target("failure", [""], fuzz_remote_error),
@@ -112,9 +112,9 @@ fn sample_link_requests() -> Vec<u8> {
     OpenLinkRequest { requests }.encode_to_vec()
 }
 
-fn sample_close_command() -> Vec<u8> {
+fn sample_resolve_command() -> Vec<u8> {
     let conversation = SAMPLE_ID.parse().expect("the id is missing");
-    let command = conversation::Command::Close;
+    let command = conversation::Command::Resolve;
     encode_command_envelope(&CommandEnvelope { conversation, origin: Origin::System, command })
         .to_vec()
 }

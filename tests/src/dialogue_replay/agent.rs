@@ -55,7 +55,7 @@ impl ReplayAgent {
             let status = SetStatus { status: online.into(), reason: String::new() };
             self.session.send_typed_request(status).await.expect("the agent cannot go online");
         }
-        let list = ListConversations { limit: 100, include_closed: false };
+        let list = ListConversations { limit: 100, include_resolved: false };
         let list = self
             .session
             .send_typed_request(list)
@@ -84,7 +84,7 @@ impl ReplayAgent {
         expect_success_or_gone(self.session.send_typed_request(accept).await);
     }
 
-    /// The conversation may have been closed or reassigned in the meantime.
+    /// The conversation may have been resolved or reassigned in the meantime.
     async fn follow_conversation(&mut self, conversation: &str) {
         expect_success_or_gone(self.session.follow_conversation(conversation).await);
     }
@@ -113,7 +113,7 @@ impl ReplayAgent {
                 );
                 chat.received_lines += 1;
             }
-            Some(Body::Closed(_)) => {
+            Some(Body::Resolved(_)) => {
                 self.chats.remove(&id);
                 self.session.unfollow_conversation(&id);
                 return;

@@ -4,11 +4,11 @@ use super::{DIALOGUE_ATTRIBUTE, ReplayState, ReplayedDialogue, next_incoming};
 use crate::test_connection::{message_text, new_uuid};
 use frontdesk_client::{ClientSession, SessionUpdate};
 use frontdesk_proto::v1::server_frame::Frame;
-use frontdesk_proto::v1::{Audience, CloseConversation, SendMessage, StartConversation};
+use frontdesk_proto::v1::{Audience, ResolveConversation, SendMessage, StartConversation};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-/// Sends all lines and closes the conversation.
+/// Sends all lines and resolves the conversation.
 pub(super) async fn run_replay_visitor(
     mut session: ClientSession,
     state: Arc<ReplayState>,
@@ -46,8 +46,8 @@ pub(super) async fn run_replay_visitor(
             sent_lines = received_lines + 1;
         }
     }
-    let close = CloseConversation { conversation_id: conversation_id.clone() };
-    session.send_typed_request(close).await.expect("cannot close the conversation");
+    let resolve = ResolveConversation { conversation_id: conversation_id.clone() };
+    session.send_typed_request(resolve).await.expect("cannot resolve the conversation");
     let reconnects = session.welcome_count().saturating_sub(1) as usize;
     state.reconnect_count.fetch_add(reconnects, Ordering::Relaxed);
     ReplayedDialogue { dialogue_index, conversation_id, visitor_token }

@@ -1,4 +1,4 @@
-//! An agent of a shift. It accepts every offer and closes each chat after a while.
+//! An agent of a shift. It accepts every offer and resolves each chat after a while.
 
 use super::assignment_record::ShiftRecord;
 use frontdesk_client::{
@@ -7,8 +7,8 @@ use frontdesk_client::{
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{
-    AcceptOffer, AgentStatus, CloseConversation, ConversationPhase, ConversationState, ErrorCode,
-    ListConversations, SetStatus,
+    AcceptOffer, AgentStatus, ConversationPhase, ConversationState, ErrorCode, ListConversations,
+    ResolveConversation, SetStatus,
 };
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
@@ -23,11 +23,11 @@ struct ShiftAgent {
     session: ClientSession,
     handling_time: Duration,
     shift_record: Arc<ShiftRecord>,
-    /// Closing time of each chat, in order.
-    close_times: VecDeque<(Instant, String)>,
-    /// Chats that the agent has not asked to close yet.
+    /// Resolving time of each chat, in order.
+    resolve_times: VecDeque<(Instant, String)>,
+    /// Chats that the agent has not asked to resolve yet.
     open_chats: Vec<String>,
-    close_requests: HashMap<u32, String>,
+    resolve_requests: HashMap<u32, String>,
 }
 
 pub(super) async fn run_shift_agent(
@@ -50,22 +50,22 @@ pub(super) async fn run_shift_agent(
         session: ClientSession::new(settings),
         handling_time,
         shift_record,
-        close_times: VecDeque::new(),
+        resolve_times: VecDeque::new(),
         open_chats: Vec::new(),
-        close_requests: HashMap::new(),
+        resolve_requests: HashMap::new(),
     };
     agent.submit_request(Request::SetStatus(SetStatus {
         status: AgentStatus::Online.into(),
         reason: String::new(),
     }));
     loop {
-        let next_close = agent
-            .close_times
+        let next_resolve = agent
+            .resolve_times
             .front()
-            .map_or_else(|| Instant::now() + MAX_IDLE_WAIT, |(close_at, _)| *close_at);
+            .map_or_else(|| Instant::now() + MAX_IDLE_WAIT, |(resolve_at, _)| *resolve_at);
         tokio::select! {
             _ = end_receiver.wait_for(|has_ended| *has_ended) => return,
-            () = sleep_until(next_close) => agent.close_due_chats(),
+            () = sleep_until(next_resolve) => agent.resolve_due_chats(),
             incoming = agent.session.next_update() => match incoming {
                 Ok(incoming) => agent.handle_incoming(incoming),
                 Err(e) => {
@@ -116,8 +116,8 @@ impl ShiftAgent {
                 list.conversations.iter().for_each(|state| self.handle_conversation_state(state));
             }
             Frame::Done(_) => {
-                if let Some(conversation) = self.close_requests.remove(&request_id) {
-                    self.shift_record.record_closed(self.agent_number, &conversation);
+                if let Some(conversation) = self.resolve_requests.remove(&request_id) {
+                    self.shift_record.record_resolved(self.agent_number, &conversation);
                     self.session.unfollow_conversation(&conversation);
                 }
             }
@@ -147,7 +147,7 @@ impl ShiftAgent {
                 }
             }
             ConversationPhase::Assigned if !self.open_chats.contains(conversation) => {
-                if self.close_requests.values().any(|closing_id| closing_id == conversation) {
+                if self.resolve_requests.values().any(|resolving_id| resolving_id == conversation) {
                     return;
                 }
                 self.open_chats.push(conversation.clone());
@@ -156,21 +156,21 @@ impl ShiftAgent {
                     conversation,
                     self.open_chats.len(),
                 );
-                self.close_times
+                self.resolve_times
                     .push_back((Instant::now() + self.handling_time, conversation.clone()));
             }
             _ => {}
         }
     }
 
-    fn close_due_chats(&mut self) {
+    fn resolve_due_chats(&mut self) {
         let now = Instant::now();
-        while self.close_times.front().is_some_and(|(close_at, _)| *close_at <= now) {
-            let Some((_, conversation_id)) = self.close_times.pop_front() else { return };
+        while self.resolve_times.front().is_some_and(|(resolve_at, _)| *resolve_at <= now) {
+            let Some((_, conversation_id)) = self.resolve_times.pop_front() else { return };
             self.open_chats.retain(|open_id| *open_id != conversation_id);
-            let close = CloseConversation { conversation_id: conversation_id.clone() };
-            let request_id = self.submit_request(Request::Close(close));
-            self.close_requests.insert(request_id, conversation_id);
+            let resolve = ResolveConversation { conversation_id: conversation_id.clone() };
+            let request_id = self.submit_request(Request::Resolve(resolve));
+            self.resolve_requests.insert(request_id, conversation_id);
         }
     }
 }

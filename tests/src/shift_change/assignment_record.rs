@@ -13,7 +13,7 @@ const MAX_REPORTED_VIOLATIONS: usize = 20;
 pub(super) struct ConversationEventCounts {
     pub(super) conversation_id: String,
     pub(super) assigned_count: usize,
-    pub(super) closed_count: usize,
+    pub(super) resolved_count: usize,
     /// `seq` had no gaps.
     pub(super) has_no_gaps: bool,
 }
@@ -26,7 +26,7 @@ struct ShiftRecordState {
     /// Time of each conversation's assignment.
     assignment_times: Vec<Instant>,
     max_chats_by_agent: HashMap<usize, usize>,
-    closed_conversations: HashSet<String>,
+    resolved_conversations: HashSet<String>,
     /// Since when each agent has had free slots.
     free_slots_since: HashMap<usize, VecDeque<Instant>>,
     /// How long each freed slot stayed free.
@@ -64,10 +64,10 @@ impl ShiftRecord {
         *max_chats = chat_count.max(*max_chats);
     }
 
-    /// An agent has closed a conversation, which frees a slot.
-    pub(super) fn record_closed(&self, agent: usize, conversation: &str) {
+    /// An agent has resolved a conversation, which frees a slot.
+    pub(super) fn record_resolved(&self, agent: usize, conversation: &str) {
         let mut state = self.lock_state();
-        state.closed_conversations.insert(conversation.to_owned());
+        state.resolved_conversations.insert(conversation.to_owned());
         state.free_slots_since.entry(agent).or_default().push_back(Instant::now());
     }
 
@@ -80,7 +80,7 @@ impl ShiftRecord {
     pub(super) fn count_unserved_conversations(&self) -> usize {
         let state = self.lock_state();
         state.waiting_conversations.len()
-            - state.closed_conversations.intersection(&state.waiting_conversations).count()
+            - state.resolved_conversations.intersection(&state.waiting_conversations).count()
     }
 
     pub(super) fn add_event_counts(&self, event_counts: Vec<ConversationEventCounts>) {
@@ -107,7 +107,7 @@ impl ShiftRecord {
             state.waiting_conversations.iter().filter(|c| !read_conversations.contains(c.as_str()));
         violations.extend(unread.map(|c| format!("the events of {c} could not be read")));
         for counts in &state.event_counts {
-            if counts.assigned_count != 1 || counts.closed_count != 1 || !counts.has_no_gaps {
+            if counts.assigned_count != 1 || counts.resolved_count != 1 || !counts.has_no_gaps {
                 violations.push(format!("{counts:?}"));
             }
         }

@@ -66,7 +66,7 @@ impl WaitingVisitor {
                 });
                 counts_by_conversation.push(ConversationEventCounts {
                     assigned_count: count_events(|body| matches!(body, Body::Assigned(_))),
-                    closed_count: count_events(|body| matches!(body, Body::Closed(_))),
+                    resolved_count: count_events(|body| matches!(body, Body::Resolved(_))),
                     has_no_gaps,
                     conversation_id,
                 });

@@ -5,8 +5,8 @@ use frontdesk_client::TypedRequest;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{
-    AcceptOffer, AddNote, AgentState, AgentStatus, CloseConversation, ConversationState, Cursor,
-    ErrorCode, Event, EventPush, GetHistory, OfferPush, SendMessage, Sent, SetStatus,
+    AcceptOffer, AddNote, AgentState, AgentStatus, ConversationState, Cursor, ErrorCode, Event,
+    EventPush, GetHistory, OfferPush, ResolveConversation, SendMessage, Sent, SetStatus,
     StartConversation, Subscribe,
 };
 use std::collections::BTreeMap;
@@ -98,7 +98,7 @@ impl TestConnection {
         push.event.expect("the push has no event")
     }
 
-    /// Waits for an event of this type, such as `closed`, and returns its content.
+    /// Waits for an event of this type, such as `resolved`, and returns its content.
     pub async fn wait_for_event_type(&mut self, name: &str) -> Body {
         let has_type = |event: &Event| event.body.as_ref().is_some_and(|b| b.type_name() == name);
         let push = self.wait_for_event(&format!("the event {name}"), has_type).await;
@@ -130,9 +130,10 @@ impl TestConnection {
         self.accept_offer(&offer).await
     }
 
-    /// Closes a conversation.
-    pub async fn close_conversation(&mut self, conversation: &str) {
-        self.request_or_panic(CloseConversation { conversation_id: conversation.to_owned() }).await;
+    /// Resolves a conversation.
+    pub async fn resolve_conversation(&mut self, conversation: &str) {
+        self.request_or_panic(ResolveConversation { conversation_id: conversation.to_owned() })
+            .await;
     }
 
     pub async fn subscribe_to_conversation(&mut self, conversation: &str) -> ConversationState {

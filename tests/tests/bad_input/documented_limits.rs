@@ -160,7 +160,7 @@ async fn conversation_start_limits_are_enforced() {
     for request in corrected_starts {
         let state = connection.request_or_panic(request).await;
         assert_eq!((state.queue.as_str(), state.warnings.len()), ("general", 1), "{state:?}");
-        connection.close_conversation(&state.conversation_id).await;
+        connection.resolve_conversation(&state.conversation_id).await;
     }
     // The largest attributes that fit.
     connection.request_or_panic(start_with_attributes(32, 64, 192)).await;
@@ -193,7 +193,7 @@ async fn agent_text_and_tag_limits_are_enforced() {
         let tags = SetTags { conversation_id: id.clone(), tags };
         expect_invalid(&mut agent, Request::SetTags(tags)).await;
     }
-    agent.close_conversation(&id).await;
+    agent.resolve_conversation(&id).await;
     let late_message = Request::Send(new_message(&id, "too late"));
     expect_refusal(&mut visitor, late_message, ErrorCode::FailedPrecondition).await;
 }

@@ -69,9 +69,9 @@ async fn uploaded_files_are_served_safely() {
     }
     let upload_to_missing = files.upload_file(&new_uuid(), "x.txt", b"words").await;
     assert_eq!(upload_to_missing.status, 404);
-    visitor.close_conversation(&id).await;
-    let upload_to_closed = files.upload_file(&id, "x.txt", b"words").await;
-    assert_eq!(upload_to_closed.status, 409);
+    visitor.resolve_conversation(&id).await;
+    let upload_to_resolved = files.upload_file(&id, "x.txt", b"words").await;
+    assert_eq!(upload_to_resolved.status, 409);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -93,7 +93,7 @@ async fn bot_resumes_its_chat_hands_it_over_and_ends_with_its_key() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn parked_chat_ends_for_the_bot_and_comes_again_with_the_answer() {
+async fn snoozed_chat_ends_for_the_bot_and_comes_again_with_the_answer() {
     let site = ConformanceSite::start().await;
     let created = site.server.run_ctl_json(&["bots", "create", "refunds"]);
     let login = Login::key(created["apiKey"].as_str().expect("ctl printed no key"));
@@ -101,11 +101,11 @@ async fn parked_chat_ends_for_the_bot_and_comes_again_with_the_answer() {
         let visitor = open_client(&site, Login::visitor(site.site_key())).await;
         let question = visitor.start().send("Lost").await.unwrap();
         let mut chats = open_client(&site, login).await.assigned_chats();
-        let mut parked = chats.next().await.unwrap();
-        parked.park(frontdesk_client::v1::WakesOn::Reply, None).await.unwrap();
+        let mut snoozed = chats.next().await.unwrap();
+        snoozed.snooze(frontdesk_client::v1::WakesOn::Reply, None).await.unwrap();
         question.send("Found").await.unwrap();
         assert_eq!(chats.next().await.unwrap().id(), question.id());
-        let events = read_to_end(&mut parked).await;
+        let events = read_to_end(&mut snoozed).await;
         assert_eq!(Vec::from_iter(events.iter().filter_map(message_text)), ["Lost"]);
     })
     .await;
@@ -159,7 +159,7 @@ async fn slow_reader_gets_every_event_and_errors_end_only_their_call() {
         }
         let file = chat.upload("receipt.txt", b"paid").await.unwrap();
         chat.send("1100").attachment(&file).await.unwrap();
-        chat.close().await.unwrap();
+        chat.resolve().await.unwrap();
         let events = read_to_end(&mut chat).await;
         let numbers =
             events.iter().filter_map(message_text).map(|text| text.parse::<u32>().unwrap());

@@ -52,7 +52,7 @@ async fn chats_go_on_without_couriers_which_catch_up_afterwards() {
         chat.send(text).await.expect("cannot send without a courier");
     }
     let unseen_chat = client.start().send("Anybody there?").await.expect("cannot start a chat");
-    unseen_chat.close().await.expect("cannot close the chat");
+    unseen_chat.resolve().await.expect("cannot resolve the chat");
     cluster.send_signal("kill", &COURIERS);
     assert_eq!(receiver.accepted_events(unseen_chat.id()), []);
     for courier in &couriers {

@@ -34,7 +34,7 @@ async fn chat_until_done(
             chat.send(format!("Message {number}")).await.expect("cannot send");
             tokio::time::sleep(MESSAGE_INTERVAL).await;
         }
-        chat.close().await.expect("cannot close the chat");
+        chat.resolve().await.expect("cannot resolve the chat");
         ids.push(chat.id().to_owned());
         // Otherwise the backlog would grow without limit on a busy machine.
         let is_behind = || {

@@ -2,7 +2,7 @@
 
 use frontdesk_client::{Transport, TypedRequest};
 use frontdesk_proto::v1::server_frame::Frame;
-use frontdesk_proto::v1::{CloseConversation, StartConversation};
+use frontdesk_proto::v1::{ResolveConversation, StartConversation};
 use frontdesk_tests::cluster::TestCluster;
 use frontdesk_tests::test_connection::{TestConnection, new_message, new_uuid};
 use std::time::Duration;
@@ -49,8 +49,8 @@ async fn applied_rules_reach_the_owners() {
         }
         attempts += 1;
         assert!(attempts < 100, "the rules have not arrived");
-        let close = CloseConversation { conversation_id: state.conversation_id };
-        request_with_retries(&mut visitor, close).await;
+        let resolve = ResolveConversation { conversation_id: state.conversation_id };
+        request_with_retries(&mut visitor, resolve).await;
         visitor.read_frames_until(tokio::time::sleep(RETRY_DELAY)).await;
     };
     request_with_retries(&mut visitor, new_message(&id, "1")).await;

@@ -33,7 +33,7 @@ async fn agent_never_exceeds_its_capacity() {
     assert!(extra_offers.is_empty(), "the agent got offers beyond its capacity: {extra_offers:?}");
 
     // A free slot is used for exactly one waiting conversation.
-    agent.close_conversation(&served[0].1).await;
+    agent.resolve_conversation(&served[0].1).await;
     agent.wait_for_offer_and_accept(&waiting[0].1).await;
     let (last_visitor, id) = &mut waiting[1];
     wait_for_queue_position(last_visitor, id, 1).await;

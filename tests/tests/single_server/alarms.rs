@@ -5,7 +5,7 @@ use crate::wait_until_queued;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::{
-    AlarmKind, ClosedReason, ConversationPhase, Event, QueuedReason, ReopenConversation,
+    AlarmKind, ConversationPhase, Event, QueuedReason, ReopenConversation, ResolvedReason,
     TransferConversation, transfer_conversation::Target,
 };
 use frontdesk_tests::server::TestServer;
@@ -23,12 +23,12 @@ queues:
       - { on: long-wait, after: 3s, do: [{ queue: sales }] }
       - { on: unanswered, after: 1s, do: [notify] }
       - { on: abandoned, do: [notify] }
-      - { on: visitor-lost, after: 5s, do: [{ message: { en: 'You are gone.' } }, close] }
+      - { on: visitor-lost, after: 5s, do: [{ message: { en: 'You are gone.' } }, resolve] }
   - name: sales
     return_transfer_after: 5s
     alarms:
       - { on: abandoned, do: [notify] }
-      - { on: visitor-lost, after: 5s, do: [{ message: { en: 'You are gone.' } }, close] }
+      - { on: visitor-lost, after: 5s, do: [{ message: { en: 'You are gone.' } }, resolve] }
 agents:
   - { email: agent@demo.example, name: Alex, queues: [general] }
 ";
@@ -53,8 +53,8 @@ fn is_alarm_event(event: &Event, kind: AlarmKind) -> bool {
     matches!(&event.body, Some(Body::AlarmRaised(raised)) if raised.kind() == kind)
 }
 
-fn is_closed_event(event: &Event, reason: ClosedReason) -> bool {
-    matches!(&event.body, Some(Body::Closed(closed)) if closed.reason() == reason)
+fn is_resolved_event(event: &Event, reason: ResolvedReason) -> bool {
+    matches!(&event.body, Some(Body::Resolved(resolved)) if resolved.reason() == reason)
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -84,7 +84,7 @@ async fn long_wait_triggers_each_alarm_action_once() {
     assert!(!visitor_history.iter().filter_map(|push| push.event.as_ref()).any(is_internal));
     assert_eq!(message_texts(&visitor_history), ["Anybody?", "Sorry for the wait."]);
 
-    visitor.close_conversation(&id).await;
+    visitor.resolve_conversation(&id).await;
     supervisor
         .wait_for_event("the alarm about the abandoned conversation", |e| {
             is_alarm_event(e, AlarmKind::Abandoned)
@@ -93,7 +93,7 @@ async fn long_wait_triggers_each_alarm_action_once() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn conversation_of_absent_visitor_closes_and_can_reopen() {
+async fn conversation_of_absent_visitor_resolves_and_can_reopen() {
     let server = start_server_with_alarms().await;
     let mut agent = server.connect_online_agent(Transport::WebSocketProtobuf, 0).await;
     agent.set_timeout(ALARM_TIMEOUT);
@@ -109,15 +109,15 @@ async fn conversation_of_absent_visitor_closes_and_can_reopen() {
     drop(visitor);
     agent.wait_for_message("You are gone.").await;
     agent
-        .wait_for_event("the conversation closes", |e| {
-            is_closed_event(e, ClosedReason::VisitorLost)
+        .wait_for_event("the conversation resolves", |e| {
+            is_resolved_event(e, ResolvedReason::VisitorLost)
         })
         .await;
 
     let mut returned_visitor = server.connect_with_token(Transport::Grpc, &token).await;
     assert_eq!(
         returned_visitor.subscribe_to_conversation(&id).await.phase(),
-        ConversationPhase::Closed
+        ConversationPhase::Resolved
     );
     returned_visitor.request_or_panic(ReopenConversation { conversation_id: id.clone() }).await;
     let history_texts = message_texts(&returned_visitor.read_history(&id).await);

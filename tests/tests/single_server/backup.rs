@@ -29,8 +29,8 @@ async fn read_transcript(server: &TestServer, token: &str, id: &str) -> Vec<Valu
     transcript["events"].as_array().expect("the transcript has no events").clone()
 }
 
-/// Creates a closed conversation with a note, a file, tags and a rating.
-async fn create_closed_conversation(
+/// Creates a resolved conversation with a note, a file, tags and a rating.
+async fn create_resolved_conversation(
     server: &TestServer,
     visitor: &mut TestConnection,
     visitor_token: &str,
@@ -49,7 +49,7 @@ async fn create_closed_conversation(
         .request_or_panic(SetTags { conversation_id: id.clone(), tags: vec!["billing".into()] })
         .await;
     agent.send_message(&id, "All is well").await;
-    agent.close_conversation(&id).await;
+    agent.resolve_conversation(&id).await;
     let comment = "quick".to_owned();
     visitor
         .request_or_panic(RateConversation { conversation_id: id.clone(), score: 5, comment })
@@ -66,8 +66,8 @@ async fn backup_made_under_load_restores_all_conversations() {
     let visitor_token = server.request_visitor_token().await.token;
     let mut visitor = server.connect_with_token(Transport::WebSocketJson, &visitor_token).await;
     let mut agent = server.connect_online_agent(Transport::Grpc, 0).await;
-    let closed_id =
-        create_closed_conversation(&server, &mut visitor, &visitor_token, &mut agent).await;
+    let resolved_id =
+        create_resolved_conversation(&server, &mut visitor, &visitor_token, &mut agent).await;
     // No agent is available, so the backup also contains a waiting conversation.
     agent.set_status(AgentStatus::Away).await;
     let open_id = visitor
@@ -126,8 +126,11 @@ async fn backup_made_under_load_restores_all_conversations() {
     let supervisor = server.supervisor_account();
     let (old_token, new_token) =
         (server.sign_in(&supervisor).await.token, restored_server.sign_in(&supervisor).await.token);
-    let closed_transcript = read_transcript(&server, &old_token, &closed_id).await;
-    assert_eq!(read_transcript(&restored_server, &new_token, &closed_id).await, closed_transcript);
+    let resolved_transcript = read_transcript(&server, &old_token, &resolved_id).await;
+    assert_eq!(
+        read_transcript(&restored_server, &new_token, &resolved_id).await,
+        resolved_transcript
+    );
     let (original_events, restored_events) = (
         read_transcript(&server, &old_token, &open_id).await,
         read_transcript(&restored_server, &new_token, &open_id).await,
@@ -140,7 +143,7 @@ async fn backup_made_under_load_restores_all_conversations() {
         sent_before_backup.seq
     );
     assert_eq!(restored_events[..common_count], original_events[..common_count]);
-    let file = closed_transcript
+    let file = resolved_transcript
         .iter()
         .find_map(|e| e["event"]["message"]["attachments"][0]["id"].as_str());
     let file = file.expect("the transcript has no attachment");

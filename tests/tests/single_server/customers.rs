@@ -58,7 +58,7 @@ pub(crate) async fn connect_visitor(
 }
 
 async fn list_conversation_ids(connection: &mut TestConnection) -> Vec<String> {
-    let list = connection.request_or_panic(ListConversations { limit: 0, include_closed: true });
+    let list = connection.request_or_panic(ListConversations { limit: 0, include_resolved: true });
     list.await.conversations.into_iter().map(|state| state.conversation_id).collect()
 }
 
@@ -96,8 +96,8 @@ async fn open_anonymous_chat_moves_to_the_customer_alone() {
     let mut server = TestServer::start().await;
     let secret = create_secret(&server, &[]);
     let (mut anonymous, anonymous_token) = connect_visitor(&server, "", "").await;
-    let closed_id = anonymous.start_conversation("earlier").await.conversation_id;
-    anonymous.close_conversation(&closed_id).await;
+    let resolved_id = anonymous.start_conversation("earlier").await.conversation_id;
+    anonymous.resolve_conversation(&resolved_id).await;
     let id = anonymous.start_conversation("before").await.conversation_id;
     let unconfirmed = new_message(&id, "once");
     anonymous.request_or_panic(unconfirmed.clone()).await;
@@ -125,7 +125,7 @@ async fn open_anonymous_chat_moves_to_the_customer_alone() {
         (&*bob_jwt, &ada_token, vec![]),
         (&*bob_jwt, &anonymous_token, vec![]),
         ("", &ada_token, vec![]),
-        ("", &anonymous_token, vec![closed_id]),
+        ("", &anonymous_token, vec![resolved_id]),
         (&*jwt, &anonymous_token, vec![id.clone()]),
     ] {
         let (mut connection, _) = connect_visitor(&server, jwt, previous).await;

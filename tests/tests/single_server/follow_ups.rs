@@ -1,4 +1,5 @@
-//! Tests rules that fire after the end of a chat, and the actions mail, transcript, webhook and park.
+//! Tests rules that fire after the end of a chat, and the actions mail, transcript, webhook and
+//! snooze.
 
 use crate::rules::answer_question;
 use frontdesk_client::Transport;
@@ -20,9 +21,9 @@ mail:
   templates: { rate-us: { subject: { en: 'How did we do?' }, text: { en: 'Please rate us.' } } }
 questions: [{ name: csat, kind: stars, text: { en: 'How was it?' } }]
 rules:
-  - { name: outdated, on: closed, after: 2h, do: [{ tag: outdated }] }
+  - { name: outdated, on: resolved, after: 2h, do: [{ tag: outdated }] }
   - name: rate us tomorrow
-    on: closed
+    on: resolved
     after: 1d
     when: { rated: false }
     do: [{ ask: csat }, { mail: rate-us }]
@@ -30,9 +31,9 @@ rules:
 
 const RETURNING_CUSTOMERS: &str = "
 rules:
-  - { name: returning, on: closed, after: 1s, when: { chats: 2.. }, do: [{ webhook: crm }] }
-  - { name: every chat, on: closed, after: 1s, do: [{ message: { en: 'Come again.' } }] }
-  - { name: your turn, on: hand, do: [transcript, { park: reply }] }
+  - { name: returning, on: resolved, after: 1s, when: { chats: 2.. }, do: [{ webhook: crm }] }
+  - { name: every chat, on: resolved, after: 1s, do: [{ message: { en: 'Come again.' } }] }
+  - { name: your turn, on: hand, do: [transcript, { snooze: reply }] }
 ";
 
 async fn start_chat_with_address(visitor: &mut TestConnection, address: &str) -> String {
@@ -81,12 +82,12 @@ async fn mail_of_the_next_day_leads_to_a_rating_for_the_agent() {
     let mut server = ServerOptions::default().with_clock(&clock).start_server().await;
     let mut visitor = server.connect_visitor(Transport::WebSocketJson).await;
     let before_rule = start_chat_with_address(&mut visitor, "early@customer.example").await;
-    visitor.close_conversation(&before_rule).await;
+    visitor.resolve_conversation(&before_rule).await;
     server.apply_document(RATE_US_TOMORROW);
     let id = start_chat_with_address(&mut visitor, "ada@customer.example").await;
     let mut agent = server.connect_online_agent(Transport::WebSocketProtobuf, 0).await;
     agent.wait_for_offer_and_accept(&id).await;
-    agent.close_conversation(&id).await;
+    agent.resolve_conversation(&id).await;
     server.kill();
     clock.set_error(25);
     server.start_again().await;
@@ -109,7 +110,7 @@ async fn mail_of_the_next_day_leads_to_a_rating_for_the_agent() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn rules_call_a_webhook_for_returning_customers_and_a_macro_parks() {
+async fn rules_call_a_webhook_for_returning_customers_and_a_macro_snoozes() {
     let server = TestServer::start().await;
     let supervisor = server.supervisor().await;
     let receiver = WebhookReceiver::start(Duration::ZERO).await;
@@ -120,7 +121,7 @@ async fn rules_call_a_webhook_for_returning_customers_and_a_macro_parks() {
     let mut ids = Vec::new();
     for _ in 0..2 {
         let id = visitor.start_conversation("Hello").await.conversation_id;
-        visitor.close_conversation(&id).await;
+        visitor.resolve_conversation(&id).await;
         let is_follow_up = |event: &Event| {
             event.conversation_id == id && message_text(event) == Some("Come again.")
         };
@@ -134,7 +135,7 @@ async fn rules_call_a_webhook_for_returning_customers_and_a_macro_parks() {
     .await;
     let fired = fired_rules(&delivered)[0];
     assert_eq!((&*fired.rule, &*fired.webhook), ("returning", "crm"));
-    assert!(fired.closed_at.is_some() && receiver.accepted_events(&ids[0]).is_empty());
+    assert!(fired.resolved_at.is_some() && receiver.accepted_events(&ids[0]).is_empty());
 
     let id = start_chat_with_address(&mut visitor, "ada@customer.example").await;
     let mut agent = server.connect_online_agent(Transport::WebSocketProtobuf, 0).await;
@@ -142,7 +143,7 @@ async fn rules_call_a_webhook_for_returning_customers_and_a_macro_parks() {
     visitor.send_message(&id, "My lamp flickers").await;
     let (conversation_id, name) = (id.clone(), "your turn".to_owned());
     agent.request_or_panic(RunMacro { conversation_id, client_msg_id: new_uuid(), name }).await;
-    assert_eq!(visitor.subscribe_to_conversation(&id).await.phase(), ConversationPhase::Parked);
+    assert_eq!(visitor.subscribe_to_conversation(&id).await.phase(), ConversationPhase::Snoozed);
     wait_for_mailbox_text(&server, "My lamp flickers").await;
     visitor.send_message(&id, "It still does").await;
     agent.wait_for_offer(&id).await;

@@ -20,7 +20,7 @@ const QUEUES: &str = "calendars: [{ name: never, zone: UTC, holidays: { 2099-01-
 async fn start_unserved_chat(visitor: &mut TestConnection) -> String {
     let start = StartConversation { queue: "closed".into(), ..Default::default() };
     let id = visitor.request_or_panic(start).await.conversation_id;
-    visitor.wait_for_event_type("closed").await;
+    visitor.wait_for_event_type("resolved").await;
     id
 }
 
@@ -33,16 +33,16 @@ async fn contact_details_do_not_open_a_sixth_chat() {
     let server = TestServer::start().await;
     server.replace_document(QUEUES);
     let mut visitor = server.connect_visitor(TRANSPORT).await;
-    let closed = start_unserved_chat(&mut visitor).await;
+    let resolved = start_unserved_chat(&mut visitor).await;
     let mut open = String::new();
     for _ in 0..5 {
         open = visitor.start_conversation("Hello").await.conversation_id;
     }
-    let refusal = visitor.request_refusal(contact_details(&closed)).await;
+    let refusal = visitor.request_refusal(contact_details(&resolved)).await;
     assert_eq!(refusal, ErrorCode::FailedPrecondition);
     visitor.request_or_panic(contact_details(&open)).await;
-    visitor.close_conversation(&open).await;
-    visitor.request_or_panic(contact_details(&closed)).await;
+    visitor.resolve_conversation(&open).await;
+    visitor.request_or_panic(contact_details(&resolved)).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

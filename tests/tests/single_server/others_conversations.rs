@@ -1,4 +1,5 @@
-//! Tests each way on which an agent reads a closed conversation: the audit log and the queue limit.
+//! Tests each way on which an agent reads a resolved conversation: the audit log and the queue
+//! limit.
 
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
@@ -22,7 +23,7 @@ async fn agents_reads_are_logged_and_can_be_limited_to_own_queues() {
     let visitor_id = visitor.request_or_panic(start).await.visitor.expect("no visitor").id;
     let file = server.caller(&token).upload_file(&id, "Zora.txt", b"text").await;
     let file: Value = file.parse_json_body();
-    visitor.close_conversation(&id).await;
+    visitor.resolve_conversation(&id).await;
 
     let agent = server.caller(&server.sign_in(&server.agent_account(0)).await.token);
     let finds = async |method: &str, request: Value| {

@@ -98,7 +98,7 @@ async fn every_connection_of_a_visitor_receives_all_events() {
     let mut phone = server.connect_with_token(Transport::WebSocketJson, &token).await;
     let id = phone.start_conversation("from my phone").await.conversation_id;
     let mut laptop = server.connect_with_token(Transport::WebSocketProtobuf, &token).await;
-    let list = ListConversations { limit: 0, include_closed: false };
+    let list = ListConversations { limit: 0, include_resolved: false };
     let list = laptop.request_or_panic(list).await;
     assert_eq!(list.conversations.len(), 1);
     assert_eq!(list.conversations[0].conversation_id, id);

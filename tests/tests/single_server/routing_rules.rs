@@ -41,7 +41,7 @@ async fn auto_accepted_conversations_respect_the_queue_limit() {
     let explanation = server.run_ctl_json(&["explain", &second_id]);
     assert_eq!(explanation["candidates"][0]["verdict"], "agent_limit_reached");
     // The second conversation is assigned after the wrap-up time of the first.
-    visitor.close_conversation(&id).await;
+    visitor.resolve_conversation(&id).await;
     agent.set_timeout(Duration::from_secs(30));
     agent.wait_for_message("And me?").await;
 }

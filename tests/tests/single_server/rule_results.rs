@@ -17,7 +17,7 @@ rules:
 const DRAFT_RULES: &str = "
 rules:
   - { name: refunds, on: message, when: { text: [refund] }, do: [{ tag: refund }] }
-  - { name: goodbye, on: closed, when: { by: agent }, do: [{ tag: done }] }
+  - { name: goodbye, on: resolved, when: { by: agent }, do: [{ tag: done }] }
   - { name: help, on: visit, do: [{ invite: { a: { en: Can I help } } }] }
 ";
 
@@ -98,11 +98,11 @@ async fn draft_rules_are_tried_on_stored_conversations() {
     let server = TestServer::start().await;
     let (mut visitor, other_id) =
         server.start_chat(Transport::WebSocketJson, "Where is my parcel?").await;
-    visitor.close_conversation(&other_id).await;
+    visitor.resolve_conversation(&other_id).await;
     let mut refund_ids = Vec::new();
     for _ in 0..11 {
         let id = visitor.start_conversation("I want a refund").await.conversation_id;
-        visitor.close_conversation(&id).await;
+        visitor.resolve_conversation(&id).await;
         refund_ids.push(id);
     }
     let folder = tempfile::tempdir().expect("cannot create a temporary folder");
@@ -123,7 +123,7 @@ async fn draft_rules_are_tried_on_stored_conversations() {
     // The draft is not in force.
     assert_eq!(send_beacon(&server, "help", "a", "shown").await, 404);
 
-    std::fs::write(&file, DRAFT_RULES.replace("on: closed", "on: never")).expect("cannot write");
+    std::fs::write(&file, DRAFT_RULES.replace("on: resolved", "on: never")).expect("cannot write");
     let errors = server.try_ctl(&server.supervisor_account(), &["rules", "try", "-f", &file]);
     assert!(errors.as_ref().is_err_and(|errors| errors.contains("new.yaml:4:")), "{errors:?}");
 }

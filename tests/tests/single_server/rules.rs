@@ -18,8 +18,8 @@ rules:
   - { name: help, on: visit, do: [{ invite: { a: { en: 'Need help?' } } }] }
   - { name: slow, on: late, after: 1s, do: [{ ask: email }, { tag: slow }, notify] }
   - { name: silent, on: unanswered, after: 1s, do: [{ message: { en: 'One moment.' } }] }
-  - { name: refund, on: hand, do: [{ message: { en: 'Refunded, {name}.' } }, close] }
-  - { name: rate us, on: closed, when: { by: agent }, do: [{ ask: stars }] }
+  - { name: refund, on: hand, do: [{ message: { en: 'Refunded, {name}.' } }, resolve] }
+  - { name: rate us, on: resolved, when: { by: agent }, do: [{ ask: stars }] }
 questions:
   - { name: email, kind: email, text: { en: 'Your address?' } }
   - { name: stars, kind: stars, text: { en: 'How was it?' }, do: [{ ask: nps }] }

@@ -71,7 +71,7 @@ async fn chats_are_found_by_each_filter_and_page_by_page() {
     agent.send_message(first, "Order A-1234 was refunded.").await;
     let tags = SetTags { conversation_id: first.into(), tags: vec!["late".into()] };
     agent.request_or_panic(tags).await;
-    agent.close_conversation(first).await;
+    agent.resolve_conversation(first).await;
     let mut li = server.connect_visitor(Transport::WebSocketJson).await;
     let second_state = start_chat(&mut li, "李明", "", "parcel 我想要退款").await;
     let second: &str = &second_state.conversation_id;
@@ -79,7 +79,7 @@ async fn chats_are_found_by_each_filter_and_page_by_page() {
     let searcher = server.supervisor().await;
     let second_start = json!(second_state.started_at);
     for (request, expected) in [
-        (json!({ "state": "SEARCHED_STATE_CLOSED" }), &[first][..]),
+        (json!({ "state": "SEARCHED_STATE_RESOLVED" }), &[first][..]),
         (json!({ "text": "PARCEL" }), &[second, first]),
         (json!({ "text": "退款" }), &[second]),
         (json!({ "text": "a1234 nunez" }), &[first]),
@@ -124,14 +124,14 @@ async fn chats_are_found_by_each_filter_and_page_by_page() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn agent_finds_and_reads_closed_chats_of_others_but_no_live_ones() {
+async fn agent_finds_and_reads_resolved_chats_of_others_but_no_live_ones() {
     let server = TestServer::start().await;
     let secret = create_secret(&server, &[]);
     let (mut ada, _) = connect_visitor(&server, &customer_jwt(&secret, "ada"), "").await;
     let mut own = Vec::new();
     for text in ["first", "second"] {
         let state = start_chat(&mut ada, "", "", text).await;
-        ada.close_conversation(&state.conversation_id).await;
+        ada.resolve_conversation(&state.conversation_id).await;
         own.push(state);
     }
     let [first, second] = [&*own[0].conversation_id, &*own[1].conversation_id];
@@ -177,12 +177,12 @@ async fn lost_index_is_rebuilt_without_erased_chats() {
     for name in ["Kept", "Erased"] {
         let mut visitor = server.connect_visitor(Transport::Grpc).await;
         let state = start_chat(&mut visitor, name, "", "parcel").await;
-        visitor.close_conversation(&state.conversation_id).await;
+        visitor.resolve_conversation(&state.conversation_id).await;
         states.push(state);
     }
     let [kept, erased] = [&*states[0].conversation_id, &*states[1].conversation_id];
     let searcher = server.supervisor().await;
-    let request = json!({ "text": "parcel", "state": "SEARCHED_STATE_CLOSED" });
+    let request = json!({ "text": "parcel", "state": "SEARCHED_STATE_RESOLVED" });
     expect_found(&searcher, request.clone(), &[erased, kept]).await;
     searcher.call_json("EraseVisitor", json!({ "visitor": visitor_id(&states[1]) })).await;
     // An entry that remained would take the only place on this page.

@@ -1,7 +1,7 @@
 //! Tests the statistics of `frontdesk ctl statistics`.
 
 use frontdesk_client::Transport;
-use frontdesk_proto::v1::{CloseConversation, RateConversation};
+use frontdesk_proto::v1::{RateConversation, ResolveConversation};
 use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::TestConnection;
 
@@ -12,7 +12,7 @@ async fn serve_one_of_two_visitors(
 ) -> (TestConnection, TestConnection, String) {
     let (mut leaving_visitor, abandoned_id) =
         server.start_chat(Transport::WebSocketJson, "Never mind").await;
-    leaving_visitor.request_or_panic(CloseConversation { conversation_id: abandoned_id }).await;
+    leaving_visitor.request_or_panic(ResolveConversation { conversation_id: abandoned_id }).await;
     let (visitor, id) = server.start_chat(Transport::Grpc, "Hello").await;
     let mut agent = server.connect_online_agent(Transport::Grpc, 0).await;
     agent.wait_for_offer_and_accept(&id).await;
@@ -25,7 +25,7 @@ async fn statistics_count_conversations_and_work() {
     let (mut visitor, mut agent, id) = serve_one_of_two_visitors(&server).await;
     agent.send_message(&id, "How can I help?").await;
     visitor.send_message(&id, "I have it already").await;
-    agent.close_conversation(&id).await;
+    agent.resolve_conversation(&id).await;
     let (score, comment) = (5, String::new());
     visitor.request_or_panic(RateConversation { conversation_id: id, score, comment }).await;
 
@@ -85,7 +85,7 @@ async fn statistics_count_conversations_and_work() {
 async fn replay_applies_other_routing_rules() {
     let server = TestServer::start().await;
     let (_visitor, mut agent, id) = serve_one_of_two_visitors(&server).await;
-    agent.close_conversation(&id).await;
+    agent.resolve_conversation(&id).await;
 
     let folder = tempfile::tempdir().expect("cannot create a temporary folder");
     let write_file = |name: &str, text: &str| {

@@ -92,7 +92,7 @@ async fn board_shows_queues_agents_and_conversations() {
     listed_agents.sort_by_key(by_id);
     assert_eq!(board_agents, listed_agents);
 
-    alex.close_conversation(&id).await;
+    alex.resolve_conversation(&id).await;
     supervisor.set_timeout(STATISTICS_TIMEOUT);
     let is_counted = |board: &BoardPush| {
         let queue = general_queue(board);

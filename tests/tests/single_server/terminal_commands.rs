@@ -77,9 +77,9 @@ async fn visitor_and_agent_chat_in_terminals() {
     let line = follower.wait_for_line("a quiet one").await;
     assert!(serde_json::from_str::<Value>(&line).is_ok(), "not a line of JSON: {line}");
 
-    agent.type_line("/close");
-    visitor.wait_for_line("closed the chat").await;
-    follower.wait_for_line("closed").await;
+    agent.type_line("/resolve");
+    visitor.wait_for_line("resolved the chat").await;
+    follower.wait_for_line("resolved").await;
     visitor.type_line("/rate 5 fine");
     follower.wait_for_line("fine").await;
     visitor.type_line("/quit");

@@ -1,12 +1,12 @@
-//! Tests conversations that take long: parking and waking, fields, priorities and targets.
+//! Tests conversations that take long: snoozing and waking, fields, priorities and targets.
 
 use frontdesk_client::Transport;
 use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::{
-    AgentStatus, CloseConversation, ConversationPhase, ConversationState, CustomerState, ErrorCode,
-    Event, ListTickets, ParkConversation, ProvideContact, QueuedReason, SetFields, SetPriority,
-    Target, TicketView, WakeConversation, WakesOn,
+    AgentStatus, ConversationPhase, ConversationState, CustomerState, ErrorCode, Event,
+    ListTickets, ProvideContact, QueuedReason, ResolveConversation, SetFields, SetPriority,
+    SnoozeConversation, Target, TicketView, WakeConversation, WakesOn,
 };
 use frontdesk_tests::ready_message::StaffAccount;
 use frontdesk_tests::server::TestServer;
@@ -21,7 +21,7 @@ queues:
   - name: general
     wrap_up: 0s
     reply_within: 1h
-    solve_within: 3d
+    resolve_within: 3d
 agents:
   - { email: agent@demo.example, name: Alex, capacity: 1 }
 ";
@@ -49,8 +49,12 @@ async fn connect_online_agent(server: &TestServer) -> TestConnection {
     agent
 }
 
-fn park_request(id: &str, wakes_on: WakesOn, until: Option<ProtoTimestamp>) -> ParkConversation {
-    ParkConversation { conversation_id: id.into(), wakes_on: wakes_on.into(), until, seen_seq: 0 }
+fn snooze_request(
+    id: &str,
+    wakes_on: WakesOn,
+    until: Option<ProtoTimestamp>,
+) -> SnoozeConversation {
+    SnoozeConversation { conversation_id: id.into(), wakes_on: wakes_on.into(), until, seen_seq: 0 }
 }
 
 async fn list_view(staff: &mut TestConnection, view: TicketView) -> Vec<ConversationState> {
@@ -67,7 +71,7 @@ fn is_queued_for(body: &Body, reason: QueuedReason) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn parked_chat_frees_its_slot_and_returns_with_the_visitors_answer() {
+async fn snoozed_chat_frees_its_slot_and_returns_with_the_visitors_answer() {
     let server = start_server_with(TICKET_CONFIGURATION).await;
     let mut agent = connect_online_agent(&server).await;
     let (mut visitor, id) = server.start_chat(Transport::WebSocketProtobuf, "Hello").await;
@@ -77,25 +81,28 @@ async fn parked_chat_frees_its_slot_and_returns_with_the_visitors_answer() {
     assert_eq!(list_view(&mut agent, TicketView::Queue).await[0].conversation_id, next_id);
 
     agent.send_message(&id, "Which order is it?").await;
-    let park = park_request(&id, WakesOn::Reply, None);
-    assert_eq!(visitor.request_refusal(park.clone()).await, ErrorCode::PermissionDenied);
-    agent.request_or_panic(park).await;
+    let snooze = snooze_request(&id, WakesOn::Reply, None);
+    assert_eq!(visitor.request_refusal(snooze.clone()).await, ErrorCode::PermissionDenied);
+    agent.request_or_panic(snooze).await;
     agent.wait_for_offer_and_accept(&next_id).await;
-    visitor.wait_for_event_type("parked").await;
-    let parked = list_view(&mut agent, TicketView::Parked).await;
-    let [parked] = &parked[..] else { panic!("{parked:?}") };
-    assert_eq!((&parked.reference, parked.customer_state()), (&reference, CustomerState::YourTurn));
-    assert_eq!(parked.due_times, [], "the targets stand still");
-    next_visitor.close_conversation(&next_id).await;
+    visitor.wait_for_event_type("snoozed").await;
+    let snoozed = list_view(&mut agent, TicketView::Snoozed).await;
+    let [snoozed] = &snoozed[..] else { panic!("{snoozed:?}") };
+    assert_eq!(
+        (&snoozed.reference, snoozed.customer_state()),
+        (&reference, CustomerState::YourTurn)
+    );
+    assert_eq!(snoozed.due_times, [], "the targets stand still");
+    next_visitor.resolve_conversation(&next_id).await;
 
     visitor.send_message(&id, "It is 4711.").await;
     let woken = agent.wait_for_offer_and_accept(&id).await;
     let targets: Vec<_> = woken.due_times.iter().map(|due| due.target()).collect();
-    assert_eq!(targets, [Target::Reply, Target::Solve]);
-    assert_eq!(list_view(&mut agent, TicketView::Parked).await, []);
+    assert_eq!(targets, [Target::Reply, Target::Resolve]);
+    assert_eq!(list_view(&mut agent, TicketView::Snoozed).await, []);
     assert_eq!(list_view(&mut agent, TicketView::Due).await[0].conversation_id, id);
 
-    agent.request_or_panic(park_request(&id, WakesOn::Reply, None)).await;
+    agent.request_or_panic(snooze_request(&id, WakesOn::Reply, None)).await;
     agent.request_or_panic(WakeConversation { conversation_id: id.clone() }).await;
     agent.wait_for_offer_and_accept(&id).await;
     let bodies = read_bodies(&mut visitor, &id).await;
@@ -112,7 +119,7 @@ async fn wake_time_survives_a_kill_of_the_server() {
     agent.wait_for_offer_and_accept(&id).await;
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
     let until = ProtoTimestamp { seconds: now.as_secs().cast_signed() + 6, nanos: 0 };
-    agent.request_or_panic(park_request(&id, WakesOn::Time, Some(until))).await;
+    agent.request_or_panic(snooze_request(&id, WakesOn::Time, Some(until))).await;
     server.kill_and_restart().await;
 
     let mut agent = connect_online_agent(&server).await;
@@ -125,7 +132,7 @@ async fn wake_time_survives_a_kill_of_the_server() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn owner_fills_in_the_required_field_before_closing_a_parked_chat() {
+async fn assignee_fills_in_the_required_field_before_resolving_a_snoozed_chat() {
     let server = start_server_with(TICKET_CONFIGURATION).await;
     let token = server.sign_in(&server.agent_account(0)).await.token;
     let (mut agent, welcome) = server.connect_and_resume(Transport::Grpc, &token, Vec::new()).await;
@@ -133,27 +140,27 @@ async fn owner_fills_in_the_required_field_before_closing_a_parked_chat() {
     agent.set_status(AgentStatus::Online).await;
     let (mut visitor, id) = server.start_chat(Transport::WebSocketProtobuf, "Hello").await;
     agent.wait_for_offer_and_accept(&id).await;
-    agent.request_or_panic(park_request(&id, WakesOn::Reply, None)).await;
+    agent.request_or_panic(snooze_request(&id, WakesOn::Reply, None)).await;
 
     let priority =
         |minutes| SetPriority { conversation_id: id.clone(), extra_priority_minutes: minutes };
     assert_eq!(agent.request_refusal(priority(241)).await, ErrorCode::PermissionDenied);
     agent.request_or_panic(priority(240)).await;
-    let close = CloseConversation { conversation_id: id.clone() };
-    assert_eq!(agent.request_refusal(close).await, ErrorCode::FailedPrecondition);
+    let resolve = ResolveConversation { conversation_id: id.clone() };
+    assert_eq!(agent.request_refusal(resolve).await, ErrorCode::FailedPrecondition);
     let order = |value: &str| SetFields {
         conversation_id: id.clone(),
         values: [("order".to_owned(), value.to_owned())].into(),
     };
     assert_eq!(agent.request_refusal(order("soon")).await, ErrorCode::InvalidArgument);
     agent.request_or_panic(order("4711")).await;
-    agent.close_conversation(&id).await;
+    agent.resolve_conversation(&id).await;
 
-    let closed = agent.subscribe_to_conversation(&id).await;
-    assert_eq!((&*closed.fields["order"], closed.extra_priority_minutes), ("4711", 240));
+    let resolved = agent.subscribe_to_conversation(&id).await;
+    assert_eq!((&*resolved.fields["order"], resolved.extra_priority_minutes), ("4711", 240));
     let public = visitor.subscribe_to_conversation(&id).await;
-    assert_eq!(public.customer_state(), CustomerState::Solved);
-    assert!(public.fields.is_empty() && public.reference == closed.reference, "{public:?}");
+    assert_eq!(public.customer_state(), CustomerState::Resolved);
+    assert!(public.fields.is_empty() && public.reference == resolved.reference, "{public:?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -161,7 +168,7 @@ async fn missed_target_escalates_once() {
     let server = start_server_with(
         "
 priorities: [{ name: urgent, minutes: 240 }]
-queues: [{ name: general, answer_within: 1s, solve_within: 3d }]
+queues: [{ name: general, answer_within: 1s, resolve_within: 3d }]
 rules: [{ name: escalate, on: due, when: { target: [answer] }, do: [{ priority: urgent }] }]
 ",
     )
@@ -181,9 +188,9 @@ rules: [{ name: escalate, on: due, when: { target: [answer] }, do: [{ priority: 
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn answered_chat_of_a_reachable_visitor_is_parked_instead_of_closed() {
+async fn answered_chat_of_a_reachable_visitor_is_snoozed_instead_of_resolved() {
     let server = start_server_with(
-        "queues: [{ name: general, alarms: [{ on: visitor-lost, after: 5s, do: [close] }] }]",
+        "queues: [{ name: general, alarms: [{ on: visitor-lost, after: 5s, do: [resolve] }] }]",
     )
     .await;
     let (mut visitor, id) = server.start_chat(Transport::WebSocketProtobuf, "Hello").await;
@@ -195,10 +202,10 @@ async fn answered_chat_of_a_reachable_visitor_is_parked_instead_of_closed() {
     let mut agent = connect_online_agent(&server).await;
     agent.wait_for_offer_and_accept(&id).await;
     agent.send_message(&id, "It is on its way.").await;
-    agent.wait_for_event_type("parked").await;
-    let parked = &list_view(&mut agent, TicketView::Parked).await[0];
+    agent.wait_for_event_type("snoozed").await;
+    let snoozed = &list_view(&mut agent, TicketView::Snoozed).await[0];
     assert_eq!(
-        (parked.phase(), parked.customer_state()),
-        (ConversationPhase::Parked, CustomerState::YourTurn)
+        (snoozed.phase(), snoozed.customer_state()),
+        (ConversationPhase::Snoozed, CustomerState::YourTurn)
     );
 }

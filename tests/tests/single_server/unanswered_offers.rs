@@ -34,7 +34,7 @@ async fn offer_is_withdrawn_when_the_visitor_leaves() {
     let mut agent = server.connect_online_agent(Transport::WebSocketJson, 0).await;
     let (mut visitor, id) = server.start_chat(Transport::Grpc, "Never mind").await;
     let offer = agent.wait_for_offer(&id).await;
-    visitor.close_conversation(&id).await;
+    visitor.resolve_conversation(&id).await;
     assert_eq!(wait_for_offer_end(&mut agent, &id).await.outcome(), OfferOutcome::Withdrawn);
     let accept = AcceptOffer { conversation_id: id.clone(), offer_id: offer.offer_id };
     let code = agent.request_refusal(accept).await;

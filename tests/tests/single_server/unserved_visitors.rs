@@ -3,7 +3,7 @@
 use crate::wait_until_queued;
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::event::Body;
-use frontdesk_proto::v1::{ClosedReason, ConversationPhase, ProvideContact, QueuedReason};
+use frontdesk_proto::v1::{ConversationPhase, ProvideContact, QueuedReason, ResolvedReason};
 use frontdesk_tests::server::TestServer;
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -34,11 +34,11 @@ async fn message_left_out_of_hours_reaches_an_agent() {
         .expect("the request for contact details has no opening time")
         .seconds;
     assert_eq!(opens_at.unsigned_abs(), opening_day * DAY_SECS + DAY_SECS / 2);
-    let closed = visitor.wait_for_event("the conversation closes", |e| match &e.body {
-        Some(Body::Closed(closed)) => closed.reason() == ClosedReason::OutOfHours,
+    let resolved = visitor.wait_for_event("the conversation resolves", |e| match &e.body {
+        Some(Body::Resolved(resolved)) => resolved.reason() == ResolvedReason::OutOfHours,
         _ => false,
     });
-    closed.await;
+    resolved.await;
 
     let contact = ProvideContact {
         conversation_id: id.clone(),

@@ -67,8 +67,8 @@ fn new_start_request(text: &str) -> StartConversation {
     }
 }
 
-/// Creates a closed and rated conversation with all kinds of events.
-async fn create_closed_conversation(
+/// Creates a resolved and rated conversation with all kinds of events.
+async fn create_resolved_conversation(
     server: &TestServer,
     visitor: &mut TestConnection,
     token: &str,
@@ -94,7 +94,7 @@ async fn create_closed_conversation(
     agent
         .request_or_panic(SetTags { conversation_id: id.clone(), tags: vec![TAG_MARKER.into()] })
         .await;
-    agent.close_conversation(&id).await;
+    agent.resolve_conversation(&id).await;
     let (conversation_id, comment) = (id.clone(), COMMENT_MARKER.to_owned());
     visitor.request_or_panic(RateConversation { conversation_id, score: 2, comment }).await;
     id
@@ -136,7 +136,7 @@ async fn visitor_data_is_exported_and_erased_completely() {
     let token = server.request_visitor_token().await.token;
     let mut visitor = server.connect_with_token(Transport::WebSocketProtobuf, &token).await;
     let mut agent = server.connect_staff(Transport::Grpc, &server.agent_account(0)).await;
-    let closed_id = create_closed_conversation(&server, &mut visitor, &token, &mut agent).await;
+    let resolved_id = create_resolved_conversation(&server, &mut visitor, &token, &mut agent).await;
     let open_id = visitor
         .request_or_panic(new_start_request(&format!("{MESSAGE_MARKER} again")))
         .await
@@ -145,7 +145,7 @@ async fn visitor_data_is_exported_and_erased_completely() {
     visitor.send_message(&open_id, &format!("{MESSAGE_MARKER} and again")).await;
     let (_other_visitor, other_id) =
         server.start_chat(Transport::WebSocketJson, "not to be forgotten").await;
-    let history_before = agent.read_history(&closed_id).await;
+    let history_before = agent.read_history(&resolved_id).await;
     let markers_before = find_markers_in_data_folder(server.data_folder());
     for marker in ALL_DATA_MARKERS {
         assert!(
@@ -170,7 +170,7 @@ async fn visitor_data_is_exported_and_erased_completely() {
         (&2.into(), &1.into())
     );
     assert_eq!(
-        agent.read_history(&closed_id).await,
+        agent.read_history(&resolved_id).await,
         history_before,
         "a dry run must change nothing"
     );
@@ -192,7 +192,7 @@ async fn visitor_data_is_exported_and_erased_completely() {
             e.conversation_id == open_id && is_erased_event(e)
         })
         .await;
-    let history_after = agent.read_history(&closed_id).await;
+    let history_after = agent.read_history(&resolved_id).await;
     let last_seq = history_before.len() as u32 + 1;
     assert_eq!(event_seqs(&history_after), (1..=last_seq).collect::<Vec<_>>());
     assert!(history_after.last().and_then(|p| p.event.as_ref()).is_some_and(is_erased_event));
@@ -216,7 +216,10 @@ async fn visitor_data_is_exported_and_erased_completely() {
     );
     server.start_again().await;
     let mut supervisor = server.connect_supervisor(Transport::Grpc).await;
-    assert_eq!(event_seqs(&supervisor.read_history(&closed_id).await), event_seqs(&history_after));
+    assert_eq!(
+        event_seqs(&supervisor.read_history(&resolved_id).await),
+        event_seqs(&history_after)
+    );
     supervisor.subscribe_to_conversation(&other_id).await;
     supervisor.wait_for_message("not to be forgotten").await;
     assert_eq!(find_markers_in_data_folder(server.data_folder()), [""; 0]);

@@ -79,7 +79,7 @@ async fn staff_sees_unsent_text_only_if_the_site_allows_it() {
     assert_eq!(type_text(&mut visitor, &mut agent, &id, "my draft").await, "my draft");
     assert_eq!(type_text(&mut visitor, &mut agent, &id, &"€".repeat(900)).await, "€".repeat(166));
     assert_eq!(type_text(&mut agent, &mut visitor, &id, "my draft").await, "");
-    agent.close_conversation(&id).await;
+    agent.resolve_conversation(&id).await;
     assert_eq!(type_text(&mut visitor, &mut agent, &id, "my draft").await, "");
     assert!(!is_in_data_folder(&server, "my draft"));
 }

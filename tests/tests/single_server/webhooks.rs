@@ -79,7 +79,7 @@ async fn each_webhook_gets_the_events_that_it_selects() {
     let site = WebhookSite::start(ServerOptions::default()).await;
     let mut receivers = Vec::new();
     for (name, filter) in
-        [("public", ""), ("ends", ", events: [closed]"), ("pager", ", only_from_rules: true")]
+        [("public", ""), ("ends", ", events: [resolved]"), ("pager", ", only_from_rules: true")]
     {
         let receiver = WebhookReceiver::start(Duration::ZERO).await;
         add_webhook(&site.server, name, &format!("url: '{}'{filter}", receiver.url()));
@@ -92,7 +92,7 @@ async fn each_webhook_gets_the_events_that_it_selects() {
     let site_ref = &site;
     let (id, journal) = wait_until("the rule fires", || async move {
         let chat = site_ref.start_chat(&["Größe 42?", "Hello?"]).await;
-        chat.close().await.expect("cannot close the chat");
+        chat.resolve().await.expect("cannot resolve the chat");
         let journal = site_ref.supervisor.read_journal(chat.id()).await;
         journal.iter().any(is_fired).then(|| (chat.id().to_owned(), journal))
     })
@@ -101,11 +101,12 @@ async fn each_webhook_gets_the_events_that_it_selects() {
     let select = |is_selected: &dyn Fn(&Event) -> bool| -> Vec<Event> {
         journal.iter().filter(|event| is_selected(event)).cloned().collect()
     };
-    let is_closed = |event: &Event| event.body.as_ref().is_some_and(|b| b.type_name() == "closed");
+    let is_resolved =
+        |event: &Event| event.body.as_ref().is_some_and(|b| b.type_name() == "resolved");
     for (receiver, expected) in [
         (&site.receiver, journal.clone()),
         (&receivers[0], select(&|event| event.audience() == Audience::Public)),
-        (&receivers[1], select(&is_closed)),
+        (&receivers[1], select(&is_resolved)),
         (&receivers[2], select(&is_fired)),
     ] {
         let last_seq = expected.last().expect("no event is expected").seq;

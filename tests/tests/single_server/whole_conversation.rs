@@ -75,7 +75,7 @@ async fn run_whole_conversation(transport: Transport) {
     exchange_messages_and_notes(&mut fixture).await;
     transfer_to_queue(&mut fixture).await;
     transfer_to_agent(&mut fixture).await;
-    close_and_rate(&mut fixture).await;
+    resolve_and_rate(&mut fixture).await;
     reopen_and_check_history(&mut fixture).await;
 }
 
@@ -195,11 +195,11 @@ async fn send_transfer(agent: &mut TestConnection, id: &str, target: Target, not
     agent.request_or_panic(request).await;
 }
 
-async fn close_and_rate(fixture: &mut WholeConversationFixture) {
+async fn resolve_and_rate(fixture: &mut WholeConversationFixture) {
     let id = fixture.conversation_id();
-    fixture.second_agent.close_conversation(&id).await;
-    fixture.second_agent.close_conversation(&id).await;
-    fixture.visitor.wait_for_event_type("closed").await;
+    fixture.second_agent.resolve_conversation(&id).await;
+    fixture.second_agent.resolve_conversation(&id).await;
+    fixture.visitor.wait_for_event_type("resolved").await;
     let new_rating = |score| RateConversation {
         conversation_id: id.clone(),
         score,

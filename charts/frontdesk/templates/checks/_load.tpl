@@ -53,7 +53,7 @@ serviceAccountName: {{ include "frontdesk.serviceAccount" .root }}
 {{- with .root.Values.jobs.priorityClassName }}
 priorityClassName: {{ . }}
 {{- end }}
-# Time to close the conversations and remove the site.
+# Time to resolve the conversations and remove the site.
 terminationGracePeriodSeconds: 60
 containers:
   - name: load

@@ -137,7 +137,7 @@ mod tests {
             "conversation_start.max",
             "sent.rate",
             "reconnects.count",
-            "closed.share",
+            "resolved.share",
             "recovery",
             "recovery.kill node-1.a",
             "reconnects.peak",

@@ -19,7 +19,7 @@ const COUNTERS_RELATIVE_TO_SENT: [&str; 5] =
     ["acknowledged", "delivered", "retried", "refused", "unsent"];
 
 /// Counters whose share is relative to the conversations started.
-const COUNTERS_RELATIVE_TO_STARTED: [&str; 4] = ["assigned", "closed", "rated", "transferred"];
+const COUNTERS_RELATIVE_TO_STARTED: [&str; 4] = ["assigned", "resolved", "rated", "transferred"];
 
 /// One number in a [`RunResult`]. In JSON it is written as its name.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, derive_more::Display)]

@@ -20,7 +20,7 @@ pub(super) struct RawConversationSettings {
     read_receipt_share: Option<Spanned<f64>>,
     attachment_share: Option<Spanned<f64>>,
     transfer_share: Option<Spanned<f64>>,
-    closed_by_visitor_share: Option<Spanned<f64>>,
+    resolved_by_visitor_share: Option<Spanned<f64>>,
     rating_share: Option<Spanned<f64>>,
 }
 
@@ -77,9 +77,9 @@ pub(super) fn convert_conversation_settings(
         read_receipt_share: share(raw.read_receipt_share, "read_receipt_share", 0.0)?,
         attachment_share: share(raw.attachment_share, "attachment_share", 0.0)?,
         transfer_share: share(raw.transfer_share, "transfer_share", 0.0)?,
-        closed_by_visitor_share: share(
-            raw.closed_by_visitor_share,
-            "closed_by_visitor_share",
+        resolved_by_visitor_share: share(
+            raw.resolved_by_visitor_share,
+            "resolved_by_visitor_share",
             0.5,
         )?,
         rating_share: share(raw.rating_share, "rating_share", 0.0)?,

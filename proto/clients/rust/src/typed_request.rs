@@ -4,12 +4,12 @@
 use frontdesk_schema::v1::client_frame::Request;
 use frontdesk_schema::v1::server_frame::Frame;
 use frontdesk_schema::v1::{
-    AcceptOffer, AddNote, AgentState, CloseConversation, ConversationList, ConversationState,
-    DeclineOffer, Done, ForceRelease, GetHistory, History, InviteAgent, JoinConversation,
-    LeaveConversation, ListConversations, ListMacros, ListTeam, ListTickets, MacroList,
-    MailTranscript, MarkRead, ParkConversation, ProvideContact, RateConversation, RefreshToken,
-    ReopenConversation, RunMacro, SendMessage, SendWhisper, Sent, SetFields, SetPriority,
-    SetStatus, SetTags, StartConversation, Subscribe, TakeOver, Team, TicketList, TokenRefreshed,
+    AcceptOffer, AddNote, AgentState, ConversationList, ConversationState, DeclineOffer, Done,
+    ForceRelease, GetHistory, History, InviteAgent, JoinConversation, LeaveConversation,
+    ListConversations, ListMacros, ListTeam, ListTickets, MacroList, MailTranscript, MarkRead,
+    ProvideContact, RateConversation, RefreshToken, ReopenConversation, ResolveConversation,
+    RunMacro, SendMessage, SendWhisper, Sent, SetFields, SetPriority, SetStatus, SetTags,
+    SnoozeConversation, StartConversation, Subscribe, TakeOver, Team, TicketList, TokenRefreshed,
     TransferConversation, Unsubscribe, WakeConversation, WatchBoard,
 };
 
@@ -52,7 +52,7 @@ typed_requests! {
     Unsubscribe(Unsubscribe) => Done(Done),
     GetHistory(GetHistory) => History(History),
     ListConversations(ListConversations) => ConversationList(ConversationList),
-    CloseConversation(Close) => Done(Done),
+    ResolveConversation(Resolve) => Done(Done),
     RateConversation(Rate) => Done(Done),
     ReopenConversation(Reopen) => Done(Done),
     ProvideContact(ProvideContact) => Done(Done),
@@ -63,7 +63,7 @@ typed_requests! {
     AddNote(AddNote) => Sent(Sent),
     TransferConversation(Transfer) => Done(Done),
     SetTags(SetTags) => Done(Done),
-    ParkConversation(Park) => Done(Done),
+    SnoozeConversation(Snooze) => Done(Done),
     WakeConversation(Wake) => Done(Done),
     SetFields(SetFields) => Done(Done),
     ListTickets(ListTickets) => TicketList(TicketList),

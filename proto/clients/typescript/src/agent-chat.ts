@@ -4,14 +4,14 @@ import type { Delivery, Message } from "./chat-types.js";
 import { Conversation } from "./conversation.js";
 import { createRandomId } from "./ids.js";
 import { isVisitor } from "./messages.js";
-import type { ParkOptions } from "./tickets.js";
+import type { SnoozeOptions } from "./tickets.js";
 import type { TransferTarget } from "./wire/client-requests.js";
 
 /** A chat of the staff. `Agent.chats`, `Agent.accept` and `Agent.watch` return one. */
 export class AgentChat extends Conversation {
   /**
    * Yields each message of the visitor that the staff has not answered, and then the new ones. It
-   * ends when the chat is closed or no longer belongs to this agent.
+   * ends when the chat is resolved or no longer belongs to this agent.
    */
   async *questions(): AsyncGenerator<Message, void> {
     let seq: number | undefined;
@@ -62,10 +62,10 @@ export class AgentChat extends Conversation {
    * Puts the chat aside and frees its slot, after all earlier messages are stored. Rejects with
    * `Refused`, also if a message of the visitor has not reached this client yet.
    */
-  async park({ until, wakesOn = until ? "time" : "reply" }: ParkOptions = {}): Promise<void> {
+  async snooze({ until, wakesOn = until ? "time" : "reply" }: SnoozeOptions = {}): Promise<void> {
     while (this.messages.some((message) => message.status === "sending")) await this.nextChange();
     await this.host.request({
-      park: {
+      snooze: {
         conversationId: this.id,
         wakesOn: wakesOn === "time" ? "WAKES_ON_TIME" : "WAKES_ON_REPLY",
         seenSeq: this.state.events.at(-1)?.seq ?? 0,
@@ -74,7 +74,7 @@ export class AgentChat extends Conversation {
     });
   }
 
-  /** Returns a parked chat to its queue, where its owner gets the first offer. Rejects with `Refused`. */
+  /** Returns a snoozed chat to its queue, where its assignee gets the first offer. Rejects with `Refused`. */
   async wake(): Promise<void> {
     await this.host.request({ wake: { conversationId: this.id } });
   }

@@ -45,7 +45,7 @@ export interface AgentSnapshot extends ConnectionState {
   readonly presence?: AgentState | undefined;
   /** Offers that wait for `accept` or `decline`. */
   readonly offers: readonly OfferPush[];
-  /** The chats that this client follows. A chat leaves the list when it is closed, parked or handed over. */
+  /** The chats that this client follows. A chat leaves the list when it is resolved, snoozed or handed over. */
   readonly chats: readonly AgentChat[];
   /** The site's priorities, the highest first. */
   readonly priorities?: readonly NamedPriority[] | undefined;
@@ -148,7 +148,7 @@ export class Agent extends Observable {
   }
 
   /**
-   * Lists a page of parked, waiting or due chats. `pageToken` is the `nextPageToken` of the previous
+   * Lists a page of snoozed, waiting or due chats. `pageToken` is the `nextPageToken` of the previous
    * page. `watch` opens a chat of the list. Rejects with `Refused`.
    */
   async listTickets(
@@ -217,7 +217,7 @@ export class Agent extends Observable {
         (one) => (one.guestJoined ?? one.guestLeft)?.agent?.id === myId,
       );
       const takesPart = state.agent?.id === myId || asGuest?.guestJoined;
-      if (state.phase === "closed" || state.phase === "parked" || !takesPart)
+      if (state.phase === "resolved" || state.phase === "snoozed" || !takesPart)
         this.#set.drop(id, true);
     }
     this.#update({});

@@ -5,7 +5,7 @@ import type {
   ConversationEvent,
   ConversationPhase,
   ConversationState,
-  Parked,
+  Snoozed,
 } from "./generated/schema.js";
 
 /** A change of the members of `ChatState` that are not computed from others. */
@@ -13,27 +13,27 @@ export type ChatFacts = Partial<Omit<ChatState, "events" | "unread" | "loaded">>
 
 const PHASES: Partial<Record<ConversationPhase, ChatState["phase"]>> = {
   CONVERSATION_PHASE_ASSIGNED: "assigned",
-  CONVERSATION_PHASE_PARKED: "parked",
-  CONVERSATION_PHASE_CLOSED: "closed",
+  CONVERSATION_PHASE_SNOOZED: "snoozed",
+  CONVERSATION_PHASE_RESOLVED: "resolved",
 };
 
-function parkedFacts({ owner, wakesOn }: Parked): ChatFacts {
+function snoozedFacts({ assignee, wakesOn }: Snoozed): ChatFacts {
   const customerState = wakesOn === "WAKES_ON_REPLY" ? "your-turn" : "in-progress";
-  return { phase: "parked", customerState, agent: owner, queuePosition: undefined };
+  return { phase: "snoozed", customerState, agent: assignee, queuePosition: undefined };
 }
 
 export function factsOfSummary(summary: ConversationState): ChatFacts {
   const phase = (summary.phase && PHASES[summary.phase]) ?? "waiting";
-  const { queue, agent, queuePosition, parked } = summary;
+  const { queue, agent, queuePosition, snoozed } = summary;
   return {
     phase,
     queue,
-    customerState: phase === "closed" ? "solved" : "in-progress",
+    customerState: phase === "resolved" ? "resolved" : "in-progress",
     // A summary can lack the position that a push has already brought.
     ...((queuePosition || phase !== "waiting") && { queuePosition }),
-    // The summary of a closed chat does not name its last agent.
-    ...(phase !== "closed" && { agent }),
-    ...(parked && parkedFacts(parked)),
+    // The summary of a resolved chat does not name its last agent.
+    ...(phase !== "resolved" && { agent }),
+    ...(snoozed && snoozedFacts(snoozed)),
   };
 }
 
@@ -43,8 +43,9 @@ export function summaryFactsOfEvent({ queued, assigned, ...event }: Conversation
   if (queued) return { ...open, phase: "waiting", queue: queued.queue };
   if (assigned)
     return { ...open, phase: "assigned", agent: assigned.agent, queuePosition: undefined };
-  if (event.parked) return parkedFacts(event.parked);
-  if (event.closed) return { phase: "closed", customerState: "solved", queuePosition: undefined };
+  if (event.snoozed) return snoozedFacts(event.snoozed);
+  if (event.resolved)
+    return { phase: "resolved", customerState: "resolved", queuePosition: undefined };
   return event.released || event.reopened ? { ...open, phase: "waiting" } : {};
 }
 
@@ -54,8 +55,8 @@ export function otherFactsOfEvent(event: ConversationEvent): ChatFacts {
   if (event.contactProvided) return { contactRequest: undefined, contact: event.contactProvided };
   if (event.assigned) return { contactRequest: undefined };
   if (event.rated) return { rating: event.rated.score };
-  if (event.closed) return { closedReason: event.closed.reason };
-  if (event.queued) return { closedReason: undefined };
+  if (event.resolved) return { resolvedReason: event.resolved.reason };
+  if (event.queued) return { resolvedReason: undefined };
   return event.reopened ? { contactRequest: undefined, rating: undefined } : {};
 }
 
@@ -71,7 +72,7 @@ export function questionFactsOfEvent(
       ...(ask.beforeQueue && { inQuickReplies: true }),
     };
   if (answer) return { question: undefined };
-  if (event.closed || event.reopened) return { question: undefined, inQuickReplies: false };
+  if (event.resolved || event.reopened) return { question: undefined, inQuickReplies: false };
   if (!event.assigned && event.queued?.reason !== "QUEUED_REASON_QUICK_REPLIES") return {};
   return {
     question: open?.kind === "QUESTION_KIND_CHOICE" ? undefined : open,

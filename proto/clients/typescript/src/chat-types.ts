@@ -5,12 +5,12 @@ import type {
   Answer,
   Ask,
   Attachment,
-  ClosedReason,
   ContactProvided,
   ContactRequested,
   ConversationEvent,
   Participant,
   QueuePosition,
+  ResolvedReason,
 } from "./generated/schema.js";
 
 /** A message as a page shows it. An own message appears before the server has stored it. */
@@ -44,12 +44,12 @@ export interface Message {
 export interface ChatState {
   /**
    * `starting`: the server has not stored the start yet. `loading`: an existing chat is being
-   * fetched. `gone`: this client no longer follows the chat, for example after a logout. `parked`: the
+   * fetched. `gone`: this client no longer follows the chat, for example after a logout. `snoozed`: the
    * staff has put the open chat aside, and the visitor's next message wakes it.
    */
-  readonly phase: "starting" | "loading" | "waiting" | "assigned" | "parked" | "closed" | "gone";
+  readonly phase: "starting" | "loading" | "waiting" | "assigned" | "snoozed" | "resolved" | "gone";
   /** The state in the customer's words. Absent until the server has answered. */
-  readonly customerState?: "in-progress" | "your-turn" | "solved" | undefined;
+  readonly customerState?: "in-progress" | "your-turn" | "resolved" | undefined;
   /** A short name for people, such as `7K3M9-QTX2B`. Absent until the server has answered. */
   readonly reference?: string | undefined;
   /** All events that this person may see, in order. Each has one body, such as `assigned`. */
@@ -60,7 +60,7 @@ export interface ChatState {
   /** Set while the chat waits. */
   readonly queuePosition?: QueuePosition | undefined;
   readonly visitor?: Participant | undefined;
-  /** The agent who has the chat, or who had it when it was closed or parked. */
+  /** The agent who has the chat, or who had it when it was resolved or snoozed. */
   readonly agent?: Participant | undefined;
   /** The other participant who is typing. It ends by itself after 6 s. */
   readonly typing?: Participant | undefined;
@@ -70,7 +70,7 @@ export interface ChatState {
   readonly peerReadSeq: number;
   /** The number of messages from the other side after `readSeq`. */
   readonly unread: number;
-  /** The question that `Chat.answer` answers. A closed chat can have one, which is a survey. */
+  /** The question that `Chat.answer` answers. A resolved chat can have one, which is a survey. */
   readonly question?: (Ask & { readonly seq: number }) | undefined;
   /** The visitor is choosing among quick replies. The chat is `waiting`, but in no queue yet. */
   readonly inQuickReplies?: boolean | undefined;
@@ -80,8 +80,8 @@ export interface ChatState {
   readonly contact?: ContactProvided | undefined;
   /** The stored rating, 1 to 5. Reopening the chat removes it. */
   readonly rating?: number | undefined;
-  /** Set while the chat is closed. */
-  readonly closedReason?: ClosedReason | undefined;
+  /** Set while the chat is resolved. */
+  readonly resolvedReason?: ResolvedReason | undefined;
 }
 
 /** A message to send. It needs a text or a file. */

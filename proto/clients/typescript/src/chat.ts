@@ -7,7 +7,7 @@ import { createRandomId } from "./ids.js";
 
 /** A visitor's chat. `Frontdesk.start` creates one. */
 export class Chat extends Conversation {
-  /** Puts a closed chat back into its queue. */
+  /** Puts a resolved chat back into its queue. */
   reopen(): Delivery {
     return this.deliver({ reopen: { conversationId: this.id } });
   }

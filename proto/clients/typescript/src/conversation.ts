@@ -163,8 +163,8 @@ export class Conversation extends Observable {
   }
 
   /** Ends the chat, after all earlier messages are stored. */
-  close(): Delivery {
-    return this.deliver({ close: { conversationId: this.#id } });
+  resolve(): Delivery {
+    return this.deliver({ resolve: { conversationId: this.#id } });
   }
 
   /**
@@ -255,7 +255,7 @@ export class Conversation extends Observable {
     this.update({
       ...(phase === "starting" && { phase: "waiting" }),
       ...(event.seq > this.#summarySeq && summaryFactsOfEvent(event)),
-      ...(event.assigned && phase === "closed" && { agent: event.assigned.agent }),
+      ...(event.assigned && phase === "resolved" && { agent: event.assigned.agent }),
       ...otherFactsOfEvent(event),
       ...questionFactsOfEvent(event, question),
       ...(event.message && event.by?.id === typing?.id && { typing: undefined }),

@@ -45,7 +45,7 @@ export class CurrentChat {
 
   save(): void {
     const { chat } = this;
-    this.#store.write(CHAT_KEY, chat && { id: chat.id, closed: chat.state.phase === "closed" });
+    this.#store.write(CHAT_KEY, chat && { id: chat.id, resolved: chat.state.phase === "resolved" });
   }
 
   /** Forgets a chat and its unsent messages. */

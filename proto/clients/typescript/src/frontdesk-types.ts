@@ -3,7 +3,7 @@
 import type { Chat } from "./chat.js";
 import type { ConnectionOptions, ConnectionState } from "./connection/connection-types.js";
 import type { Refused } from "./errors.js";
-import type { ConsentText, Customer, Participant, Welcome } from "./generated/schema.js";
+import type { ConsentText, Participant, SignedCustomer, Welcome } from "./generated/schema.js";
 import type { StorageChoice } from "./storage.js";
 
 /**
@@ -39,7 +39,7 @@ export interface FrontdeskState extends ConnectionState {
   /** Whether the server has accepted a JWT for this visitor. */
   readonly identified: boolean;
   /** The customer's data from the accepted JWT. */
-  readonly customer?: Customer | undefined;
+  readonly customer?: SignedCustomer | undefined;
   /** The text that the visitor must accept before a chat starts. Call `connect` to load it. */
   readonly consent?: ConsentText | undefined;
   /** The longest text of a message, in bytes of UTF-8. */

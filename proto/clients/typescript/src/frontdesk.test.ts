@@ -113,7 +113,7 @@ describe("a chat", () => {
       { queued: { reason: "QUEUED_REASON_QUICK_REPLIES" as const } },
       { message: { ask: { kind: "QUESTION_KIND_EMAIL" as const } } },
       { assigned: { agent: ALEX } },
-      { closed: {} },
+      { resolved: {} },
       { message: { ask: { kind: "QUESTION_KIND_STARS" as const } } },
     ].map((body, index) => {
       tab.pushEvent(3 + index, body);
@@ -134,8 +134,8 @@ describe("a chat", () => {
     await vi.advanceTimersByTimeAsync(6_000);
     expect(chat.state).toMatchObject({ unread: 0, typing: undefined });
     expect(hasOpenChat("pk")).toBe(true);
-    tab.pushEvent(4, { closed: { reason: "CLOSED_REASON_BY_AGENT" } });
-    expect([chat.state.phase, hasOpenChat("pk")]).toEqual(["closed", false]);
+    tab.pushEvent(4, { resolved: { reason: "RESOLVED_REASON_BY_AGENT" } });
+    expect([chat.state.phase, hasOpenChat("pk")]).toEqual(["resolved", false]);
   });
 
   it("yields past and future events once, and ends with the client", async () => {

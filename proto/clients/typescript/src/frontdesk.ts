@@ -188,7 +188,7 @@ export class Frontdesk extends Observable {
   async listChats(): Promise<ConversationState[]> {
     await this.#whenReady();
     this.#connect();
-    const reply = await this.#set.request({ listConversations: { includeClosed: true } });
+    const reply = await this.#set.request({ listConversations: { includeResolved: true } });
     return reply.conversationList?.conversations ?? [];
   }
 
@@ -201,7 +201,7 @@ export class Frontdesk extends Observable {
     return chat;
   }
 
-  /** Leaves the current chat in all tabs, and drops its unsent messages. It does not close it. */
+  /** Leaves the current chat in all tabs, and drops its unsent messages. It does not resolve it. */
   forgetChat(): void {
     const id = this.#current.chat?.id;
     if (!id) return;

@@ -41,5 +41,5 @@ export { fetchJson } from "./http/http-api.js";
 export { createRandomId } from "./ids.js";
 export * from "./index.js";
 export { JsonStore } from "./storage.js";
-export { findMissingFields, findPriority, type ParkOptions } from "./tickets.js";
+export { findMissingFields, findPriority, type SnoozeOptions } from "./tickets.js";
 export type * from "./wire/client-requests.js";

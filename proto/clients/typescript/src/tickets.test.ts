@@ -27,10 +27,10 @@ it("reads the same turn from a summary and from events", () => {
     ["WAKES_ON_REPLY", "your-turn"],
     ["WAKES_ON_TIME", "in-progress"],
   ] as const) {
-    const [parked, expected] = [{ wakesOn }, { phase: "parked", customerState }];
-    expect(factsOf({ parked })).toMatchObject(expected);
+    const [snoozed, expected] = [{ wakesOn }, { phase: "snoozed", customerState }];
+    expect(factsOf({ snoozed })).toMatchObject(expected);
     expect(
-      factsOfSummary({ conversationId: "c", phase: "CONVERSATION_PHASE_PARKED", parked }),
+      factsOfSummary({ conversationId: "c", phase: "CONVERSATION_PHASE_SNOOZED", snoozed }),
     ).toMatchObject(expected);
   }
   expect(factsOf({ queued: { queue: "general" } })).toMatchObject({

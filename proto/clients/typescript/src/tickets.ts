@@ -2,8 +2,8 @@
 
 import type { FieldDefinition, NamedPriority } from "./generated/schema.js";
 
-/** How long a chat is parked. A message of the visitor always wakes it. */
-export interface ParkOptions {
+/** How long a chat is snoozed. A message of the visitor always wakes it. */
+export interface SnoozeOptions {
   /** When it returns to its queue, within 365 days. */
   until?: Date;
   /** `reply` makes it the customer's turn. Default: `time` with `until`, otherwise `reply`. */
@@ -23,7 +23,7 @@ export function findPriority(
     : priorities.find(({ minutes }) => minutes <= extraPriorityMinutes && minutes >= 0);
 }
 
-/** The required fields without a value. A person of the staff can close a chat only without any. */
+/** The required fields without a value. A person of the staff can resolve a chat only without any. */
 export function findMissingFields(
   fields: readonly FieldDefinition[] = [],
   values: Readonly<Record<string, string>> = {},

@@ -9,7 +9,7 @@ import {
   messageDecoder,
 } from "./wire/decoder.js";
 
-export const decodeStoredChat = messageDecoder({ id: decodeId, closed: decodeBool }, "id");
+export const decodeStoredChat = messageDecoder({ id: decodeId, resolved: decodeBool }, "id");
 
 /** The key of the visitor's record: the token, and the customer who owns the stored data. */
 export const VISITOR_KEY = "token";
@@ -37,12 +37,12 @@ export function openTabChannel(siteKey: string): BroadcastChannel | undefined {
 }
 
 /**
- * Whether the browser's storage names a chat that is not closed. A small script can use it to decide
+ * Whether the browser's storage names a chat that is not resolved. A small script can use it to decide
  * whether to load the client. The chat may belong to a customer who has signed out since.
  */
 export function hasOpenChat(siteKey: string, storage: StorageChoice = "local"): boolean {
   const chat = new JsonStore(storage, storagePrefix(siteKey)).read(CHAT_KEY, decodeStoredChat);
-  return !!chat && !chat.closed;
+  return !!chat && !chat.resolved;
 }
 
 /**

@@ -107,8 +107,10 @@ impl AlarmInputs {
             // Only the owner knows whether the visitor is connected. This checks only that the
             // visitor has done nothing since.
             AlarmKind::VisitorLost => {
-                !matches!(self.phase, ConversationPhaseKind::Parked | ConversationPhaseKind::Closed)
-                    && alarm.since >= self.alarm_tracker.last_visitor_action_at
+                !matches!(
+                    self.phase,
+                    ConversationPhaseKind::Snoozed | ConversationPhaseKind::Resolved
+                ) && alarm.since >= self.alarm_tracker.last_visitor_action_at
             }
             kind => self.alarm_cause_since(kind) == Some(alarm.since),
         };
@@ -126,8 +128,8 @@ impl AlarmInputs {
             actions.iter().any(|action| action.action_kind() == action_kind)
         };
         // A visitor who has left contact details does not have to stay connected, so the
-        // conversation is not closed. An open offer is not taken away from its agent.
-        !(has_action(RuleActionKind::Close) && self.outlasts_visitor()
+        // conversation is not resolved. An open offer is not taken away from its agent.
+        !(has_action(RuleActionKind::Resolve) && self.outlasts_visitor()
             || has_action(RuleActionKind::MoveToQueue)
                 && self.phase == ConversationPhaseKind::Offered)
     }

@@ -2,11 +2,11 @@
 //! state and are computed from its events.
 
 use super::alarm::{AlarmKind, RaisedAlarm};
-use super::event::{ClosedReason, Event, EventBody, QueuedReason};
+use super::event::{Event, EventBody, QueuedReason, ResolvedReason};
 use super::limits::MAX_REMEMBERED_ALARMS;
-use super::parking::WakesOn;
 use super::questions::QuestionPart;
 use super::rule_state::QuickReplyHold;
+use super::snooze::WakesOn;
 use super::state::{Conversation, ConversationPhase};
 use super::summary::ConversationSummary;
 use super::unserved::ContactStatus;
@@ -53,9 +53,9 @@ pub struct AlarmTracker {
     /// When the staff last wrote to the visitor, since the start or reopening.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub answered_at: Option<Timestamp>,
-    /// Whether the conversation was parked since the start or reopening.
+    /// Whether the conversation was snoozed since the start or reopening.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub was_parked: bool,
+    pub was_snoozed: bool,
     /// When the visitor left, or was lost, before an agent had the conversation.
     pub abandoned_at: Option<Timestamp>,
     /// Set until an agent takes the transfer.
@@ -100,8 +100,8 @@ pub enum ConversationPhaseKind {
     Assigned {
         since: Timestamp,
     },
-    Parked,
-    Closed,
+    Snoozed,
+    Resolved,
 }
 
 /// Everything that alarms depend on.
@@ -129,8 +129,8 @@ impl AlarmInputs {
                 ConversationPhase::Assigned { since, .. } => {
                     ConversationPhaseKind::Assigned { since: *since }
                 }
-                ConversationPhase::Parked(_) => ConversationPhaseKind::Parked,
-                ConversationPhase::Closed { .. } => ConversationPhaseKind::Closed,
+                ConversationPhase::Snoozed(_) => ConversationPhaseKind::Snoozed,
+                ConversationPhase::Resolved { .. } => ConversationPhaseKind::Resolved,
             },
             queue: summary.queue.clone(),
             waiting_since: summary.waiting_since,
@@ -162,12 +162,12 @@ impl AlarmInputs {
             (AlarmKind::Unanswered, ConversationPhaseKind::Assigned { since }) => {
                 self.alarm_tracker.unanswered_since.map(|written_at| written_at.max(since))
             }
-            (AlarmKind::Abandoned, ConversationPhaseKind::Closed) => {
+            (AlarmKind::Abandoned, ConversationPhaseKind::Resolved) => {
                 self.alarm_tracker.abandoned_at
             }
             (
                 AlarmKind::VisitorLost,
-                ConversationPhaseKind::Parked | ConversationPhaseKind::Closed,
+                ConversationPhaseKind::Snoozed | ConversationPhaseKind::Resolved,
             ) => None,
             (AlarmKind::VisitorLost, _) => match self.alarm_tracker.visitor_connection {
                 Some(VisitorConnection::Disconnected { since }) => {
@@ -182,7 +182,7 @@ impl AlarmInputs {
     /// Whether the conversation must outlast its visitor's absence, whatever the site's settings
     /// are. The visitor was promised an answer, or the staff has put the conversation aside.
     pub fn outlasts_visitor(&self) -> bool {
-        self.contact_status == ContactStatus::Provided || self.alarm_tracker.was_parked
+        self.contact_status == ContactStatus::Provided || self.alarm_tracker.was_snoozed
     }
 
     /// When the staff last wrote, if that was during this assignment and the visitor has not written
@@ -253,8 +253,8 @@ impl Conversation {
                 tracker.answered_at = Some(event.at);
                 tracker.forget_alarms_of_kind(AlarmKind::Unanswered);
             }
-            EventBody::Parked { wakes_on, .. } => {
-                tracker.was_parked = true;
+            EventBody::Snoozed { wakes_on, .. } => {
+                tracker.was_snoozed = true;
                 tracker.pending_transfer = None;
                 tracker.raised_alarms.clear();
                 tracker.unanswered_since.take_if(|_| *wakes_on == WakesOn::Reply);
@@ -271,10 +271,11 @@ impl Conversation {
                 });
             }
             EventBody::TransferReturned { .. } => tracker.pending_transfer = None,
-            EventBody::Closed { reason } => {
+            EventBody::Resolved { reason } => {
                 tracker.unanswered_since = None;
                 tracker.pending_transfer = None;
-                let gave_up = matches!(reason, ClosedReason::ByVisitor | ClosedReason::VisitorLost);
+                let gave_up =
+                    matches!(reason, ResolvedReason::ByVisitor | ResolvedReason::VisitorLost);
                 let was_waiting = !tracker.was_served && tracker.quick_replies.is_none();
                 tracker.abandoned_at = (gave_up && was_waiting).then_some(event.at);
             }

@@ -99,7 +99,7 @@ impl Conversation {
         &self,
         received: &ReceivedMessage,
     ) -> Result<Vec<EventBody>, CommandError> {
-        if self.is_closed() {
+        if self.is_resolved() {
             let mut bodies = self.events_for_reopen();
             bodies.push(received.to_message_event()?);
             return Ok(bodies);

@@ -29,7 +29,7 @@ impl Conversation {
         limit(&mut self.ticket.opened_at);
         match &mut self.phase {
             ConversationPhase::Assigned { since, .. } => limit(since),
-            ConversationPhase::Parked(parking) => limit(&mut parking.since),
+            ConversationPhase::Snoozed(snooze) => limit(&mut snooze.since),
             _ => {}
         }
         if let Some((_, until)) = self.reserved_for.as_deref_mut() {

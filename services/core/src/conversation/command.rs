@@ -3,10 +3,10 @@
 use super::activity::Activity;
 use super::alarm::DueQueueAlarm;
 use super::channels::ReceivedMessage;
-use super::customer::{Customer, CustomerSignIn};
+use super::customer::{CustomerSignIn, SignedCustomer};
 use super::event::{Attachment, ContactDetails, ErasedReason, OfferOutcome, UnservedReason};
-use super::parking::ParkRequest;
 use super::questions::AnswerInput;
+use super::snooze::SnoozeRequest;
 use crate::ids::{AgentId, ClientMsgId, ConversationId, OfferId, QueueId, Seq};
 use crate::matching::skills::Skills;
 use crate::principal::{Origin, Participant};
@@ -36,7 +36,7 @@ pub struct StartRequest {
     pub consent_version: Option<Arc<str>>,
     pub first_message: Option<(ClientMsgId, Arc<str>)>,
     /// From the visitor's token, if the visitor is signed in.
-    pub customer: Option<Arc<Customer>>,
+    pub customer: Option<Arc<SignedCustomer>>,
     pub invitation: Option<Box<AcceptedInvitation>>,
 }
 
@@ -65,8 +65,8 @@ pub enum TransferTarget {
 pub enum UnservedAction {
     /// It moves to another queue and keeps its waiting time.
     MoveToQueue(QueueId),
-    /// It is closed, and the visitor gets a contact form. It waits again after the form is sent.
-    CloseWithForm,
+    /// It is resolved, and the visitor gets a contact form. It waits again after the form is sent.
+    ResolveWithForm,
     /// It keeps its place. The visitor may provide contact details and leave.
     OfferCallback,
 }
@@ -130,9 +130,9 @@ pub enum Command {
         text: Option<Arc<str>>,
     },
     /// From the visitor, the assigned agent or a supervisor.
-    Close,
+    Resolve,
     /// From the gateway, after the staff has blocked the visitor.
-    CloseBlocked,
+    ResolveBlocked,
     /// Visitors only.
     Reopen,
     /// Visitors only.
@@ -166,20 +166,20 @@ pub enum Command {
         /// Applies only if this agent has the conversation; `None`: any agent.
         agent: Option<AgentId>,
     },
-    /// The assigned agent, the owner or a supervisor.
-    Park(ParkRequest),
-    /// The owner or a supervisor.
+    /// The assigned agent, the assignee or a supervisor.
+    Snooze(SnoozeRequest),
+    /// The assignee or a supervisor.
     Wake,
     /// Staff only. An empty value clears its field.
     SetFields { values: FieldValues },
     /// From queueing, when a wake time or a due time has come.
     CheckTimers,
     /// From queueing, when a visitor who can be reached later has left and has an answer.
-    ParkForAbsentVisitor {
+    SnoozeForAbsentVisitor {
         /// Identifies the answer.
         answered_at: Timestamp,
     },
-    /// The assigned agent, the owner or a supervisor. Changes the place in the queue.
+    /// The assigned agent, the assignee or a supervisor. Changes the place in the queue.
     SetPriority {
         /// Minutes of waiting time that are added to the queue's priority.
         extra_priority_minutes: i32,

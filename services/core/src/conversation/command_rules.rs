@@ -3,12 +3,12 @@
 
 use super::command::{Command, CommandError, CommandOutcome, StartRequest};
 use super::event::{
-    Attachment, ClosedReason, Consent, EventBody, OfferOutcome, QueuedReason, ReleasedReason,
+    Attachment, Consent, EventBody, OfferOutcome, QueuedReason, ReleasedReason, ResolvedReason,
 };
 use super::input_checks::{check_message_content, check_start_request};
 use super::limits::*;
-use super::parking::WakeReason;
 use super::rule_reaction::events_for_macro;
+use super::snooze::WakeReason;
 use super::state::{Conversation, ConversationPhase, Offer};
 use crate::ids::{AgentId, ClientMsgId, OfferId, QueueId, Seq};
 use crate::principal::{Audience, Origin, Participant, UserRole};
@@ -126,7 +126,7 @@ impl Conversation {
     fn length_limit_forbids_command(&self, origin: &Origin, command: &Command) -> bool {
         self.head_seq.get() >= MAX_CONVERSATION_EVENTS
             && matches!(origin, Origin::Client(_))
-            && !matches!(command, Command::Close)
+            && !matches!(command, Command::Resolve)
     }
 
     fn events_for_command(
@@ -163,11 +163,11 @@ impl Conversation {
             }
             Command::MarkRead { seq } => self.check_read_seq(by, *seq)?,
             Command::Typing { .. } => vec![],
-            Command::Close if by.id == self.visitor.id => {
-                self.events_for_close(ClosedReason::ByVisitor)
+            Command::Resolve if by.id == self.visitor.id => {
+                self.events_for_resolve(ResolvedReason::ByVisitor)
             }
-            Command::Close => self.events_for_close(ClosedReason::ByAgent),
-            Command::CloseBlocked => self.events_for_close(ClosedReason::Blocked),
+            Command::Resolve => self.events_for_resolve(ResolvedReason::ByAgent),
+            Command::ResolveBlocked => self.events_for_resolve(ResolvedReason::Blocked),
             Command::Reopen => self.events_for_reopen(),
             Command::Rate { score, comment } => self.events_for_rating(*score, comment)?,
             Command::Transfer { target, note, warm } => {
@@ -182,10 +182,10 @@ impl Conversation {
             }
             Command::SetTags { tags } => self.events_for_tags(tags)?,
             Command::SetFields { values } => self.events_for_fields(values, rules)?,
-            Command::Park(request) => self.events_for_park_request(request, now)?,
+            Command::Snooze(request) => self.events_for_snooze_request(request, now)?,
             Command::Wake => self.event_for_waking(WakeReason::Staff).into_iter().collect(),
             Command::CheckTimers => self.events_for_ended_timers(now),
-            Command::ParkForAbsentVisitor { answered_at } => {
+            Command::SnoozeForAbsentVisitor { answered_at } => {
                 self.events_for_absent_visitor(*answered_at, now)
             }
             Command::Offer { offer, agent, expires_at } => {
@@ -247,8 +247,8 @@ impl Conversation {
         text: &Arc<str>,
         attachments: &[Attachment],
     ) -> Result<Vec<EventBody>, CommandError> {
-        if self.is_closed() {
-            return Err(CommandError::InvalidState("the conversation is closed"));
+        if self.is_resolved() {
+            return Err(CommandError::InvalidState("the conversation is resolved"));
         }
         check_message_content(text, attachments)?;
         if by.id == self.visitor.id
@@ -275,25 +275,25 @@ impl Conversation {
         Ok(vec![])
     }
 
-    pub(super) fn events_for_close(&self, reason: ClosedReason) -> Vec<EventBody> {
+    pub(super) fn events_for_resolve(&self, reason: ResolvedReason) -> Vec<EventBody> {
         match &self.phase {
-            ConversationPhase::Closed { .. } => vec![],
+            ConversationPhase::Resolved { .. } => vec![],
             ConversationPhase::Offered(offer) => {
                 vec![
                     offer_ended_event(offer, OfferOutcome::Withdrawn, ""),
-                    EventBody::Closed { reason },
+                    EventBody::Resolved { reason },
                 ]
             }
             ConversationPhase::Waiting
             | ConversationPhase::Assigned { .. }
-            | ConversationPhase::Parked(_) => {
-                vec![EventBody::Closed { reason }]
+            | ConversationPhase::Snoozed(_) => {
+                vec![EventBody::Resolved { reason }]
             }
         }
     }
 
     pub(super) fn events_for_reopen(&self) -> Vec<EventBody> {
-        if !self.is_closed() {
+        if !self.is_resolved() {
             return vec![];
         }
         let queue = self.queue.clone();

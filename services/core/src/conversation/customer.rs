@@ -16,7 +16,7 @@ pub const EMAIL_ATTRIBUTE: &str = "email";
 
 /// A visitor's identity, as the site's back end has signed it in a JWT.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Customer {
+pub struct SignedCustomer {
     /// The site's own id of the customer.
     pub id: Arc<str>,
     /// May be empty, like `email`.
@@ -31,7 +31,7 @@ pub struct CustomerSignIn {
     pub anonymous_visitor: VisitorId,
     /// The customer's id as a visitor.
     pub visitor: VisitorId,
-    pub customer: Arc<Customer>,
+    pub customer: Arc<SignedCustomer>,
 }
 
 impl Conversation {
@@ -60,7 +60,7 @@ impl Conversation {
         Participant::visitor_participant(sign_in.visitor, name.clone())
     }
 
-    /// A closed conversation stays anonymous: on a shared computer it may be somebody else's.
+    /// A resolved conversation stays anonymous: on a shared computer it may be somebody else's.
     pub(super) fn events_for_customer_sign_in(
         &self,
         sign_in: &CustomerSignIn,
@@ -71,13 +71,13 @@ impl Conversation {
         if self.visitor_id() != sign_in.anonymous_visitor || self.customer.is_some() {
             return Err(CommandError::NotFound);
         }
-        if self.is_closed() {
-            return Err(CommandError::InvalidState("the conversation is closed"));
+        if self.is_resolved() {
+            return Err(CommandError::InvalidState("the conversation is resolved"));
         }
         Ok(vec![EventBody::CustomerIdentified(sign_in.customer.clone())])
     }
 
-    pub(super) fn apply_customer(&mut self, visitor: &Participant, customer: &Arc<Customer>) {
+    pub(super) fn apply_customer(&mut self, visitor: &Participant, customer: &Arc<SignedCustomer>) {
         // The customer's client may repeat messages that it has sent anonymously.
         self.recent_messages.replace_sender(self.visitor.id, visitor.id);
         self.visitor = visitor.clone();

@@ -1,11 +1,11 @@
 //! Decides whether a delayed rule fires when the courier proposes it. A rule must fire at most once
-//! in a conversation, and only while the conversation is closed.
+//! in a conversation, and only while the conversation is resolved.
 
 use super::command::CommandError;
 use super::event::EventBody;
 use super::rule_state::FiredRule;
 use super::state::{Conversation, ConversationPhase};
-use crate::rules::{ClosingSide, DelayState, Rule, RuleAction, RuleCause, RuleEngine};
+use crate::rules::{DelayState, ResolvingSide, Rule, RuleAction, RuleCause, RuleEngine};
 use crate::time::Timestamp;
 
 pub(super) fn find_delayed_rule<'r>(
@@ -18,9 +18,9 @@ pub(super) fn find_delayed_rule<'r>(
 impl Conversation {
     /// When and by which person the conversation was ended. `None` if it is open or erased, or if a
     /// rule, a bot or an alarm has ended it.
-    pub(crate) fn end_by_person(&self) -> Option<(Timestamp, ClosingSide)> {
-        let ConversationPhase::Closed { at } = self.phase else { return None };
-        Some((at, self.rule_state.as_ref()?.closed_by?))
+    pub(crate) fn end_by_person(&self) -> Option<(Timestamp, ResolvingSide)> {
+        let ConversationPhase::Resolved { at } = self.phase else { return None };
+        Some((at, self.rule_state.as_ref()?.resolved_by?))
     }
 
     /// An error asks the courier to try again: it may have newer rules or a faster clock.
@@ -32,11 +32,11 @@ impl Conversation {
         chat_count: u32,
         now: Timestamp,
     ) -> Result<Vec<EventBody>, CommandError> {
-        let Some((closed_at, side)) = self.end_by_person() else { return Ok(vec![]) };
+        let Some((resolved_at, side)) = self.end_by_person() else { return Ok(vec![]) };
         let Some((engine, rule)) = engine.zip(find_delayed_rule(engine, name)) else {
             return Err(CommandError::InvalidState("the site has no such delayed rule"));
         };
-        let due_at = match rule.delay_state(closed_at, now) {
+        let due_at = match rule.delay_state(resolved_at, now) {
             DelayState::Due(due_at) => due_at,
             DelayState::Never => return Ok(vec![]),
             DelayState::Waiting(_) => {
@@ -56,7 +56,7 @@ impl Conversation {
         let (cause, facts) = (RuleCause::DelayEnded { side, chat_count }, self.rule_facts());
         let rules = cause.select_rules(std::iter::once(rule), &facts, engine.calendars(), due_at);
         let to_event = |rule: &Rule| {
-            FiredRule { closed_at: Some(closed_at), ..FiredRule::from_rule(rule) }.into_event()
+            FiredRule { resolved_at: Some(resolved_at), ..FiredRule::from_rule(rule) }.into_event()
         };
         Ok(rules.into_iter().map(to_event).collect())
     }

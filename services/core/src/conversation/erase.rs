@@ -5,7 +5,7 @@
 //! readers can continue after their last event.
 
 use super::command_rules::offer_ended_event;
-use super::event::{ClosedReason, ContactDetails, ErasedReason, Event, EventBody, OfferOutcome};
+use super::event::{ContactDetails, ErasedReason, Event, EventBody, OfferOutcome, ResolvedReason};
 use super::state::{Conversation, ConversationPhase};
 use crate::principal::ParticipantKind;
 use std::sync::Arc;
@@ -23,8 +23,8 @@ impl Conversation {
         if let ConversationPhase::Offered(offer) = &self.phase {
             bodies.push(offer_ended_event(offer, OfferOutcome::Withdrawn, ""));
         }
-        if !self.is_closed() {
-            bodies.push(EventBody::Closed { reason: ClosedReason::Erased });
+        if !self.is_resolved() {
+            bodies.push(EventBody::Resolved { reason: ResolvedReason::Erased });
         }
         bodies.push(EventBody::Erased { reason });
         bodies
@@ -89,9 +89,9 @@ impl Event {
             | EventBody::Offered { .. }
             | EventBody::Assigned { .. }
             | EventBody::Released { .. }
-            | EventBody::Closed { .. }
+            | EventBody::Resolved { .. }
             | EventBody::Reopened
-            | EventBody::Parked { .. }
+            | EventBody::Snoozed { .. }
             | EventBody::DueTimesChanged { .. }
             | EventBody::TargetMissed { .. }
             | EventBody::ContactRequested { .. }

@@ -3,10 +3,10 @@
 use super::activity::Activity;
 use super::alarm::RaisedAlarm;
 use super::channels::{MessageDelivery, MessageOrigin};
-use super::customer::Customer;
-use super::parking::{WakeReason, WakesOn};
+use super::customer::SignedCustomer;
 use super::questions::QuestionPart;
 use super::rule_state::FiredRule;
+use super::snooze::{WakeReason, WakesOn};
 use crate::ids::{AttachmentId, ClientMsgId, ConversationId, OfferId, QueueId, Seq, SiteId};
 use crate::matching::skills::Skills;
 use crate::principal::{Audience, Participant};
@@ -61,7 +61,7 @@ pub enum QueuedReason {
     Rule,
     /// It has left the quick replies and begins to wait.
     QuickReplies,
-    /// It was parked.
+    /// It was snoozed.
     Woken(WakeReason),
 }
 
@@ -72,7 +72,7 @@ pub enum OfferOutcome {
     Declined,
     /// The agent did not answer in time.
     Expired,
-    /// The conversation was closed, or the agent went offline.
+    /// The conversation was resolved, or the agent went offline.
     Withdrawn,
 }
 
@@ -87,7 +87,7 @@ pub enum ReleasedReason {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum ClosedReason {
+pub enum ResolvedReason {
     ByVisitor,
     ByAgent,
     /// A rule or an answer to a question has ended it.
@@ -199,14 +199,14 @@ pub enum EventBody {
     TagsChanged {
         tags: Vec<Arc<str>>,
     },
-    Closed {
-        reason: ClosedReason,
+    Resolved {
+        reason: ResolvedReason,
     },
     Reopened,
     /// The conversation is put aside. Its agent no longer has it, and its guests have left.
-    Parked {
+    Snoozed {
         /// The last agent.
-        owner: Option<Participant>,
+        assignee: Option<Participant>,
         until: Option<Timestamp>,
         wakes_on: WakesOn,
     },
@@ -228,7 +228,7 @@ pub enum EventBody {
         comment: Arc<str>,
     },
     /// The visitor was asked for contact details and may leave. The conversation keeps its place
-    /// unless `Closed` follows.
+    /// unless `Resolved` follows.
     ContactRequested {
         reason: UnservedReason,
         /// Set outside the opening hours: when the queue opens again, if known.
@@ -270,7 +270,7 @@ pub enum EventBody {
         to_agent: Participant,
     },
     /// The visitor is this customer. From now on, the event's author is the visitor.
-    CustomerIdentified(Arc<Customer>),
+    CustomerIdentified(Arc<SignedCustomer>),
     /// The content of all earlier events was erased. Always the last event.
     Erased {
         reason: ErasedReason,
@@ -317,9 +317,9 @@ impl EventBody {
             | Self::Queued { .. }
             | Self::Assigned { .. }
             | Self::Released { .. }
-            | Self::Closed { .. }
+            | Self::Resolved { .. }
             | Self::Reopened
-            | Self::Parked { .. }
+            | Self::Snoozed { .. }
             | Self::Rated { .. }
             | Self::ContactRequested { .. }
             | Self::ContactProvided(_)

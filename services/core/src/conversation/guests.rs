@@ -211,7 +211,7 @@ impl InvolvedStaff {
                 self.clear_attention_requests(agent.id);
                 self.warm_transfer_sender = None;
             }
-            EventBody::Closed { .. } | EventBody::Parked { .. } => {
+            EventBody::Resolved { .. } | EventBody::Snoozed { .. } => {
                 self.guests.clear();
                 self.readers.iter_mut().for_each(StaffReader::clear_attention_requests);
                 self.warm_transfer_sender = None;
@@ -243,8 +243,8 @@ impl Conversation {
             }
             EventBody::Transferred { warm, .. } => *warm || self.involved_staff.is_some(),
             EventBody::Assigned { .. }
-            | EventBody::Closed { .. }
-            | EventBody::Parked { .. }
+            | EventBody::Resolved { .. }
+            | EventBody::Snoozed { .. }
             | EventBody::GuestLeft { .. } => self.involved_staff.is_some(),
             EventBody::AgentInvited { .. } | EventBody::GuestJoined { .. } => true,
             _ => false,
@@ -283,8 +283,8 @@ impl Conversation {
         invited: &Participant,
         note: &Arc<str>,
     ) -> Result<Vec<EventBody>, CommandError> {
-        self.check_not_closed()?;
-        self.check_not_parked()?;
+        self.check_not_resolved()?;
+        self.check_not_snoozed()?;
         if invited.agent_id().is_none() {
             return Err(CommandError::Invalid("only agents can be invited"));
         }
@@ -300,8 +300,8 @@ impl Conversation {
     }
 
     pub(super) fn events_for_join(&self, by: &Participant) -> Result<Vec<EventBody>, CommandError> {
-        self.check_not_closed()?;
-        self.check_not_parked()?;
+        self.check_not_resolved()?;
+        self.check_not_snoozed()?;
         if by.agent_id().is_none() {
             return Err(CommandError::Invalid("only agents can join"));
         }
@@ -334,9 +334,9 @@ impl Conversation {
         Some(EventBody::GuestLeft { agent: lost.clone(), dismissed: false })
     }
 
-    pub(super) fn check_not_closed(&self) -> Result<(), CommandError> {
-        if self.is_closed() {
-            Err(CommandError::InvalidState("the conversation is closed"))
+    pub(super) fn check_not_resolved(&self) -> Result<(), CommandError> {
+        if self.is_resolved() {
+            Err(CommandError::InvalidState("the conversation is resolved"))
         } else {
             Ok(())
         }

@@ -53,12 +53,12 @@ pub const MAX_RECENT_MESSAGE_IDS: usize = 8;
 pub const MAX_CONVERSATION_EVENTS: u32 = 10_000_000;
 /// How long a transfer waits for the named agent. After that, any agent may take it.
 pub const TRANSFER_RESERVATION_TIME: Millis = Millis::from_secs(60);
-/// How long a woken conversation waits for its owner, if the owner is online.
-pub const OWNER_RESERVATION_TIME: Millis = Millis::from_secs(60);
-pub const MAX_PARKING_TIME: Millis = Millis::from_mins(365 * 24 * 60);
-/// If the visitor does not answer within this time, the owner gets the conversation back and can
-/// close it. Otherwise retention would never reach it.
-pub const ABSENT_VISITOR_PARKING_TIME: Millis = Millis::from_mins(14 * 24 * 60);
+/// How long a woken conversation waits for its assignee, if the assignee is online.
+pub const ASSIGNEE_RESERVATION_TIME: Millis = Millis::from_secs(60);
+pub const MAX_SNOOZE_TIME: Millis = Millis::from_mins(365 * 24 * 60);
+/// If the visitor does not answer within this time, the assignee gets the conversation back and can
+/// resolve it. Otherwise retention would never reach it.
+pub const ABSENT_VISITOR_SNOOZE_TIME: Millis = Millis::from_mins(14 * 24 * 60);
 /// An answer to a question for a text.
 pub const MAX_ANSWER_BYTES: usize = 2_000;
 pub const MAX_CODE_BYTES: usize = 64;

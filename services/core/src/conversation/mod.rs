@@ -21,12 +21,12 @@ mod input_checks;
 mod limits;
 mod openings;
 pub mod page_input;
-mod parking;
 mod permissions;
 mod questions;
 mod recent_messages;
 mod rule_reaction;
 mod rule_state;
+mod snooze;
 mod state;
 mod summary;
 mod supervisor_commands;
@@ -48,18 +48,18 @@ pub use command::{
     AcceptedInvitation, Command, CommandEnvelope, CommandError, CommandOutcome, StartRequest,
     TransferTarget, UnservedAction,
 };
-pub use customer::{Customer, CustomerSignIn, EMAIL_ATTRIBUTE};
+pub use customer::{CustomerSignIn, EMAIL_ATTRIBUTE, SignedCustomer};
 pub use event::{
-    Attachment, ClosedReason, Consent, ContactDetails, ErasedReason, Event, EventBody,
-    OfferOutcome, QueuedReason, ReleasedReason, UnservedReason,
+    Attachment, Consent, ContactDetails, ErasedReason, Event, EventBody, OfferOutcome,
+    QueuedReason, ReleasedReason, ResolvedReason, UnservedReason,
 };
 pub use guests::{AttentionRequest, AttentionRequestKind};
 pub use input_checks::is_valid_channel_name;
 pub use limits::*;
 pub use openings::{ConversationOpening, PendingOpenings, has_room_to_open};
-pub use parking::{CustomerState, ParkRequest, Parking, WakeReason, WakesOn};
 pub use questions::{AnswerInput, AskedQuestion, GivenAnswer, OfferedChoice, QuestionPart};
 pub use rule_state::{FiredRule, QuickReplyHold};
+pub use snooze::{CustomerState, Snooze, SnoozeRequest, WakeReason, WakesOn};
 pub use state::{Conversation, ConversationPhase, Offer};
 pub use summary::ConversationSummary;
 pub use ticket::TicketState;

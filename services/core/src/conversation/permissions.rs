@@ -7,7 +7,7 @@ use crate::principal::{Participant, Principal, UserRole};
 
 impl Conversation {
     /// Whether the caller may know of this conversation. Every agent of the site may read it while
-    /// it is closed or parked, so that a returning visitor need not repeat anything.
+    /// it is resolved or snoozed, so that a returning visitor need not repeat anything.
     pub fn may_read_conversation(&self, principal: &Principal) -> bool {
         let is_agent_of_site = principal.role == UserRole::Agent && principal.site == self.site;
         self.takes_part(principal) || (is_agent_of_site && !self.phase.is_live())
@@ -56,8 +56,8 @@ impl Conversation {
                     is_visitor || self.is_in_charge(principal) || self.is_guest(principal);
                 forbid_unless(takes_part, "only the assigned agent or a guest may do this")
             }
-            Command::Close => forbid_unless(
-                is_visitor || self.is_in_charge(principal) || is_supervisor || self.is_closed(),
+            Command::Resolve => forbid_unless(
+                is_visitor || self.is_in_charge(principal) || is_supervisor || self.is_resolved(),
                 "only the assigned agent or a supervisor may do this",
             ),
             Command::Note { mentions, .. } => {
@@ -78,7 +78,7 @@ impl Conversation {
             Command::SetTags { .. } | Command::SetFields { .. } | Command::RecordActivity(_) => {
                 forbid_unless(!is_visitor, "only the staff may do this")
             }
-            Command::Park(_) | Command::SetPriority { .. } => forbid_unless(
+            Command::Snooze(_) | Command::SetPriority { .. } => forbid_unless(
                 self.is_in_charge(principal) || is_supervisor,
                 "only the assigned agent or a supervisor may do this",
             ),
@@ -86,8 +86,8 @@ impl Conversation {
             Command::Wake => forbid_unless(
                 self.is_in_charge(principal)
                     || is_supervisor
-                    || !is_visitor && self.phase.parking().is_none(),
-                "only the owner or a supervisor may do this",
+                    || !is_visitor && self.phase.snooze().is_none(),
+                "only the assignee or a supervisor may do this",
             ),
             Command::Transfer { target, note, warm } => {
                 forbid_unless(!is_visitor, "only the staff may do this")?;
@@ -130,11 +130,11 @@ impl Conversation {
             | Command::FireDelayedRule { .. }
             | Command::RaiseAlarm(_)
             | Command::CheckTimers
-            | Command::ParkForAbsentVisitor { .. }
+            | Command::SnoozeForAbsentVisitor { .. }
             | Command::ReturnTransfer { .. }
             | Command::EndQuickReplies
             | Command::IdentifyCustomer(_)
-            | Command::CloseBlocked
+            | Command::ResolveBlocked
             | Command::Erase { .. }
             | Command::AgentLost { .. } => {
                 Err(CommandError::Forbidden("clients may not send this command"))
@@ -142,18 +142,19 @@ impl Conversation {
         }
     }
 
-    pub(super) fn is_closed(&self) -> bool {
-        matches!(self.phase, ConversationPhase::Closed { .. })
+    pub(super) fn is_resolved(&self) -> bool {
+        matches!(self.phase, ConversationPhase::Resolved { .. })
     }
 
     fn is_assigned_to(&self, principal: &Principal) -> bool {
         matches!(&self.phase, ConversationPhase::Assigned { agent, .. } if agent.id == principal.id)
     }
 
-    /// Whether the caller has the conversation, or owns it while it is parked.
+    /// Whether the caller has the conversation, or owns it while it is snoozed.
     fn is_in_charge(&self, principal: &Principal) -> bool {
-        let owner = self.phase.parking().and_then(|parking| parking.owner.as_ref());
-        self.is_assigned_to(principal) || owner.is_some_and(|owner| owner.id == principal.id)
+        let assignee = self.phase.snooze().and_then(|snooze| snooze.assignee.as_ref());
+        self.is_assigned_to(principal)
+            || assignee.is_some_and(|assignee| assignee.id == principal.id)
     }
 
     fn is_guest(&self, principal: &Principal) -> bool {

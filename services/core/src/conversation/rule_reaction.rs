@@ -6,11 +6,11 @@
 use super::command::{AcceptedInvitation, Command, CommandError, TransferTarget};
 use super::command_rules::offer_ended_event;
 use super::delayed_rules::find_delayed_rule;
-use super::event::{ClosedReason, Event, EventBody, OfferOutcome, QueuedReason};
-use super::limits::{ABSENT_VISITOR_PARKING_TIME, MAX_EXTRA_PRIORITY_MINUTES, MAX_TAGS};
-use super::parking::WakesOn;
+use super::event::{Event, EventBody, OfferOutcome, QueuedReason, ResolvedReason};
+use super::limits::{ABSENT_VISITOR_SNOOZE_TIME, MAX_EXTRA_PRIORITY_MINUTES, MAX_TAGS};
 use super::questions::{GivenAnswer, QuestionPart};
 use super::rule_state::FiredRule;
+use super::snooze::WakesOn;
 use super::state::{Conversation, ConversationPhase};
 use super::unserved::ContactStatus;
 use crate::ids::{ClientMsgId, QueueId, Seq};
@@ -169,7 +169,7 @@ impl<'a> RuleReaction<'a> {
     fn run_answer_actions(&mut self, actions: &[RuleAction]) {
         let position_of =
             |kind: RuleActionKind| actions.iter().position(|action| action.action_kind() == kind);
-        if position_of(RuleActionKind::Park).is_some() {
+        if position_of(RuleActionKind::Snooze).is_some() {
             self.leave_quick_replies();
         }
         let mut ordered = actions.to_vec();
@@ -202,13 +202,13 @@ impl<'a> RuleReaction<'a> {
         for rule in rules {
             let source = ActionSource::Rule(rule.trigger);
             let has_effect = |action: &RuleAction| match action {
-                RuleAction::Notify => !self.conversation.is_closed(),
-                action if action.is_for_courier() => !self.has_closed(),
+                RuleAction::Notify => !self.conversation.is_resolved(),
+                action if action.is_for_courier() => !self.has_resolved(),
                 action => !self.events_for_action(source, action).is_empty(),
             };
             // A visitor who has left contact details was promised an answer.
             let ends_callback = rule.trigger == RuleTrigger::Late
-                && rule.actions.contains(&RuleAction::Close)
+                && rule.actions.contains(&RuleAction::Resolve)
                 && self.conversation.contact_status == ContactStatus::Provided;
             if !self.conversation.has_fired_late_rule(&rule.name)
                 && !ends_callback
@@ -237,8 +237,8 @@ impl<'a> RuleReaction<'a> {
     }
 
     /// Whether an earlier action has ended the conversation.
-    fn has_closed(&self) -> bool {
-        self.events.iter().any(|event| matches!(event.body, EventBody::Closed { .. }))
+    fn has_resolved(&self) -> bool {
+        self.events.iter().any(|event| matches!(event.body, EventBody::Resolved { .. }))
     }
 
     /// Whether an earlier action has asked a question. A second one would replace it unseen.
@@ -249,7 +249,9 @@ impl<'a> RuleReaction<'a> {
 
     fn events_for_action(&self, source: ActionSource<'_>, action: &RuleAction) -> Vec<EventBody> {
         let conversation = &*self.conversation;
-        if self.has_closed() || matches!(source, ActionSource::Alarm) && conversation.is_closed() {
+        if self.has_resolved()
+            || matches!(source, ActionSource::Alarm) && conversation.is_resolved()
+        {
             return vec![];
         }
         let is_automatic = !matches!(source, ActionSource::Macro(_));
@@ -284,14 +286,14 @@ impl<'a> RuleReaction<'a> {
                 named.and_then(|named| conversation.events_for_priority(named.minutes).ok()?.pop())
             }
             RuleAction::MoveToQueue(queue) => return conversation.events_for_move(queue, source),
-            RuleAction::Park(time) => {
-                return conversation.events_for_park_action(*time, source, self.now);
+            RuleAction::Snooze(time) => {
+                return conversation.events_for_snooze_action(*time, source, self.now);
             }
-            RuleAction::Close => {
-                return conversation.events_for_close(match source {
-                    ActionSource::Alarm => ClosedReason::VisitorLost,
-                    ActionSource::Macro(_) => ClosedReason::ByAgent,
-                    ActionSource::Rule(_) | ActionSource::Answer => ClosedReason::ByRule,
+            RuleAction::Resolve => {
+                return conversation.events_for_resolve(match source {
+                    ActionSource::Alarm => ResolvedReason::VisitorLost,
+                    ActionSource::Macro(_) => ResolvedReason::ByAgent,
+                    ActionSource::Rule(_) | ActionSource::Answer => ResolvedReason::ByRule,
                 });
             }
         };
@@ -315,7 +317,8 @@ impl Conversation {
     }
 
     fn event_for_ask(&self, question: &Question, source: ActionSource<'_>) -> EventBody {
-        // An earlier rule may have parked the conversation. Then there is no queue to hold it from.
+        // An earlier rule may have snoozed the conversation. Then there is no queue to hold it
+        // from.
         let begins_quick_replies = matches!(source, ActionSource::Rule(RuleTrigger::Started))
             && self.phase == ConversationPhase::Waiting
             && question.kind == QuestionKind::Choice;
@@ -360,24 +363,24 @@ impl Conversation {
             _ => self.extra_priority_minutes.saturating_add(minutes),
         };
         let extra_priority_minutes = raised_minutes.min(MAX_EXTRA_PRIORITY_MINUTES);
-        (extra_priority_minutes != self.extra_priority_minutes && !self.is_closed())
+        (extra_priority_minutes != self.extra_priority_minutes && !self.is_resolved())
             .then_some(EventBody::PriorityChanged { extra_priority_minutes })
     }
 
     /// Only an agent may decide that an unanswered message needs no answer, or that a conversation
-    /// stays parked without an end.
-    fn events_for_park_action(
+    /// stays snoozed without an end.
+    fn events_for_snooze_action(
         &self,
         time: Option<Millis>,
         source: ActionSource<'_>,
         now: Timestamp,
     ) -> Vec<EventBody> {
         match (time, source) {
-            (Some(time), _) => self.events_for_parking(WakesOn::Time, Some(now + time)),
-            (None, ActionSource::Macro(_)) => self.events_for_parking(WakesOn::Reply, None),
+            (Some(time), _) => self.events_for_snooze(WakesOn::Time, Some(now + time)),
+            (None, ActionSource::Macro(_)) => self.events_for_snooze(WakesOn::Reply, None),
             (None, _) if self.alarm_tracker.unanswered_since.is_some() => vec![],
             (None, _) => {
-                self.events_for_parking(WakesOn::Reply, Some(now + ABSENT_VISITOR_PARKING_TIME))
+                self.events_for_snooze(WakesOn::Reply, Some(now + ABSENT_VISITOR_SNOOZE_TIME))
             }
         }
     }
@@ -395,7 +398,7 @@ impl Conversation {
             }
             _ if *queue == self.queue => vec![],
             (
-                ConversationPhase::Parked(_),
+                ConversationPhase::Snoozed(_),
                 ActionSource::Macro(_) | ActionSource::Rule(RuleTrigger::Due),
             ) => vec![queued(QueuedReason::Rule)],
             (ConversationPhase::Waiting, ActionSource::Alarm) => vec![queued(QueuedReason::Alarm)],

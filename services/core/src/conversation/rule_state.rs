@@ -9,7 +9,7 @@ use super::state::Conversation;
 use super::unserved::ContactStatus;
 use crate::ids::{ClientMsgId, QuestionId, Seq};
 use crate::rules::{
-    AGREEING_CHOICE, ClosingSide, QuestionKind, Rule, RuleAction, RuleActionKind, RuleCause,
+    AGREEING_CHOICE, QuestionKind, ResolvingSide, Rule, RuleAction, RuleActionKind, RuleCause,
     RuleFacts, RuleTrigger,
 };
 use crate::time::Timestamp;
@@ -32,7 +32,7 @@ pub struct FiredRule {
     /// The argument of the action `webhook`.
     pub webhook: Option<Arc<str>>,
     /// Set for a delayed rule: the end of the conversation that it follows up.
-    pub closed_at: Option<Timestamp>,
+    pub resolved_at: Option<Timestamp>,
 }
 
 impl FiredRule {
@@ -51,7 +51,7 @@ impl FiredRule {
                 RuleAction::Webhook(name) => Some(name.clone()),
                 _ => None,
             }),
-            closed_at: None,
+            resolved_at: None,
         }
     }
 
@@ -83,8 +83,8 @@ pub(super) struct RuleState {
     open_question: Option<(Seq, AskedQuestion)>,
     /// Each fires once in a wait. Otherwise two rules could pass a conversation back and forth.
     fired_late_rules: Vec<Arc<str>>,
-    /// Set while the conversation is closed, if a person has ended it.
-    pub(super) closed_by: Option<ClosingSide>,
+    /// Set while the conversation is resolved, if a person has ended it.
+    pub(super) resolved_by: Option<ResolvingSide>,
     /// Each fires once in a conversation, even if it ends again.
     fired_delayed_rules: Vec<Arc<str>>,
     /// Questions whose last answer is the choice `yes`.
@@ -180,7 +180,7 @@ impl Conversation {
                     let state = self.rule_state.get_or_insert_default();
                     state.fired_late_rules.push(fired.rule.clone());
                 }
-                if fired.closed_at.is_some() {
+                if fired.resolved_at.is_some() {
                     let state = self.rule_state.get_or_insert_default();
                     state.fired_delayed_rules.push(fired.rule.clone());
                 }
@@ -197,7 +197,7 @@ impl Conversation {
                     state.fired_late_rules.clear();
                 }
             }
-            EventBody::Closed { .. }
+            EventBody::Resolved { .. }
             | EventBody::Reopened
             | EventBody::Queued { reason: QueuedReason::ContactProvided, .. }
             | EventBody::Erased { .. } => {
@@ -215,12 +215,16 @@ impl Conversation {
         let previous = self.rule_state.take().filter(|_| !is_erasure);
         let RuleState { fired_delayed_rules, agreed_questions, .. } =
             previous.map(|state| *state).unwrap_or_default();
-        let closed_by = match RuleCause::from_event(event) {
-            Some(RuleCause::Closed(side)) => Some(side),
+        let resolved_by = match RuleCause::from_event(event) {
+            Some(RuleCause::Resolved(side)) => Some(side),
             _ => None,
         };
-        let next =
-            RuleState { closed_by, fired_delayed_rules, agreed_questions, ..RuleState::default() };
+        let next = RuleState {
+            resolved_by,
+            fired_delayed_rules,
+            agreed_questions,
+            ..RuleState::default()
+        };
         (next != RuleState::default()).then(|| Box::new(next))
     }
 

@@ -2,16 +2,16 @@
 
 use super::alarm_tracker::AlarmTracker;
 use super::channels::ChannelState;
-use super::customer::Customer;
+use super::customer::SignedCustomer;
 use super::event::{
     Consent, ContactDetails, Event, EventBody, OfferOutcome, QueuedReason, ReleasedReason,
 };
 use super::guests::InvolvedStaff;
 use super::limits::{MAX_EXCLUDED_AGENTS, MAX_PREVIEW_BYTES, TRANSFER_RESERVATION_TIME};
-use super::parking::Parking;
 use super::recent_messages::RecentMessageIds;
 use super::rule_reaction::is_rule_message_id;
 use super::rule_state::RuleState;
+use super::snooze::Snooze;
 use super::ticket::TicketState;
 use super::unserved::{ContactStatus, QueueArrival};
 use crate::ids::{AgentId, ConversationId, OfferId, QueueId, Seq, SiteId, VisitorId};
@@ -44,8 +44,8 @@ pub enum ConversationPhase {
         since: Timestamp,
     },
     /// Open, but put aside. Lists of open conversations leave it out.
-    Parked(Box<Parking>),
-    Closed {
+    Snoozed(Box<Snooze>),
+    Resolved {
         at: Timestamp,
     },
 }
@@ -62,7 +62,7 @@ impl ConversationPhase {
         match self {
             Self::Offered(offer) => Some(&offer.agent),
             Self::Assigned { agent, .. } => Some(agent),
-            Self::Waiting | Self::Parked(_) | Self::Closed { .. } => None,
+            Self::Waiting | Self::Snoozed(_) | Self::Resolved { .. } => None,
         }
     }
 }
@@ -75,7 +75,7 @@ pub struct Conversation {
     pub(super) site: SiteId,
     pub(super) visitor: Participant,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) customer: Option<Arc<Customer>>,
+    pub(super) customer: Option<Arc<SignedCustomer>>,
     pub(super) attributes: BTreeMap<Arc<str>, Arc<str>>,
     pub(super) page: Arc<str>,
     pub(super) language: Arc<str>,
@@ -236,7 +236,7 @@ impl Conversation {
                 }
             }
             EventBody::Queued { queue, reason } => {
-                self.end_parking(event, *reason);
+                self.end_snooze(event, *reason);
                 self.queue = queue.clone();
                 self.phase = ConversationPhase::Waiting;
                 self.arrival = QueueArrival { at: event.at, reason: *reason };
@@ -286,14 +286,14 @@ impl Conversation {
                 self.excluded_agents.retain(|agent| Some(*agent) != to_agent.agent_id());
             }
             EventBody::TagsChanged { tags } => self.tags = tags.as_slice().into(),
-            EventBody::Closed { .. } => {
-                self.phase = ConversationPhase::Closed { at: event.at };
+            EventBody::Resolved { .. } => {
+                self.phase = ConversationPhase::Resolved { at: event.at };
                 self.transfer_skills = None;
             }
-            EventBody::Parked { owner, until, wakes_on } => {
-                let (owner, until, wakes_on) = (owner.clone(), *until, *wakes_on);
-                let parking = Parking { owner, since: event.at, until, wakes_on };
-                self.phase = ConversationPhase::Parked(Box::new(parking));
+            EventBody::Snoozed { assignee, until, wakes_on } => {
+                let (assignee, until, wakes_on) = (assignee.clone(), *until, *wakes_on);
+                let snooze = Snooze { assignee, since: event.at, until, wakes_on };
+                self.phase = ConversationPhase::Snoozed(Box::new(snooze));
             }
             EventBody::Reopened => {
                 // The next episode gets its own rating, even if it is the same.

@@ -1,7 +1,7 @@
 //! The summary of a conversation for lists, queues and offers.
 
 use super::alarm_tracker::AlarmTracker;
-use super::customer::Customer;
+use super::customer::SignedCustomer;
 use super::event::Consent;
 use super::guests::AttentionRequest;
 use super::state::{Conversation, ConversationPhase};
@@ -66,7 +66,7 @@ pub struct ConversationSummary {
     pub attributes: BTreeMap<Arc<str>, Arc<str>>,
     /// The signed-in customer. Left out together with `attributes`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub customer: Option<Arc<Customer>>,
+    pub customer: Option<Arc<SignedCustomer>>,
     /// BCP 47 tag or empty.
     pub language: Arc<str>,
     /// How the visitor came, if known.

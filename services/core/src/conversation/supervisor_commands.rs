@@ -17,7 +17,7 @@ impl Conversation {
         id: &ClientMsgId,
         text: &Arc<str>,
     ) -> Result<Vec<EventBody>, CommandError> {
-        self.check_not_closed()?;
+        self.check_not_resolved()?;
         check_message_content(text, &[])?;
         Ok(vec![EventBody::Whisper { client_msg_id: id.clone(), text: text.clone() }])
     }
@@ -26,7 +26,7 @@ impl Conversation {
         &self,
         supervisor: &Participant,
     ) -> Result<Vec<EventBody>, CommandError> {
-        self.check_not_closed()?;
+        self.check_not_resolved()?;
         if supervisor.agent_id().is_none() {
             return Err(CommandError::Invalid("only a supervisor can take over"));
         }
@@ -45,8 +45,8 @@ impl Conversation {
                 vec![offer_ended_event(offer, OfferOutcome::Withdrawn, "")]
             }
             ConversationPhase::Waiting
-            | ConversationPhase::Parked(_)
-            | ConversationPhase::Closed { .. } => vec![],
+            | ConversationPhase::Snoozed(_)
+            | ConversationPhase::Resolved { .. } => vec![],
         };
         bodies.extend(self.events_for_assignment(supervisor));
         Ok(bodies)
@@ -57,7 +57,7 @@ impl Conversation {
         &self,
         from: Option<AgentId>,
     ) -> Result<Vec<EventBody>, CommandError> {
-        self.check_not_closed()?;
+        self.check_not_resolved()?;
         let ConversationPhase::Assigned { agent, .. } = &self.phase else { return Ok(vec![]) };
         if from.is_some_and(|from| agent.agent_id() != Some(from)) {
             return Ok(vec![]);
@@ -76,7 +76,7 @@ impl Conversation {
         &self,
         extra_priority_minutes: i32,
     ) -> Result<Vec<EventBody>, CommandError> {
-        self.check_not_closed()?;
+        self.check_not_resolved()?;
         if !(-MAX_EXTRA_PRIORITY_MINUTES..=MAX_EXTRA_PRIORITY_MINUTES)
             .contains(&extra_priority_minutes)
         {

@@ -19,11 +19,11 @@ impl Conversation {
             ConversationPhase::Assigned { agent, .. } => agent,
             // This repeats a transfer that was already carried out.
             ConversationPhase::Waiting | ConversationPhase::Offered(_) => return Ok(vec![]),
-            ConversationPhase::Parked(_) => {
-                return Err(CommandError::InvalidState("the conversation is parked"));
+            ConversationPhase::Snoozed(_) => {
+                return Err(CommandError::InvalidState("the conversation is snoozed"));
             }
-            ConversationPhase::Closed { .. } => {
-                return Err(CommandError::InvalidState("the conversation is closed"));
+            ConversationPhase::Resolved { .. } => {
+                return Err(CommandError::InvalidState("the conversation is resolved"));
             }
         };
         if note.len() > MAX_TRANSFER_NOTE_BYTES {

@@ -2,7 +2,9 @@
 //! visitors. It never ends a conversation that an agent has or is offered.
 
 use super::command::{CommandError, UnservedAction};
-use super::event::{ClosedReason, ContactDetails, Event, EventBody, QueuedReason, UnservedReason};
+use super::event::{
+    ContactDetails, Event, EventBody, QueuedReason, ResolvedReason, UnservedReason,
+};
 use super::input_checks::check_contact_details;
 use super::state::{Conversation, ConversationPhase};
 use crate::ids::QueueId;
@@ -41,8 +43,8 @@ impl Conversation {
             ConversationPhase::Waiting => true,
             ConversationPhase::Offered(_) => *action == UnservedAction::OfferCallback,
             ConversationPhase::Assigned { .. }
-            | ConversationPhase::Parked(_)
-            | ConversationPhase::Closed { .. } => false,
+            | ConversationPhase::Snoozed(_)
+            | ConversationPhase::Resolved { .. } => false,
         };
         if !allows_action || self.queue != *queue {
             return vec![];
@@ -55,10 +57,10 @@ impl Conversation {
                     reason: QueuedReason::Unserved(reason),
                 }]
             }
-            UnservedAction::CloseWithForm => {
+            UnservedAction::ResolveWithForm => {
                 vec![
                     contact_requested,
-                    EventBody::Closed { reason: ClosedReason::Unserved(reason) },
+                    EventBody::Resolved { reason: ResolvedReason::Unserved(reason) },
                 ]
             }
             UnservedAction::OfferCallback if self.contact_status == ContactStatus::NotRequested => {
@@ -72,16 +74,16 @@ impl Conversation {
         &self,
         contact: &ContactDetails,
     ) -> Result<Vec<EventBody>, CommandError> {
-        let ended_unserved = self.is_closed() && self.contact_status == ContactStatus::Requested;
+        let ended_unserved = self.is_resolved() && self.contact_status == ContactStatus::Requested;
         if self.contact_details.as_deref() == Some(contact) && !ended_unserved {
             return Ok(vec![]);
         }
         match self.phase {
             ConversationPhase::Waiting
             | ConversationPhase::Offered(_)
-            | ConversationPhase::Parked(_) => {}
-            ConversationPhase::Closed { .. } if ended_unserved => {}
-            ConversationPhase::Assigned { .. } | ConversationPhase::Closed { .. } => {
+            | ConversationPhase::Snoozed(_) => {}
+            ConversationPhase::Resolved { .. } if ended_unserved => {}
+            ConversationPhase::Assigned { .. } | ConversationPhase::Resolved { .. } => {
                 return Err(CommandError::InvalidState(
                     "contact details are accepted only while the conversation waits",
                 ));

@@ -117,6 +117,14 @@ pub enum ApiKeyScope {
     Configure,
     /// Only hands over incoming mail.
     Mail,
+    ConversationsRead,
+    ConversationsWrite,
+    CustomersRead,
+    CustomersWrite,
+    Reports,
+    Agents,
+    Privacy,
+    Import,
 }
 
 impl ApiKeyScope {
@@ -126,6 +134,14 @@ impl ApiKeyScope {
             Self::Send => "send",
             Self::Configure => "configure",
             Self::Mail => "mail",
+            Self::ConversationsRead => "conversations_read",
+            Self::ConversationsWrite => "conversations_write",
+            Self::CustomersRead => "customers_read",
+            Self::CustomersWrite => "customers_write",
+            Self::Reports => "reports",
+            Self::Agents => "agents",
+            Self::Privacy => "privacy",
+            Self::Import => "import",
         }
     }
 }

@@ -11,9 +11,9 @@ use std::collections::{BTreeSet, HashMap};
 const RETRY_DELAY: Millis = Millis::from_secs(5);
 /// How long Frontdesk tries to raise the alarm for an abandoned conversation.
 pub const ABANDONED_ALARM_RETRY_TIME: Millis = Millis::from_mins(10);
-/// A parked conversation is scheduled only this long before its next timer. Until then it takes no
+/// A snoozed conversation is scheduled only this long before its next timer. Until then it takes no
 /// memory, and the journal remembers the timer.
-pub const PARKED_TIMER_HORIZON: Millis = Millis::from_secs(60);
+pub const SNOOZED_TIMER_HORIZON: Millis = Millis::from_secs(60);
 
 #[derive(Debug, Clone)]
 struct ScheduledConversation {
@@ -137,8 +137,9 @@ impl AlarmSchedule {
                 due_actions.push((conversation, due));
             }
             let abandoned = scheduled.observed.alarm_inputs.alarm_tracker.abandoned_at;
-            let is_closed = scheduled.observed.alarm_inputs.phase == ConversationPhaseKind::Closed;
-            if is_closed
+            let is_resolved =
+                scheduled.observed.alarm_inputs.phase == ConversationPhaseKind::Resolved;
+            if is_resolved
                 && (next.is_none()
                     || abandoned.is_none_or(|at| now >= at + ABANDONED_ALARM_RETRY_TIME))
             {
@@ -164,12 +165,12 @@ impl AlarmSchedule {
     }
 }
 
-/// Whether no alarm can become due any more, or no timer of a parked conversation ends soon.
+/// Whether no alarm can become due any more, or no timer of a snoozed conversation ends soon.
 fn can_raise_no_alarm(summary: &ConversationSummary, now: Timestamp) -> bool {
-    if summary.phase.parking().is_some() {
-        return summary.next_timer_at().is_none_or(|at| at > now + PARKED_TIMER_HORIZON);
+    if summary.phase.snooze().is_some() {
+        return summary.next_timer_at().is_none_or(|at| at > now + SNOOZED_TIMER_HORIZON);
     }
     let alarm_inputs = AlarmInputs::inputs_from_summary(summary);
-    alarm_inputs.phase == ConversationPhaseKind::Closed
+    alarm_inputs.phase == ConversationPhaseKind::Resolved
         && alarm_inputs.alarm_tracker.abandoned_at.is_none()
 }

@@ -42,7 +42,7 @@ impl AlarmRule {
     /// The alarm of a queue that has none for lost visitors.
     pub(crate) fn for_lost_visitors() -> Self {
         let message = visitor_lost_text().map(RuleAction::Message);
-        let actions = message.into_iter().chain([RuleAction::Close]).collect();
+        let actions = message.into_iter().chain([RuleAction::Resolve]).collect();
         Self { kind: AlarmKind::VisitorLost, after: Some(Millis::from_mins(5)), actions }
     }
 
@@ -133,8 +133,8 @@ pub enum DueAction {
     EndQuickReplies,
     /// Wake the conversation, or record that it has missed a target.
     CheckTimers,
-    /// Park a conversation whose visitor has left and gets this answer later.
-    ParkForAbsentVisitor {
+    /// Snooze a conversation whose visitor has left and gets this answer later.
+    SnoozeForAbsentVisitor {
         answered_at: Timestamp,
     },
     /// Ask the owner of the conversation for its current state.
@@ -216,12 +216,12 @@ impl ObservedConversation {
     ) {
         let kind = AlarmKind::VisitorLost;
         let lost_rules = || settings.rules.iter().filter(|rule| rule.kind == kind);
-        if lost_rules().any(|rule| rule.actions.contains(&RuleAction::Close)) {
+        if lost_rules().any(|rule| rule.actions.contains(&RuleAction::Resolve)) {
             return;
         }
         let last_alarm = lost_rules().filter_map(|rule| rule.after).max().unwrap_or(Millis::ZERO);
         let after = Millis::new(last_alarm.get() + LOST_IN_QUICK_REPLIES_DELAY.get());
-        let rule = AlarmRule { kind, after: Some(after), actions: vec![RuleAction::Close] };
+        let rule = AlarmRule { kind, after: Some(after), actions: vec![RuleAction::Resolve] };
         self.assess_lost_visitor_alarm(&rule, after, settings, now, assessment);
     }
 
@@ -301,15 +301,16 @@ impl ObservedConversation {
         assessment: &mut AlarmAssessment,
     ) {
         let inputs = &self.alarm_inputs;
-        if matches!(inputs.phase, ConversationPhaseKind::Parked | ConversationPhaseKind::Closed) {
+        if matches!(inputs.phase, ConversationPhaseKind::Snoozed | ConversationPhaseKind::Resolved)
+        {
             return;
         }
         // A chat in the quick replies has no question that a mail could answer.
         let gets_mail = settings.sends_mail
             && inputs.has_mail_address
             && inputs.alarm_tracker.quick_replies != Some(QuickReplyHold::UntilVisitorActs);
-        if rule.actions.contains(&RuleAction::Close) && (inputs.outlasts_visitor() || gets_mail) {
-            return self.assess_parking_for_absent_visitor(after, now, assessment);
+        if rule.actions.contains(&RuleAction::Resolve) && (inputs.outlasts_visitor() || gets_mail) {
+            return self.assess_snooze_for_absent_visitor(after, now, assessment);
         }
         let since = inputs.alarm_cause_since(rule.kind);
         let is_raised = since.is_some_and(|since| inputs.was_alarm_raised(rule.kind, after, since));
@@ -329,8 +330,8 @@ impl ObservedConversation {
     }
 
     /// Replaces the end of a chat whose visitor is lost. It keeps its place or its agent until the
-    /// agent has answered, and is parked when nothing has happened for `after` since.
-    fn assess_parking_for_absent_visitor(
+    /// agent has answered, and is snoozed when nothing has happened for `after` since.
+    fn assess_snooze_for_absent_visitor(
         &self,
         after: Millis,
         now: Timestamp,
@@ -346,7 +347,7 @@ impl ObservedConversation {
         match cause {
             _ if now < due_at => assessment.check_again_at(due_at),
             Some((answered_at, _)) if self.connection_checked_at.is_some_and(|at| at >= due_at) => {
-                assessment.due_actions.push(DueAction::ParkForAbsentVisitor { answered_at });
+                assessment.due_actions.push(DueAction::SnoozeForAbsentVisitor { answered_at });
             }
             _ => assessment.add_owner_question(),
         }

@@ -48,7 +48,7 @@ fn assess_at(
         DueAction::EndQuickReplies => "end quick replies".to_owned(),
         DueAction::AskOwner => "ask owner".to_owned(),
         DueAction::CheckTimers => "check timers".to_owned(),
-        DueAction::ParkForAbsentVisitor { .. } => "park".to_owned(),
+        DueAction::SnoozeForAbsentVisitor { .. } => "snooze".to_owned(),
     };
     (due_actions.into_iter().map(name).collect(), next_check_at.map(|at| at.as_millis() / 1_000))
 }
@@ -191,7 +191,7 @@ fn visitor_connection_is_checked_only_when_due() {
     );
     set_connection(&mut observed, Some(VisitorConnection::Disconnected { since: at(200) }), 261);
     assert_eq!(assess_rules(&observed, &rules, 261), single_action("visitor_lost since 200"));
-    rules[0].actions = vec![RuleAction::Close];
+    rules[0].actions = vec![RuleAction::Resolve];
     observed.alarm_inputs.contact_status = crate::conversation::ContactStatus::Requested;
     assert_ne!(assess_rules(&observed, &rules, 999), no_action(None));
     observed.alarm_inputs.contact_status = crate::conversation::ContactStatus::Provided;
@@ -255,7 +255,8 @@ fn failed_action_is_checked_and_retried() {
 fn abandoned_conversation_is_scheduled_for_a_while() {
     let rules = [alarm_rule(AlarmKind::Abandoned, 0)];
     let mut schedule = AlarmSchedule::default();
-    let mut summary = build_summary(1, 2, "sales", 100, ConversationPhase::Closed { at: at(200) });
+    let mut summary =
+        build_summary(1, 2, "sales", 100, ConversationPhase::Resolved { at: at(200) });
     summary.alarm_tracker.abandoned_at = Some(at(200));
     schedule.apply_summary(&summary, at(200));
     assert!(raises_alarm(&take_due_actions(&mut schedule, &rules, 200)));

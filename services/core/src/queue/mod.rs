@@ -26,7 +26,7 @@ mod wait_estimate;
 mod waiting_conversation;
 mod waiting_queue;
 
-pub use alarm_schedule::{ABANDONED_ALARM_RETRY_TIME, AlarmSchedule, PARKED_TIMER_HORIZON};
+pub use alarm_schedule::{ABANDONED_ALARM_RETRY_TIME, AlarmSchedule, SNOOZED_TIMER_HORIZON};
 pub use alarms::{AlarmAssessment, AlarmRule, DueAction, ObservedConversation, QueueAlarmSettings};
 pub use queue_limits::{QueueLimits, UnservedConversations, UnservedPolicy};
 pub use shared_capacity::{OnlineAgentCounts, SharedCapacity};

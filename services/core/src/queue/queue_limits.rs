@@ -126,7 +126,7 @@ impl QueueLimits {
         };
         let concerns_arrival = reason != UnservedReason::WaitedTooLong;
         let was_transferred = entry.arrival.reason == QueuedReason::Transferred;
-        let was_parked = matches!(entry.arrival.reason, QueuedReason::Woken(_));
+        let was_snoozed = matches!(entry.arrival.reason, QueuedReason::Woken(_));
         match self.policy_for_reason(reason) {
             UnservedPolicy::Wait => None,
             _ if entry.contact_status == ContactStatus::Provided => None,
@@ -135,9 +135,9 @@ impl QueueLimits {
             {
                 Some(UnservedAction::MoveToQueue(queue.clone()))
             }
-            UnservedPolicy::Form if was_parked => None,
+            UnservedPolicy::Form if was_snoozed => None,
             UnservedPolicy::Form if !concerns_arrival || is_new_arrival => {
-                Some(UnservedAction::CloseWithForm)
+                Some(UnservedAction::ResolveWithForm)
             }
             UnservedPolicy::Callback if entry.contact_status == ContactStatus::NotRequested => {
                 Some(UnservedAction::OfferCallback)

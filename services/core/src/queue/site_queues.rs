@@ -8,7 +8,8 @@ use crate::ids::{ConversationId, QueueId, Seq};
 use crate::time::{Millis, Timestamp};
 use std::collections::{HashMap, VecDeque};
 
-/// Closed conversations that are remembered, so that a late summary does not add them again. 10,000
+/// Resolved conversations that are remembered, so that a late summary does not add them again.
+/// 10,000
 /// × about 100 bytes are 1 MB. The oldest is forgotten first. If its summary arrives even later,
 /// the reconciler of the role `queueing` removes the conversation again.
 pub const MAX_TOMBSTONES: usize = 10_000;
@@ -68,8 +69,8 @@ enum KnownPhase {
         queue: QueueId,
         since: Timestamp,
     },
-    /// Also parked: the queues need nothing but the version of such a conversation.
-    Closed,
+    /// Also snoozed: the queues need nothing but the version of such a conversation.
+    Resolved,
 }
 
 #[derive(Debug, Clone)]
@@ -86,8 +87,8 @@ struct KnownConversation {
 pub struct SiteQueues {
     queues: HashMap<QueueId, WaitingQueue>,
     conversations: HashMap<ConversationId, KnownConversation>,
-    /// Closed conversations in the order in which they became known. One that was reopened and
-    /// closed again is listed twice; the older entry is ignored.
+    /// Resolved conversations in the order in which they became known. One that was reopened and
+    /// resolved again is listed twice; the older entry is ignored.
     tombstones: VecDeque<(ConversationId, Seq)>,
 }
 
@@ -156,20 +157,20 @@ impl SiteQueues {
             ConversationPhase::Assigned { since, .. } => {
                 (KnownPhase::Assigned { queue: queue.clone(), since: *since }, None)
             }
-            ConversationPhase::Parked(_) | ConversationPhase::Closed { .. } => {
-                (KnownPhase::Closed, None)
+            ConversationPhase::Snoozed(_) | ConversationPhase::Resolved { .. } => {
+                (KnownPhase::Resolved, None)
             }
         };
         if matches!(phase, KnownPhase::Assigned { .. }) {
             self.queues.entry(queue.clone()).or_default().assigned_count += 1;
         }
-        let is_closed = phase == KnownPhase::Closed;
+        let is_resolved = phase == KnownPhase::Resolved;
         self.conversations.insert(
             summary.id,
             KnownConversation { version: summary.head_seq, phase, differs_from_journal: false },
         );
-        if is_closed {
-            self.add_closed_tombstone(summary.id, summary.head_seq);
+        if is_resolved {
+            self.add_resolved_tombstone(summary.id, summary.head_seq);
         }
         let queued = QueuedConversation { entry, offer_state: offer_state? };
         let waiting_queue = self.queues.entry(queue.clone()).or_default();
@@ -182,7 +183,7 @@ impl SiteQueues {
     }
 
     /// Removes a conversation from the count of assigned ones if its assignment has ended or
-    /// changed. If the conversation was closed or parked, its handling time is recorded.
+    /// changed. If the conversation was resolved or snoozed, its handling time is recorded.
     fn finish_assignment(
         &mut self,
         previous_phase: Option<&KnownPhase>,
@@ -192,14 +193,14 @@ impl SiteQueues {
         let waiting_queue = self.queues.entry(queue.clone()).or_default();
         waiting_queue.assigned_count = waiting_queue.assigned_count.saturating_sub(1);
         let at = match &summary.phase {
-            ConversationPhase::Closed { at } => *at,
-            ConversationPhase::Parked(parking) => parking.since,
+            ConversationPhase::Resolved { at } => *at,
+            ConversationPhase::Snoozed(snooze) => snooze.since,
             _ => return,
         };
         waiting_queue.handling_times.add_chat(at, at.since(*since));
     }
 
-    fn add_closed_tombstone(&mut self, conversation: ConversationId, version: Seq) {
+    fn add_resolved_tombstone(&mut self, conversation: ConversationId, version: Seq) {
         self.tombstones.push_back((conversation, version));
         if self.tombstones.len() <= MAX_TOMBSTONES {
             return;
@@ -207,10 +208,10 @@ impl SiteQueues {
         let Some((oldest, version)) = self.tombstones.pop_front() else {
             return;
         };
-        let is_still_closed = |existing: &KnownConversation| {
-            existing.version == version && existing.phase == KnownPhase::Closed
+        let is_still_resolved = |existing: &KnownConversation| {
+            existing.version == version && existing.phase == KnownPhase::Resolved
         };
-        if self.conversations.get(&oldest).is_some_and(is_still_closed) {
+        if self.conversations.get(&oldest).is_some_and(is_still_resolved) {
             self.conversations.remove(&oldest);
         }
     }
@@ -234,7 +235,7 @@ impl SiteQueues {
                 waiting_queue.assigned_count = waiting_queue.assigned_count.saturating_sub(1);
                 None
             }
-            KnownPhase::InQuickReplies | KnownPhase::Closed => None,
+            KnownPhase::InQuickReplies | KnownPhase::Resolved => None,
         }
     }
 
@@ -304,7 +305,9 @@ impl SiteQueues {
             }
             (KnownPhase::Waiting { .. }, ConversationPhase::Offered(_)) => is_offered,
             (KnownPhase::Assigned { .. }, ConversationPhase::Assigned { .. }) => true,
-            (KnownPhase::Closed, ConversationPhase::Parked(_)) => known.version == listed.head_seq,
+            (KnownPhase::Resolved, ConversationPhase::Snoozed(_)) => {
+                known.version == listed.head_seq
+            }
             _ => false,
         };
         let differs = !agrees && known.version >= listed.head_seq;
@@ -382,7 +385,7 @@ impl SiteQueues {
     pub fn order_key_of(&self, conversation: ConversationId) -> Option<OrderKey> {
         match &self.conversations.get(&conversation)?.phase {
             KnownPhase::Waiting { key, .. } => Some(*key),
-            KnownPhase::Assigned { .. } | KnownPhase::InQuickReplies | KnownPhase::Closed => None,
+            KnownPhase::Assigned { .. } | KnownPhase::InQuickReplies | KnownPhase::Resolved => None,
         }
     }
 
@@ -424,10 +427,10 @@ impl SiteQueues {
     }
 
     /// Conversations that are open as far as is known, each with `seq` of its last known event.
-    pub fn unclosed_conversations(&self) -> impl Iterator<Item = (ConversationId, Seq)> {
+    pub fn unresolved_conversations(&self) -> impl Iterator<Item = (ConversationId, Seq)> {
         self.conversations
             .iter()
-            .filter(|(_, existing)| existing.phase != KnownPhase::Closed)
+            .filter(|(_, existing)| existing.phase != KnownPhase::Resolved)
             .map(|(conversation, existing)| (*conversation, existing.version))
     }
 }

@@ -160,8 +160,13 @@ fn supervisor_priority_reorders_the_queue() {
 
 #[test]
 fn older_summary_never_replaces_newer() {
-    let mut site_queues =
-        queues_with(&[build_summary(1, 5, "sales", 10, ConversationPhase::Closed { at: at(50) })]);
+    let mut site_queues = queues_with(&[build_summary(
+        1,
+        5,
+        "sales",
+        10,
+        ConversationPhase::Resolved { at: at(50) },
+    )]);
     let late = site_queues
         .apply_summary(&build_summary(1, 4, "sales", 10, ConversationPhase::Waiting), NO_PRIORITY);
     assert_eq!(late, SiteQueuesChange::default());
@@ -205,7 +210,7 @@ fn estimate_uses_measured_handling_times() {
     assert_eq!(served, Some((sales.clone(), Millis::from_secs(30))));
     assert_eq!(site_queues.estimate_wait(&sales, 1.0, two, at(130)), None);
     site_queues.apply_summary(
-        &build_summary(1, 3, "sales", 0, ConversationPhase::Closed { at: at(130) }),
+        &build_summary(1, 3, "sales", 0, ConversationPhase::Resolved { at: at(130) }),
         NO_PRIORITY,
     );
     let mean =
@@ -276,10 +281,10 @@ fn vanished_conversation_is_removed_unless_summary_is_newer() {
 #[test]
 fn tombstones_are_limited() {
     let mut site_queues = SiteQueues::default();
-    let closed =
-        |id: u128| build_summary(id, 2, "sales", 10, ConversationPhase::Closed { at: at(20) });
+    let resolved =
+        |id: u128| build_summary(id, 2, "sales", 10, ConversationPhase::Resolved { at: at(20) });
     for id in 1..=MAX_TOMBSTONES as u128 + 1 {
-        site_queues.apply_summary(&closed(id), NO_PRIORITY);
+        site_queues.apply_summary(&resolved(id), NO_PRIORITY);
     }
     assert_eq!(
         site_queues.apply_summary(&waiting(2, 10), NO_PRIORITY),
@@ -296,7 +301,7 @@ fn any_phase() -> impl Strategy<Value = ConversationPhase> {
         3 => Just(ConversationPhase::Waiting),
         2 => Just(offered()),
         2 => (0..50u64).prop_map(assigned),
-        1 => (50..90u64).prop_map(|s| ConversationPhase::Closed { at: at(s) }),
+        1 => (50..90u64).prop_map(|s| ConversationPhase::Resolved { at: at(s) }),
     ]
 }
 

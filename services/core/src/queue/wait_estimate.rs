@@ -19,7 +19,7 @@ const Z_90: f64 = 1.281_55;
 const HOUR_MS: u64 = 3_600_000;
 const HOURS_PER_WEEK: u64 = 7 * 24;
 
-/// Mean time from assignment to close. The latest chats count most.
+/// Mean time from assignment to resolve. The latest chats count most.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct HandlingTimes {
     overall: RunningMean,

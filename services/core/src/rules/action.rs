@@ -1,9 +1,9 @@
 //! The actions that rules, alarms and answers to questions share.
 
 use super::Invitation;
-use crate::conversation::{LocalizedText, MAX_PARKING_TIME, MAX_TAG_BYTES};
+use crate::conversation::{LocalizedText, MAX_SNOOZE_TIME, MAX_TAG_BYTES};
 use crate::ids::{PriorityId, QuestionId, QueueId};
-use crate::site::schema::{DurationText, Format, MaxBytes, MinutesText, ParkingText};
+use crate::site::schema::{DurationText, Format, MaxBytes, MinutesText, SnoozeText};
 use crate::time::Millis;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -24,7 +24,7 @@ pub enum RuleAction {
     /// Sends the visitor a text, by language. `{name}` stands for the visitor's name.
     Message(LocalizedText),
     /// Ends the conversation.
-    Close,
+    Resolve,
     /// Asks the question with this name.
     Ask(QuestionId),
     /// Adds a tag.
@@ -37,10 +37,10 @@ pub enum RuleAction {
     Transcript,
     /// Delivers the event `rule_fired` to the webhook with this name.
     Webhook(Arc<str>),
-    /// Parks the conversation for this time, or with `reply` until the visitor answers.
-    Park(
-        #[serde(with = "ParkingText")]
-        #[schemars(extend("x-range" = ["1s", DurationText::print(MAX_PARKING_TIME)]))]
+    /// Snoozes the conversation for this time, or with `reply` until the visitor answers.
+    Snooze(
+        #[serde(with = "SnoozeText")]
+        #[schemars(extend("x-range" = ["1s", DurationText::print(MAX_SNOOZE_TIME)]))]
         Option<Millis>,
     ),
 }
@@ -97,7 +97,7 @@ pub enum RuleActionKind {
     MoveToQueue,
     Notify,
     Message,
-    Close,
+    Resolve,
     Ask,
     Tag,
     /// The widget has shown an invitation.
@@ -105,7 +105,7 @@ pub enum RuleActionKind {
     Mail,
     Transcript,
     Webhook,
-    Park,
+    Snooze,
 }
 
 impl RuleActionKind {
@@ -124,14 +124,14 @@ impl RuleAction {
             Self::MoveToQueue(_) => RuleActionKind::MoveToQueue,
             Self::Notify => RuleActionKind::Notify,
             Self::Message(_) => RuleActionKind::Message,
-            Self::Close => RuleActionKind::Close,
+            Self::Resolve => RuleActionKind::Resolve,
             Self::Ask(_) => RuleActionKind::Ask,
             Self::Tag(_) => RuleActionKind::Tag,
             Self::Invite(_) => RuleActionKind::Invite,
             Self::Mail(_) => RuleActionKind::Mail,
             Self::Transcript => RuleActionKind::Transcript,
             Self::Webhook(_) => RuleActionKind::Webhook,
-            Self::Park(_) => RuleActionKind::Park,
+            Self::Snooze(_) => RuleActionKind::Snooze,
         }
     }
 

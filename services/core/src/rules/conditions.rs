@@ -1,7 +1,7 @@
 //! The causes to which rules react, and the conditions under which they fire.
 
 use super::{MAX_RULES_PER_CAUSE, Rule, RuleTrigger};
-use crate::conversation::{AlarmKind, ClosedReason, Event, EventBody, GivenAnswer, QuestionPart};
+use crate::conversation::{AlarmKind, Event, EventBody, GivenAnswer, QuestionPart, ResolvedReason};
 use crate::ids::{CalendarId, QuestionId, QueueId};
 use crate::principal::ParticipantKind;
 use crate::queue::routes::{RouteConditions, VisitContext, WordIndex, alternatives};
@@ -46,7 +46,7 @@ pub struct RuleConditions {
     /// The answer to a question for stars or a score.
     pub score: Option<NumberRange>,
     /// The person who has ended the conversation.
-    pub by: Option<ClosingSide>,
+    pub by: Option<ResolvingSide>,
     /// The visitor's rating, from 1 to 5.
     pub rating: Option<NumberRange>,
     /// Whether the visitor has rated the conversation since it was last opened.
@@ -96,7 +96,7 @@ impl NumberRange {
 /// The person who has ended a conversation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-pub enum ClosingSide {
+pub enum ResolvingSide {
     Agent,
     Visitor,
 }
@@ -109,8 +109,8 @@ pub(crate) enum RuleCause<'e> {
     Answered(&'e GivenAnswer),
     Overdue { kind: AlarmKind, after: Millis },
     Due(Target),
-    Closed(ClosingSide),
-    DelayEnded { side: ClosingSide, chat_count: u32 },
+    Resolved(ResolvingSide),
+    DelayEnded { side: ResolvingSide, chat_count: u32 },
     Rated,
 }
 
@@ -124,9 +124,9 @@ impl<'e> RuleCause<'e> {
                 Some(QuestionPart::Answer(answer)) => Some(Self::Answered(answer)),
                 Some(QuestionPart::Ask(_)) | None => Some(Self::Message(text)),
             },
-            (EventBody::Closed { .. }, Visitor) => Some(Self::Closed(ClosingSide::Visitor)),
-            (EventBody::Closed { reason: ClosedReason::ByAgent }, Agent | Supervisor) => {
-                Some(Self::Closed(ClosingSide::Agent))
+            (EventBody::Resolved { .. }, Visitor) => Some(Self::Resolved(ResolvingSide::Visitor)),
+            (EventBody::Resolved { reason: ResolvedReason::ByAgent }, Agent | Supervisor) => {
+                Some(Self::Resolved(ResolvingSide::Agent))
             }
             (EventBody::Rated { .. }, Visitor) => Some(Self::Rated),
             (EventBody::TargetMissed { target }, _) => Some(Self::Due(*target)),
@@ -152,10 +152,10 @@ impl<'e> RuleCause<'e> {
                 let causing_alarm = rule.causing_alarm();
                 causing_alarm == Some((kind, None)) || causing_alarm == Some((kind, Some(after)))
             }
-            (Self::Closed(side), RuleTrigger::Closed) => {
+            (Self::Resolved(side), RuleTrigger::Resolved) => {
                 rule.after.is_none() && when.by.is_none_or(|by| by == side)
             }
-            (Self::DelayEnded { side, chat_count }, RuleTrigger::Closed) => {
+            (Self::DelayEnded { side, chat_count }, RuleTrigger::Resolved) => {
                 when.by.is_none_or(|by| by == side)
                     && when.chats.is_none_or(|range| range.contains(chat_count))
             }

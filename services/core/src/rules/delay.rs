@@ -1,5 +1,5 @@
-//! Delayed rules: `on: closed` with `after`. Decides when such a rule is due. It must never be due
-//! for a conversation that ended before the rule came into force, or long after its time.
+//! Delayed rules: `on: resolved` with `after`. Decides when such a rule is due. It must never be
+//! due for a conversation that ended before the rule came into force, or long after its time.
 
 use super::{Rule, RuleTrigger, SiteRules};
 use crate::conversation::ConversationSummary;
@@ -24,16 +24,16 @@ pub enum DelayState {
 
 impl Rule {
     /// `after`, if this is a delayed rule.
-    pub fn delay_after_close(&self) -> Option<Millis> {
-        self.after.filter(|_| self.trigger == RuleTrigger::Closed)
+    pub fn delay_after_resolve(&self) -> Option<Millis> {
+        self.after.filter(|_| self.trigger == RuleTrigger::Resolved)
     }
 
-    pub fn delay_state(&self, closed_at: Timestamp, now: Timestamp) -> DelayState {
-        let applies = !self.disabled && closed_at >= self.in_force_since;
-        let Some(delay) = self.delay_after_close().filter(|_| applies) else {
+    pub fn delay_state(&self, resolved_at: Timestamp, now: Timestamp) -> DelayState {
+        let applies = !self.disabled && resolved_at >= self.in_force_since;
+        let Some(delay) = self.delay_after_resolve().filter(|_| applies) else {
             return DelayState::Never;
         };
-        let due_at = closed_at + delay;
+        let due_at = resolved_at + delay;
         if now < due_at {
             DelayState::Waiting(due_at)
         } else if now.since(due_at) <= delay.clamp(MIN_LATENESS, MAX_LATENESS) {
@@ -46,13 +46,13 @@ impl Rule {
 
 impl SiteRules {
     pub fn delayed_rules(&self) -> impl Iterator<Item = &Rule> {
-        self.enabled_rules().filter(|rule| rule.delay_after_close().is_some())
+        self.enabled_rules().filter(|rule| rule.delay_after_resolve().is_some())
     }
 
     /// Sets `in_force_since` of the delayed rules that replace `previous`. A rule with a shorter
     /// delay counts as new, because it would be overdue for many conversations at once.
     pub fn set_in_force_times(&mut self, previous: &Self, now: Timestamp) {
-        for rule in self.rules.iter_mut().filter(|rule| rule.delay_after_close().is_some()) {
+        for rule in self.rules.iter_mut().filter(|rule| rule.delay_after_resolve().is_some()) {
             let mut earlier_rules = previous.delayed_rules();
             let earlier = earlier_rules.find(|e| e.name == rule.name && e.after <= rule.after);
             rule.in_force_since = earlier.map_or(now, |earlier| earlier.in_force_since);

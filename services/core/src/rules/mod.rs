@@ -15,7 +15,7 @@ mod replay;
 mod texts;
 
 pub use action::{PriorityChange, RuleAction, RuleActionKind};
-pub use conditions::{ClosingSide, NumberRange, RuleConditions};
+pub use conditions::{NumberRange, ResolvingSide, RuleConditions};
 pub use delay::{DelayState, MAX_COUNTED_CHATS, count_chats_up_to};
 pub use engine::RuleEngine;
 pub use invitation::{CONTROL_GROUP, Invitation, PublicInvitation, PublicVariant};
@@ -78,7 +78,7 @@ pub enum RuleTrigger {
     /// A target of the queue is missed.
     Due,
     /// A person ends the conversation. With `after`, the rule is a delayed rule.
-    Closed,
+    Resolved,
     /// The visitor rates the conversation.
     Rated,
     /// An agent runs the rule as a macro.
@@ -107,7 +107,7 @@ pub struct Rule {
     #[serde(rename = "on")]
     pub trigger: RuleTrigger,
     /// The delay: up to 1h on `visit` and `event`, up to 7days on `late` and `unanswered`, and up
-    /// to 90days on `closed`.
+    /// to 90days on `resolved`.
     #[serde(default, with = "OptionalDuration")]
     pub after: Option<Millis>,
     /// How long a visitor does not see a greeting again. Forever if absent.

@@ -83,11 +83,11 @@ impl<'s> RuleReplay<'s> {
     /// Fires the delayed rules that have become due, as if they had always been in force.
     fn fire_delayed_rules(&mut self, now: Timestamp) {
         let end = self.conversation.as_ref().and_then(Conversation::end_by_person);
-        let Some((closed_at, side)) = end else { return };
+        let Some((resolved_at, side)) = end else { return };
         let site = self.site;
         for rule in site.rules.delayed_rules() {
-            let due_at = closed_at + rule.after.unwrap_or_default();
-            let due_rule = (&*rule.name, closed_at);
+            let due_at = resolved_at + rule.after.unwrap_or_default();
+            let due_rule = (&*rule.name, resolved_at);
             let is_settled = self.due_rules.contains(&due_rule)
                 || self.firings.iter().any(|firing| firing.rule == rule.name);
             if due_at <= now && !is_settled {

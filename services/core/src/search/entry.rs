@@ -178,10 +178,10 @@ impl<'s> EntryTerms<'s> {
 
     pub fn add_state(&mut self, state: SearchedState) {
         self.add_fact(TermKind::State, [state as u8]);
-        if state != SearchedState::Closed {
+        if state != SearchedState::Resolved {
             self.add_fact(TermKind::State, [SearchedState::Open as u8]);
         }
-        if matches!(state, SearchedState::Closed | SearchedState::Parked) {
+        if matches!(state, SearchedState::Resolved | SearchedState::Snoozed) {
             self.terms.insert(Term::of_mark(self.site, Mark::ReadableByAllAgents));
         }
     }

@@ -19,13 +19,13 @@ const MAX_SEARCHED_WORDS: usize = 24;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum SearchedState {
-    /// Any state but `Closed`.
+    /// Any state but `Resolved`.
     Open = 1,
     /// Also while it is offered.
     Waiting = 2,
     Assigned = 3,
-    Parked = 4,
-    Closed = 5,
+    Snoozed = 4,
+    Resolved = 5,
 }
 
 impl SearchedState {
@@ -33,8 +33,8 @@ impl SearchedState {
         match phase {
             ConversationPhase::Waiting | ConversationPhase::Offered(_) => Self::Waiting,
             ConversationPhase::Assigned { .. } => Self::Assigned,
-            ConversationPhase::Parked(_) => Self::Parked,
-            ConversationPhase::Closed { .. } => Self::Closed,
+            ConversationPhase::Snoozed(_) => Self::Snoozed,
+            ConversationPhase::Resolved { .. } => Self::Resolved,
         }
     }
 }

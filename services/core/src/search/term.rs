@@ -28,7 +28,7 @@ pub(super) enum TermKind {
     Reference = 10,
     /// See `Mark`.
     Mark = 11,
-    /// The queue of a closed or parked conversation.
+    /// The queue of a resolved or snoozed conversation.
     ReadableInQueue = 12,
 }
 

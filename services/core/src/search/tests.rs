@@ -100,7 +100,7 @@ fn update_keeps_words_and_agents_but_replaces_facts() {
         terms.add_tag("Late");
         terms.add_state(SearchedState::Assigned);
     });
-    let second = entry_with(&first.terms, |terms| terms.add_state(SearchedState::Closed));
+    let second = entry_with(&first.terms, |terms| terms.add_state(SearchedState::Resolved));
     let tagged = SearchFilter { tag: "late".into(), ..SearchFilter::default() };
     let open = SearchFilter { state: Some(SearchedState::Open), ..SearchFilter::default() };
     for filter in [tagged, open] {

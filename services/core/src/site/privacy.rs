@@ -24,7 +24,7 @@ pub struct PrivacySettings {
     /// Kinds of files that may be uploaded, such as `pdf`. Every kind if absent.
     #[schemars(length(min = 1, max = 64), transform = Format::FileExtension)]
     pub file_extensions: Vec<String>,
-    /// Agents and bots read others' closed and parked conversations only in the queues that they
+    /// Agents and bots read others' resolved and snoozed conversations only in the queues that they
     /// serve.
     pub limit_agents_to_own_queues: bool,
 }
@@ -42,9 +42,9 @@ impl PrivacySettings {
 #[schemars(title = "Retention")]
 pub struct RetentionPeriods {
     /// For a conversation, counted from its end. Forever if absent.
-    #[serde(rename = "closed", with = "OptionalDuration")]
+    #[serde(rename = "resolved", with = "OptionalDuration")]
     #[schemars(extend("x-range" = RETENTION_RANGE))]
-    pub closed_conversations: Option<Millis>,
+    pub resolved_conversations: Option<Millis>,
     /// For a file, counted from its upload. As long as its conversation if absent.
     #[serde(with = "OptionalDuration")]
     #[schemars(extend("x-range" = RETENTION_RANGE))]
@@ -100,16 +100,16 @@ pub enum ErasedDataRemnants {
 impl RetentionPeriods {
     /// Whether the conversation must be erased by now.
     pub fn requires_erasure(&self, conversation: &ConversationSummary, now: Timestamp) -> bool {
-        let (Some(period), false) = (self.closed_conversations, conversation.erased) else {
+        let (Some(period), false) = (self.resolved_conversations, conversation.erased) else {
             return false;
         };
-        matches!(&conversation.phase, ConversationPhase::Closed { at } if now.since(*at) >= period)
+        matches!(&conversation.phase, ConversationPhase::Resolved { at } if now.since(*at) >= period)
     }
 
     /// Conversations whose last event is later than this need no check, because the end of a
     /// conversation is an event.
     pub fn conversation_retention_cutoff(&self, now: Timestamp) -> Option<Timestamp> {
-        self.closed_conversations.map(|period| now - period)
+        self.resolved_conversations.map(|period| now - period)
     }
 
     /// Files that were uploaded before this time must be removed.

@@ -56,7 +56,7 @@ pub struct QueueConfig {
     /// The SLA target for the end of a conversation. The customer's turns do not count.
     #[serde(with = "OptionalDuration")]
     #[schemars(extend("x-range" = ["1s", "90days"]))]
-    pub solve_within: Option<Millis>,
+    pub resolve_within: Option<Millis>,
     /// The calendar with the opening hours. Always open if absent.
     pub hours: Option<CalendarId>,
     #[serde(flatten)]
@@ -84,7 +84,7 @@ impl Default for QueueConfig {
             rules: Arc::default(),
             answer_within: None,
             reply_within: None,
-            solve_within: None,
+            resolve_within: None,
             hours: None,
             limits: QueueLimits::default(),
             alarms: Vec::new(),

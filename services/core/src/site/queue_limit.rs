@@ -23,7 +23,8 @@ impl ReadableQueues {
     }
 }
 
-/// Whether the reader is an agent who may read the conversation only because it is closed or parked.
+/// Whether the reader is an agent who may read the conversation only because it is resolved or
+/// snoozed.
 pub fn is_uninvolved_agent(reader: &Principal, summary: &ConversationSummary) -> bool {
     reader.role == UserRole::Agent
         && !summary.phase.is_live()

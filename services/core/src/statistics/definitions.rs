@@ -164,10 +164,10 @@ fn emit_first_wait_statistics<'r>(
     let first_wait = FirstWait::first_wait_of_episode(episode, statistics_config);
     let elapsed = |to| {
         let counted = |from, to| statistics_config.counted_time_between(queue, from, to);
-        let parkings = episode.parkings.iter();
-        let parkings = parkings.filter(|(from, until)| *from >= first_wait.since && *until <= to);
-        let parked = parkings.map(|(from, until)| counted(*from, *until));
-        parked.fold(counted(first_wait.since, to), Millis::saturating_sub)
+        let snoozes = episode.snoozes.iter();
+        let snoozes = snoozes.filter(|(from, until)| *from >= first_wait.since && *until <= to);
+        let snoozed = snoozes.map(|(from, until)| counted(*from, *until));
+        snoozed.fold(counted(first_wait.since, to), Millis::saturating_sub)
     };
     let target = statistics_config.answer_time_target(queue);
     let agent = first_wait.assigned.map(|(_, agent)| agent);

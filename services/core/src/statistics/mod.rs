@@ -2,7 +2,7 @@
 //! they can be computed again at any time.
 //!
 //! An *episode* begins when a conversation starts, is reopened, or waits again because its
-//! visitor left contact details. It ends when the conversation closes. A value that needs an end
+//! visitor left contact details. It ends when the conversation resolves. A value that needs an end
 //! does not include open episodes. Durations are measured by the clock or by the opening hours of
 //! the queue.
 //!

@@ -75,9 +75,9 @@ pub struct Episode {
     pub agent_at_survey: Option<AgentId>,
     /// When it had to wait again or in another queue, and in which queue.
     pub requeues: Vec<(Timestamp, QueueId)>,
-    /// From when to when it was parked. A parking that still lasts is missing.
+    /// From when to when it was snoozed. A snooze that still lasts is missing.
     #[serde(default)]
-    pub parkings: Vec<(Timestamp, Timestamp)>,
+    pub snoozes: Vec<(Timestamp, Timestamp)>,
     /// Staff messages that answered nothing and came after a message of another agent.
     pub follow_ups: Vec<(Timestamp, AgentId)>,
 }
@@ -104,7 +104,7 @@ impl Episode {
             nps: None,
             agent_at_survey: None,
             requeues: Vec::new(),
-            parkings: Vec::new(),
+            snoozes: Vec::new(),
             follow_ups: Vec::new(),
         }
     }

@@ -6,7 +6,7 @@ use super::record::{
     RecordedOffer, RecordedOfferOutcome, RepeatedWait, RoutingFacts, StaffAnswer,
 };
 use crate::conversation::{
-    ClosedReason, Event, EventBody, OfferOutcome, QuestionPart, QueuedReason, ReleasedReason,
+    Event, EventBody, OfferOutcome, QuestionPart, QueuedReason, ReleasedReason, ResolvedReason,
     WakesOn,
 };
 use crate::ids::{AgentId, ConversationId, QueueId};
@@ -28,7 +28,7 @@ pub struct RecordBuilder {
     last_staff_author: Option<AgentId>,
     /// The episode begins only when the conversation leaves the quick replies.
     is_in_quick_replies: bool,
-    parked_since: Option<Timestamp>,
+    snoozed_since: Option<Timestamp>,
 }
 
 impl RecordBuilder {
@@ -45,7 +45,7 @@ impl RecordBuilder {
             unanswered_since: None,
             last_staff_author: None,
             is_in_quick_replies: false,
-            parked_since: None,
+            snoozed_since: None,
         }
     }
 
@@ -71,7 +71,7 @@ impl RecordBuilder {
                 self.record.routing_facts.attributes.extend(customer.attributes.clone());
             }
             EventBody::Reopened => self.begin_episode(at),
-            EventBody::Parked { wakes_on, .. } => self.apply_parking(*wakes_on, at),
+            EventBody::Snoozed { wakes_on, .. } => self.apply_snooze(*wakes_on, at),
             EventBody::Queued { queue, reason } => self.apply_queued_event(queue, *reason, at),
             EventBody::Message { text, question, .. } => {
                 if let Some(part) = question {
@@ -90,7 +90,7 @@ impl RecordBuilder {
             EventBody::Assigned { agent } => self.apply_assignment(agent, at),
             EventBody::Released { agent, reason, .. } => self.apply_release(agent, *reason, at),
             EventBody::TagsChanged { tags } => self.record.tags.clone_from(tags),
-            EventBody::Closed { reason } => self.apply_close(*reason, at),
+            EventBody::Resolved { reason } => self.apply_resolve(*reason, at),
             EventBody::Rated { score, .. } => {
                 if let Some(episode) = self.record.episodes.last_mut() {
                     episode.rating = Some(*score);
@@ -145,7 +145,7 @@ impl RecordBuilder {
     }
 
     fn apply_queued_event(&mut self, queue: &QueueId, reason: QueuedReason, at: Timestamp) {
-        self.end_parking(at);
+        self.end_snooze(at);
         self.current_queue = Some(queue.clone());
         if reason == QueuedReason::QuickReplies {
             self.is_in_quick_replies = false;
@@ -181,20 +181,20 @@ impl RecordBuilder {
         }
     }
 
-    fn apply_parking(&mut self, wakes_on: WakesOn, at: Timestamp) {
+    fn apply_snooze(&mut self, wakes_on: WakesOn, at: Timestamp) {
         self.end_last_assignment(at);
-        self.parked_since.get_or_insert(at);
+        self.snoozed_since.get_or_insert(at);
         self.unanswered_since.take_if(|_| wakes_on == WakesOn::Reply);
         if let Some(episode) = self.unfinished_episode() {
             episode.repeated_waits.pop_if(|wait| wait.assigned.is_none());
         }
     }
 
-    fn end_parking(&mut self, at: Timestamp) {
-        if let Some(since) = self.parked_since.take()
+    fn end_snooze(&mut self, at: Timestamp) {
+        if let Some(since) = self.snoozed_since.take()
             && let Some(episode) = self.unfinished_episode()
         {
-            episode.parkings.push((since, at));
+            episode.snoozes.push((since, at));
         }
     }
 
@@ -257,7 +257,7 @@ impl RecordBuilder {
         {
             self.apply_queued_event(&queue, QueuedReason::QuickReplies, at);
         }
-        self.end_parking(at);
+        self.end_snooze(at);
         self.end_last_offer(RecordedOfferOutcome::Accepted);
         let (Some(agent), Some(queue)) = (participant.agent_id(), self.current_queue.clone())
         else {
@@ -301,20 +301,20 @@ impl RecordBuilder {
         }
     }
 
-    fn apply_close(&mut self, reason: ClosedReason, at: Timestamp) {
+    fn apply_resolve(&mut self, reason: ResolvedReason, at: Timestamp) {
         (self.is_in_quick_replies, self.unqueued_episode) = (false, None);
-        self.end_parking(at);
+        self.end_snooze(at);
         self.end_last_assignment(at);
         self.unanswered_since = None;
         if let Some(episode) = self.unfinished_episode() {
             let end = match reason {
-                ClosedReason::ByVisitor => EpisodeEnd::ByVisitor,
-                ClosedReason::ByAgent
-                | ClosedReason::ByRule
-                | ClosedReason::Blocked
-                | ClosedReason::Erased => EpisodeEnd::ByStaff,
-                ClosedReason::Unserved(reason) => EpisodeEnd::Unserved(reason),
-                ClosedReason::VisitorLost => EpisodeEnd::VisitorLost,
+                ResolvedReason::ByVisitor => EpisodeEnd::ByVisitor,
+                ResolvedReason::ByAgent
+                | ResolvedReason::ByRule
+                | ResolvedReason::Blocked
+                | ResolvedReason::Erased => EpisodeEnd::ByStaff,
+                ResolvedReason::Unserved(reason) => EpisodeEnd::Unserved(reason),
+                ResolvedReason::VisitorLost => EpisodeEnd::VisitorLost,
             };
             episode.ended = Some((at, end));
         }

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::conversation::{
-    ClosedReason, Event, EventBody, OfferOutcome, QueuedReason, ReleasedReason,
+    Event, EventBody, OfferOutcome, QueuedReason, ReleasedReason, ResolvedReason,
 };
 use crate::ids::{AgentId, ConversationId, OfferId, QueueId, Seq, VisitorId};
 use crate::principal::Participant;
@@ -91,8 +91,8 @@ fn assigned_at(secs: u64, agent: u128) -> TimedEvent {
     )
 }
 
-fn closed_at(secs: u64, agent: u128) -> TimedEvent {
-    (secs, agent_participant(agent), EventBody::Closed { reason: ClosedReason::ByAgent })
+fn resolved_at(secs: u64, agent: u128) -> TimedEvent {
+    (secs, agent_participant(agent), EventBody::Resolved { reason: ResolvedReason::ByAgent })
 }
 
 /// The conversation starts at `secs` in `queue`, and `events` follow.
@@ -125,7 +125,7 @@ fn build_record(id: u128, events: Vec<TimedEvent>) -> ConversationRecord {
 }
 
 /// Ann misses the offer. Bob takes the conversation and transfers it to Ann, who is lost. Bob
-/// closes it. The visitor reopens it and gives up.
+/// resolves it. The visitor reopens it and gives up.
 pub(super) fn eventful_record() -> ConversationRecord {
     let (visitor, system) = (visitor_participant, Participant::system_participant);
     build_record(
@@ -155,11 +155,11 @@ pub(super) fn eventful_record() -> ConversationRecord {
                 agent_participant(2),
                 EventBody::TagsChanged { tags: vec!["a".into(), "b".into()] },
             ),
-            closed_at(300, 2),
+            resolved_at(300, 2),
             (310, visitor(), EventBody::Rated { score: 4, comment: Arc::from("") }),
             (500, visitor(), EventBody::Reopened),
             (500, visitor(), queued_event("tax", QueuedReason::Reopened)),
-            (600, visitor(), EventBody::Closed { reason: ClosedReason::ByVisitor }),
+            (600, visitor(), EventBody::Resolved { reason: ResolvedReason::ByVisitor }),
         ],
     )
 }
@@ -248,7 +248,7 @@ fn episodes_are_grouped_by_local_hour() {
 #[test]
 fn overlapping_conversations_raise_concurrency() {
     let chat = |id, from, to| {
-        record_after_start(id, 0, "sales", vec![assigned_at(from, 1), closed_at(to, 1)])
+        record_after_start(id, 0, "sales", vec![assigned_at(from, 1), resolved_at(to, 1)])
     };
     let both = statistics_table(&[], &[chat(1, 10, 110), chat(2, 10, 110)]);
     assert_eq!(only_row(&both).mean_concurrency(), Some(2.0));
@@ -326,7 +326,7 @@ fn record_with_bot_transfer() -> ConversationRecord {
             (100, agent_participant(7), queued_event("tax", QueuedReason::Transferred)),
             assigned_at(120, 1),
             (150, agent_participant(1), message_event()),
-            closed_at(200, 1),
+            resolved_at(200, 1),
         ],
     )
 }
@@ -376,10 +376,10 @@ fn bot_only_conversation_is_neither_served_nor_abandoned() {
             3,
             0,
             "sales",
-            vec![assigned_at(1, 7), (90, by, EventBody::Closed { reason })],
+            vec![assigned_at(1, 7), (90, by, EventBody::Resolved { reason })],
         )
     };
-    let by_visitor = end(visitor_participant(), ClosedReason::ByVisitor);
+    let by_visitor = end(visitor_participant(), ResolvedReason::ByVisitor);
     let table = table_with_rules(&BotStatisticsConfig, &[by_visitor]);
     let counts = [
         CountStatistic::BotOnlyEpisodes,
@@ -391,16 +391,16 @@ fn bot_only_conversation_is_neither_served_nor_abandoned() {
 }
 
 #[test]
-fn conversation_closed_by_staff_is_not_abandoned() {
-    let close = |id, reason| {
+fn conversation_resolved_by_staff_is_not_abandoned() {
+    let resolve = |id, reason| {
         record_after_start(
             id,
             0,
             "sales",
-            vec![(90, agent_participant(1), EventBody::Closed { reason })],
+            vec![(90, agent_participant(1), EventBody::Resolved { reason })],
         )
     };
-    let records = [close(1, ClosedReason::ByAgent), close(2, ClosedReason::Erased)];
+    let records = [resolve(1, ResolvedReason::ByAgent), resolve(2, ResolvedReason::Erased)];
     let table = statistics_table(&[], &records);
     let counts =
         [CountStatistic::Arrivals, CountStatistic::Abandoned, CountStatistic::CountedForTarget];
@@ -411,7 +411,7 @@ fn conversation_closed_by_staff_is_not_abandoned() {
 fn reopened_conversation_is_not_resolved() {
     let served = |reopens: bool| {
         let visitor = visitor_participant;
-        let mut events = vec![assigned_at(1, 1), closed_at(90, 1)];
+        let mut events = vec![assigned_at(1, 1), resolved_at(90, 1)];
         if reopens {
             events.push((95, visitor(), EventBody::Reopened));
             events.push((95, visitor(), queued_event("sales", QueuedReason::Reopened)));
@@ -432,7 +432,7 @@ fn reopened_conversation_is_not_resolved() {
 #[test]
 fn handling_time_is_grouped_by_concurrency() {
     let one = |id: u128, from: u64, to: u64| {
-        record_after_start(id, from, "sales", vec![assigned_at(from, 1), closed_at(to, 1)])
+        record_after_start(id, from, "sales", vec![assigned_at(from, 1), resolved_at(to, 1)])
     };
     let table = table_with_rules(
         &BotStatisticsConfig,

@@ -42,7 +42,7 @@ pub struct FieldDefinition {
     #[schemars(length(max = 64), extend("uniqueItems" = true))]
     #[schemars(transform = Format::TrimmedLine, transform = MaxBytes(100))]
     pub choices: Vec<String>,
-    /// A person of the staff cannot close a conversation in which the field is empty.
+    /// A person of the staff cannot resolve a conversation in which the field is empty.
     #[serde(default)]
     pub required: bool,
 }

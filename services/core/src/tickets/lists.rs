@@ -1,4 +1,4 @@
-//! Defines the paged lists of parked, waiting and due conversations. Every journal must list them
+//! Defines the paged lists of snoozed, waiting and due conversations. Every journal must list them
 //! in this order.
 
 use crate::conversation::{ConversationPhase, ConversationSummary};
@@ -13,14 +13,14 @@ pub const NO_TIMER: Timestamp = Timestamp::from_millis(i64::MAX.unsigned_abs());
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum TicketFilter {
-    /// Parked conversations, by their next timer.
-    Parked { site: SiteId, owner: Option<AgentId> },
+    /// Snoozed conversations, by their next timer.
+    Snoozed { site: SiteId, assignee: Option<AgentId> },
     /// Conversations with a running target, by their earliest due time. `agent` has them or has
-    /// parked them.
+    /// snoozed them.
     Due { site: SiteId, agent: Option<AgentId> },
     /// Conversations that wait or are offered in these queues, longest wait first.
     Waiting { site: SiteId, queues: Vec<QueueId> },
-    /// Parked conversations of all sites whose next timer ends before this time, by that timer.
+    /// Snoozed conversations of all sites whose next timer ends before this time, by that timer.
     TimerBefore(Timestamp),
 }
 
@@ -34,16 +34,18 @@ pub struct TicketPosition {
 impl TicketFilter {
     /// `None` if the list does not contain the conversation.
     pub fn position_of(&self, summary: &ConversationSummary) -> Option<TicketPosition> {
-        use ConversationPhase::{Assigned, Offered, Parked, Waiting};
-        let is_parked = matches!(summary.phase, Parked(_));
+        use ConversationPhase::{Assigned, Offered, Snoozed, Waiting};
+        let is_snoozed = matches!(summary.phase, Snoozed(_));
         let holder = summary.last_agent.as_ref().and_then(Participant::agent_id);
-        let holder = holder.filter(|_| matches!(summary.phase, Assigned { .. } | Parked(_)));
+        let holder = holder.filter(|_| matches!(summary.phase, Assigned { .. } | Snoozed(_)));
         let belongs_to = |site: &SiteId, agent: &Option<AgentId>| {
             summary.site == *site && (agent.is_none() || *agent == holder)
         };
         let timer = summary.next_timer_at().unwrap_or(NO_TIMER);
         let time = match self {
-            Self::Parked { site, owner } => (is_parked && belongs_to(site, owner)).then_some(timer),
+            Self::Snoozed { site, assignee } => {
+                (is_snoozed && belongs_to(site, assignee)).then_some(timer)
+            }
             Self::Due { site, agent } => {
                 summary.ticket.earliest_due_time().filter(|_| belongs_to(site, agent))
             }
@@ -52,7 +54,7 @@ impl TicketFilter {
                 let is_listed = waits && summary.site == *site && queues.contains(&summary.queue);
                 is_listed.then_some(summary.waiting_since)
             }
-            Self::TimerBefore(end) => (is_parked && timer < *end).then_some(timer),
+            Self::TimerBefore(end) => (is_snoozed && timer < *end).then_some(timer),
         };
         Some(TicketPosition { time: time?, conversation: summary.id })
     }

@@ -16,11 +16,11 @@ pub enum Target {
     /// The staff's next message after one of the visitor.
     Reply,
     /// The end of the conversation.
-    Solve,
+    Resolve,
 }
 
 impl Target {
-    pub const ALL: [Self; 3] = [Self::Answer, Self::Reply, Self::Solve];
+    pub const ALL: [Self; 3] = [Self::Answer, Self::Reply, Self::Resolve];
 }
 
 /// Sorted by time.
@@ -34,7 +34,7 @@ pub struct DueTime {
 pub struct QueueTargets {
     pub answer_within: Option<Millis>,
     pub reply_within: Option<Millis>,
-    pub solve_within: Option<Millis>,
+    pub resolve_within: Option<Millis>,
     /// The hours that count; `None`: all.
     pub hours: Option<CalendarId>,
 }
@@ -42,16 +42,16 @@ pub struct QueueTargets {
 impl QueueTargets {
     /// `None` if the queue has no target.
     pub fn of_queue(queue: &QueueConfig) -> Option<Self> {
-        let QueueConfig { answer_within, reply_within, solve_within, .. } = *queue;
-        answer_within.or(reply_within).or(solve_within)?;
-        Some(Self { answer_within, reply_within, solve_within, hours: queue.hours.clone() })
+        let QueueConfig { answer_within, reply_within, resolve_within, .. } = *queue;
+        answer_within.or(reply_within).or(resolve_within)?;
+        Some(Self { answer_within, reply_within, resolve_within, hours: queue.hours.clone() })
     }
 
     pub fn allowed_time(&self, target: Target) -> Option<Millis> {
         match target {
             Target::Answer => self.answer_within,
             Target::Reply => self.reply_within,
-            Target::Solve => self.solve_within,
+            Target::Resolve => self.resolve_within,
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Proposes delayed rules to closed conversations when their time has come. It must never decide
+//! Proposes delayed rules to resolved conversations when their time has come. It must never decide
 //! whether a rule fires: the conversation does, so a repeated proposal is harmless.
 
 #[cfg(test)]
@@ -67,13 +67,14 @@ impl DelayedRuleSubscriber {
         attempts: u32,
         now: Timestamp,
     ) -> NextCall {
-        let (ConversationPhase::Closed { at: closed_at }, false) = (&summary.phase, summary.erased)
+        let (ConversationPhase::Resolved { at: resolved_at }, false) =
+            (&summary.phase, summary.erased)
         else {
             return NextCall::OnNewEvents;
         };
         let mut later_times = Vec::new();
         for rule in rules.delayed_rules() {
-            match rule.delay_state(*closed_at, now) {
+            match rule.delay_state(*resolved_at, now) {
                 DelayState::Never => {}
                 DelayState::Waiting(due_at) => later_times.push(due_at),
                 DelayState::Due(_) => {

@@ -11,32 +11,32 @@ const HOUR: u64 = 60;
 const DAY: u64 = 24 * HOUR;
 
 fn delayed_rule(name: &str, after_minutes: u64) -> Rule {
-    let rule = Rule::new(name, RuleTrigger::Closed, vec![RuleAction::Transcript]);
+    let rule = Rule::new(name, RuleTrigger::Resolved, vec![RuleAction::Transcript]);
     Rule { after: Some(Millis::from_mins(after_minutes)), ..rule }
 }
 
 /// Owns conversation 1, which has ended at minute 10.
-struct OwnerOfClosedChat {
+struct AssigneeOfResolvedChat {
     roles: FakeRoles,
     clock: Arc<TestClock>,
     rules: Arc<SiteRules>,
 }
 
-impl OwnerOfClosedChat {
+impl AssigneeOfResolvedChat {
     fn new(rules: Vec<Rule>) -> Self {
         let clock = TestClock::stopped_at(Timestamp::ZERO);
         let rules = Arc::new(SiteRules { rules, questions: Vec::new() });
         let owner = Self { roles: FakeRoles::new(clock.clone()), clock, rules: rules.clone() };
-        owner.start_and_close(1, 10);
+        owner.start_and_resolve(1, 10);
         *owner.roles.sessions.rules.lock() = Some(RuleEngine::new(rules, Default::default()));
         owner
     }
 
     /// All conversations have the same visitor.
-    fn start_and_close(&self, n: u128, minute: u64) {
+    fn start_and_resolve(&self, n: u128, minute: u64) {
         let visitor = Origin::Client(test_principal(UserRole::Visitor, Uuid::max()));
         self.clock.set(at_minute(minute));
-        for command in [Command::Start(start_request("sales")), Command::Close] {
+        for command in [Command::Start(start_request("sales")), Command::Resolve] {
             self.roles.sessions.apply_command(conversation_id(n), &visitor, &command).unwrap();
         }
     }
@@ -66,17 +66,17 @@ impl OwnerOfClosedChat {
 fn only_sites_with_delayed_rules_are_followed() {
     let at_once = Rule { after: None, ..delayed_rule("at once", 0) };
     let disabled = Rule { disabled: true, ..delayed_rule("off", DAY) };
-    assert!(OwnerOfClosedChat::new(vec![at_once, disabled]).subscriber().is_none());
+    assert!(AssigneeOfResolvedChat::new(vec![at_once, disabled]).subscriber().is_none());
 
     let rules = [7, 5].map(|m| Rule { in_force_since: at_minute(m), ..delayed_rule("r", DAY) });
-    let profile = OwnerOfClosedChat::new(rules.into()).subscriber().unwrap().profile();
+    let profile = AssigneeOfResolvedChat::new(rules.into()).subscriber().unwrap().profile();
     assert_eq!(profile.start, SubscriberStart::At(at_minute(5)));
 }
 
 #[tokio::test]
 async fn each_rule_sets_a_timer_and_fires_once() {
     let owner =
-        OwnerOfClosedChat::new(vec![delayed_rule("week", 7 * DAY), delayed_rule("day", DAY)]);
+        AssigneeOfResolvedChat::new(vec![delayed_rule("week", 7 * DAY), delayed_rule("day", DAY)]);
     assert_eq!(owner.call_subscriber_at(10).await, NextCall::At(at_minute(10 + DAY)));
     assert!(owner.fired_rules().is_empty());
     for _ in 0..2 {
@@ -90,7 +90,7 @@ async fn each_rule_sets_a_timer_and_fires_once() {
 async fn courier_that_was_away_skips_outdated_and_newer_rules() {
     let newer = Rule { in_force_since: at_minute(11), ..delayed_rule("newer", 3 * DAY) };
     let rules = vec![delayed_rule("outdated", DAY), delayed_rule("late", 3 * DAY), newer];
-    let owner = OwnerOfClosedChat::new(rules);
+    let owner = AssigneeOfResolvedChat::new(rules);
     assert_eq!(owner.call_subscriber_at(3 * DAY + 5 * HOUR).await, NextCall::OnNewEvents);
     assert_eq!(owner.fired_rules(), ["late"]);
 }
@@ -100,8 +100,8 @@ async fn returning_visitors_are_counted() {
     let mut rule = delayed_rule("discount", DAY);
     rule.conditions.chats = Some(NumberRange { min: Some(2), max: None });
     for (other_chat_minute, firings) in [(5, 1), (20, 0)] {
-        let owner = OwnerOfClosedChat::new(vec![rule.clone()]);
-        owner.start_and_close(2, other_chat_minute);
+        let owner = AssigneeOfResolvedChat::new(vec![rule.clone()]);
+        owner.start_and_resolve(2, other_chat_minute);
         owner.call_subscriber_at(10 + DAY).await;
         assert_eq!(owner.fired_rules().len(), firings);
     }
@@ -109,7 +109,7 @@ async fn returning_visitors_are_counted() {
 
 #[tokio::test(start_paused = true)]
 async fn unanswered_proposal_is_retried() {
-    let owner = OwnerOfClosedChat::new(vec![delayed_rule("day", DAY)]);
+    let owner = AssigneeOfResolvedChat::new(vec![delayed_rule("day", DAY)]);
     owner.roles.calls.inject("submit_command", Fault::Hang);
     let next = owner.call_subscriber_at(10 + DAY).await;
     assert!(matches!(next, NextCall::Retry { at, .. } if at > at_minute(10 + DAY)), "{next:?}");

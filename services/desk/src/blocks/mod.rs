@@ -61,7 +61,7 @@ async fn block_visitor(
     };
     audit_block(&call, &block).await?;
     call.desk.store.put_visitor_block(block.clone()).await?;
-    close_open_conversations(&*call.sessions, &block).await?;
+    resolve_open_conversations(&*call.sessions, &block).await?;
     Ok(block_to_proto(block))
 }
 
@@ -102,16 +102,16 @@ async fn audit_block(call: &Call, block: &VisitorBlockRecord) -> Result<(), Desk
     call.audit(block.visitor, details).await
 }
 
-async fn close_open_conversations(
+async fn resolve_open_conversations(
     sessions: &dyn Sessions,
     block: &VisitorBlockRecord,
 ) -> Result<(), ApiError> {
     let (site, filter) = (Some(block.site.clone()), ConversationFilter::OfVisitor(block.visitor));
     let summaries = sessions.list_conversation_summaries(site, filter, MAX_SEARCHED_CONVERSATIONS);
     for summary in summaries.await? {
-        if !matches!(summary.phase, ConversationPhase::Closed { .. }) {
+        if !matches!(summary.phase, ConversationPhase::Resolved { .. }) {
             let (conversation, origin, command) =
-                (summary.id, Origin::System, Command::CloseBlocked);
+                (summary.id, Origin::System, Command::ResolveBlocked);
             sessions.submit_command(CommandEnvelope { conversation, origin, command }).await?;
         }
     }
@@ -121,7 +121,7 @@ async fn close_open_conversations(
 fn may_block_visitor(caller: &Principal, summary: &ConversationSummary) -> bool {
     let agent = match &summary.phase {
         ConversationPhase::Assigned { agent, .. } => Some(agent),
-        ConversationPhase::Parked(_) | ConversationPhase::Closed { .. } => {
+        ConversationPhase::Snoozed(_) | ConversationPhase::Resolved { .. } => {
             summary.last_agent.as_ref()
         }
         ConversationPhase::Waiting | ConversationPhase::Offered(_) => None,

@@ -135,7 +135,7 @@ mod tests {
             "webhooks: [{ name: crm, url: 'https://b' }]",
             "limit_agents_to_own_queues: false",
             "require_second_factor: false",
-            "retention: { closed: 1h }",
+            "retention: { resolved: 1h }",
             &format!("identity: {{ public_keys: ['{}='] }}", "A".repeat(43)),
         ] {
             assert!(matches!(by_key(document).await, Err(ApiError::Forbidden(_))), "{document}");

@@ -90,8 +90,8 @@ fn parse_filter(request: v1::SearchConversationsRequest) -> Result<SearchFilter,
         v1::SearchedState::Open => Some(SearchedState::Open),
         v1::SearchedState::Waiting => Some(SearchedState::Waiting),
         v1::SearchedState::Assigned => Some(SearchedState::Assigned),
-        v1::SearchedState::Parked => Some(SearchedState::Parked),
-        v1::SearchedState::Closed => Some(SearchedState::Closed),
+        v1::SearchedState::Snoozed => Some(SearchedState::Snoozed),
+        v1::SearchedState::Resolved => Some(SearchedState::Resolved),
     };
     let reference: Option<ConversationReference> = parse_optional("reference", &request.reference)?;
     Ok(SearchFilter {

@@ -75,7 +75,7 @@ impl StatisticsService {
         let draft = draft.map_err(invalid_document_error)?;
         let deadline = Instant::now() + MAX_READING_TIME;
         // A delayed rule fires within the period for conversations that ended before it.
-        let delays = draft.rules.delayed_rules().filter_map(Rule::delay_after_close);
+        let delays = draft.rules.delayed_rules().filter_map(Rule::delay_after_resolve);
         let active_since = from - delays.max().unwrap_or_default();
         let (newest, oldest) = self.list_newest_and_oldest(site, active_since).await?;
         let rules = &draft.rules.rules;

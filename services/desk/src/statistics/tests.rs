@@ -108,14 +108,14 @@ async fn trial_counts_delayed_rules_of_chats_that_ended_before_the_period() {
     let visitor = VisitorId::from_uuid(Uuid::now_v7());
     for minute in [1, 2] {
         sessions.clock.set(at_minute(minute));
-        sessions.close_conversation(sessions.start_conversation(visitor, ""), visitor);
+        sessions.resolve_conversation(sessions.start_conversation(visitor, ""), visitor);
     }
     sessions.clock.set(at_minute(20));
     let document = "
 rules:
-  - { name: all, on: closed, after: 10m, do: [{ tag: a }] }
-  - { name: returning, on: closed, after: 10m, when: { chats: 2.. }, do: [{ tag: b }] }
-  - { name: not yet, on: closed, after: 1h, do: [{ tag: c }] }";
+  - { name: all, on: resolved, after: 10m, do: [{ tag: a }] }
+  - { name: returning, on: resolved, after: 10m, when: { chats: 2.. }, do: [{ tag: b }] }
+  - { name: not yet, on: resolved, after: 1h, do: [{ tag: c }] }";
     let from = Some(timestamp_to_proto(at_minute(5)));
     let request = v1::TryRulesRequest { document: document.into(), from, prune: false };
     let tried = statistics.replay_draft_rules(&demo_site_id(), &request).await.unwrap();

@@ -81,7 +81,7 @@ impl VisitorDataService {
         let first_page = ConversationPageStart { changed_since: Timestamp::ZERO, after_id: None };
         // The list is ordered by the last event, and a delayed rule adds one after the end. One
         // more pass for each delay keeps such a rule from postponing the erasure.
-        let delays = site.rules.rules.iter().filter_map(|rule| rule.delay_after_close());
+        let delays = site.rules.rules.iter().filter_map(|rule| rule.delay_after_resolve());
         for delay in delays.chain([Millis::ZERO]).collect::<BTreeSet<_>>() {
             let start = progress.entry((site.id.clone(), delay)).or_insert(first_page);
             self.erase_expired_up_to(&site.id, retention, now, cutoff + delay, start).await?;

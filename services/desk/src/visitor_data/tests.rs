@@ -9,7 +9,7 @@ use crate::tests::{demo_site_id, operator_author, start_desk};
 use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditQuery};
-use frontdesk_core::conversation::{Activity, Command, Customer, EventBody};
+use frontdesk_core::conversation::{Activity, Command, EventBody, SignedCustomer};
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::limits::visitor_block::VisitorBlockRecord;
 use frontdesk_core::principal::Origin;
@@ -141,27 +141,27 @@ async fn retention_erases_old_conversations_and_files_once() {
     let (sessions, visitor) = (&fixture.sessions, new_visitor_id());
     let set_day = |day: u64| sessions.clock.set(at_day(day));
     set_day(1);
-    let (closed, open) =
+    let (resolved, open) =
         (sessions.start_conversation(visitor, ""), sessions.start_conversation(visitor, ""));
-    sessions.close_conversation(closed, visitor);
-    let (closed_chat_file, open_chat_file) =
-        (fixture.upload_file(closed).await, fixture.upload_file(open).await);
+    sessions.resolve_conversation(resolved, visitor);
+    let (resolved_chat_file, open_chat_file) =
+        (fixture.upload_file(resolved).await, fixture.upload_file(open).await);
     let mut progress = RetentionProgress::new();
     set_day(1_000);
     fixture.service.erase_expired_data(&mut progress).await.unwrap();
-    assert_eq!(fixture.count_erasures(closed), 0, "without a retention everything is kept");
+    assert_eq!(fixture.count_erasures(resolved), 0, "without a retention everything is kept");
 
-    fixture.configure_retention("{ closed: 10d, attachments: 10d }").await;
+    fixture.configure_retention("{ resolved: 10d, attachments: 10d }").await;
     set_day(10);
     fixture.service.erase_expired_data(&mut progress).await.unwrap();
-    assert_eq!(fixture.count_erasures(closed), 0, "the retention time is not over yet");
-    assert!(fixture.has_file(closed_chat_file).await && fixture.has_file(open_chat_file).await);
+    assert_eq!(fixture.count_erasures(resolved), 0, "the retention time is not over yet");
+    assert!(fixture.has_file(resolved_chat_file).await && fixture.has_file(open_chat_file).await);
     for day in [12, 13] {
         set_day(day);
         fixture.service.erase_expired_data(&mut progress).await.unwrap();
-        assert_eq!((fixture.count_erasures(closed), fixture.count_erasures(open)), (1, 0));
+        assert_eq!((fixture.count_erasures(resolved), fixture.count_erasures(open)), (1, 0));
         assert_eq!(
-            (fixture.has_file(closed_chat_file).await, fixture.has_file(open_chat_file).await),
+            (fixture.has_file(resolved_chat_file).await, fixture.has_file(open_chat_file).await),
             (false, false)
         );
     }
@@ -171,11 +171,11 @@ async fn retention_erases_old_conversations_and_files_once() {
 async fn event_of_a_delayed_rule_does_not_postpone_retention() {
     let fixture = VisitorDataFixture::new().await;
     let (sessions, visitor) = (&fixture.sessions, new_visitor_id());
-    let rules = "rules: [{ name: later, on: closed, after: 7d, do: [{ tag: old }] }]";
-    fixture.configure_retention(&format!("{{ closed: 10d }}\n{rules}")).await;
+    let rules = "rules: [{ name: later, on: resolved, after: 7d, do: [{ tag: old }] }]";
+    fixture.configure_retention(&format!("{{ resolved: 10d }}\n{rules}")).await;
     sessions.clock.set(at_day(20));
     let id = sessions.start_conversation(visitor, "");
-    sessions.close_conversation(id, visitor);
+    sessions.resolve_conversation(id, visitor);
     // The fake has no rules, so a rating stands for the rule's event.
     sessions.clock.set(at_day(27));
     sessions.rate_conversation(id, visitor);
@@ -198,9 +198,9 @@ async fn failed_retention_is_repeated_and_blocks_no_other_data() {
         files.push(fixture.upload_file(chat).await);
     }
     let [first, second, _open] = chats;
-    sessions.close_conversation(first, visitor);
-    sessions.close_conversation(second, visitor);
-    fixture.configure_retention("{ closed: 10d, attachments: 10d }").await;
+    sessions.resolve_conversation(first, visitor);
+    sessions.resolve_conversation(second, visitor);
+    fixture.configure_retention("{ resolved: 10d, attachments: 10d }").await;
     sessions.clock.set(at_day(12));
     let mut progress = RetentionProgress::new();
     for locked_file in [Some(files[0]), None] {
@@ -220,9 +220,9 @@ async fn retention_skips_failing_conversations_and_resumes_them() {
     let (sessions, visitor) = (&fixture.sessions, new_visitor_id());
     sessions.clock.set(at_day(1));
     let chats = [(); 13].map(|()| sessions.start_conversation(visitor, "ada@shop.example"));
-    chats.iter().for_each(|chat| sessions.close_conversation(*chat, visitor));
+    chats.iter().for_each(|chat| sessions.resolve_conversation(*chat, visitor));
     sessions.role.damaged_conversations.lock().extend(&chats[..12]);
-    fixture.configure_retention("{ closed: 10d }").await;
+    fixture.configure_retention("{ resolved: 10d }").await;
     sessions.clock.set(at_day(12));
     let has_content = |chat| format!("{:?}", sessions.role.events(chat)).contains("ada@");
 
@@ -288,7 +288,8 @@ async fn only_a_visitors_own_address_selects_conversations() {
     let (sessions, [at_home, ada, ben, shared]) =
         (&fixture.sessions, [(); 4].map(|()| new_visitor_id()));
     let signed_in = |visitor, email: &str| {
-        let customer = Some(Arc::new(Customer { email: email.into(), ..Customer::default() }));
+        let customer =
+            Some(Arc::new(SignedCustomer { email: email.into(), ..SignedCustomer::default() }));
         sessions.start_conversation_with(visitor, |start| start.customer = customer)
     };
     sessions.start_conversation_with(ben, |start| {
@@ -322,7 +323,8 @@ async fn erasure_by_a_claimed_address_lifts_no_block() {
     let fixture = VisitorDataFixture::new().await;
     let (store, site) = (&fixture.desk.store, demo_site_id());
     let [ada, ben] = [(); 2].map(|()| new_visitor_id());
-    let customer = Some(Arc::new(Customer { email: ADA.into(), ..Customer::default() }));
+    let customer =
+        Some(Arc::new(SignedCustomer { email: ADA.into(), ..SignedCustomer::default() }));
     fixture.sessions.start_conversation_with(ada, |start| start.customer = customer);
     fixture.sessions.start_conversation(ben, ADA);
     for visitor in [ada, ben] {

@@ -285,14 +285,16 @@ async fn expensive_queries_are_limited_per_person_and_site() {
 }
 
 #[tokio::test]
-async fn open_conversation_is_listed_after_many_closed_ones() {
+async fn open_conversation_is_listed_after_many_resolved_ones() {
     let fixture = GatewayFixture::start().await;
     let (sessions, visitor) =
         (&fixture.sessions, test_principal(UserRole::Visitor, Uuid::now_v7()));
     let waiting = sessions.start_conversation(&visitor);
     for _ in 0..500 {
-        let closed = sessions.start_conversation(&visitor);
-        sessions.apply_command(closed, &Origin::Client(visitor.clone()), &Command::Close).unwrap();
+        let resolved = sessions.start_conversation(&visitor);
+        sessions
+            .apply_command(resolved, &Origin::Client(visitor.clone()), &Command::Resolve)
+            .unwrap();
     }
     let route = "GET /v1/conversations?phases=CONVERSATION_PHASE_WAITING";
     let answer = call(&fixture, &fixture.supervisor_token(), route, "").await.json();

@@ -77,13 +77,13 @@ async fn move_open_conversations(
         MAX_SEARCHED_CONVERSATIONS,
     );
     let mut summaries = with_deadline(CALL_DEADLINE, "sessions", call).await?;
-    summaries.retain(|summary| !matches!(summary.phase, ConversationPhase::Closed { .. }));
+    summaries.retain(|summary| !matches!(summary.phase, ConversationPhase::Resolved { .. }));
     for summary in summaries {
         let command = Command::IdentifyCustomer(sign_in.clone());
         let envelope =
             CommandEnvelope { conversation: summary.id, origin: Origin::System, command };
         match with_deadline(COMMAND_DEADLINE, "sessions", sessions.submit_command(envelope)).await {
-            // It was closed meanwhile, or another customer was first.
+            // It was resolved meanwhile, or another customer was first.
             Ok(_) | Err(ApiError::InvalidState(_) | ApiError::NotFound(_)) => {}
             Err(error) => return Err(error),
         }

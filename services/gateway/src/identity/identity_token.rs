@@ -7,8 +7,8 @@ use crate::admission::call_refusal::CallRefusal;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use frontdesk_core::conversation::{
-    Customer, MAX_ATTRIBUTE_KEY_BYTES, MAX_ATTRIBUTE_VALUE_BYTES, MAX_ATTRIBUTES, MAX_EMAIL_BYTES,
-    MAX_NAME_CHARS,
+    MAX_ATTRIBUTE_KEY_BYTES, MAX_ATTRIBUTE_VALUE_BYTES, MAX_ATTRIBUTES, MAX_EMAIL_BYTES,
+    MAX_NAME_CHARS, SignedCustomer,
 };
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::{Millis, Timestamp};
@@ -37,7 +37,7 @@ pub(crate) struct IdentityKeys<'a> {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct VerifiedIdentity {
-    pub(crate) customer: Customer,
+    pub(crate) customer: SignedCustomer,
     pub(crate) expires_at: Timestamp,
 }
 
@@ -172,7 +172,7 @@ fn check_validity_period(
     }
 }
 
-fn read_customer(claims: &JsonObject) -> Result<Customer, &'static str> {
+fn read_customer(claims: &JsonObject) -> Result<SignedCustomer, &'static str> {
     let id = match find_claim(claims, "sub") {
         Some(Value::String(id)) if (1..=MAX_CUSTOMER_ID_BYTES).contains(&id.len()) => id.clone(),
         Some(Value::Number(id)) if !id.is_f64() => id.to_string(),
@@ -186,7 +186,7 @@ fn read_customer(claims: &JsonObject) -> Result<Customer, &'static str> {
         .filter(|email| email.len() <= MAX_EMAIL_BYTES && !email.contains(char::is_control))
         .ok_or("`email` must be an address of at most 254 bytes")?;
     let attributes = find_claim(claims, "attributes").map(read_attributes).transpose()?;
-    Ok(Customer {
+    Ok(SignedCustomer {
         id: id.into(),
         name: name.into(),
         email: email.into(),

@@ -135,7 +135,7 @@ fn usual_values_of_back_ends_are_converted() {
     let attributes = json!({ "orders": 3, "vip": true, "phone": null });
     let changes =
         json!({ "sub": 4711, "name": "é".repeat(99), "email": null, "attributes": attributes });
-    let expected = Customer {
+    let expected = SignedCustomer {
         id: "4711".into(),
         name: "é".repeat(80).into(),
         email: "".into(),

@@ -1,7 +1,7 @@
 //! The credential on which a token rests, and the checks of an API key's scopes and a link's
 //! conversation. Both only take rights away: they never allow what the caller's role forbids.
 
-use frontdesk_core::conversation::Customer;
+use frontdesk_core::conversation::SignedCustomer;
 use frontdesk_core::identity::open_sign_ins::SignInId;
 use frontdesk_core::identity::sign_in_settings::{ApiKeyId, ApiKeyScope};
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
@@ -20,7 +20,7 @@ pub(crate) enum SessionBasis {
     /// A member of the staff who has signed in.
     SignIn(SignInId),
     /// A JWT from the site's back end. The token must not outlive it.
-    Customer(Arc<Customer>),
+    Customer(Arc<SignedCustomer>),
     ApiKey {
         id: ApiKeyId,
         scopes: BTreeSet<ApiKeyScope>,
@@ -41,7 +41,7 @@ impl SessionBasis {
         if let Self::SignIn(id) = self { Some(*id) } else { None }
     }
 
-    pub(crate) fn customer(&self) -> Option<&Arc<Customer>> {
+    pub(crate) fn customer(&self) -> Option<&Arc<SignedCustomer>> {
         match self {
             Self::Customer(customer) => Some(customer),
             Self::Ordinary

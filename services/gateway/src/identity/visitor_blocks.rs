@@ -1,5 +1,5 @@
-//! Refuses blocked visitors. A block ends the visitor's open conversations, and a closed one takes
-//! no message. Only requests that concern no open conversation must therefore ask the desk.
+//! Refuses blocked visitors. A block ends the visitor's open conversations, and a resolved one
+//! takes no message. Only requests that concern no open conversation must therefore ask the desk.
 
 use crate::deps::with_deadline;
 use crate::identity::IdentityState;

@@ -284,21 +284,21 @@ fn describe_event(body: &EventBody, author: &str) -> String {
             format!("{author} transferred the conversation to {}", b.to_queue)
         }
         EventBody::TagsChanged(b) => format!("{author} set the tags {}", b.tags.join(", ")),
-        EventBody::Closed(b) if b.reason() == v1::ClosedReason::VisitorLost => {
-            "the conversation was closed because the visitor had left".to_owned()
+        EventBody::Resolved(b) if b.reason() == v1::ResolvedReason::VisitorLost => {
+            "the conversation was resolved because the visitor had left".to_owned()
         }
-        EventBody::Closed(b) if b.reason() == v1::ClosedReason::Blocked => {
-            "the conversation was closed because the visitor was blocked".to_owned()
+        EventBody::Resolved(b) if b.reason() == v1::ResolvedReason::Blocked => {
+            "the conversation was resolved because the visitor was blocked".to_owned()
         }
-        EventBody::Closed(_) => format!("{author} closed the conversation"),
+        EventBody::Resolved(_) => format!("{author} resolved the conversation"),
         EventBody::CustomerIdentified(_) => "the visitor is signed in".to_owned(),
         EventBody::Activity(b) if b.text.is_empty() => format!("{} (erased)", b.kind),
         EventBody::Activity(b) => b.text.clone(),
         EventBody::Erased(_) => "the messages were erased".to_owned(),
-        EventBody::Parked(b) if b.wakes_on() == v1::WakesOn::Reply => {
+        EventBody::Snoozed(b) if b.wakes_on() == v1::WakesOn::Reply => {
             "waiting for the visitor's answer".to_owned()
         }
-        EventBody::Parked(_) => format!("{author} put the conversation aside"),
+        EventBody::Snoozed(_) => format!("{author} put the conversation aside"),
         EventBody::FieldsChanged(b) => {
             let mut fields: Vec<_> = b.values.iter().map(|(k, v)| format!("{k}={v}")).collect();
             fields.sort();

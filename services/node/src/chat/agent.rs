@@ -23,7 +23,7 @@ pub(super) struct AgentChatHandler {
 }
 
 const AGENT_COMMANDS_HELP: &str = "/accept, /decline [reason], /chats, /chat N, /note TEXT, /tags a,b, \
-                    /transfer QUEUE [note], /warm QUEUE [note], /close, /park [2h], /wake, \
+                    /transfer QUEUE [note], /warm QUEUE [note], /resolve, /snooze [2h], /wake, \
                     /field NAME [value], /team, \
                     /invite NAME [note], /join, /leave [NAME], /online, /away, /quit; \
                     supervisors: /watch ID, /whisper TEXT, /takeover, /release [reason], \
@@ -128,7 +128,7 @@ impl AgentChatHandler {
 impl ChatHandler for AgentChatHandler {
     fn initial_requests(&mut self) -> Vec<Request> {
         terminal::print_remark(AGENT_COMMANDS_HELP);
-        let list = ListConversations { limit: 0, include_closed: false };
+        let list = ListConversations { limit: 0, include_resolved: false };
         vec![Self::build_set_status_request(AgentStatus::Online), Request::ListConversations(list)]
     }
 

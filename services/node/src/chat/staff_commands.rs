@@ -5,9 +5,9 @@ use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::transfer_conversation::Target;
 use frontdesk_proto::v1::{
-    AddNote, AgentState, CloseConversation, ForceRelease, InviteAgent, JoinConversation,
-    LeaveConversation, ParkConversation, SendWhisper, SetFields, SetPriority, SetTags, TakeOver,
-    TransferConversation, WakeConversation, WakesOn,
+    AddNote, AgentState, ForceRelease, InviteAgent, JoinConversation, LeaveConversation,
+    ResolveConversation, SendWhisper, SetFields, SetPriority, SetTags, SnoozeConversation,
+    TakeOver, TransferConversation, WakeConversation, WakesOn,
 };
 
 /// The commands that `parse_staff_command` knows.
@@ -16,8 +16,8 @@ pub(super) const STAFF_COMMANDS: [&str; 15] = [
     "/tags",
     "/transfer",
     "/warm",
-    "/close",
-    "/park",
+    "/resolve",
+    "/snooze",
     "/wake",
     "/field",
     "/invite",
@@ -55,8 +55,8 @@ pub(super) fn parse_staff_command(
             note: rest.to_owned(),
             warm: command == "/warm",
         }),
-        "/close" => Request::Close(CloseConversation { conversation_id }),
-        "/park" => Request::Park(parse_park_command(conversation_id, arguments.trim())?),
+        "/resolve" => Request::Resolve(ResolveConversation { conversation_id }),
+        "/snooze" => Request::Snooze(parse_snooze_command(conversation_id, arguments.trim())?),
         "/wake" => Request::Wake(WakeConversation { conversation_id }),
         "/field" => {
             let values = [(first_argument.to_owned(), rest.trim().to_owned())].into();
@@ -96,18 +96,21 @@ pub(super) fn parse_staff_command(
     })
 }
 
-/// Without a duration, the conversation is parked until the visitor answers.
-fn parse_park_command(conversation_id: String, duration: &str) -> Result<ParkConversation, String> {
+/// Without a duration, the conversation is snoozed until the visitor answers.
+fn parse_snooze_command(
+    conversation_id: String,
+    duration: &str,
+) -> Result<SnoozeConversation, String> {
     let (wakes_on, until) = if duration.is_empty() {
         (WakesOn::Reply, None)
     } else {
         let duration = humantime::parse_duration(duration).ok();
         let until = duration.and_then(|duration| jiff::Timestamp::now().checked_add(duration).ok());
-        let until = until.ok_or("usage: /park [DURATION], for example /park 2h")?;
+        let until = until.ok_or("usage: /snooze [DURATION], for example /snooze 2h")?;
         let (seconds, nanos) = (until.as_second(), until.subsec_nanosecond());
         (WakesOn::Time, Some(ProtoTimestamp { seconds, nanos }))
     };
-    Ok(ParkConversation { conversation_id, wakes_on: wakes_on.into(), until, seen_seq: 0 })
+    Ok(SnoozeConversation { conversation_id, wakes_on: wakes_on.into(), until, seen_seq: 0 })
 }
 
 /// Describes a colleague in one line.
@@ -173,13 +176,13 @@ mod tests {
             let arguments = match command {
                 "/invite" => "alex please",
                 "/priority" => "-15",
-                "/park" => "2h",
+                "/snooze" => "2h",
                 _ => "",
             };
             parse_staff_command(command, arguments, "c", &sample_team())
                 .unwrap_or_else(|e| panic!("{command}: {e}"));
         }
         assert!(parse_staff_command("/priority", "soon", "c", &sample_team()).is_err());
-        assert!(parse_staff_command("/park", "soon", "c", &sample_team()).is_err());
+        assert!(parse_staff_command("/snooze", "soon", "c", &sample_team()).is_err());
     }
 }

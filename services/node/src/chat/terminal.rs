@@ -2,7 +2,7 @@
 //! reach the terminal.
 
 use frontdesk_proto::v1::event::Body;
-use frontdesk_proto::v1::{ClosedReason, Event, Participant, ParticipantKind, WakesOn};
+use frontdesk_proto::v1::{Event, Participant, ParticipantKind, ResolvedReason, WakesOn};
 use serde_json::json;
 
 /// Prints a remark about the connection or the conversation.
@@ -76,26 +76,31 @@ pub(crate) fn format_event(event: &Event, own_id: &str) -> String {
             format!("{author} transferred the chat to {recipient}{}: {}", skills.concat(), t.note)
         }
         Body::TagsChanged(t) => format!("tags: {}", t.tags.join(", ")),
-        Body::Closed(c) => match c.reason() {
-            ClosedReason::OutOfHours | ClosedReason::QueueFull | ClosedReason::WaitedTooLong => {
+        Body::Resolved(c) => match c.reason() {
+            ResolvedReason::OutOfHours
+            | ResolvedReason::QueueFull
+            | ResolvedReason::WaitedTooLong => {
                 format!(
-                    "closed ({}): type /contact EMAIL [message] to get an answer later",
-                    c.reason().as_str_name().trim_start_matches("CLOSED_REASON_").to_lowercase()
+                    "resolved ({}): type /contact EMAIL [message] to get an answer later",
+                    c.reason().as_str_name().trim_start_matches("RESOLVED_REASON_").to_lowercase()
                 )
             }
-            ClosedReason::Blocked => "closed: the visitor was blocked".to_owned(),
-            ClosedReason::VisitorLost => "closed: the visitor was disconnected".to_owned(),
-            _ => format!("{author} closed the chat"),
+            ResolvedReason::Blocked => "resolved: the visitor was blocked".to_owned(),
+            ResolvedReason::VisitorLost => "resolved: the visitor was disconnected".to_owned(),
+            _ => format!("{author} resolved the chat"),
         },
         Body::CustomerIdentified(_) => "the visitor is signed in".to_owned(),
         Body::Activity(a) if a.text.is_empty() => format!("{} (erased)", a.kind),
         Body::Activity(a) => a.text.clone(),
         Body::Erased(_) => "the messages are erased".to_owned(),
-        Body::Parked(p) => {
+        Body::Snoozed(p) => {
             let cause =
                 if p.wakes_on() == WakesOn::Reply { " for the visitor's answer" } else { "" };
             let until = p.until.as_ref().map(|at| format!(" until {}", json!(at)));
-            format!("{author} parked the chat{cause}{}", until.unwrap_or_default().replace('"', ""))
+            format!(
+                "{author} snoozed the chat{cause}{}",
+                until.unwrap_or_default().replace('"', "")
+            )
         }
         Body::FieldsChanged(f) => {
             let mut fields: Vec<_> = f.values.iter().map(|(k, v)| format!("{k}={v}")).collect();

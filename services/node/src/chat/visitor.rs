@@ -7,7 +7,7 @@ use frontdesk_core::conversation::LocalizedText;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{
-    CloseConversation, ConsentText, ProvideContact, RateConversation, ReopenConversation,
+    ConsentText, ProvideContact, RateConversation, ReopenConversation, ResolveConversation,
     StartConversation,
 };
 
@@ -109,7 +109,7 @@ impl VisitorChatHandler {
 impl ChatHandler for VisitorChatHandler {
     fn initial_requests(&mut self) -> Vec<Request> {
         terminal::print_remark(
-            "/rate 1-5 [comment], /contact EMAIL [message], /close, /reopen, /quit; \
+            "/rate 1-5 [comment], /contact EMAIL [message], /resolve, /reopen, /quit; \
              all other lines are sent as messages",
         );
         Vec::new()
@@ -137,8 +137,8 @@ impl ChatHandler for VisitorChatHandler {
         match line.split_once(' ').unwrap_or((line, "")) {
             ("", _) => ChatAction::Send(vec![]),
             ("/quit", _) => ChatAction::Quit,
-            ("/close", _) => {
-                ChatAction::Send(vec![Request::Close(CloseConversation { conversation_id })])
+            ("/resolve", _) => {
+                ChatAction::Send(vec![Request::Resolve(ResolveConversation { conversation_id })])
             }
             ("/reopen", _) => {
                 ChatAction::Send(vec![Request::Reopen(ReopenConversation { conversation_id })])

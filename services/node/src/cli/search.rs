@@ -24,7 +24,7 @@ pub(crate) struct ConversationsArgs {
     /// Only conversations in this state. `any` lists all conversations page by page.
     #[arg(long, value_enum)]
     pub(crate) state: Option<StateArgument>,
-    /// Only conversations that are not closed.
+    /// Only conversations that are not resolved.
     #[arg(long, conflicts_with = "state")]
     pub(crate) open: bool,
     /// The conversation with this reference, such as 7K3M9-QTX2B.
@@ -52,8 +52,8 @@ pub(crate) enum StateArgument {
     Any,
     Waiting,
     Assigned,
-    Parked,
-    Closed,
+    Snoozed,
+    Resolved,
 }
 
 #[derive(Debug, Subcommand)]

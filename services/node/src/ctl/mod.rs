@@ -216,8 +216,8 @@ async fn list_conversations(
     limit: u32,
     only_open: bool,
 ) -> Result<(), CtlError> {
-    use frontdesk_proto::v1::ConversationPhase::{Assigned, Offered, Parked, Waiting};
-    let open_phases = [Waiting, Offered, Assigned, Parked].map(i32::from);
+    use frontdesk_proto::v1::ConversationPhase::{Assigned, Offered, Snoozed, Waiting};
+    let open_phases = [Waiting, Offered, Assigned, Snoozed].map(i32::from);
     let phases = if only_open { open_phases.to_vec() } else { Vec::new() };
     let request = ListConversationsRequest { limit, phases };
     let answer = api.call(request).await?;

@@ -43,8 +43,8 @@ pub(super) async fn list_or_search_conversations(
         None | Some(StateArgument::Any) => SearchedState::Unspecified,
         Some(StateArgument::Waiting) => SearchedState::Waiting,
         Some(StateArgument::Assigned) => SearchedState::Assigned,
-        Some(StateArgument::Parked) => SearchedState::Parked,
-        Some(StateArgument::Closed) => SearchedState::Closed,
+        Some(StateArgument::Snoozed) => SearchedState::Snoozed,
+        Some(StateArgument::Resolved) => SearchedState::Resolved,
     };
     let request =
         SearchConversationsRequest { state: state.into(), page_size: args.limit, ..filter };

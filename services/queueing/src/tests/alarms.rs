@@ -100,10 +100,10 @@ async fn unanswered_message_is_found_without_notification() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn lost_visitor_closes_conversation_as_abandoned() {
+async fn lost_visitor_resolves_conversation_as_abandoned() {
     let fixture = QueueingFixture::new();
     fixture.set_alarm_rules([
-        alarm_rule(AlarmKind::VisitorLost, 60, &[soon_message(), RuleAction::Close]),
+        alarm_rule(AlarmKind::VisitorLost, 60, &[soon_message(), RuleAction::Resolve]),
         AlarmRule { kind: AlarmKind::Abandoned, after: None, actions: vec![RuleAction::Notify] },
     ]);
     let (queueing, _running) = fixture.start_ready_queueing().await;
@@ -114,8 +114,8 @@ async fn lost_visitor_closes_conversation_as_abandoned() {
     sleep_secs(59).await;
     assert_eq!(fixture.latest_summary(1).phase, ConversationPhase::Waiting);
     sleep_secs(3).await;
-    assert!(matches!(fixture.latest_summary(1).phase, ConversationPhase::Closed { .. }));
-    // The comparison finds that the conversation is closed.
+    assert!(matches!(fixture.latest_summary(1).phase, ConversationPhase::Resolved { .. }));
+    // The comparison finds that the conversation is resolved.
     sleep_secs(12).await;
     assert_eq!(raised_alarms(&fixture, 1), [AlarmKind::VisitorLost, AlarmKind::Abandoned]);
 }
@@ -128,7 +128,7 @@ async fn abandonment_during_downtime_raises_one_alarm() {
     fixture.set_alarm_rules([rule]);
     for n in 1..=5 {
         fixture.open_conversation(n, 0);
-        fixture.close_as_visitor(n, 1);
+        fixture.resolve_as_visitor(n, 1);
     }
     let waiting = fixture.open_conversation(6, 0);
     sleep_secs(5).await;
@@ -152,8 +152,8 @@ async fn abandonment_during_downtime_raises_one_alarm() {
 #[tokio::test(start_paused = true)]
 async fn visitor_who_returns_in_time_raises_no_alarm() {
     let fixture = QueueingFixture::new();
-    let close = [RuleAction::Close];
-    fixture.set_alarm_rules([alarm_rule(AlarmKind::VisitorLost, 60, &close)]);
+    let resolve = [RuleAction::Resolve];
+    fixture.set_alarm_rules([alarm_rule(AlarmKind::VisitorLost, 60, &resolve)]);
     let (queueing, _running) = fixture.start_ready_queueing().await;
     fixture.set_visitor_connection(VisitorConnection::Disconnected { since: at_second(1) });
     notify(&queueing, [fixture.open_conversation(1, 1)]).await;
@@ -221,7 +221,7 @@ async fn without_alarm_rules_only_the_open_chat_is_checked_for_a_lost_visitor() 
     let fixture = QueueingFixture::new();
     let (queueing, _running) = fixture.start_ready_queueing().await;
     notify(&queueing, [fixture.open_conversation(1, 1), fixture.open_conversation(2, 1)]).await;
-    notify(&queueing, [fixture.close_conversation(2, 2)]).await;
+    notify(&queueing, [fixture.resolve_conversation(2, 2)]).await;
     sleep_secs(290).await;
     assert_eq!(fixture.summary_request_count(), 0);
     sleep_secs(20).await;

@@ -190,19 +190,19 @@ impl QueueingFixture {
         self.apply_command(n, &Command::Accept { offer, agent: test_agent_id() }, at_second(at))
     }
 
-    pub(super) fn close_conversation(&self, n: u128, at: u64) -> Arc<ConversationSummary> {
-        self.apply_command(n, &Command::Close, at_second(at))
+    pub(super) fn resolve_conversation(&self, n: u128, at: u64) -> Arc<ConversationSummary> {
+        self.apply_command(n, &Command::Resolve, at_second(at))
     }
 
-    pub(super) fn close_as_visitor(&self, n: u128, at: u64) {
-        self.apply_as(&visitor(n), n, &Command::Close, at_second(at));
+    pub(super) fn resolve_as_visitor(&self, n: u128, at: u64) {
+        self.apply_as(&visitor(n), n, &Command::Resolve, at_second(at));
     }
 
-    pub(super) fn record_finished_chat(&self, n: u128, [opened, accepted, closed]: [u64; 3]) {
+    pub(super) fn record_finished_chat(&self, n: u128, [opened, accepted, resolved]: [u64; 3]) {
         self.open_conversation(n, opened);
         self.offer_conversation(n, accepted);
         self.accept_conversation(n, accepted);
-        self.close_conversation(n, closed);
+        self.resolve_conversation(n, resolved);
     }
 
     /// The visitor or the agent sends a message now.

@@ -3,6 +3,6 @@
 mod alarms;
 mod fairness;
 mod fixture;
-mod parking;
 mod queues;
+mod snooze;
 mod unserved;

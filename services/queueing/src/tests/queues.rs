@@ -65,7 +65,7 @@ async fn changed_positions_are_sent_once_a_second() {
         [(conversation_id(1), 1, false), (conversation_id(2), 2, false)]
     );
 
-    notify(&queueing, [fixture.close_conversation(1, 30)]).await;
+    notify(&queueing, [fixture.resolve_conversation(1, 30)]).await;
     notify(&queueing, [fixture.open_conversation(3, 40)]).await;
     sleep(Duration::from_millis(500)).await;
     assert_eq!(fixture.take_position_updates(), []);
@@ -117,7 +117,7 @@ async fn wait_estimate_needs_a_finished_chat() {
     for update in [
         fixture.offer_conversation(1, 5),
         fixture.accept_conversation(1, 10),
-        fixture.close_conversation(1, 110),
+        fixture.resolve_conversation(1, 110),
     ] {
         notify(&queueing, [update]).await;
     }
@@ -187,7 +187,7 @@ async fn reconciler_finds_missed_changes() {
     fixture.open_conversation(2, 20);
     let (queueing, _running) = fixture.start_queueing();
     let_tasks_run().await;
-    fixture.close_conversation(1, 30);
+    fixture.resolve_conversation(1, 30);
     fixture.roles.sessions.lose_conversation(conversation_id(2));
     fixture.open_conversation(3, 40);
     sleep_secs(11).await;

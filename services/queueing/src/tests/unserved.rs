@@ -13,8 +13,8 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::sleep;
 
-fn is_closed(fixture: &QueueingFixture, n: u128) -> bool {
-    matches!(fixture.latest_summary(n).phase, ConversationPhase::Closed { .. })
+fn is_resolved(fixture: &QueueingFixture, n: u128) -> bool {
+    matches!(fixture.latest_summary(n).phase, ConversationPhase::Resolved { .. })
 }
 
 #[tokio::test(start_paused = true)]
@@ -64,7 +64,7 @@ async fn full_queue_asks_visitor_for_contact_details() {
     ];
     notify(&queueing, updates).await;
     sleep(Duration::from_millis(100)).await;
-    assert_eq!([1, 2, 3].map(|n| is_closed(&fixture, n)), [false, false, true]);
+    assert_eq!([1, 2, 3].map(|n| is_resolved(&fixture, n)), [false, false, true]);
     assert_eq!(fixture.latest_summary(3).contact_status, ContactStatus::Requested);
 }
 
@@ -77,10 +77,10 @@ async fn unserved_command_is_retried_after_outage() {
     fixture.roles.calls.inject("sessions", Fault::Unavailable);
     notify(&queueing, updates).await;
     sleep_secs(3).await;
-    assert!(!is_closed(&fixture, 2));
+    assert!(!is_resolved(&fixture, 2));
     fixture.roles.calls.heal();
     sleep_secs(2).await;
-    assert_eq!([1, 2].map(|n| is_closed(&fixture, n)), [false, true]);
+    assert_eq!([1, 2].map(|n| is_resolved(&fixture, n)), [false, true]);
 }
 
 #[tokio::test(start_paused = true)]
@@ -101,7 +101,7 @@ async fn many_unserved_conversations_do_not_block_other_sites() {
         group.send(SiteGroupMessage::UpdateConversations(updates.collect())).await.unwrap();
         sleep_secs(2).await;
     }
-    let waiting = (1..=260).filter(|n| !is_closed(&fixture, *n)).count();
+    let waiting = (1..=260).filter(|n| !is_resolved(&fixture, *n)).count();
     assert_eq!(waiting, 2, "one in each queue");
 }
 

@@ -147,7 +147,7 @@ impl Router {
         !needs_check && inconsistency.agents_to_check.iter().all(is_cleared)
     }
 
-    /// Checks known conversations that are missing from the list of open ones. They were closed
+    /// Checks known conversations that are missing from the list of open ones. They were resolved
     /// without a notification, or are newer than the list.
     fn repair_conversations_missing_from_list(&mut self, data: &ReconcileData) {
         let open: HashSet<_> = data.open_conversations.iter().map(|s| s.id).collect();

@@ -97,7 +97,7 @@ impl SagaRunner {
                     answer,
                 )
             }
-            // The conversation was assigned and is already closed, or changed before it could be
+            // The conversation was assigned and is already resolved, or changed before it could be
             // assigned.
             _ => {
                 let answer = submitted.map(|_| ());

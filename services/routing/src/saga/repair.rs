@@ -79,7 +79,7 @@ impl SagaRunner {
         if self.remove_offline_guests(&summary, &agents_to_check).await? {
             summary = self.read_summary(conversation).await?;
         }
-        let wrap_up = self.wrap_up_time_after_close(&summary).await?;
+        let wrap_up = self.wrap_up_time_after_resolve(&summary).await?;
         let holder = summary.assigned_or_offered_agent();
         for agent in agents_to_check.into_iter().filter(|agent| Some(*agent) != holder) {
             let away_after = match missed_by == Some(agent) {
@@ -236,13 +236,13 @@ impl SagaRunner {
         }
     }
 
-    /// The queue's wrap-up time if the conversation is closed, otherwise zero. Presence grants it
+    /// The queue's wrap-up time if the conversation is resolved, otherwise zero. Presence grants it
     /// only to the agent who had the conversation.
-    async fn wrap_up_time_after_close(
+    async fn wrap_up_time_after_resolve(
         &self,
         summary: &ConversationSummary,
     ) -> Result<Millis, ApiError> {
-        if !matches!(summary.phase, ConversationPhase::Closed { .. }) {
+        if !matches!(summary.phase, ConversationPhase::Resolved { .. }) {
             return Ok(Millis::ZERO);
         }
         let config = self.fetch_site_config(&summary.site).await?;

@@ -55,8 +55,8 @@ impl SagaRunner {
         if summary.site != principal.site {
             return Err(ApiError::NotFound("conversation".into()));
         }
-        if matches!(summary.phase, ConversationPhase::Closed { .. }) {
-            return Err(ApiError::InvalidState("the conversation is closed".into()));
+        if matches!(summary.phase, ConversationPhase::Resolved { .. }) {
+            return Err(ApiError::InvalidState("the conversation is resolved".into()));
         }
         Ok((summary, agent))
     }

@@ -4,7 +4,7 @@
 use super::fixture::*;
 use CrashTestEvent::*;
 use frontdesk_core::conversation::{
-    Command, ConversationPhase, ParkRequest, TransferTarget, WakesOn,
+    Command, ConversationPhase, SnoozeRequest, TransferTarget, WakesOn,
 };
 use frontdesk_core::presence::{AgentStatus, ReservationState};
 use frontdesk_core::principal::UserRole;
@@ -23,10 +23,10 @@ enum CrashTestEvent {
     Open(u128),
     Accept(u128),
     Decline(u128),
-    VisitorCloses(u128),
-    AgentCloses(u128),
+    VisitorResolves(u128),
+    AgentResolves(u128),
     AgentTransfers(u128),
-    AgentParks(u128),
+    AgentSnoozes(u128),
     Wake(u128),
     /// The agent takes a conversation over as a supervisor.
     TakeOver(u128, usize),
@@ -45,10 +45,10 @@ fn any_event() -> impl Strategy<Value = CrashTestEvent> {
         4 => any_conversation().prop_map(Open),
         5 => any_conversation().prop_map(Accept),
         1 => any_conversation().prop_map(Decline),
-        1 => any_conversation().prop_map(VisitorCloses),
-        1 => any_conversation().prop_map(AgentCloses),
+        1 => any_conversation().prop_map(VisitorResolves),
+        1 => any_conversation().prop_map(AgentResolves),
         1 => any_conversation().prop_map(AgentTransfers),
-        2 => any_conversation().prop_map(AgentParks),
+        2 => any_conversation().prop_map(AgentSnoozes),
         2 => any_conversation().prop_map(Wake),
         2 => (any_conversation(), 0..2usize).prop_map(|(id, by)| TakeOver(id, by)),
         1 => any_conversation().prop_map(ReturnToQueue),
@@ -88,21 +88,21 @@ async fn take_over(fixture: &RoutingFixture, id: u128, by: u128) {
 }
 
 fn return_to_queue(fixture: &RoutingFixture, id: u128) {
-    if find_phase(fixture, id).is_some_and(|p| !matches!(p, ConversationPhase::Closed { .. })) {
+    if find_phase(fixture, id).is_some_and(|p| !matches!(p, ConversationPhase::Resolved { .. })) {
         let command = Command::ForceRelease { agent: None };
         fixture.send_client_command(UserRole::Supervisor, SUE, id, command);
     }
 }
 
-fn wake_if_parked(fixture: &RoutingFixture, id: u128) {
-    if find_phase(fixture, id).is_some_and(|phase| phase.parking().is_some()) {
+fn wake_if_snoozed(fixture: &RoutingFixture, id: u128) {
+    if find_phase(fixture, id).is_some_and(|phase| phase.snooze().is_some()) {
         fixture.send_client_command(UserRole::Supervisor, SUE, id, Command::Wake);
     }
 }
 
-fn close_as_visitor(fixture: &RoutingFixture, id: u128) {
+fn resolve_as_visitor(fixture: &RoutingFixture, id: u128) {
     if find_phase(fixture, id).is_some() {
-        fixture.send_client_command(UserRole::Visitor, id, id, Command::Close);
+        fixture.send_client_command(UserRole::Visitor, id, id, Command::Resolve);
     }
 }
 
@@ -126,18 +126,19 @@ async fn run_events_and_check(events: &[CrashTestEvent]) {
             Open(_) => {}
             Accept(id) => answer_offer(&fixture, *id, true).await,
             Decline(id) => answer_offer(&fixture, *id, false).await,
-            VisitorCloses(id) => close_as_visitor(&fixture, *id),
-            AgentCloses(id) => send_as_assigned_agent(&fixture, *id, Command::Close),
+            VisitorResolves(id) => resolve_as_visitor(&fixture, *id),
+            AgentResolves(id) => send_as_assigned_agent(&fixture, *id, Command::Resolve),
             AgentTransfers(id) => {
                 let target = TransferTarget::Queue(frontdesk_fakes::queue_id("sales"));
                 let transfer = Command::Transfer { target, note: "".into(), warm: false };
                 send_as_assigned_agent(&fixture, *id, transfer);
             }
-            AgentParks(id) => {
-                let request = ParkRequest { wakes_on: WakesOn::Reply, until: None, seen_seq: None };
-                send_as_assigned_agent(&fixture, *id, Command::Park(request));
+            AgentSnoozes(id) => {
+                let request =
+                    SnoozeRequest { wakes_on: WakesOn::Reply, until: None, seen_seq: None };
+                send_as_assigned_agent(&fixture, *id, Command::Snooze(request));
             }
-            Wake(id) => wake_if_parked(&fixture, *id),
+            Wake(id) => wake_if_snoozed(&fixture, *id),
             TakeOver(id, by) => take_over(&fixture, *id, AGENTS[*by]).await,
             ReturnToQueue(id) => return_to_queue(&fixture, *id),
             AgentDisconnects(agent) => fixture.disconnect_agent(AGENTS[*agent]),
@@ -231,10 +232,10 @@ fn run_events(events: &[CrashTestEvent]) {
 fn crash_after_any_step_is_repaired() {
     for steps_before_crash in 0..24 {
         for remaining_events in [
-            vec![Accept(1), AgentCloses(1)],
-            vec![Accept(1), VisitorCloses(1)],
-            vec![Accept(1), AgentParks(1)],
-            vec![Accept(1), AgentParks(1), Wake(1)],
+            vec![Accept(1), AgentResolves(1)],
+            vec![Accept(1), VisitorResolves(1)],
+            vec![Accept(1), AgentSnoozes(1)],
+            vec![Accept(1), AgentSnoozes(1), Wake(1)],
             vec![Decline(1), Accept(1)],
             vec![AdvanceSeconds(25), Accept(1)],
             vec![Accept(1), TakeOver(1, 0), TakeOver(1, 1)],

@@ -3,7 +3,7 @@
 mod assignment;
 mod crashes;
 mod fixture;
-mod parking;
 mod queue_rules;
 mod setbacks;
+mod snooze;
 mod takeover;

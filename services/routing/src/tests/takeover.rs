@@ -120,9 +120,9 @@ async fn takeover_without_capacity_or_permission_changes_nothing() {
     );
     assert!(fixture.is_assigned(1, ANN));
     assert_eq!(fixture.agent_view(ANN).reservations[0].state, ReservationState::Active);
-    fixture.send_client_command(UserRole::Visitor, 1, 1, Command::Close);
-    let closed = take_over(&fixture, UserRole::Supervisor, 1).await;
-    assert!(matches!(closed, Err(ApiError::InvalidState(_))));
+    fixture.send_client_command(UserRole::Visitor, 1, 1, Command::Resolve);
+    let resolved = take_over(&fixture, UserRole::Supervisor, 1).await;
+    assert!(matches!(resolved, Err(ApiError::InvalidState(_))));
 }
 
 #[tokio::test(start_paused = true)]

@@ -62,8 +62,8 @@ role_calls! {
         ) -> () => routing_owner_route(&principal.site);
 
         /// Assigns a conversation to a supervisor, even if another agent has it or is offered it.
-        /// `InvalidState` when the conversation is closed, or when the supervisor is offline or has
-        /// no capacity. Repeating it is harmless.
+        /// `InvalidState` when the conversation is resolved, or when the supervisor is offline or
+        /// has no capacity. Repeating it is harmless.
         async fn take_over_conversation(&principal: Principal, conversation: ConversationId) -> ()
             => routing_owner_route(&principal.site);
 

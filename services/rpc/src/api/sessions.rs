@@ -177,8 +177,8 @@ pub enum ConversationFilter {
     /// Conversations that an agent has or is offered.
     OfAgent {
         agent: AgentId,
-        /// Include closed conversations that this agent had last.
-        include_closed: bool,
+        /// Include resolved conversations that this agent had last.
+        include_resolved: bool,
     },
     /// Conversations that wait in a queue or are offered from it.
     InQueue(QueueId),
@@ -190,7 +190,7 @@ pub enum ConversationFilter {
     AllAssigned,
     /// All conversations of the site.
     AllOfSite,
-    /// All open conversations of all sites that are not parked; for reconcilers.
+    /// All open conversations of all sites that are not snoozed; for reconcilers.
     AllOpen,
 }
 
@@ -221,11 +221,11 @@ pub struct ConversationSummaryPage {
     pub next_page: Option<ConversationPageStart>,
 }
 
-/// A part of a list of parked, waiting or due conversations.
+/// A part of a list of snoozed, waiting or due conversations.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TicketPage {
     /// Without attributes. Read positions may be outdated, and so may head and last event of a
-    /// conversation that is not parked.
+    /// conversation that is not snoozed.
     pub summaries: Vec<ConversationSummary>,
     /// `None` after the last page.
     pub next_page: Option<TicketPosition>,
@@ -317,7 +317,7 @@ role_calls! {
         ) -> Vec<ConversationSummary> => any_sessions_node_route();
 
         /// At most `limit` conversations of a site, longest unchanged first, starting at `from`.
-        /// Without a site: all open, unparked conversations of all sites, without attributes. A
+        /// Without a site: all open, unsnoozed conversations of all sites, without attributes. A
         /// conversation that changes in the meantime appears again.
         async fn list_changed_conversation_summaries(
             site: Option<SiteId>,

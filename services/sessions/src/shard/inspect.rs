@@ -50,8 +50,8 @@ fn describe_phase(phase: &ConversationPhase, queue: &str) -> (&'static str, Stri
             ("offered", format!("agent {}, to answer the offer", offer.agent.id))
         }
         ConversationPhase::Assigned { .. } => ("assigned", "nothing".into()),
-        ConversationPhase::Parked(_) => ("parked", "its time or a message of the visitor".into()),
-        ConversationPhase::Closed { .. } => ("closed", "nothing".into()),
+        ConversationPhase::Snoozed(_) => ("snoozed", "its time or a message of the visitor".into()),
+        ConversationPhase::Resolved { .. } => ("resolved", "nothing".into()),
     }
 }
 

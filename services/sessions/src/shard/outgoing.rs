@@ -152,7 +152,7 @@ impl Shard {
         let conversation =
             self.actors.get(id).and_then(|conversation| conversation.conversation.as_ref());
         let has_ended = conversation
-            .map(|existing| matches!(existing.phase(), ConversationPhase::Closed { .. }));
+            .map(|existing| matches!(existing.phase(), ConversationPhase::Resolved { .. }));
         let now = self.deps.clock.now();
         let has_left = self.visitor_presence.remove_connection(id, gateway, has_ended, now);
         if scope != ReadersToDetach::VisitorOnly

@@ -73,7 +73,8 @@ impl Shard {
 
     fn is_conversation_open(&self, id: ConversationId) -> bool {
         let conversation = self.actors.get(id).and_then(|active| active.conversation.as_ref());
-        conversation.is_some_and(|found| !matches!(found.phase(), ConversationPhase::Closed { .. }))
+        conversation
+            .is_some_and(|found| !matches!(found.phase(), ConversationPhase::Resolved { .. }))
     }
 
     fn record_read_cursor(&mut self, id: ConversationId, principal: &Principal, seq: Seq) {

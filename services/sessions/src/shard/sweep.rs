@@ -124,7 +124,7 @@ impl Shard {
     /// durable, and refuses requests that still wait.
     pub(super) fn finish_eviction(&mut self, active: ActiveConversation) {
         if let Some(conversation) = &active.conversation {
-            let has_ended = matches!(conversation.phase(), ConversationPhase::Closed { .. });
+            let has_ended = matches!(conversation.phase(), ConversationPhase::Resolved { .. });
             self.visitor_presence.record_conversation_ended(conversation.id(), has_ended);
         }
         self.deps.metrics.conversations_evicted.increment(1);

@@ -54,12 +54,12 @@ async fn rejection_waits_for_commit_of_earlier_events() {
     let (id, visitor) = (conversation_id(1), test_visitor(1));
     fixture.submit_command(id, &visitor, start_command()).await.unwrap();
     fixture.journal.hold_appends(true);
-    let closed = fixture.submit_command(id, &visitor, Command::Close);
+    let resolved = fixture.submit_command(id, &visitor, Command::Resolve);
     let mut sent = fixture.submit_command(id, &visitor, message_command("m1"));
     run_ready_tasks().await;
     assert!((&mut sent).now_or_never().is_none());
     fixture.journal.hold_appends(false);
-    assert_eq!(closed.await, Ok(CommandOutcome::Done));
+    assert_eq!(resolved.await, Ok(CommandOutcome::Done));
     assert!(matches!(sent.await, Err(ApiError::InvalidState(_))));
 }
 
@@ -111,7 +111,7 @@ async fn observers_are_notified_after_commit() {
     fixture.send_message(id, &visitor, "m2").await;
     run_ready_tasks().await;
     assert_eq!(fixture.observer.observed_summaries().len(), 2);
-    fixture.submit_command(id, &visitor, Command::Close).await.unwrap();
+    fixture.submit_command(id, &visitor, Command::Resolve).await.unwrap();
     run_ready_tasks().await;
     assert_eq!(fixture.observer.observed_summaries().len(), 3);
 }
@@ -130,7 +130,7 @@ async fn only_own_visitor_can_repeat_start() {
     assert!(matches!(other, Err(ApiError::NotFound(_))));
     assert_eq!(fixture.stored_event_count(id), 2);
     let unknown_result =
-        fixture.submit_command(conversation_id(2), Origin::System, Command::Close).await;
+        fixture.submit_command(conversation_id(2), Origin::System, Command::Resolve).await;
     assert!(matches!(unknown_result, Err(ApiError::NotFound(_))));
 }
 

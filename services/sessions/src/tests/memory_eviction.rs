@@ -199,13 +199,13 @@ async fn lists_omit_changed_conversations_and_sort_newest_first() {
     };
     assert_eq!(list(ConversationFilter::AllOfSite).await, [first, second]);
     assert_eq!(list(ConversationFilter::InQueue("sales".parse().unwrap())).await, []);
-    let of_agent = |n, include_closed| ConversationFilter::OfAgent {
+    let of_agent = |n, include_resolved| ConversationFilter::OfAgent {
         agent: AgentId::from_uuid(test_agent(n).id),
-        include_closed,
+        include_resolved,
     };
     assert_eq!(list(of_agent(7, false)).await, [first, second]);
     assert_eq!(list(of_agent(8, true)).await, []);
-    fixture.submit_command(second, &test_visitor(2), Command::Close).await.unwrap();
+    fixture.submit_command(second, &test_visitor(2), Command::Resolve).await.unwrap();
     assert_eq!(list(of_agent(7, false)).await, [first]);
     assert_eq!(list(of_agent(7, true)).await.len(), 2);
     let without_site =

@@ -22,7 +22,7 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(60);
 enum RandomAction {
     SendMessage { by_agent: bool, key: u8 },
     AddNote { key: u8 },
-    Close,
+    Resolve,
     Reopen,
     OfferToAgent { offer: u8 },
     AcceptOffer { offer: u8 },
@@ -40,7 +40,7 @@ fn random_action() -> impl Strategy<Value = RandomAction> {
     prop_oneof![
         8 => (any::<bool>(), 0..24_u8).prop_map(|(by_agent, key)| RandomAction::SendMessage { by_agent, key }),
         1 => (0..8_u8).prop_map(|key| RandomAction::AddNote { key }),
-        1 => Just(RandomAction::Close),
+        1 => Just(RandomAction::Resolve),
         1 => Just(RandomAction::Reopen),
         2 => (1..4_u8).prop_map(|offer| RandomAction::OfferToAgent { offer }),
         2 => (1..4_u8).prop_map(|offer| RandomAction::AcceptOffer { offer }),
@@ -91,7 +91,7 @@ fn command_for_action(
             let key = format!("n{key}");
             (agent, note_command(&key), Some(key))
         }
-        RandomAction::Close => (agent, Command::Close, None),
+        RandomAction::Resolve => (agent, Command::Resolve, None),
         RandomAction::Reopen => (visitor, Command::Reopen, None),
         RandomAction::OfferToAgent { offer: n } => {
             let (agent, expires_at) =

@@ -61,14 +61,14 @@ async fn stored_command_is_not_repeated() {
     fixture.submit_command(id, &visitor, start_command()).await.unwrap();
     fixture.journal.hold_appends(true);
     fixture.journal.lock_state().faults = [AppendFault::UnknownButStored, AppendFault::None].into();
-    let closed = fixture.submit_command(id, &visitor, Command::Close);
+    let resolved = fixture.submit_command(id, &visitor, Command::Resolve);
     run_ready_tasks().await;
     let reopened = fixture.submit_command(id, &visitor, Command::Reopen);
     run_ready_tasks().await;
     fixture.journal.hold_appends(false);
-    assert_eq!(closed.await, Ok(CommandOutcome::Done));
+    assert_eq!(resolved.await, Ok(CommandOutcome::Done));
     assert_eq!(reopened.await, Ok(CommandOutcome::Done));
-    // Started, queued, closed, reopened, queued.
+    // Started, queued, resolved, reopened, queued.
     assert_eq!(fixture.stored_event_count(id), 5);
     assert_eq!(fixture.summary(id).await.phase, ConversationPhase::Waiting);
 }
@@ -142,7 +142,7 @@ async fn late_retry_returns_original_seq() {
     let retried = Ok(CommandOutcome::Sent { seq, at, duplicate: true });
     assert_eq!(fixture.submit_command(id, &visitor, message_command("m0")).await, retried);
     // A retry also succeeds when the sender may no longer write.
-    fixture.submit_command(id, &visitor, Command::Close).await.unwrap();
+    fixture.submit_command(id, &visitor, Command::Resolve).await.unwrap();
     assert_eq!(fixture.submit_command(id, &visitor, message_command("m0")).await, retried);
     let new = fixture.submit_command(id, &visitor, message_command("new")).await;
     assert!(matches!(new, Err(ApiError::InvalidState(_))));

@@ -40,7 +40,7 @@ fn visitor_lost_alarm(since: u64) -> Command {
         queue: "sales".parse().unwrap(),
         after: Millis::from_secs(60),
         since: Timestamp::from_millis((1_700_000_000 + since) * 1_000),
-        actions: vec![RuleAction::Close],
+        actions: vec![RuleAction::Resolve],
     })
 }
 
@@ -124,6 +124,6 @@ async fn visitor_lost_alarm_is_refused_while_connected() {
     fixture.sessions.detach_gateway(&gateway_id(), id).await;
     sleep(Duration::from_secs(100)).await;
     fixture.submit_command(id, Origin::System, visitor_lost_alarm(100)).await.unwrap();
-    let closed = fixture.summary(id).await;
-    assert!(matches!(closed.phase, ConversationPhase::Closed { .. }));
+    let resolved = fixture.summary(id).await;
+    assert!(matches!(resolved.phase, ConversationPhase::Resolved { .. }));
 }

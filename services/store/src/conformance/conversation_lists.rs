@@ -3,8 +3,8 @@
 use super::JournalSubject;
 use super::desk::site_id;
 use super::sample_data::{
-    append_with_summary, assigned_phase, closed_phase, in_phase, new_conversation_id,
-    offered_phase, sample_agent, single_record_append, visitor_id, waiting_summary,
+    append_with_summary, assigned_phase, in_phase, new_conversation_id, offered_phase,
+    resolved_phase, sample_agent, single_record_append, visitor_id, waiting_summary,
 };
 use crate::journal::{Append, AppendOutcome, ConversationListQuery, Journal, ReadCursors};
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
@@ -60,10 +60,10 @@ pub async fn visitor_lists_are_paged_or_have_only_open_conversations(
     subject: &mut dyn JournalSubject,
 ) {
     let journal = subject.journal();
-    let [open, closed, of_other_visitor] = [(); 3].map(|()| new_conversation_id());
+    let [open, resolved, of_other_visitor] = [(); 3].map(|()| new_conversation_id());
     let (site, visitor) = (site_id("one"), visitor_id(1));
     for summary in [
-        in_phase(closed_phase(), waiting_summary(closed, visitor, 20)),
+        in_phase(resolved_phase(), waiting_summary(resolved, visitor, 20)),
         waiting_summary(open, visitor, 10),
         waiting_summary(of_other_visitor, visitor_id(2), 15),
     ] {
@@ -77,9 +77,12 @@ pub async fn visitor_lists_are_paged_or_have_only_open_conversations(
         changed_since,
         after_id,
     };
-    assert_eq!(list_conversation_ids(&*journal, page(Timestamp::ZERO, None)).await, [open, closed]);
+    assert_eq!(
+        list_conversation_ids(&*journal, page(Timestamp::ZERO, None)).await,
+        [open, resolved]
+    );
     let after_open = page(waiting_summary(open, visitor, 10).last_event_at, Some(open));
-    assert_eq!(list_conversation_ids(&*journal, after_open).await, [closed]);
+    assert_eq!(list_conversation_ids(&*journal, after_open).await, [resolved]);
 }
 
 /// An anonymous visitor's conversation is listed for the customer after a sign-in.
@@ -110,7 +113,7 @@ pub async fn lists_contain_saved_read_cursors(subject: &mut dyn JournalSubject) 
 }
 
 /// Conversations that the agent has or is offered and, on request, those that the agent had last.
-pub async fn agent_list_has_current_and_optionally_closed(subject: &mut dyn JournalSubject) {
+pub async fn agent_list_has_current_and_optionally_resolved(subject: &mut dyn JournalSubject) {
     let journal = subject.journal();
     let (me, other) = (sample_agent(1), sample_agent(2));
     let [held, offer, ended, transferred, of_other_agent] = [(); 5].map(|()| new_conversation_id());
@@ -122,20 +125,20 @@ pub async fn agent_list_has_current_and_optionally_closed(subject: &mut dyn Jour
     for summary in [
         summary_with(held, 1, assigned_phase(&me), &me),
         summary_with(offer, 2, offered_phase(&me), &other),
-        summary_with(ended, 3, closed_phase(), &me),
+        summary_with(ended, 3, resolved_phase(), &me),
         summary_with(transferred, 4, assigned_phase(&other), &other),
-        summary_with(of_other_agent, 5, closed_phase(), &other),
+        summary_with(of_other_agent, 5, resolved_phase(), &other),
     ] {
         append_with_summary(&*journal, 0, summary).await;
     }
-    let mine = |closed| ConversationListQuery::OfAgent {
+    let mine = |resolved| ConversationListQuery::OfAgent {
         site: site_id("one"),
         agent: me.agent_id().expect("an agent"),
-        include_closed: closed,
+        include_resolved: resolved,
     };
     assert_eq!(list_conversation_ids(&*journal, mine(false)).await, [offer, held]);
     assert_eq!(list_conversation_ids(&*journal, mine(true)).await, [ended, offer, held]);
-    append_with_summary(&*journal, 1, summary_with(held, 6, closed_phase(), &me)).await;
+    append_with_summary(&*journal, 1, summary_with(held, 6, resolved_phase(), &me)).await;
     assert_eq!(list_conversation_ids(&*journal, mine(false)).await, [offer]);
     assert_eq!(list_conversation_ids(&*journal, mine(true)).await, [held, ended, offer]);
 }
@@ -177,7 +180,7 @@ pub async fn queue_list_begins_with_longest_wait(subject: &mut dyn JournalSubjec
 /// have.
 pub async fn site_lists_have_all_waiting_or_assigned(subject: &mut dyn JournalSubject) {
     let journal = subject.journal();
-    let [late, early, being_offered, with_agent, with_other_agent, already_closed, on_other_site] =
+    let [late, early, being_offered, with_agent, with_other_agent, already_resolved, on_other_site] =
         [(); 7].map(|()| new_conversation_id());
     let summary_of = |id, at, since, name: &str, phase| ConversationSummary {
         waiting_since: Timestamp::from_millis(since),
@@ -191,7 +194,7 @@ pub async fn site_lists_have_all_waiting_or_assigned(subject: &mut dyn JournalSu
         summary_of(being_offered, 40, 5, "general", offered_phase(&sample_agent(1))),
         summary_of(with_agent, 30, 2, "general", assigned_phase(&sample_agent(1))),
         summary_of(with_other_agent, 70, 3, "sales", assigned_phase(&sample_agent(2))),
-        summary_of(already_closed, 80, 4, "general", closed_phase()),
+        summary_of(already_resolved, 80, 4, "general", resolved_phase()),
         on_second_site(summary_of(on_other_site, 10, 0, "general", ConversationPhase::Waiting)),
     ] {
         append_with_summary(&*journal, 0, summary).await;
@@ -240,14 +243,14 @@ pub async fn changed_conversations_are_paged_by_change_time(subject: &mut dyn Jo
 /// The open conversations of all sites.
 pub async fn open_list_includes_all_sites(subject: &mut dyn JournalSubject) {
     let journal = subject.journal();
-    let [waiting, with_agent, already_closed] = [(); 3].map(|()| new_conversation_id());
+    let [waiting, with_agent, already_resolved] = [(); 3].map(|()| new_conversation_id());
     for summary in [
         waiting_summary(waiting, visitor_id(1), 1),
         in_phase(
             assigned_phase(&sample_agent(1)),
             on_second_site(waiting_summary(with_agent, visitor_id(2), 2)),
         ),
-        in_phase(closed_phase(), waiting_summary(already_closed, visitor_id(3), 3)),
+        in_phase(resolved_phase(), waiting_summary(already_resolved, visitor_id(3), 3)),
     ] {
         append_with_summary(&*journal, 0, summary).await;
     }
@@ -260,15 +263,15 @@ pub async fn open_list_includes_all_sites(subject: &mut dyn JournalSubject) {
 /// The same page by page, in the order of their last change.
 pub async fn open_conversations_are_paged_by_change_time(subject: &mut dyn JournalSubject) {
     let journal = subject.journal();
-    let [first, twin_a, twin_b, on_other_site, already_closed] =
+    let [first, twin_a, twin_b, on_other_site, already_resolved] =
         [(); 5].map(|()| new_conversation_id());
     for (id, at) in [(first, 5), (twin_a, 7), (twin_b, 7)] {
         append_with_summary(&*journal, 0, waiting_summary(id, visitor_id(1), at)).await;
     }
     let elsewhere = on_second_site(waiting_summary(on_other_site, visitor_id(2), 8));
     append_with_summary(&*journal, 0, elsewhere).await;
-    let closed = in_phase(closed_phase(), waiting_summary(already_closed, visitor_id(3), 6));
-    append_with_summary(&*journal, 0, closed).await;
+    let resolved = in_phase(resolved_phase(), waiting_summary(already_resolved, visitor_id(3), 6));
+    append_with_summary(&*journal, 0, resolved).await;
     let mut twins = [twin_a, twin_b];
     twins.sort();
     let list_page_from = async |at, after_id| {
@@ -283,8 +286,8 @@ pub async fn open_conversations_are_paged_by_change_time(subject: &mut dyn Journ
     assert_eq!(list_page_from(7, Some(twins[0])).await, [twins[1], on_other_site]);
     append_with_summary(&*journal, 1, waiting_summary(first, visitor_id(1), 10)).await;
     assert_eq!(list_page_from(8, Some(on_other_site)).await, [first]);
-    let closed = in_phase(closed_phase(), waiting_summary(first, visitor_id(1), 11));
-    append_with_summary(&*journal, 2, closed).await;
+    let resolved = in_phase(resolved_phase(), waiting_summary(first, visitor_id(1), 11));
+    append_with_summary(&*journal, 2, resolved).await;
     assert_eq!(list_page_from(8, Some(on_other_site)).await, []);
 }
 
@@ -292,7 +295,7 @@ pub async fn open_conversations_are_paged_by_change_time(subject: &mut dyn Journ
 pub async fn refused_append_changes_no_summary(subject: &mut dyn JournalSubject) {
     let (journal, id) = (subject.journal(), new_conversation_id());
     append_with_summary(&*journal, 0, waiting_summary(id, visitor_id(1), 1)).await;
-    let changed = in_phase(closed_phase(), waiting_summary(id, visitor_id(1), 2));
+    let changed = in_phase(resolved_phase(), waiting_summary(id, visitor_id(1), 2));
     let refused = Append { summary: Some(Arc::new(changed)), ..single_record_append(id, 0, 0) };
     let outcome = journal.append(refused).await;
     assert!(matches!(outcome, AppendOutcome::SeqConflict { .. }));

@@ -130,9 +130,9 @@ pub(super) fn offered_phase(agent: &Participant) -> ConversationPhase {
     })
 }
 
-/// The phase of a closed conversation.
-pub(super) fn closed_phase() -> ConversationPhase {
-    ConversationPhase::Closed { at: Timestamp::from_millis(1) }
+/// The phase of a resolved conversation.
+pub(super) fn resolved_phase() -> ConversationPhase {
+    ConversationPhase::Resolved { at: Timestamp::from_millis(1) }
 }
 
 /// A waiting conversation of the site `one` and the queue `general`, last active at

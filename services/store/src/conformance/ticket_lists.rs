@@ -1,17 +1,17 @@
-//! The lists of parked, waiting and due conversations.
+//! The lists of snoozed, waiting and due conversations.
 
 use super::JournalSubject;
 use super::desk::site_id;
 use super::sample_data::*;
 use crate::journal::{ConversationListQuery, Journal};
-use frontdesk_core::conversation::{ConversationPhase, ConversationSummary, Parking, WakesOn};
+use frontdesk_core::conversation::{ConversationPhase, ConversationSummary, Snooze, WakesOn};
 use frontdesk_core::tickets::{DueTime, Target, TicketFilter, TicketPosition};
 use frontdesk_core::time::Timestamp;
 
-fn parked_phase(until_ms: Option<u64>) -> ConversationPhase {
+fn snoozed_phase(until_ms: Option<u64>) -> ConversationPhase {
     let (since, until) = (Timestamp::ZERO, until_ms.map(Timestamp::from_millis));
-    ConversationPhase::Parked(Box::new(Parking {
-        owner: None,
+    ConversationPhase::Snoozed(Box::new(Snooze {
+        assignee: None,
         since,
         until,
         wakes_on: WakesOn::Reply,
@@ -26,8 +26,8 @@ fn mixed_summary(n: u64) -> ConversationSummary {
         0 => ConversationPhase::Waiting,
         1 => offered_phase(&sample_agent(0)),
         2 => assigned_phase(&agent),
-        3 => parked_phase(None),
-        _ => parked_phase(Some(n % 4 * 10)),
+        3 => snoozed_phase(None),
+        _ => snoozed_phase(Some(n % 4 * 10)),
     };
     if n % 7 == 1 {
         summary.site = "two".parse().expect("a site");
@@ -35,7 +35,7 @@ fn mixed_summary(n: u64) -> ConversationSummary {
     if n % 6 == 1 {
         summary.queue = "sales".parse().expect("a queue");
     }
-    let due = DueTime { at: Timestamp::from_millis(15 + n % 9), target: Target::Solve };
+    let due = DueTime { at: Timestamp::from_millis(15 + n % 9), target: Target::Resolve };
     summary.ticket.due_times.extend((!n.is_multiple_of(3)).then_some(due));
     ConversationSummary { last_agent: Some(agent), ..summary }
 }
@@ -65,8 +65,8 @@ pub async fn ticket_lists_are_paged_in_the_order_of_their_filter(subject: &mut d
     }
     let (general, agent) = ("general".parse().expect("a queue"), sample_agent(1).agent_id());
     for filter in [
-        TicketFilter::Parked { site: site_id("one"), owner: None },
-        TicketFilter::Parked { site: site_id("one"), owner: agent },
+        TicketFilter::Snoozed { site: site_id("one"), assignee: None },
+        TicketFilter::Snoozed { site: site_id("one"), assignee: agent },
         TicketFilter::Due { site: site_id("one"), agent: None },
         TicketFilter::Due { site: site_id("one"), agent },
         TicketFilter::Waiting { site: site_id("one"), queues: vec![general] },
@@ -80,10 +80,10 @@ pub async fn ticket_lists_are_paged_in_the_order_of_their_filter(subject: &mut d
 }
 
 /// Otherwise they would count for the visitor's limit, and every reconciler would read them.
-pub async fn parked_conversations_are_not_listed_as_open(subject: &mut dyn JournalSubject) {
+pub async fn snoozed_conversations_are_not_listed_as_open(subject: &mut dyn JournalSubject) {
     let journal = subject.journal();
     let waiting = waiting_summary(new_conversation_id(), visitor_id(1), 1);
-    append_with_summary(&*journal, 0, in_phase(parked_phase(None), waiting)).await;
+    append_with_summary(&*journal, 0, in_phase(snoozed_phase(None), waiting)).await;
     for (query, expected_rows) in [
         (ConversationListQuery::OfVisitor(site_id("one"), visitor_id(1)), 1),
         (ConversationListQuery::OpenOfVisitor(site_id("one"), visitor_id(1)), 0),

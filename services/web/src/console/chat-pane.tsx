@@ -9,8 +9,8 @@ import { StaffComposer } from "../staff/composer/staff-composer";
 import { shortcutLabel } from "../staff/shortcut-keys";
 import type { ChatProps } from "../staff/store/chat-props";
 import type { StaffChat } from "../staff/store/staff-chat";
-import { ParkedNotice } from "../staff/tickets/parked-notice";
-import { ParkIcon } from "../staff/tickets/ticket-icons";
+import { SnoozedNotice } from "../staff/tickets/snoozed-notice";
+import { SnoozeIcon } from "../staff/tickets/ticket-icons";
 import { Avatar } from "../ui/avatar";
 import { Button } from "../ui/buttons";
 import { BackIcon, InviteIcon, JoinIcon, LeaveIcon, TakeOverIcon, TransferIcon } from "../ui/icons";
@@ -19,7 +19,7 @@ import { EarlierChats } from "./history/earlier-chats";
 import { t } from "./texts";
 
 /** Actions that open a dialog first. */
-export type ChatDialogName = "transfer" | "invite" | "park" | "end";
+export type ChatDialogName = "transfer" | "invite" | "snooze" | "end";
 
 interface ChatPaneProps extends ChatProps<ConsoleStore> {
   openDialog(dialog: ChatDialogName): void;
@@ -56,7 +56,7 @@ export function ChatPane({ store, chat, openDialog }: ChatPaneProps) {
           <EarlierChats store={store} chat={chat} />
         </ChatDetailsButton>
       </header>
-      <ParkedNotice store={store} chat={chat} />
+      <SnoozedNotice store={store} chat={chat} />
       <MessageLog store={store} chat={chat} />
       {chat.isOpen && !chat.isReadOnly ? (
         <StaffComposer store={store} chat={chat} />
@@ -70,17 +70,17 @@ export function ChatPane({ store, chat, openDialog }: ChatPaneProps) {
 const DIALOG_BUTTONS = [
   { dialog: "invite", Icon: InviteIcon, key: "I", needsAssignment: true },
   { dialog: "transfer", Icon: TransferIcon, key: "T", needsAssignment: true },
-  { dialog: "park", Icon: ParkIcon, key: "P", needsAssignment: false },
+  { dialog: "snooze", Icon: SnoozeIcon, key: "P", needsAssignment: false },
   { dialog: "end", Icon: LeaveIcon, key: "E", needsAssignment: false },
 ] as const;
 
 function OwnChatButtons({ chat, openDialog }: ChatPaneProps) {
-  const isParked = chat.role === "owner";
+  const isSnoozed = chat.role === "snoozed-assignee";
   return (
     <>
-      {DIALOG_BUTTONS.filter(({ needsAssignment }) => !(isParked && needsAssignment)).map(
+      {DIALOG_BUTTONS.filter(({ needsAssignment }) => !(isSnoozed && needsAssignment)).map(
         ({ dialog, Icon, key }) => {
-          const label = t(isParked && dialog === "park" ? "changeParking" : dialog);
+          const label = t(isSnoozed && dialog === "snooze" ? "changeSnooze" : dialog);
           return (
             <Button
               key={dialog}
@@ -127,7 +127,7 @@ function ChatActionButtons({ store, chat, openDialog }: ChatPaneProps) {
   }
   return (
     <>
-      {!chat.isTransferring && !chat.ticket.parking && (
+      {!chat.isTransferring && !chat.ticket.snooze && (
         <Button class="primary" onClick={() => void store.joinChat(chat.id)}>
           <JoinIcon /> {t("join")}
         </Button>
@@ -141,7 +141,9 @@ function FinishedChatFooter({ store, chat }: ChatProps<ConsoleStore>) {
   return (
     <footer class="finished-chat">
       <p>
-        {t(chat.isClosed ? "chatHasEnded" : chat.isReadOnly ? "chatIsReadOnly" : "chatIsNotYours")}
+        {t(
+          chat.isResolved ? "chatHasEnded" : chat.isReadOnly ? "chatIsReadOnly" : "chatIsNotYours",
+        )}
       </p>
       {!chat.isUnlisted && (
         <Button onClick={() => store.removeChatFromList(chat)}>{t("removeFromList")}</Button>
@@ -152,9 +154,9 @@ function FinishedChatFooter({ store, chat }: ChatProps<ConsoleStore>) {
 
 /** Lists the other participants and the agent's own role in the chat. */
 function participantsText(store: ConsoleStore, chat: StaffChat): string {
-  if (chat.isClosed) return t("stateEnded");
+  if (chat.isResolved) return t("stateEnded");
   if (chat.isTransferring) return t("stateTransferring");
-  const agent = chat.ticket.parking?.owner ?? chat.agent;
+  const agent = chat.ticket.snooze?.assignee ?? chat.agent;
   const names = [...(agent ? [agent] : []), ...chat.guests]
     .filter((participant) => participant.id !== store.me.id)
     .map((participant) => agentName(participant));

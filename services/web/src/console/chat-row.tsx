@@ -117,7 +117,7 @@ function RemoveButton({ name, remove }: { name: string; remove(): void }) {
 }
 
 function lastMessageText(store: ConsoleStore, chat: StaffChat): string {
-  if (chat.isClosed) return t("ended");
+  if (chat.isResolved) return t("ended");
   if (!chat.isOpen) return t("notYours");
   if (chat.draft && chat.id !== store.selectedChatId && chat.unreadCount === 0)
     return t("previewBy", { name: t("draft"), text: chat.draft });

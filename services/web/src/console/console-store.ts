@@ -1,5 +1,5 @@
 // The state of the agent console: the chats assigned to the agent and those that the agent has
-// joined. Parked chats and those that the agent only looks at are followed but not listed.
+// joined. Snoozed chats and those that the agent only looks at are followed but not listed.
 
 import { decodeId, listDecoder } from "@frontdesk/client/decode";
 import { createRandomId, type OfferPush, type TransferTarget } from "@frontdesk/client/staff";
@@ -27,7 +27,7 @@ const SORT_ORDER_KEY = "frontdesk:console:sort-order";
 const MAX_UNLISTED_CHATS = 10;
 const SETTLING_TIME_MS = 10_000;
 
-export type ConsoleViewName = "mine" | "parked" | "queue" | "all";
+export type ConsoleViewName = "mine" | "snoozed" | "queue" | "all";
 
 export class ConsoleStore extends StaffStore {
   #observedChatIds =
@@ -61,29 +61,26 @@ export class ConsoleStore extends StaffStore {
     return this.sortsByDueTime ? sortByDueTime(chats, (chat) => chat.ticket.dueTimes) : chats;
   }
 
-  /** Closed chats, until they are removed from the list. */
+  /** Resolved chats, until they are removed from the list. */
   get finishedChats(): StaffChat[] {
-    return this.#listedChats.filter((chat) => chat.isClosed);
+    return this.#listedChats.filter((chat) => chat.isResolved);
   }
 
   /** Chats that go on without the agent, until they are removed from the list. */
   get handedOnChats(): StaffChat[] {
-    return this.#listedChats.filter((chat) => !chat.isOpen && !chat.isClosed);
+    return this.#listedChats.filter((chat) => !chat.isOpen && !chat.isResolved);
   }
 
   get #listedChats(): StaffChat[] {
     return [...this.chats.values()].filter((chat) => !chat.isUnlisted);
   }
 
-  /** Changes whenever this page learns that a chat was parked or has woken. */
-  get parkingChangeKey(): string {
-    const parkings = [...this.chats.values()].map(
-      ({ id, ticket }) => ticket.parking && id + ticket.parking.until,
+  /** Changes whenever this page learns that a chat was snoozed or has woken. */
+  get snoozeChangeKey(): string {
+    const snoozes = [...this.chats.values()].map(
+      ({ id, ticket }) => ticket.snooze && id + ticket.snooze.until,
     );
-    return [
-      ...parkings.filter(Boolean).sort(),
-      ...this.offers.map((offer) => offer.offerId),
-    ].join();
+    return [...snoozes.filter(Boolean).sort(), ...this.offers.map((offer) => offer.offerId)].join();
   }
 
   // ---- Actions of the agent -----------------------------------------------
@@ -125,17 +122,17 @@ export class ConsoleStore extends StaffStore {
     this.notifyChange();
   }
 
-  /** Parks a chat and goes on to the next one; false when it failed. */
-  async parkChat(chat: StaffChat, untilMs: number | undefined): Promise<boolean> {
+  /** Snoozes a chat and goes on to the next one; false when it failed. */
+  async snoozeChat(chat: StaffChat, untilMs: number | undefined): Promise<boolean> {
     const wasAssigned = chat.role === "assignee";
-    const succeeded = await this.actions.parkConversation(chat, untilMs);
+    const succeeded = await this.actions.snoozeConversation(chat, untilMs);
     if (succeeded && wasAssigned && this.selectedChatId === chat.id)
       this.selectChat(this.openChats.find((other) => other !== chat)?.id);
     return succeeded;
   }
 
-  closeChat(chat: StaffChat): void {
-    this.client.addToOutbox(createRandomId(), chat.id, { close: { conversationId: chat.id } });
+  resolveChat(chat: StaffChat): void {
+    this.client.addToOutbox(createRandomId(), chat.id, { resolve: { conversationId: chat.id } });
   }
 
   /** Removes a finished or read-only chat from the list. */
@@ -209,17 +206,17 @@ export class ConsoleStore extends StaffStore {
     super.notifyChange();
   }
 
-  /** A chat leaves the agent's list when it is parked, and enters it when the agent takes or joins it. */
+  /** A chat leaves the agent's list when it is snoozed, and enters it when the agent takes or joins it. */
   #updateUnlistedChats(): void {
     const unlisted: StaffChat[] = [];
     for (const chat of this.chats.values()) {
       const { role } = chat;
-      if (role === "owner") chat.isUnlisted = chat.isObserving = true;
+      if (role === "snoozed-assignee") chat.isUnlisted = chat.isObserving = true;
       else if (chat.isUnlisted && (role === "assignee" || role === "guest"))
         chat.isUnlisted = chat.isObserving = false;
       if (chat.isUnlisted && chat.id !== this.selectedChatId) unlisted.push(chat);
     }
-    // A chat that was parked just now may still get events, although it arrived long ago.
+    // A chat that was snoozed just now may still get events, although it arrived long ago.
     const isSettled = (chat: StaffChat) =>
       this.serverTimeMs() - chat.lastEventAt > SETTLING_TIME_MS;
     for (const chat of unlisted.slice(0, -MAX_UNLISTED_CHATS).filter(isSettled))

@@ -14,9 +14,9 @@ import { AllChatsView, openChatSearch } from "./history/all-chats-view";
 import { EarlierChats } from "./history/earlier-chats";
 import { useHistoryLinks } from "./history/history-location";
 import { InviteDialog } from "./invite-dialog";
-import { ParkDialog } from "./park-dialog";
 import { findShortcutCommand, SHORTCUT_DESCRIPTIONS } from "./shortcuts";
 import { Sidebar } from "./sidebar";
+import { SnoozeDialog } from "./snooze-dialog";
 import { t } from "./texts";
 import { TransferDialog } from "./transfer-dialog";
 import { GoOnlineButton, useWaitingCount, waitingText } from "./waiting-notice";
@@ -49,7 +49,7 @@ export function ConsoleView({ store }: { store: ConsoleStore }) {
       if (command === "search") focusSearchField();
       else if (command === "searchAll") openChatSearch(store);
       else if (command === "help") setDialog("help");
-      else if (command === "park" || command === "end") {
+      else if (command === "snooze" || command === "end") {
         if (store.selectedChat?.isOwn) setDialog(command);
       } else if (command === "transfer" || command === "invite") {
         if (store.selectedChat?.role === "assignee") setDialog(command);
@@ -92,8 +92,8 @@ export function ConsoleView({ store }: { store: ConsoleStore }) {
       {dialog === "end" && selectedChat && (
         <EndDialog store={store} chat={selectedChat} close={close} />
       )}
-      {dialog === "park" && selectedChat && (
-        <ParkDialog store={store} chat={selectedChat} close={close} />
+      {dialog === "snooze" && selectedChat && (
+        <SnoozeDialog store={store} chat={selectedChat} close={close} />
       )}
       <Toast store={store} />
     </div>

@@ -21,7 +21,7 @@ export function EndDialog({ store, chat: shownChat, close }: ChatDialogProps<Con
     event.preventDefault();
     const values = Object.fromEntries([...typed].map(([name, value]) => [name, value.trim()]));
     if (typed.size > 0 && !(await store.actions.setFields(chat.id, values))) return;
-    store.closeChat(chat);
+    store.resolveChat(chat);
     close();
   };
   return (

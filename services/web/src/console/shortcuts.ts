@@ -9,7 +9,7 @@ export type ShortcutCommand =
   | "note"
   | "transfer"
   | "invite"
-  | "park"
+  | "snooze"
   | "end"
   | "previous"
   | "next"
@@ -24,7 +24,7 @@ const COMMANDS_BY_KEY: Record<string, ShortcutCommand> = {
   n: "note",
   t: "transfer",
   i: "invite",
-  p: "park",
+  p: "snooze",
   e: "end",
   s: "searchAll",
   arrowup: "previous",
@@ -40,7 +40,7 @@ export const SHORTCUT_DESCRIPTIONS: readonly (readonly [string, string])[] = [
   [`${SHORTCUT_MODIFIER} + N`, t("switchMode")],
   [`${SHORTCUT_MODIFIER} + T`, t("transferChat")],
   [`${SHORTCUT_MODIFIER} + I`, t("inviteColleague")],
-  [`${SHORTCUT_MODIFIER} + P`, t("parkChat")],
+  [`${SHORTCUT_MODIFIER} + P`, t("snoozeChat")],
   [`${SHORTCUT_MODIFIER} + E`, t("endTheChat")],
   [`${SHORTCUT_MODIFIER} + S`, t("searchAll")],
   ["Enter", t("send")],

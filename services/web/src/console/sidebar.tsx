@@ -21,7 +21,7 @@ import { QueueRows, TicketRows, VISIBLE_LIST_INTERVAL_MS } from "./ticket-rows";
 import { ViewTabs } from "./view-tabs";
 import { WaitingNotice } from "./waiting-notice";
 
-const PARKED_COUNT_INTERVAL_MS = 60_000;
+const SNOOZED_COUNT_INTERVAL_MS = 60_000;
 
 interface SidebarProps {
   showShortcuts(): void;
@@ -50,13 +50,15 @@ export function Sidebar({ store, showShortcuts }: SidebarProps) {
 function SidebarViews({ store }: { store: ConsoleStore }) {
   const { view } = store;
   const [query, setQuery] = useState("");
-  const intervalMs = view === "parked" ? VISIBLE_LIST_INTERVAL_MS : PARKED_COUNT_INTERVAL_MS;
-  const parked = useTicketList(store, "TICKET_VIEW_PARKED", intervalMs, store.parkingChangeKey);
+  const intervalMs = view === "snoozed" ? VISIBLE_LIST_INTERVAL_MS : SNOOZED_COUNT_INTERVAL_MS;
+  const snoozed = useTicketList(store, "TICKET_VIEW_SNOOZED", intervalMs, store.snoozeChangeKey);
   return (
     <>
-      <ViewTabs store={store} parked={parked.list} />
+      <ViewTabs store={store} snoozed={snoozed.list} />
       {view !== "all" && <ListTools store={store} query={query} setQuery={setQuery} />}
-      {view === "parked" && <TicketRows store={store} view={view} tickets={parked} query={query} />}
+      {view === "snoozed" && (
+        <TicketRows store={store} view={view} tickets={snoozed} query={query} />
+      )}
       {view === "queue" && <QueueRows store={store} query={query} />}
       {view === "mine" && <ChatList store={store} query={query} />}
       {view === "all" && <ChatList store={store} query="" />}

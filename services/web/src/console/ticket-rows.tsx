@@ -1,4 +1,4 @@
-// The lists of the views "Parked" and "Queue".
+// The lists of the views "Snoozed" and "Queue".
 
 import { type ConversationState, parseTimestampMs } from "@frontdesk/client/staff";
 import { agentName } from "../staff/agents/agent-name";
@@ -6,7 +6,7 @@ import { shortWaitText } from "../staff/durations";
 import { visitorDisplayName } from "../staff/store/staff-chat";
 import { DueBadge, PriorityBadge } from "../staff/tickets/ticket-badges";
 import { type PolledTickets, useTicketList } from "../staff/tickets/ticket-list";
-import { shortParkedText, sortByDueTime } from "../staff/tickets/ticket-texts";
+import { shortSnoozedText, sortByDueTime } from "../staff/tickets/ticket-texts";
 import { Avatar } from "../ui/avatar";
 import { Button } from "../ui/buttons";
 import type { ConsoleStore } from "./console-store";
@@ -16,7 +16,7 @@ export const VISIBLE_LIST_INTERVAL_MS = 5_000;
 
 interface TicketRowsProps {
   store: ConsoleStore;
-  view: "parked" | "queue";
+  view: "snoozed" | "queue";
   tickets: PolledTickets;
   query: string;
 }
@@ -61,17 +61,19 @@ function matchesSearch(state: ConversationState, query: string): boolean {
 }
 
 function TicketRow({ store, state }: { store: ConsoleStore; state: ConversationState }) {
-  const { conversationId, parked } = state;
+  const { conversationId, snoozed } = state;
   const now = store.serverTimeMs();
   const waitedMs = now - parseTimestampMs(state.waitingSince, now);
-  const owner = parked?.owner?.id === store.me.id ? undefined : parked?.owner;
-  const label = parked ? owner && agentName(owner) : store.queueTitle(state.queue);
+  const assignee = snoozed?.assignee?.id === store.me.id ? undefined : snoozed?.assignee;
+  const label = snoozed ? assignee && agentName(assignee) : store.queueTitle(state.queue);
   const content = (
     <>
       <Avatar name={state.visitor?.name} />
       <span class="chat-name truncated">{visitorDisplayName(state.visitor, conversationId)}</span>
       <span class="chat-time">
-        {parked ? shortParkedText(parked, now) : t("waitingFor", { time: shortWaitText(waitedMs) })}
+        {snoozed
+          ? shortSnoozedText(snoozed, now)
+          : t("waitingFor", { time: shortWaitText(waitedMs) })}
       </span>
       <span class="chat-preview truncated" dir="auto">
         {state.preview || state.reference}
@@ -88,7 +90,7 @@ function TicketRow({ store, state }: { store: ConsoleStore; state: ConversationS
     </>
   );
   // An agent may read a waiting chat only once it is offered.
-  if (!parked && !store.isSupervisor) return <li class="chat-row">{content}</li>;
+  if (!snoozed && !store.isSupervisor) return <li class="chat-row">{content}</li>;
   return (
     <li>
       <button

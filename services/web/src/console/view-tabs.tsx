@@ -4,18 +4,18 @@ import { type TicketPages, ticketCountText } from "../staff/tickets/ticket-list"
 import type { ConsoleStore, ConsoleViewName } from "./console-store";
 import { t } from "./texts";
 
-const VIEW_NAMES: readonly ConsoleViewName[] = ["mine", "parked", "queue", "all"];
+const VIEW_NAMES: readonly ConsoleViewName[] = ["mine", "snoozed", "queue", "all"];
 
 interface ViewTabsProps {
   store: ConsoleStore;
-  parked: TicketPages | undefined;
+  snoozed: TicketPages | undefined;
 }
 
-export function ViewTabs({ store, parked }: ViewTabsProps) {
+export function ViewTabs({ store, snoozed }: ViewTabsProps) {
   const { openChats } = store;
   const counts: Partial<Record<ConsoleViewName, string>> = {
     mine: `${openChats.length}`,
-    parked: parked && ticketCountText(parked.conversations.length, parked.hasMore),
+    snoozed: snoozed && ticketCountText(snoozed.conversations.length, snoozed.hasMore),
   };
   const hasUnread = openChats.some((chat) => chat.canReply && chat.unreadCount > 0);
   return (

@@ -124,7 +124,7 @@ describe("the widget", () => {
     await fc.assert(
       fc.asyncProperty(anyBatchTexts, async (texts) => {
         const server = installFakeBrowser();
-        localStorage.setItem("frontdesk:pk:conversation", '{"id":"c1","closed":false}');
+        localStorage.setItem("frontdesk:pk:conversation", '{"id":"c1","resolved":false}');
         const store = new PanelStore(WIDGET_HOST);
         const panel = () => <ChatPanel store={store} />;
         await waitForSocket(server);

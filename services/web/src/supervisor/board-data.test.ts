@@ -8,7 +8,7 @@ import {
   formatPercent,
   NO_FILTER,
   overdueCountText,
-  parkedCountText,
+  snoozedCountText,
   sortAgentsByStatus,
 } from "./board-data";
 
@@ -103,13 +103,13 @@ it("formats percentages and waiting times", () => {
   expect(waits.map(formatWaitingTime)).toEqual(["0s", "59s", "3m 05s", "1h 05m", "2d"]);
 });
 
-it("counts parked and overdue chats, and marks a count that may be too low", () => {
+it("counts snoozed and overdue chats, and marks a count that may be too low", () => {
   const conversations = [
     { conversationId: "c1", queue: "sales", dueTimes: [{ at: "2026-01-01T10:00:00Z" }] },
     { conversationId: "c2", queue: "general", dueTimes: [{ at: "2026-01-01T12:00:00Z" }] },
   ];
-  expect(parkedCountText({ conversations, hasMore: false }, "sales")).toBe("1");
-  expect(parkedCountText({ conversations, hasMore: true })).toBe("2+");
+  expect(snoozedCountText({ conversations, hasMore: false }, "sales")).toBe("1");
+  expect(snoozedCountText({ conversations, hasMore: true })).toBe("2+");
   const due = { conversations, hasMore: true };
   expect(overdueCountText(due, Date.parse("2026-01-01T11:00:00Z"))).toBe("1");
   expect(overdueCountText(due, Date.parse("2026-01-01T13:00:00Z"))).toBe("2+");

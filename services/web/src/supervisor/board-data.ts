@@ -126,13 +126,13 @@ function getSearchableTexts(conversation: ConversationState): string[] {
   ];
 }
 
-/** The number of parked conversations, in one queue or in all. The list may be only a beginning. */
-export function parkedCountText(parked: TicketPages | undefined, queue?: string): string {
-  if (!parked) return "–";
-  const states = parked.conversations.filter(
+/** The number of snoozed conversations, in one queue or in all. The list may be only a beginning. */
+export function snoozedCountText(snoozed: TicketPages | undefined, queue?: string): string {
+  if (!snoozed) return "–";
+  const states = snoozed.conversations.filter(
     (state) => queue === undefined || state.queue === queue,
   );
-  return ticketCountText(states.length, parked.hasMore);
+  return ticketCountText(states.length, snoozed.hasMore);
 }
 
 export function overdueCountText(due: TicketPages | undefined, now: number): string {

@@ -81,11 +81,11 @@ export function BoardView({ store }: { store: BoardStore }) {
 
 function BoardTables({ store, board }: { store: BoardStore; board: BoardPush }) {
   const due = useTicketList(store, "TICKET_VIEW_DUE", TICKET_LIST_INTERVAL_MS);
-  const parked = useTicketList(store, "TICKET_VIEW_PARKED", TICKET_LIST_INTERVAL_MS).list;
+  const snoozed = useTicketList(store, "TICKET_VIEW_SNOOZED", TICKET_LIST_INTERVAL_MS).list;
   return (
     <>
-      <SummaryTiles store={store} board={board} due={due.list} parked={parked} />
-      <QueueTable store={store} board={board} parked={parked} />
+      <SummaryTiles store={store} board={board} due={due.list} snoozed={snoozed} />
+      <QueueTable store={store} board={board} snoozed={snoozed} />
       <ConversationTable store={store} board={board} />
       <DueTable store={store} due={due} />
       <AgentTable store={store} board={board} />

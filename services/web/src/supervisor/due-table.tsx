@@ -15,7 +15,7 @@ const DUE_COLUMNS = [
   t("dueTime"),
   t("target"),
   t("queue"),
-  t("owner"),
+  t("assignee"),
   t("priority"),
 ];
 
@@ -37,7 +37,8 @@ export function DueTable({ store, due }: { store: BoardStore; due: PolledTickets
 
 function DueRow({ store, state }: { store: BoardStore; state: ConversationState }) {
   const dueTime = state.dueTimes?.[0];
-  const owner = state.phase === "CONVERSATION_PHASE_ASSIGNED" ? state.agent : state.parked?.owner;
+  const assignee =
+    state.phase === "CONVERSATION_PHASE_ASSIGNED" ? state.agent : state.snoozed?.assignee;
   return (
     <WatchableRow
       store={store}
@@ -50,8 +51,8 @@ function DueRow({ store, state }: { store: BoardStore; state: ConversationState 
       <td>{targetName(dueTime?.target)}</td>
       <td>{store.queueTitle(state.queue)}</td>
       <td>
-        {owner ? agentName(owner) : "–"}
-        {state.parked && <span class="badge">{t("stateParked")}</span>}
+        {assignee ? agentName(assignee) : "–"}
+        {state.snoozed && <span class="badge">{t("stateSnoozed")}</span>}
       </td>
       <td>
         {state.extraPriorityMinutes ? (

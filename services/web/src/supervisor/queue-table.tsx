@@ -6,7 +6,7 @@ import { formatWaitingTime } from "../staff/durations";
 import { PAGE_LANGUAGE } from "../staff/page-language";
 import type { TicketPages } from "../staff/tickets/ticket-list";
 import { useCurrentTime } from "../ui/observable-store";
-import { formatPercent, getLongestWaitStartMs, parkedCountText } from "./board-data";
+import { formatPercent, getLongestWaitStartMs, snoozedCountText } from "./board-data";
 import type { BoardStore } from "./board-store";
 import { BoardTable, SelectableRow } from "./board-table";
 import { t } from "./texts";
@@ -14,7 +14,7 @@ import { t } from "./texts";
 interface QueueTableProps {
   store: BoardStore;
   board: BoardPush;
-  parked: TicketPages | undefined;
+  snoozed: TicketPages | undefined;
 }
 
 const QUEUE_COLUMNS = [
@@ -22,7 +22,7 @@ const QUEUE_COLUMNS = [
   t("waiting"),
   t("offered"),
   t("withAgents"),
-  t("parked"),
+  t("snoozed"),
   t("longestWait"),
   t("agents"),
   t("freeSlots"),
@@ -32,7 +32,7 @@ const QUEUE_COLUMNS = [
   t("abandoned"),
 ];
 
-export function QueueTable({ store, board, parked }: QueueTableProps) {
+export function QueueTable({ store, board, snoozed }: QueueTableProps) {
   useCurrentTime(1_000);
   return (
     <BoardTable
@@ -41,7 +41,7 @@ export function QueueTable({ store, board, parked }: QueueTableProps) {
       columns={QUEUE_COLUMNS}
       emptyText={t("noQueues")}
       rows={(board.queues ?? []).map((queue) => (
-        <QueueRow key={queue.state?.queue} store={store} queue={queue} parked={parked} />
+        <QueueRow key={queue.state?.queue} store={store} queue={queue} snoozed={snoozed} />
       ))}
     />
   );
@@ -50,7 +50,7 @@ export function QueueTable({ store, board, parked }: QueueTableProps) {
 function QueueRow({
   store,
   queue,
-  parked,
+  snoozed,
 }: Omit<QueueTableProps, "board"> & { queue: BoardQueue }) {
   const name = queue.state?.queue ?? "";
   const { waiting = 0, offered = 0 } = queue.state ?? {};
@@ -67,7 +67,7 @@ function QueueRow({
       <td data-emphasized={waiting > 0}>{waiting}</td>
       <td>{offered}</td>
       <td>{queue.assigned ?? 0}</td>
-      <td>{parkedCountText(parked, name)}</td>
+      <td>{snoozedCountText(snoozed, name)}</td>
       <td>
         {longestWaitStartMs === undefined
           ? "–"

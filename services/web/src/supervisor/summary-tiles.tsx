@@ -5,7 +5,7 @@ import { formatWaitingTime } from "../staff/durations";
 import { PAGE_LANGUAGE } from "../staff/page-language";
 import type { TicketPages } from "../staff/tickets/ticket-list";
 import { useCurrentTime } from "../ui/observable-store";
-import { calculateSiteTotals, overdueCountText, parkedCountText } from "./board-data";
+import { calculateSiteTotals, overdueCountText, snoozedCountText } from "./board-data";
 import type { BoardStore } from "./board-store";
 import { t } from "./texts";
 
@@ -15,10 +15,10 @@ interface SummaryTilesProps {
   store: BoardStore;
   board: BoardPush;
   due: TicketPages | undefined;
-  parked: TicketPages | undefined;
+  snoozed: TicketPages | undefined;
 }
 
-export function SummaryTiles({ store, board, due, parked }: SummaryTilesProps) {
+export function SummaryTiles({ store, board, due, snoozed }: SummaryTilesProps) {
   useCurrentTime(1_000);
   const { waiting, assigned, longestWaitStartMs, agentsOnline, arrivals, abandoned } =
     calculateSiteTotals(board);
@@ -32,7 +32,7 @@ export function SummaryTiles({ store, board, due, parked }: SummaryTilesProps) {
       <SummaryTile name={t("waiting")} value={formatCount(waiting)} />
       <SummaryTile name={t("longestWait")} value={longest} />
       <SummaryTile name={t("withAgents")} value={formatCount(assigned)} />
-      <SummaryTile name={t("parked")} value={parkedCountText(parked)} />
+      <SummaryTile name={t("snoozed")} value={snoozedCountText(snoozed)} />
       <SummaryTile name={t("overdue")} value={overdue} isAlarming={/^[1-9]/.test(overdue)} />
       <SummaryTile name={t("agentsOnline")} value={formatCount(agentsOnline)} />
       <SummaryTile name={t("chatsToday")} value={formatCount(arrivals)} />

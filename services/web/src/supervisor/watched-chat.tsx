@@ -9,7 +9,7 @@ import { languageName } from "../staff/chat/staff-notices";
 import { StaffComposer } from "../staff/composer/staff-composer";
 import type { ChatProps } from "../staff/store/chat-props";
 import type { StaffChat } from "../staff/store/staff-chat";
-import { ParkedNotice } from "../staff/tickets/parked-notice";
+import { SnoozedNotice } from "../staff/tickets/snoozed-notice";
 import { priorityText } from "../staff/tickets/ticket-texts";
 import { Button, IconButton } from "../ui/buttons";
 import {
@@ -53,7 +53,7 @@ export function WatchedChat({ store, chat }: ChatProps<BoardStore>) {
           <EyeIcon /> {t("watchingNotice")}
         </p>
       )}
-      <ParkedNotice store={store} chat={chat} />
+      <SnoozedNotice store={store} chat={chat} />
       <MessageLog store={store} chat={chat} />
       {chat.isOpen ? (
         <StaffComposer store={store} chat={chat} />
@@ -113,7 +113,7 @@ function SupervisorActionButtons({
 function EndedChatFooter({ store, chat }: ChatProps<BoardStore>) {
   return (
     <footer class="finished-chat">
-      <p>{chat.isClosed ? t("chatHasEnded") : t("chatIsHidden")}</p>
+      <p>{chat.isResolved ? t("chatHasEnded") : t("chatIsHidden")}</p>
       <Button onClick={() => store.stopWatchingChat()}>{t("stopWatching")}</Button>
     </footer>
   );
@@ -128,12 +128,12 @@ function watchedChatStateText(store: BoardStore, chat: StaffChat): string {
   const assignedText = chat.agent
     ? t("stateWith", { names: [chat.agent, ...chat.guests].map(agentName).join(", ") })
     : "";
-  const state = chat.isClosed
+  const state = chat.isResolved
     ? t("stateEnded")
     : chat.phase === "CONVERSATION_PHASE_ASSIGNED"
       ? assignedText
-      : chat.ticket.parking
-        ? t("stateParked")
+      : chat.ticket.snooze
+        ? t("stateSnoozed")
         : waitingOrOfferedText;
   const priority =
     chat.extraPriorityMinutes === 0

@@ -56,9 +56,9 @@ export class ChatAnnouncer {
     for (const event of events) if (event.seq > announcedSeq) this.#announceEvent(event);
   }
 
-  #announceEvent({ conversationId, seq, by, message, closed }: ConversationEvent): void {
+  #announceEvent({ conversationId, seq, by, message, resolved }: ConversationEvent): void {
     const { host } = this.#store;
-    if (closed) host.emit("end", { conversationId });
+    if (resolved) host.emit("end", { conversationId });
     if (!message) return;
     const isOwn = by?.kind === "PARTICIPANT_KIND_VISITOR";
     const from = isOwn ? "visitor" : by?.kind === "PARTICIPANT_KIND_SYSTEM" ? "system" : "agent";

@@ -36,7 +36,7 @@ export function ChatPanel({ store }: { store: PanelStore }) {
     if ((isFirstRender.current || isLost) && isModal)
       (panel.current?.querySelector<HTMLElement>("[data-autofocus]") ?? panel.current)?.focus();
     isFirstRender.current = false;
-  }, [chat, chat?.state.phase === "closed", chat?.state.contact, dialog, store.awaitsStoredChat]);
+  }, [chat, chat?.state.phase === "resolved", chat?.state.contact, dialog, store.awaitsStoredChat]);
 
   const onKeyDown = (event: KeyboardEvent) => {
     // The page must not handle these keys as its own shortcuts.
@@ -91,7 +91,7 @@ export function ChatPanel({ store }: { store: PanelStore }) {
           texts={texts}
           onAnswer={(yes) => {
             setDialog(undefined);
-            if (yes) chat?.close();
+            if (yes) chat?.resolve();
           }}
         />
       )}
@@ -106,7 +106,7 @@ function ChatView({ store, chat }: ChatViewProps) {
     <>
       <ConversationView store={store} chat={chat} />
       {contactReason && <ContactForm store={store} chat={chat} reason={contactReason} />}
-      {chat.state.phase === "closed" ? (
+      {chat.state.phase === "resolved" ? (
         <ChatEndedView store={store} chat={chat} />
       ) : (
         <VisitorComposer store={store} chat={chat} />

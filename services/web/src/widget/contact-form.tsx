@@ -57,7 +57,7 @@ export function ContactForm({ store, chat, reason }: ChatViewProps & { reason: C
           onInput={setPhone}
         />
       </div>
-      {chat.state.phase === "closed" && (
+      {chat.state.phase === "resolved" && (
         <FormField
           kind="text"
           label={texts.contactMessage}
@@ -80,7 +80,7 @@ function ContactExplanation({ store, chat, reason }: ChatViewProps & { reason: C
   const { contactRequest, queuePosition, phase } = chat.state;
   const opensAt = parseTimestampMs(contactRequest?.opensAt ?? queuePosition?.opensAt, -1);
   const when = opensAt > nowMs && formatFutureTime(opensAt, language, nowMs);
-  const isWorthWaiting = phase !== "closed" && reason !== "nobody-online" && !when;
+  const isWorthWaiting = phase !== "resolved" && reason !== "nobody-online" && !when;
   return (
     <p role="status">
       <strong>{texts[CONTACT_REASON_TEXT_KEYS[reason]]}</strong>{" "}

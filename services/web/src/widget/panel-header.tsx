@@ -124,7 +124,7 @@ function ChatMenu({ store, chat, showDialog }: ChatViewProps & MenuProps) {
               {texts.mailTranscript}
             </button>
           )}
-          {chat.state.phase !== "closed" && (
+          {chat.state.phase !== "resolved" && (
             <button
               type="button"
               class="end-chat"

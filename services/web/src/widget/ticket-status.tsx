@@ -6,13 +6,13 @@ import { fillPlaceholders } from "./widget-texts";
 const STATE_TEXT_KEYS = {
   "in-progress": "stateWeAreOnIt",
   "your-turn": "stateYourTurn",
-  solved: "stateSolved",
+  resolved: "stateResolved",
 } as const;
 
 export function TicketStatus({ store, chat }: ChatViewProps) {
   const { texts, host } = store;
   const { phase, customerState, reference } = chat.state;
-  if (!customerState || !reference || !(host.portal || phase === "parked")) return null;
+  if (!customerState || !reference || !(host.portal || phase === "snoozed")) return null;
   return (
     <p class="ticket-status">
       <strong role="status" data-state={customerState}>

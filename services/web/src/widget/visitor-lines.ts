@@ -84,14 +84,14 @@ export function writeTranscript(chat: ChatSnapshot, texts: WidgetTexts, language
 }
 
 /** Whether an agent had the chat, and the visitor may rate and continue it. */
-export function wasServed({ events, closedReason }: ChatState): boolean {
-  return closedReason !== "CLOSED_REASON_BLOCKED" && events.some((event) => event.assigned);
+export function wasServed({ events, resolvedReason }: ChatState): boolean {
+  return resolvedReason !== "RESOLVED_REASON_BLOCKED" && events.some((event) => event.assigned);
 }
 
 /** Whether the chat has ended without a rating, and the site has asked nothing since. */
 export function needsDefaultSurvey(state: ChatState): boolean {
-  const last = state.events.filter(({ closed, message }) => closed || message?.ask).at(-1);
-  return state.phase === "closed" && !!last?.closed && !state.rating && wasServed(state);
+  const last = state.events.filter(({ resolved, message }) => resolved || message?.ask).at(-1);
+  return state.phase === "resolved" && !!last?.resolved && !state.rating && wasServed(state);
 }
 
 export type ContactReason = UnservedReason | "nobody-online";
@@ -102,11 +102,11 @@ export function findContactReason(state: ChatState): ContactReason | undefined {
   const asksForAddress = ["QUESTION_KIND_EMAIL", "QUESTION_KIND_PHONE"].includes(
     `${question?.kind}`,
   );
-  if (asksForAddress || state.inQuickReplies || state.closedReason === "CLOSED_REASON_BLOCKED")
+  if (asksForAddress || state.inQuickReplies || state.resolvedReason === "RESOLVED_REASON_BLOCKED")
     return undefined;
   const isUnstaffed = phase === "waiting" && queuePosition && !queuePosition.hasAgentsOnline;
   if (isUnstaffed && !contact && contactRequest?.reason !== "UNSERVED_REASON_OUT_OF_HOURS")
     return "nobody-online";
-  if (!contactRequest || (contact && phase !== "closed")) return undefined;
+  if (!contactRequest || (contact && phase !== "resolved")) return undefined;
   return contactRequest.reason ?? "UNSERVED_REASON_QUEUE_FULL";
 }

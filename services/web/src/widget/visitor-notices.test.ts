@@ -32,14 +32,14 @@ describe("visitorNoticeText", () => {
   });
 
   it("describes the end, except where a form explains it", () => {
-    expect(noticeTextOf({ closed: { reason: "CLOSED_REASON_VISITOR_LOST" } })).toMatch(
+    expect(noticeTextOf({ resolved: { reason: "RESOLVED_REASON_VISITOR_LOST" } })).toMatch(
       /you were away/,
     );
-    expect(noticeTextOf({ closed: { reason: "CLOSED_REASON_BY_AGENT" }, by: agent })).toBe(
+    expect(noticeTextOf({ resolved: { reason: "RESOLVED_REASON_BY_AGENT" }, by: agent })).toBe(
       "Alex ended the chat",
     );
-    expect(noticeTextOf({ closed: { reason: "CLOSED_REASON_QUEUE_FULL" } })).toBeUndefined();
-    expect(noticeTextOf({ closed: { reason: "CLOSED_REASON_NEW" as never } })).toBe(
+    expect(noticeTextOf({ resolved: { reason: "RESOLVED_REASON_QUEUE_FULL" } })).toBeUndefined();
+    expect(noticeTextOf({ resolved: { reason: "RESOLVED_REASON_NEW" as never } })).toBe(
       "The chat ended",
     );
   });

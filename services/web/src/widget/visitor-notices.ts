@@ -1,21 +1,21 @@
 // Notices for the visitor: events of the conversation, and the expected waiting time. Pure.
 
 import {
-  type ClosedReason,
   type ConversationEvent,
   type Participant,
   parseDurationMs,
   parseTimestampMs,
   type QueuePosition,
+  type ResolvedReason,
 } from "@frontdesk/client";
 import { emptyStars, filledStars, formatFutureTime } from "../ui/format";
 import { fillPlaceholders, type WidgetTexts } from "./widget-texts";
 
 /** For these reasons the form below shows the explanation. */
-const UNSERVED_REASONS: readonly ClosedReason[] = [
-  "CLOSED_REASON_OUT_OF_HOURS",
-  "CLOSED_REASON_QUEUE_FULL",
-  "CLOSED_REASON_WAITED_TOO_LONG",
+const UNSERVED_REASONS: readonly ResolvedReason[] = [
+  "RESOLVED_REASON_OUT_OF_HOURS",
+  "RESOLVED_REASON_QUEUE_FULL",
+  "RESOLVED_REASON_WAITED_TOO_LONG",
 ];
 
 /** The name of somebody who writes to the visitor. A bot is named as one. */
@@ -60,15 +60,15 @@ export function visitorNoticeText(
     const { email, phone } = event.contactProvided;
     return fillPlaceholders(texts.contactThanks, { address: email || phone || "" });
   }
-  return event.closed ? chatEndedText(event, texts) : undefined;
+  return event.resolved ? chatEndedText(event, texts) : undefined;
 }
 
 function chatEndedText(event: ConversationEvent, texts: WidgetTexts): string | undefined {
-  const reason = event.closed?.reason;
-  if (reason === "CLOSED_REASON_BY_VISITOR") return texts.endedByYou;
-  if (reason === "CLOSED_REASON_BLOCKED") return texts.visitorBlocked;
-  if (reason === "CLOSED_REASON_VISITOR_LOST") return texts.endedWhileAway;
-  if (reason === "CLOSED_REASON_BY_AGENT") {
+  const reason = event.resolved?.reason;
+  if (reason === "RESOLVED_REASON_BY_VISITOR") return texts.endedByYou;
+  if (reason === "RESOLVED_REASON_BLOCKED") return texts.visitorBlocked;
+  if (reason === "RESOLVED_REASON_VISITOR_LOST") return texts.endedWhileAway;
+  if (reason === "RESOLVED_REASON_BY_AGENT") {
     return fillPlaceholders(texts.endedByAgent, { name: staffName(event.by, texts) });
   }
   return reason && UNSERVED_REASONS.includes(reason) ? undefined : texts.endedBySystem;

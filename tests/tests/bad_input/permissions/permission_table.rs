@@ -50,16 +50,16 @@ const REQUEST_RULES: &[(&str, RequestPermissions, Option<&str>, &str)] = &[
     ("unsubscribe", FOR_ANYBODY, None, ""),
     ("get_history", FOR_READERS, Some("read_conversation"), ""),
     ("list_conversations", FOR_ANYBODY, None, ""),
-    ("close", FOR_READERS, Some("close"), ""),
+    ("resolve", FOR_READERS, Some("resolve"), ""),
     ("set_status", FOR_STAFF, None, r#""status": "AGENT_STATUS_ONLINE""#),
     ("accept_offer", FOR_ITS_STAFF, None, ""),
     ("decline_offer", FOR_ITS_STAFF, None, ""),
     ("add_note", FOR_ITS_STAFF, Some("add_note"), r#""text": "psst""#),
     ("set_tags", FOR_ITS_STAFF, Some("set_tags"), r#""tags": ["billing"]"#),
-    ("park", FOR_ITS_STAFF, Some("park"), r#""wakesOn": "WAKES_ON_REPLY""#),
+    ("snooze", FOR_ITS_STAFF, Some("snooze"), r#""wakesOn": "WAKES_ON_REPLY""#),
     ("wake", FOR_ITS_STAFF, Some("wake"), ""),
     ("set_fields", FOR_ITS_STAFF, Some("set_fields"), r#""values": { "order": "" }"#),
-    ("list_tickets", FOR_STAFF, None, r#""view": "TICKET_VIEW_PARKED""#),
+    ("list_tickets", FOR_STAFF, None, r#""view": "TICKET_VIEW_SNOOZED""#),
     ("list_team", FOR_STAFF, None, ""),
     ("list_macros", FOR_ITS_STAFF, None, ""),
     ("run_macro", FOR_ASSIGNED_AGENT, None, r#""name": "refund""#),
@@ -131,10 +131,10 @@ fn every_request_of_the_schema_has_a_rule() {
 pub(super) fn may_change_assigned_agent(request: &Request) -> bool {
     matches!(
         request,
-        Request::Close(_)
+        Request::Resolve(_)
             | Request::Reopen(_)
             | Request::Transfer(_)
-            | Request::Park(_)
+            | Request::Snooze(_)
             | Request::Leave(_)
             | Request::TakeOver(_)
             | Request::ForceRelease(_)

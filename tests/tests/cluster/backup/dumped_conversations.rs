@@ -42,8 +42,8 @@ fn start_request(marker: &str) -> StartConversation {
     }
 }
 
-/// Creates a closed and rated conversation with all kinds of events.
-pub(super) async fn create_closed_conversation(
+/// Creates a resolved and rated conversation with all kinds of events.
+pub(super) async fn create_resolved_conversation(
     access: &TestGateway,
     token: &str,
     agent: &mut ClientSession,
@@ -78,7 +78,7 @@ pub(super) async fn create_closed_conversation(
     agent.add_note(&id, "note", ERASED_DATA_MARK).await.expect("the agent cannot add a note");
     let tags = SetTags { conversation_id: id.clone(), tags: vec![ERASED_DATA_MARK.to_lowercase()] };
     agent.send_typed_request(tags).await.expect("the agent cannot set tags");
-    agent.close_conversation(&id).await.expect("the agent cannot close the conversation");
+    agent.resolve_conversation(&id).await.expect("the agent cannot resolve the conversation");
     let (conversation_id, comment) = (id.clone(), ERASED_DATA_MARK.to_owned());
     let rating = RateConversation { conversation_id, score: 5, comment };
     visitor.send_typed_request(rating).await.expect("the visitor cannot rate the conversation");

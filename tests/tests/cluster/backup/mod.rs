@@ -9,7 +9,7 @@ mod erased_data;
 use crate::EXTRA_AGENT_COUNT;
 use cluster_access::{connect_online_agent, download_transcript, open_session};
 use dumped_conversations::{
-    AcknowledgedMessages, create_closed_conversation, send_messages_until_over,
+    AcknowledgedMessages, create_resolved_conversation, send_messages_until_over,
 };
 use erased_data::check_erased_visitor_is_nowhere;
 use frontdesk_proto::v1::{AgentStatus, event::Body};
@@ -47,8 +47,8 @@ async fn dump_under_load_restores_for_new_presence_group() {
     old_access.replace_document("queues: [{ name: general }, { name: tax }]");
     let marked_token = old_access.request_visitor_token().await.token;
     let mut agent = connect_online_agent(&old_access).await;
-    let closed_conversation =
-        create_closed_conversation(&old_access, &marked_token, &mut agent).await;
+    let resolved_conversation =
+        create_resolved_conversation(&old_access, &marked_token, &mut agent).await;
     agent.set_status(AgentStatus::Away).await.expect("the agent cannot go away");
 
     // The visitors wait for an agent and send messages meanwhile.
@@ -124,14 +124,14 @@ async fn dump_under_load_restores_for_new_presence_group() {
     let restored_transcript =
         wait_until("the restored cluster serves its conversations", || async {
             let http = new_access.http_client();
-            let path = format!("/v1/conversations/{closed_conversation}/transcript?format=json");
+            let path = format!("/v1/conversations/{resolved_conversation}/transcript?format=json");
             let answer = http.get_with_token(&new_token, &path).await;
             answer.status.is_success().then_some(answer.body)
         })
         .await;
     assert_eq!(
         restored_transcript,
-        download_transcript(&old_access, &old_token, &closed_conversation).await.1
+        download_transcript(&old_access, &old_token, &resolved_conversation).await.1
     );
     for (id, acknowledged_messages) in &acknowledged_before_dump {
         let (old_events, restored_events) = (
@@ -159,7 +159,7 @@ async fn dump_under_load_restores_for_new_presence_group() {
         &cluster,
         &restored,
         &new_access,
-        &closed_conversation,
+        &resolved_conversation,
         (&restored_url, folder.path()),
     )
     .await;

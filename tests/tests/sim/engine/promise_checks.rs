@@ -198,8 +198,8 @@ fn check_agents_and_capacity(appends: &[AppliedAppend], capacity: u32) -> Vec<St
                 }
                 EventBody::Released { .. }
                 | EventBody::Transferred { .. }
-                | EventBody::Parked { .. }
-                | EventBody::Closed { .. } => {
+                | EventBody::Snoozed { .. }
+                | EventBody::Resolved { .. } => {
                     assigned_agents.remove(&append.conversation);
                 }
                 _ => {}
@@ -222,7 +222,7 @@ fn check_every_visitor_is_assigned(
                     EventBody::Assigned { .. } => Some(true),
                     EventBody::Queued { .. }
                     | EventBody::Released { .. }
-                    | EventBody::Parked { .. } => Some(false),
+                    | EventBody::Snoozed { .. } => Some(false),
                     _ => None,
                 }
             });

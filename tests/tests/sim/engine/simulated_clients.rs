@@ -18,7 +18,7 @@ use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{
-    AcceptOffer, AgentStatus, Cursor, EventPush, ParkConversation, SendMessage, SetStatus,
+    AcceptOffer, AgentStatus, Cursor, EventPush, SendMessage, SetStatus, SnoozeConversation,
     StartConversation, Subscribe, WakesOn,
 };
 use rand::RngExt as _;
@@ -33,7 +33,7 @@ const TOKEN_RETRY_PAUSE: Duration = Duration::from_millis(300);
 const START_POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// This long before the end, a message is sent again with its old id.
 const REPEAT_BEFORE_END_MS: u64 = 5_000;
-const PARKING_SECONDS: i64 = 2;
+const SNOOZE_SECONDS: i64 = 2;
 
 fn gateway_addresses() -> Vec<GatewayAddress> {
     let address = |host: &str| -> GatewayAddress {
@@ -262,7 +262,7 @@ fn instant_at_elapsed(elapsed_target_ms: u64) -> Instant {
 pub(crate) async fn run_agent(
     records: SharedClientRecords,
     agent_number: usize,
-    parks: bool,
+    snoozes: bool,
 ) -> turmoil::Result {
     // By then, the first processes of the cluster are running.
     sleep_until_elapsed(1_500).await;
@@ -292,8 +292,8 @@ pub(crate) async fn run_agent(
             client.submit_request(Request::AcceptOffer(accept), RequestPurpose::Other);
         }
         if let Some(push) = client.record_incoming(incoming) {
-            match parks {
-                true => park_after_each_message(&mut client, &push),
+            match snoozes {
+                true => snooze_after_each_message(&mut client, &push),
                 false => answer_every_third_message(&mut client, &push),
             }
         }
@@ -301,16 +301,16 @@ pub(crate) async fn run_agent(
 }
 
 /// The next message or the time wakes the chat. A request that comes too late is refused.
-fn park_after_each_message(client: &mut SimulatedClient, push: &EventPush) {
+fn snooze_after_each_message(client: &mut SimulatedClient, push: &EventPush) {
     let Some(event) = &push.event else { return };
     if let (Some(Body::Message(_)), Some(at)) = (&event.body, event.at) {
-        let park = ParkConversation {
+        let snooze = SnoozeConversation {
             conversation_id: event.conversation_id.clone(),
             wakes_on: WakesOn::Time.into(),
-            until: Some(ProtoTimestamp { seconds: at.seconds + PARKING_SECONDS, ..at }),
+            until: Some(ProtoTimestamp { seconds: at.seconds + SNOOZE_SECONDS, ..at }),
             seen_seq: 0,
         };
-        client.submit_request(Request::Park(park), RequestPurpose::Other);
+        client.submit_request(Request::Snooze(snooze), RequestPurpose::Other);
     }
 }
 

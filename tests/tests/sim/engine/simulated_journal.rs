@@ -158,11 +158,11 @@ impl SimulatedJournalData {
             ConversationListQuery::OfVisitorChangedSince { .. } => {
                 unreachable!("the simulation erases no visitor")
             }
-            ConversationListQuery::OfAgent { site, agent, include_closed } => {
+            ConversationListQuery::OfAgent { site, agent, include_resolved } => {
                 let is_this_agent =
                     |p: &frontdesk_core::principal::Participant| p.agent_id() == Some(*agent);
                 let was_last_agent =
-                    *include_closed && row.last_agent.as_ref().is_some_and(is_this_agent);
+                    *include_resolved && row.last_agent.as_ref().is_some_and(is_this_agent);
                 row.site == *site
                     && (row.phase.assigned_or_offered_agent().is_some_and(is_this_agent)
                         || was_last_agent)

@@ -85,8 +85,8 @@ pub(crate) struct SimulationPlan {
     pub(crate) message_interval_ms: u64,
     /// The time in which visitors arrive.
     pub(crate) arrivals_ms: Range<u64>,
-    /// Whether agents park a chat for a moment after each message, instead of answering.
-    pub(crate) agents_park: bool,
+    /// Whether agents snooze a chat for a moment after each message, instead of answering.
+    pub(crate) agents_snooze: bool,
     pub(crate) scheduled_faults: Vec<ScheduledFault>,
     pub(crate) bug: Option<SimulatedBug>,
 }
@@ -101,7 +101,7 @@ impl SimulationPlan {
             capacity: 2,
             message_interval_ms: 400,
             arrivals_ms: CLUSTER_READY_MS..CLUSTER_READY_MS + 3_000,
-            agents_park: false,
+            agents_snooze: false,
             scheduled_faults: Vec::new(),
             bug: None,
         }

@@ -305,7 +305,7 @@ fn start_clients(
         );
     }
     for n in 0..plan.agents {
-        let agent = simulated_clients::run_agent(client_records.clone(), n, plan.agents_park);
+        let agent = simulated_clients::run_agent(client_records.clone(), n, plan.agents_snooze);
         sim.client(format!("agent{n}"), agent);
     }
 }

@@ -5,21 +5,21 @@ use crate::engine::{
     run_and_read_summary,
 };
 
-/// In every fourth run, agents park. A forgotten chat or a leaked slot then leaves a visitor without
-/// an agent in the end.
+/// In every fourth run, agents snooze. A forgotten chat or a leaked slot then leaves a visitor
+/// without an agent in the end.
 #[test]
 fn random_faults_break_no_promise() {
     let faults = all_possible_faults();
     let plan = |seed: u64| match seed % 4 {
         0 => SimulationPlan {
-            agents_park: true,
+            agents_snooze: true,
             message_interval_ms: 2_000,
             ..SimulationPlan::with_random_faults(4_000 + seed, &faults)
         },
         _ => SimulationPlan::with_random_faults(1_000 + seed, &faults),
     };
     assert_all_seeds_pass_with(plan, |result| {
-        let has_not_woken = result.plan.agents_park && !result.has_woken_a_chat_by_time();
+        let has_not_woken = result.plan.agents_snooze && !result.has_woken_a_chat_by_time();
         Vec::from_iter(has_not_woken.then(|| "no chat has woken by time".to_owned()))
     });
 }

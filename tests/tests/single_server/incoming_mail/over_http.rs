@@ -75,7 +75,7 @@ async fn only_its_sender_continues_a_conversation() {
         (SenderCheck::Unverified, "Order 7")
     );
 
-    supervisor.connect().await.close_conversation(&id).await;
+    supervisor.connect().await.resolve_conversation(&id).await;
     let away = reply_to_first(ADA, "away@x", "Auto-Submitted: auto-replied\n", "I am away");
     poster.expect_outcome("robot", &away).await;
     poster.expect_outcome("robot", &compose_mail(SUPPORT, "own@x", "", "Our own")).await;

@@ -3,7 +3,7 @@
 use super::{ADA, SUPPORT, Supervisor, compose_mail};
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::{
-    AgentStatus, ConversationPhase, MailTranscript, ParkConversation, SenderCheck, WakesOn,
+    AgentStatus, ConversationPhase, MailTranscript, SenderCheck, SnoozeConversation, WakesOn,
 };
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::mail_server::MailServer;
@@ -60,7 +60,7 @@ async fn reply_by_mail_wakes_its_conversation_and_robots_and_strangers_do_not() 
     let seen_seq = agent.send_message(&id, "Which size?").await.seq;
     let (conversation_id, wakes_on) = (id.clone(), WakesOn::Reply.into());
     agent
-        .request_or_panic(ParkConversation { conversation_id, wakes_on, until: None, seen_seq })
+        .request_or_panic(SnoozeConversation { conversation_id, wakes_on, until: None, seen_seq })
         .await;
     drop(agent);
     let answer = mail.wait_for_mails("ada", 1).await.remove(0);
@@ -71,12 +71,12 @@ async fn reply_by_mail_wakes_its_conversation_and_robots_and_strangers_do_not() 
     send_to_support(&mail, "eve@evil.test", &in_reply_to, "Let me in").await;
     assert_ne!(supervisor.wait_for_conversation("Let me in").await.conversation_id, id);
     let phase = || async { supervisor.wait_for_conversation("Do you have them?").await.phase() };
-    assert_eq!(phase().await, ConversationPhase::Parked);
+    assert_eq!(phase().await, ConversationPhase::Snoozed);
 
     let quoting = "42\n\nOn 5 Jan 2026, Shop wrote:\n> ##- Above -##\n> Which size?";
     send_to_support(&mail, ADA, &in_reply_to, quoting).await;
     supervisor.wait_for_line(&id, "42").await;
-    assert_ne!(phase().await, ConversationPhase::Parked);
+    assert_ne!(phase().await, ConversationPhase::Snoozed);
     let by_address = compose_mail(ADA, "plus@x", "", "Blue");
     mail.send_mail(ADA, bracketed_value(&answer, "Reply-To"), by_address.as_bytes()).await;
     let lines = supervisor.wait_for_line(&id, "Blue").await;

@@ -22,7 +22,7 @@ mail:
   templates:
     come-back: { subject: { en: 'Come back, {name}' }, text: { en: 'We have new coats.' } }
 rules:
-  - { name: offer, on: closed, when: { by: visitor }, do: [{ mail: come-back }] }
+  - { name: offer, on: resolved, when: { by: visitor }, do: [{ mail: come-back }] }
 ";
 
 /// Restarts the server, so that every role has the document.

@@ -64,7 +64,7 @@ async fn link_opens_only_its_conversation_and_ends_with_an_erasure() {
     let own_token = visitor.request_or_panic(RefreshToken::default()).await.token;
     expect_files_of_one_conversation(&server, [token, &own_token], [&id, &other_id]).await;
 
-    agent.close_conversation(&id).await;
+    agent.resolve_conversation(&id).await;
     visitor.request_or_panic(ReopenConversation { conversation_id: id.clone() }).await;
     visitor.request_or_panic(contact(&id, "bob@customer.test")).await;
     assert_eq!(open_link(&server, secret).await.0, 404, "the address has changed");

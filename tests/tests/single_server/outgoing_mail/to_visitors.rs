@@ -91,21 +91,21 @@ async fn mail_of_a_rule_comes_once_a_week_and_can_be_unsubscribed() {
     let server = start_server_with_document(options_for_server(&mail), DOCUMENT).await;
     let mut agent = server.connect_online_agent(Transport::WebSocketProtobuf, 0).await;
     let (mut visitor, id) = start_chat(&server, &mut agent, "ada@customer.test", "").await;
-    visitor.close_conversation(&id).await;
+    visitor.resolve_conversation(&id).await;
     let offer = ReadMail::parse(&mail.wait_for_mails("ada", 1).await[0]);
     assert!(offer.subject.starts_with("Come back") && offer.text.contains("new coats"));
     assert_eq!(offer.header("List-Unsubscribe-Post"), "List-Unsubscribe=One-Click");
 
-    let mut close_again = async || {
+    let mut resolve_again = async || {
         visitor.request_or_panic(ReopenConversation { conversation_id: id.clone() }).await;
-        visitor.close_conversation(&id).await;
+        visitor.resolve_conversation(&id).await;
         wait_for_status(&mut agent, "rule", "failed").await["problem"].clone()
     };
     let link = offer.header("List-Unsubscribe");
     let path = link.trim_matches(['<', '>']).strip_prefix(server.base_url()).expect("another host");
     let http = server.http_client();
     assert!(http.get(path).await.expect_ok().body_text().contains("<form"));
-    assert_eq!(close_again().await, "too_many_mails", "opening the link changes nothing");
+    assert_eq!(resolve_again().await, "too_many_mails", "opening the link changes nothing");
 
     let forged = path.replacen("/demo/", "/demo/0", 1);
     for (path, status) in [(forged.as_str(), 404), (path, 200)] {
@@ -113,6 +113,6 @@ async fn mail_of_a_rule_comes_once_a_week_and_can_be_unsubscribed() {
         let answer = http.send_request(request, "List-Unsubscribe=One-Click".into()).await;
         assert_eq!(answer.status.as_u16(), status);
     }
-    assert_eq!(close_again().await, "unsubscribed");
+    assert_eq!(resolve_again().await, "unsubscribed");
     assert_eq!(mail.read_mailbox("ada").len(), 1);
 }

@@ -25,7 +25,7 @@ class AgentChat(Chat):
     """A conversation as staff see it, with notes and other internal events.
 
     The client stops following a chat from `Agent.chats` when the agent no longer has it, and any
-    other chat when it is closed.
+    other chat when it is resolved.
     """
 
     _is_served = False
@@ -48,7 +48,7 @@ class AgentChat(Chat):
         request = schema.SetTags(conversation_id=self.id, tags=list(tags))
         return self._enqueue(ClientFrame(set_tags=request))
 
-    def park(
+    def snooze(
         self, wakes_on: schema.WakesOn = schema.WakesOn.REPLY, *, until: datetime | None = None
     ) -> asyncio.Future[None]:
         """Frees the slot. The chat returns to its queue when the visitor writes, or at `until`.
@@ -56,11 +56,11 @@ class AgentChat(Chat):
         `WakesOn.TIME` requires `until`, which must be within 365 days. `Agent.chats` yields the
         chat again when it comes back.
         """
-        request = schema.ParkConversation(conversation_id=self.id, wakes_on=wakes_on, until=until)
-        return self._enqueue(ClientFrame(park=request))
+        request = schema.SnoozeConversation(conversation_id=self.id, wakes_on=wakes_on, until=until)
+        return self._enqueue(ClientFrame(snooze=request))
 
     def wake(self) -> asyncio.Future[None]:
-        """Returns a parked chat to its queue now. For its owner and for supervisors."""
+        """Returns a snoozed chat to its queue now. For its assignee and for supervisors."""
         return self._enqueue(ClientFrame(wake=schema.WakeConversation(conversation_id=self.id)))
 
     def set_fields(self, values: Mapping[str, str]) -> asyncio.Future[None]:
@@ -82,7 +82,7 @@ class AgentChat(Chat):
     def _handle_change(self) -> None:
         super()._handle_change()
         is_mine = is_assigned_to(self.state, self._session.participant)
-        is_over = not is_mine if self._is_served else self.state.phase == ConversationPhase.CLOSED
+        is_over = not is_mine if self._is_served else self.state.phase == ConversationPhase.RESOLVED
         if is_over and self._is_up_to_date():
             self.unfollow()
 
@@ -152,7 +152,7 @@ class Agent(Client[AgentChat]):
     async def list_tickets(
         self, view: schema.TicketView, *, only_mine: bool = False, page_token: str = ""
     ) -> schema.TicketList:
-        """Returns up to 100 parked, waiting or due chats, and the token of the next page."""
+        """Returns up to 100 snoozed, waiting or due chats, and the token of the next page."""
         request = schema.ListTickets(
             view=view, only_mine=only_mine, limit=100, page_token=page_token
         )

@@ -60,7 +60,7 @@ class Chat:
         """The UUID of the conversation."""
         self.state: ConversationState = ConversationState(conversation_id=conversation_id)
         """The state at the last subscription. Later events update its phase, queue, agent, tags,
-        queue position, parking, customer state, fields and due times. The phase is `UNSPECIFIED`
+        queue position, snoozing, customer state, fields and due times. The phase is `UNSPECIFIED`
         until the server has answered."""
         self._session = session
         self._log = EventLog(conversation_id)
@@ -91,9 +91,9 @@ class Chat:
         )
         return self._outbox.add_request(ClientFrame(send=message), self._read_sent)
 
-    def close(self) -> asyncio.Future[None]:
+    def resolve(self) -> asyncio.Future[None]:
         """Ends the conversation for all participants."""
-        return self._enqueue(ClientFrame(close=schema.CloseConversation(conversation_id=self.id)))
+        return self._enqueue(ClientFrame(resolve=schema.ResolveConversation(conversation_id=self.id)))
 
     def mail_transcript(self, email: str = "") -> asyncio.Future[None]:
         """Mails the public messages to `email`, by default to the visitor. At most 5 times."""
@@ -119,7 +119,7 @@ class Chat:
 
         A message is answered if anybody has used `IncomingMessage.reply` on it, or if a colleague
         has written after it. Your own `send` answers nothing, so you may greet first. Ends when the
-        conversation is closed, and otherwise like `events`.
+        conversation is resolved, and otherwise like `events`.
         """
         position = 0
         while True:
@@ -131,7 +131,7 @@ class Chat:
                 position += 1
                 if message := self._read_unanswered_message(self._log.events[position - 1]):
                     yield message
-            elif self._is_finished or self.state.phase == ConversationPhase.CLOSED:
+            elif self._is_finished or self.state.phase == ConversationPhase.RESOLVED:
                 return
             else:
                 await self._changed.wait()
@@ -334,8 +334,8 @@ def apply_event(state: ConversationState, event: schema.Event) -> ConversationSt
     if state.phase == ConversationPhase.UNSPECIFIED:
         return state
     state = apply_ticket_event(replace(state, head_seq=event.seq, last_event_at=event.at), event)
-    if event.parked:
-        return replace(state, phase=ConversationPhase.PARKED, agent=None, queue_position=None)
+    if event.snoozed:
+        return replace(state, phase=ConversationPhase.SNOOZED, agent=None, queue_position=None)
     if event.assigned:
         agent = event.assigned.agent
         return replace(state, phase=ConversationPhase.ASSIGNED, agent=agent, queue_position=None)
@@ -345,8 +345,8 @@ def apply_event(state: ConversationState, event: schema.Event) -> ConversationSt
         return replace(state, phase=ConversationPhase.WAITING, agent=None)
     if event.offered:
         return replace(state, phase=ConversationPhase.OFFERED)
-    if event.closed:
-        return replace(state, phase=ConversationPhase.CLOSED, agent=None, queue_position=None)
+    if event.resolved:
+        return replace(state, phase=ConversationPhase.RESOLVED, agent=None, queue_position=None)
     if event.tags_changed:
         return replace(state, tags=event.tags_changed.tags)
     return state
@@ -354,14 +354,14 @@ def apply_event(state: ConversationState, event: schema.Event) -> ConversationSt
 
 def apply_ticket_event(state: ConversationState, event: schema.Event) -> ConversationState:
     turn = schema.CustomerState
-    if event.parked:
-        awaits_reply = event.parked.wakes_on == schema.WakesOn.REPLY
+    if event.snoozed:
+        awaits_reply = event.snoozed.wakes_on == schema.WakesOn.REPLY
         customer_state = turn.YOUR_TURN if awaits_reply else turn.IN_PROGRESS
-        return replace(state, parked=event.parked, customer_state=customer_state)
+        return replace(state, snoozed=event.snoozed, customer_state=customer_state)
     if event.queued or event.assigned or event.reopened:
-        return replace(state, parked=None, customer_state=turn.IN_PROGRESS)
-    if event.closed:
-        return replace(state, parked=None, customer_state=turn.SOLVED, due_times=())
+        return replace(state, snoozed=None, customer_state=turn.IN_PROGRESS)
+    if event.resolved:
+        return replace(state, snoozed=None, customer_state=turn.RESOLVED, due_times=())
     if event.due_times_changed:
         return replace(state, due_times=event.due_times_changed.due_times)
     if event.fields_changed:

@@ -97,10 +97,10 @@ class Client(ABC, Generic[ChatT]):
         return chat
 
     async def list_conversations(
-        self, *, include_closed: bool = False
+        self, *, include_resolved: bool = False
     ) -> Sequence[schema.ConversationState]:
         """Returns your newest 100 conversations, the newest first. Follow one with `chat`."""
-        request = schema.ListConversations(limit=100, include_closed=include_closed)
+        request = schema.ListConversations(limit=100, include_resolved=include_resolved)
         reply = await self.request(ClientFrame(list_conversations=request))
         return require_field(reply.conversation_list).conversations
 

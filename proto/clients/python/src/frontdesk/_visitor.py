@@ -39,7 +39,7 @@ class VisitorChat(Chat):
         return self._enqueue(ClientFrame(rate=request))
 
     def reopen(self) -> asyncio.Future[None]:
-        """Puts a closed conversation into its queue again."""
+        """Puts a resolved conversation into its queue again."""
         return self._enqueue(ClientFrame(reopen=schema.ReopenConversation(conversation_id=self.id)))
 
     def provide_contact(

@@ -151,7 +151,7 @@ impl QueuedMessage {
     ///
     /// # Errors
     ///
-    /// Refused if the chat is closed or the message exceeds a limit.
+    /// Refused if the chat is resolved or the message exceeds a limit.
     pub async fn stored(self) -> Result<Sent, ClientError> {
         self.client.receive_answer::<SendMessage>(self.answer).await
     }

@@ -9,15 +9,15 @@ use crate::v1::client_frame::Request;
 use crate::v1::event::Body;
 use crate::v1::transfer_conversation::Target;
 use crate::v1::{
-    Answer, Attachment, CloseConversation, ConversationPhase, ConversationState, Event,
-    MailTranscript, MarkRead, ParkConversation, RateConversation, SetFields, SetPriority,
-    Subscribe, TransferConversation, Typing, WakeConversation, WakesOn,
+    Answer, Attachment, ConversationPhase, ConversationState, Event, MailTranscript, MarkRead,
+    RateConversation, ResolveConversation, SetFields, SetPriority, SnoozeConversation, Subscribe,
+    TransferConversation, Typing, WakeConversation, WakesOn,
 };
 use std::sync::{Arc, Weak};
 use std::time::{SystemTime, UNIX_EPOCH};
 use tokio::sync::oneshot;
 
-/// A conversation that the client follows. Dropping it does not close the conversation.
+/// A conversation that the client follows. Dropping it does not resolve the conversation.
 #[derive(Debug)]
 pub struct Chat {
     client: Client,
@@ -41,7 +41,7 @@ impl Chat {
             client,
             events,
             last_seq: seq,
-            final_seq: (state.phase() == ConversationPhase::Closed).then_some(state.head_seq),
+            final_seq: (state.phase() == ConversationPhase::Resolved).then_some(state.head_seq),
             history_end_seq: state.head_seq,
             usage_marker: Some(Arc::new(())),
             state,
@@ -66,7 +66,7 @@ impl Chat {
     /// Waits for the next event. Each comes once and in order, also across reconnects, and includes
     /// the client's own messages. An event of a kind that this version does not know has no `body`.
     ///
-    /// Returns `None` after the chat was closed, or was taken from this agent, or was parked
+    /// Returns `None` after the chat was resolved, or was taken from this agent, or was snoozed
     /// while this agent had it. Safe to cancel.
     ///
     /// # Errors
@@ -96,11 +96,13 @@ impl Chat {
     fn record_event(&mut self, event: &Event) {
         self.last_seq = event.seq;
         let is_end = match &event.body {
-            Some(Body::Closed(_)) => true,
+            Some(Body::Resolved(_)) => true,
             Some(Body::Released(released)) => {
                 self.client.is_own_participant(released.agent.as_ref())
             }
-            Some(Body::Parked(parked)) => self.client.is_own_participant(parked.owner.as_ref()),
+            Some(Body::Snoozed(snoozed)) => {
+                self.client.is_own_participant(snoozed.assignee.as_ref())
+            }
             _ => false,
         };
         if is_end && event.seq > self.history_end_seq {
@@ -156,10 +158,10 @@ impl Chat {
         self.client.request(request).await.map(drop)
     }
 
-    /// For bots and agents: parks the chat, which frees the slot. It returns to its queue when the
-    /// visitor writes, or at `until`, which [`WakesOn::Time`] requires and which must be within 365
-    /// days. [`Client::assigned_chats`] then hands it out again.
-    pub async fn park(
+    /// For bots and agents: snoozes the chat, which frees the slot. It returns to its queue when
+    /// the visitor writes, or at `until`, which [`WakesOn::Time`] requires and which must be within
+    /// 365 days. [`Client::assigned_chats`] then hands it out again.
+    pub async fn snooze(
         &mut self,
         wakes_on: WakesOn,
         until: Option<SystemTime>,
@@ -170,14 +172,14 @@ impl Chat {
             ProtoTimestamp { seconds, nanos: since_epoch.subsec_nanos().cast_signed() }
         });
         let (conversation_id, wakes_on) = (self.id().to_owned(), wakes_on.into());
-        let request = ParkConversation { conversation_id, wakes_on, until, seen_seq: 0 };
+        let request = SnoozeConversation { conversation_id, wakes_on, until, seen_seq: 0 };
         self.client.request(request).await?;
         // The chat may come back before the program has read this one to its end.
         self.usage_marker = None;
         Ok(())
     }
 
-    /// For the owner of a parked chat, and for supervisors: returns it to its queue now.
+    /// For the assignee of a snoozed chat, and for supervisors: returns it to its queue now.
     pub async fn wake(&self) -> Result<(), ClientError> {
         let request = WakeConversation { conversation_id: self.id().to_owned() };
         self.client.request(request).await.map(drop)
@@ -211,9 +213,9 @@ impl Chat {
         self.client.request(MailTranscript { conversation_id, email }).await.map(drop)
     }
 
-    /// Closes the conversation for everybody.
-    pub async fn close(&self) -> Result<(), ClientError> {
-        let request = CloseConversation { conversation_id: self.id().to_owned() };
+    /// Resolves the conversation for everybody.
+    pub async fn resolve(&self) -> Result<(), ClientError> {
+        let request = ResolveConversation { conversation_id: self.id().to_owned() };
         self.client.request(request).await.map(drop)
     }
 }

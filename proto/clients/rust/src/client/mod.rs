@@ -161,7 +161,7 @@ impl Client {
 
     /// The open chats of this visitor or agent, the newest first; at most 100.
     pub async fn list_chats(&self) -> Result<Vec<ConversationState>, ClientError> {
-        let request = ListConversations { limit: MAX_LISTED_CHATS, include_closed: false };
+        let request = ListConversations { limit: MAX_LISTED_CHATS, include_resolved: false };
         Ok(self.request(request).await?.conversations)
     }
 

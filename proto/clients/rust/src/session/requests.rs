@@ -5,8 +5,9 @@ use super::{ClientSession, RequestError, SessionUpdate};
 use crate::typed_request::TypedRequest;
 use frontdesk_schema::v1::server_frame::Frame;
 use frontdesk_schema::v1::{
-    AcceptOffer, AddNote, AgentState, AgentStatus, CloseConversation, ConversationState, EventPush,
-    GetHistory, History, OfferPush, SendMessage, Sent, SetStatus, StartConversation, Subscribe,
+    AcceptOffer, AddNote, AgentState, AgentStatus, ConversationState, EventPush, GetHistory,
+    History, OfferPush, ResolveConversation, SendMessage, Sent, SetStatus, StartConversation,
+    Subscribe,
 };
 use std::ops::ControlFlow;
 use uuid::Uuid;
@@ -50,9 +51,9 @@ impl ClientSession {
     }
 
     /// Ends a conversation.
-    pub async fn close_conversation(&mut self, conversation: &str) -> Result<(), RequestError> {
+    pub async fn resolve_conversation(&mut self, conversation: &str) -> Result<(), RequestError> {
         let conversation_id = conversation.to_owned();
-        self.send_typed_request(CloseConversation { conversation_id }).await.map(drop)
+        self.send_typed_request(ResolveConversation { conversation_id }).await.map(drop)
     }
 
     /// Follows a conversation from the last event seen.

@@ -21,7 +21,7 @@ export type OutboxRequestsByKind = Pick<
   | "reopen"
   | "provideContact"
   | "mailTranscript"
-  | "close"
+  | "resolve"
 >;
 
 export type OutboxRequest = ExactlyOneOf<OutboxRequestsByKind>;

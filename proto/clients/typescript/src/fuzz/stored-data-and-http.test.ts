@@ -41,7 +41,7 @@ const anyOutboxRequest: fc.Arbitrary<OutboxRequest> = fc.oneof(
     ["reopen", "ReopenConversation"],
     ["provideContact", "ProvideContact"],
     ["mailTranscript", "MailTranscript"],
-    ["close", "CloseConversation"],
+    ["resolve", "ResolveConversation"],
   ].map(([name = "", type = ""]) =>
     anySchemaMessage(type, ALWAYS_WRITTEN).map(
       (body) => ({ [name]: body }) as unknown as OutboxRequest,
@@ -69,7 +69,7 @@ describe("the outbox", () => {
   });
 
   it("sends valid entries and ignores damaged ones", async () => {
-    const request = { close: { conversationId: "sound" } };
+    const request = { resolve: { conversationId: "sound" } };
     const valid = { id: "sound", conversationId: "sound", order: 1, createdAt: 1, request };
     await fc.assert(
       fc.asyncProperty(fc.array(anyDamagedEntry), async (damaged) => {

@@ -17,7 +17,7 @@ const decodeOutboxRequests = messageDecoder({
   reopen: decoders.decodeReopenConversation,
   mailTranscript: decoders.decodeMailTranscript,
   provideContact: decoders.decodeProvideContact,
-  close: decoders.decodeCloseConversation,
+  resolve: decoders.decodeResolveConversation,
 } satisfies Record<keyof OutboxRequestsByKind, unknown>);
 
 /** Exactly one request. If there are several, it is unknown which one was meant. */

@@ -28,7 +28,7 @@ fn any_alarm_actions() -> impl Strategy<Value = Vec<RuleAction>> {
             .prop_map(|q| RuleAction::MoveToQueue(queue_id(q))),
         Just(RuleAction::Notify),
         Just(RuleAction::Message(localized_text(&[("en", "soon")]))),
-        Just(RuleAction::Close),
+        Just(RuleAction::Resolve),
     ];
     prop::collection::vec(one, 1..4)
 }
@@ -55,9 +55,9 @@ fn any_alarm_test_step() -> impl Strategy<Value = AlarmTestStep> {
     let client = prop_oneof![
         3 => messages_from(visitor_origin()),
         3 => messages_from(agent_origin(ANN)),
-        1 => Just((visitor_origin(), Command::Close)),
+        1 => Just((visitor_origin(), Command::Resolve)),
         1 => Just((visitor_origin(), Command::Reopen)),
-        1 => Just((agent_origin(ANN), Command::Close)),
+        1 => Just((agent_origin(ANN), Command::Resolve)),
         1 => Just((visitor_origin(), contact_command("a@b.example"))),
         2 => Just((agent_origin(ANN), transfer_to_queue("night"))),
     ];
@@ -134,9 +134,9 @@ proptest! {
                 let Some(raised) = raised.first() else { continue };
                 prop_assert!(matches!(&events[0].body, EventBody::AlarmRaised(_)));
                 prop_assert!(at_secs(now).since(alarm.since) >= alarm.after);
-                let was_closed = matches!(before.phase(), ConversationPhase::Closed { .. });
-                prop_assert_eq!(was_closed, alarm.kind == AlarmKind::Abandoned);
-                prop_assert!(!was_closed || events.len() == 1);
+                let was_resolved = matches!(before.phase(), ConversationPhase::Resolved { .. });
+                prop_assert_eq!(was_resolved, alarm.kind == AlarmKind::Abandoned);
+                prop_assert!(!was_resolved || events.len() == 1);
                 let alarm_occurrence = (raised.kind, raised.queue.clone(), raised.after, raised.since);
                 prop_assert!(!seen.contains(&alarm_occurrence), "twice: {alarm_occurrence:?}");
                 seen.push(alarm_occurrence);

@@ -94,16 +94,16 @@ fn alarm_applies_all_actions_once_in_one_append() {
 }
 
 #[test]
-fn no_alarm_action_follows_close() {
+fn no_alarm_action_follows_resolve() {
     let (mut conversation, _) = new_conversation();
-    let actions = [RuleAction::Close, RuleAction::MoveToQueue(queue_id("night"))];
+    let actions = [RuleAction::Resolve, RuleAction::MoveToQueue(queue_id("night"))];
     let late = raise_alarm_command(AlarmKind::AnswerOverdue, 100, 60, &actions);
-    let names = [RuleActionKind::Close, RuleActionKind::MoveToQueue];
+    let names = [RuleActionKind::Resolve, RuleActionKind::MoveToQueue];
     assert_eq!(
         conversation.run_as_system(&late, 160),
         [
             alarm_raised_event(AlarmKind::AnswerOverdue, 100, 60, &names),
-            EventBody::Closed { reason: ClosedReason::VisitorLost },
+            EventBody::Resolved { reason: ResolvedReason::VisitorLost },
         ]
     );
 }
@@ -116,7 +116,7 @@ fn late_alarm_is_raised_once_per_wait() {
     conversation.offer_and_accept(1, ANN, 171);
     conversation.run_command(&Origin::System, &Command::AgentLost { agent: agent_id(ANN) }, 300);
     assert_eq!(conversation.run_as_system(&late, 301), []);
-    conversation.run_command(&visitor_origin(), &Command::Close, 310);
+    conversation.run_command(&visitor_origin(), &Command::Resolve, 310);
     conversation.run_command(&visitor_origin(), &Command::Reopen, 400);
     assert_eq!(conversation.run_as_system(&late, 460), [], "the alarm belongs to an earlier wait");
     let again = raise_alarm_command(AlarmKind::AnswerOverdue, 400, 60, &[RuleAction::Notify]);
@@ -147,11 +147,11 @@ fn unanswered_alarm_counts_from_first_unanswered_message() {
 }
 
 #[test]
-fn lost_visitor_closes_conversation_and_may_reopen_it() {
+fn lost_visitor_resolves_conversation_and_may_reopen_it() {
     let mut conversation = conversation_with_ann();
     let bye = RuleAction::Message(localized_text(&[("fr", "Au revoir"), ("en", "Bye")]));
     let lost_alarm = |since| {
-        raise_alarm_command(AlarmKind::VisitorLost, since, 60, &[bye.clone(), RuleAction::Close])
+        raise_alarm_command(AlarmKind::VisitorLost, since, 60, &[bye.clone(), RuleAction::Resolve])
     };
     conversation.run_command(&visitor_origin(), &send_command("v1", "hello?"), 120);
     assert_eq!(
@@ -161,7 +161,7 @@ fn lost_visitor_closes_conversation_and_may_reopen_it() {
     );
     let events = conversation.run_as_system(&lost_alarm(130), 400);
     assert_eq!(events.len(), 3, "{events:?}");
-    assert_eq!(events[2], EventBody::Closed { reason: ClosedReason::VisitorLost });
+    assert_eq!(events[2], EventBody::Resolved { reason: ResolvedReason::VisitorLost });
     assert_eq!(
         conversation.summary().alarm_tracker.abandoned_at,
         None,
@@ -172,11 +172,11 @@ fn lost_visitor_closes_conversation_and_may_reopen_it() {
 }
 
 #[test]
-fn visitor_with_contact_details_is_not_closed_as_lost() {
+fn visitor_with_contact_details_is_not_resolved_as_lost() {
     let (mut conversation, _) = new_conversation();
     conversation.run_command(&visitor_origin(), &contact_command("ann@example.org"), 110);
-    let close = raise_alarm_command(AlarmKind::VisitorLost, 110, 60, &[RuleAction::Close]);
-    assert_eq!(conversation.run_as_system(&close, 400), []);
+    let resolve = raise_alarm_command(AlarmKind::VisitorLost, 110, 60, &[RuleAction::Resolve]);
+    assert_eq!(conversation.run_as_system(&resolve, 400), []);
     let notify = raise_alarm_command(AlarmKind::VisitorLost, 110, 60, &[RuleAction::Notify]);
     assert_eq!(conversation.run_as_system(&notify, 400).len(), 1);
 }
@@ -184,7 +184,7 @@ fn visitor_with_contact_details_is_not_closed_as_lost() {
 #[test]
 fn abandoned_alarm_is_raised_once_and_only_if_unserved() {
     let (mut conversation, _) = new_conversation();
-    conversation.run_command(&visitor_origin(), &Command::Close, 130);
+    conversation.run_command(&visitor_origin(), &Command::Resolve, 130);
     let abandoned = raise_alarm_command(AlarmKind::Abandoned, 130, 0, &[RuleAction::Notify]);
     let events = conversation.run_as_system(&abandoned, 131);
     assert_eq!(
@@ -193,7 +193,7 @@ fn abandoned_alarm_is_raised_once_and_only_if_unserved() {
     );
     assert_eq!(conversation.run_as_system(&abandoned, 132), []);
     let mut served = conversation_with_ann();
-    served.run_command(&visitor_origin(), &Command::Close, 130);
+    served.run_command(&visitor_origin(), &Command::Resolve, 130);
     assert_eq!(served.run_as_system(&abandoned, 131), []);
 }
 

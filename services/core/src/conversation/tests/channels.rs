@@ -56,7 +56,8 @@ fn first_mail_starts_a_conversation_once() {
 fn typed_address_is_proven_only_by_a_jwt_that_names_it() {
     for (signed, is_proven) in [(None, false), (Some("eve"), false), (Some("Ada"), true)] {
         let email = signed.map(|name| format!("{name}@customer.example").into());
-        let customer = email.map(|email| Arc::new(Customer { email, ..Customer::default() }));
+        let customer =
+            email.map(|email| Arc::new(SignedCustomer { email, ..SignedCustomer::default() }));
         let start = StartRequest { customer, channel: Some("email".into()), ..start_request() };
         let mut chat = ChatWithRules::start_with_request(vec![], start);
         chat.run_command(&visitor_origin(), &contact_command("a@b"));
@@ -82,12 +83,12 @@ fn answer_goes_to_the_channel_of_the_last_message() {
 }
 
 #[test]
-fn mail_reopens_a_closed_conversation_and_its_repetition_does_not() {
+fn mail_reopens_a_resolved_conversation_and_its_repetition_does_not() {
     let mut chat = ChatWithRules::start(vec![], None);
-    chat.run_command(&visitor_origin(), &Command::Close);
+    chat.run_command(&visitor_origin(), &Command::Resolve);
     let events = chat.run_command(&visitor_origin(), &mail_command("m1"));
     assert_eq!([&events[0], &events[events.len() - 1]], ["Reopened", "Where is my parcel?"]);
-    chat.run_command(&visitor_origin(), &Command::Close);
+    chat.run_command(&visitor_origin(), &Command::Resolve);
     assert!(chat.run_command(&visitor_origin(), &mail_command("m1")).is_empty());
     assert!(chat.try_command(&supervisor_origin(), &mail_command("m2")).is_err());
 }

@@ -4,9 +4,14 @@ use super::*;
 
 const CUSTOMER: u128 = 2;
 
-fn ada() -> Arc<Customer> {
+fn ada() -> Arc<SignedCustomer> {
     let attributes = [("tier".into(), "gold".into())].into();
-    Arc::new(Customer { id: "4711".into(), name: "Ada".into(), email: "ada@x".into(), attributes })
+    Arc::new(SignedCustomer {
+        id: "4711".into(),
+        name: "Ada".into(),
+        email: "ada@x".into(),
+        attributes,
+    })
 }
 
 fn sign_in_command(anonymous_visitor: u128, visitor: u128) -> Command {
@@ -51,9 +56,9 @@ fn only_an_open_anonymous_conversation_moves() {
     let of_stranger = result(&mut conversation, &Origin::System, &sign_in_command(7, CUSTOMER));
     assert_eq!(of_stranger, Err(CommandError::NotFound));
 
-    let mut closed = conversation.clone();
-    result(&mut closed, &visitor_origin(), &Command::Close).unwrap();
-    assert_refused!(result(&mut closed, &Origin::System, &sign_in), InvalidState);
+    let mut resolved = conversation.clone();
+    result(&mut resolved, &visitor_origin(), &Command::Resolve).unwrap();
+    assert_refused!(result(&mut resolved, &Origin::System, &sign_in), InvalidState);
 
     result(&mut conversation, &Origin::System, &sign_in).unwrap();
     for previous in [VISITOR, CUSTOMER] {

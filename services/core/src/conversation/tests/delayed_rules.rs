@@ -4,7 +4,7 @@ use super::random_commands::any_command_sequence;
 use super::rule_fixture::*;
 use super::*;
 use crate::rules::{
-    ClosingSide, DelayState, NumberRange, Rule, RuleReplay, RuleTrigger, SiteRules,
+    DelayState, NumberRange, ResolvingSide, Rule, RuleReplay, RuleTrigger, SiteRules,
     count_chats_up_to,
 };
 use crate::time::Millis;
@@ -19,7 +19,7 @@ fn mail_action(template: &str) -> RuleAction {
 
 fn delayed_rule(name: &str, after_secs: u64, actions: Vec<RuleAction>) -> Rule {
     let after = Some(Millis::from_secs(after_secs));
-    Rule { after, ..Rule::new(name, RuleTrigger::Closed, actions) }
+    Rule { after, ..Rule::new(name, RuleTrigger::Resolved, actions) }
 }
 
 fn follow_up_rule() -> Rule {
@@ -31,10 +31,10 @@ fn fire_command(name: &str, chat_count: u32) -> Command {
 }
 
 /// Ann has ended it at 100 s.
-fn closed_chat(rules: Vec<Rule>) -> ChatWithRules {
+fn resolved_chat(rules: Vec<Rule>) -> ChatWithRules {
     let mut chat = ChatWithRules::start(rules, None);
     chat.assign_to_agent(ANN);
-    chat.run_command(&agent_origin(ANN), &Command::Close);
+    chat.run_command(&agent_origin(ANN), &Command::Resolve);
     chat
 }
 
@@ -53,8 +53,8 @@ fn last_fired_rule(chat: &ChatWithRules) -> &FiredRule {
 
 #[test]
 fn delayed_rule_fires_once_when_it_is_due() {
-    let mut chat = closed_chat(vec![follow_up_rule()]);
-    assert_eq!(chat.described_events().last().unwrap(), "closed ByAgent");
+    let mut chat = resolved_chat(vec![follow_up_rule()]);
+    assert_eq!(chat.described_events().last().unwrap(), "resolved ByAgent");
     chat.now_secs = NEXT_DAY - 1;
     assert!(chat.try_command(&Origin::System, &fire_command("later", 1)).is_err());
     chat.now_secs = NEXT_DAY;
@@ -64,37 +64,37 @@ fn delayed_rule_fires_once_when_it_is_due() {
     assert_eq!(propose_at(&mut chat, NEXT_DAY), ["rule later"]);
     let fired = last_fired_rule(&chat);
     assert_eq!(fired.mail_template.as_deref(), Some("come-back"));
-    assert_eq!(fired.closed_at, Some(at_secs(100)));
-    assert_eq!(chat.conversation.phase(), &ConversationPhase::Closed { at: at_secs(100) });
+    assert_eq!(fired.resolved_at, Some(at_secs(100)));
+    assert_eq!(chat.conversation.phase(), &ConversationPhase::Resolved { at: at_secs(100) });
     assert!(propose_at(&mut chat, NEXT_DAY).is_empty());
 
     chat.run_command(&visitor_origin(), &Command::Reopen);
-    chat.run_command(&visitor_origin(), &Command::Close);
+    chat.run_command(&visitor_origin(), &Command::Resolve);
     assert!(propose_at(&mut chat, NEXT_DAY + DAY_SECS).is_empty());
 }
 
 #[test]
 fn delay_counts_from_the_last_end() {
-    let mut chat = closed_chat(vec![follow_up_rule()]);
+    let mut chat = resolved_chat(vec![follow_up_rule()]);
     chat.now_secs = 500;
     chat.run_command(&visitor_origin(), &Command::Reopen);
     assert!(propose_at(&mut chat, NEXT_DAY).is_empty());
-    chat.run_command(&visitor_origin(), &Command::Close);
+    chat.run_command(&visitor_origin(), &Command::Resolve);
     assert!(chat.try_command(&Origin::System, &fire_command("later", 1)).is_err());
     assert_eq!(propose_at(&mut chat, NEXT_DAY + DAY_SECS), ["rule later"]);
 }
 
 #[test]
 fn erased_blocked_old_and_outdated_chats_get_no_follow_up() {
-    let mut erased = closed_chat(vec![follow_up_rule()]);
+    let mut erased = resolved_chat(vec![follow_up_rule()]);
     erased.run_command(&Origin::System, &Command::Erase { reason: ErasedReason::Request });
     let mut blocked = ChatWithRules::start(vec![follow_up_rule()], None);
-    blocked.run_command(&Origin::System, &Command::CloseBlocked);
-    let old = closed_chat(vec![Rule { in_force_since: at_secs(101), ..follow_up_rule() }]);
+    blocked.run_command(&Origin::System, &Command::ResolveBlocked);
+    let old = resolved_chat(vec![Rule { in_force_since: at_secs(101), ..follow_up_rule() }]);
     for mut chat in [erased, blocked, old] {
         assert!(propose_at(&mut chat, NEXT_DAY).is_empty());
     }
-    let mut outdated = closed_chat(vec![follow_up_rule()]);
+    let mut outdated = resolved_chat(vec![follow_up_rule()]);
     assert!(propose_at(&mut outdated, NEXT_DAY + DAY_SECS + 1).is_empty());
 }
 
@@ -131,12 +131,12 @@ fn discount_needs_stars_agreement_and_an_earlier_chat() {
     discount.conditions.rating = Some(NumberRange { min: Some(4), max: None });
     discount.conditions.agreed = Some("offers".parse().unwrap());
     discount.conditions.chats = Some(NumberRange { min: Some(2), max: None });
-    discount.conditions.by = Some(ClosingSide::Agent);
+    discount.conditions.by = Some(ResolvingSide::Agent);
     let cases =
         [(4, "yes", 2, true), (3, "yes", 2, false), (4, "no", 2, false), (4, "yes", 1, false)];
     for (score, answer, chat_count, fires) in cases {
         let mut chat =
-            closed_chat(vec![asking_rule(RuleTrigger::Closed, "offers"), discount.clone()]);
+            resolved_chat(vec![asking_rule(RuleTrigger::Resolved, "offers"), discount.clone()]);
         chat.answer_question(answer);
         chat.run_command(&visitor_origin(), &Command::Rate { score, comment: "".into() });
         chat.now_secs = NEXT_DAY;
@@ -149,7 +149,7 @@ fn discount_needs_stars_agreement_and_an_earlier_chat() {
 fn rating_after_the_due_time_fires_nothing() {
     let mut thanks = follow_up_rule();
     thanks.conditions.rated = Some(true);
-    let mut chat = closed_chat(vec![thanks]);
+    let mut chat = resolved_chat(vec![thanks]);
     assert!(propose_at(&mut chat, NEXT_DAY).is_empty());
     chat.now_secs += 60;
     chat.run_command(&visitor_origin(), &Command::Rate { score: 5, comment: "".into() });
@@ -160,17 +160,17 @@ fn rating_after_the_due_time_fires_nothing() {
 fn rating_on_the_next_day_belongs_to_the_last_episode_and_its_agent() {
     let mut rule = delayed_rule("later", DAY_SECS, vec![ask_action("stars"), mail_action("rate")]);
     rule.conditions.rated = Some(false);
-    let mut chat = closed_chat(vec![rule]);
+    let mut chat = resolved_chat(vec![rule]);
     chat.run_command(&visitor_origin(), &Command::Rate { score: 1, comment: "".into() });
     chat.run_command(&visitor_origin(), &Command::Reopen);
     chat.assign_to_agent(BOB);
-    chat.run_command(&agent_origin(BOB), &Command::Close);
+    chat.run_command(&agent_origin(BOB), &Command::Resolve);
     let episodes = chat.episodes();
     assert_eq!(propose_at(&mut chat, NEXT_DAY), ["rule later", "stars?"]);
     assert_eq!(chat.episodes(), episodes);
 
     chat.answer_question("5");
-    assert!(chat.conversation.is_closed());
+    assert!(chat.conversation.is_resolved());
     let ratings: Vec<_> = chat.episodes().iter().map(|e| (e.rating, e.surveyed_agent())).collect();
     assert_eq!(ratings, [(Some(1), Some(agent_id(ANN))), (Some(5), Some(agent_id(BOB)))]);
 }
@@ -192,7 +192,7 @@ fn rules_and_macros_name_their_template_and_webhook() {
     assert_eq!(chat.send_as_visitor("help"), ["help", "rule help"]);
     let fired = last_fired_rule(&chat);
     assert_eq!((fired.mail_template.as_deref(), fired.webhook.as_deref()), (Some("a"), Some("b")));
-    assert!(fired.sends_transcript() && fired.closed_at.is_none());
+    assert!(fired.sends_transcript() && fired.resolved_at.is_none());
 
     chat.assign_to_agent(ANN);
     chat.run_command(&agent_origin(ANN), &macro_command("m", "hand"));
@@ -201,12 +201,12 @@ fn rules_and_macros_name_their_template_and_webhook() {
 
 #[test]
 fn answers_and_alarms_record_their_actions_for_the_courier() {
-    let mut chat = closed_chat(vec![asking_rule(RuleTrigger::Closed, "offers")]);
+    let mut chat = resolved_chat(vec![asking_rule(RuleTrigger::Resolved, "offers")]);
     assert_eq!(chat.answer_question("yes"), ["yes", "rule offers"]);
     assert_eq!(last_fired_rule(&chat).webhook.as_deref(), Some("newsletter"));
 
     let mut chat = ChatWithRules::start(vec![], None);
-    chat.run_command(&visitor_origin(), &Command::Close);
+    chat.run_command(&visitor_origin(), &Command::Resolve);
     let alarm = Command::RaiseAlarm(DueQueueAlarm {
         kind: AlarmKind::Abandoned,
         queue: queue_id("sales"),
@@ -236,7 +236,7 @@ proptest! {
         let rules: Vec<_> = afters.iter().enumerate().map(to_rule).collect();
         let mut chat = ChatWithRules::start(rules.clone(), None);
         let steps = commands.into_iter().map(|(origin, command, _)| (origin, command));
-        let steps = steps.zip(pauses).chain([((visitor_origin(), Command::Close), 30)]);
+        let steps = steps.zip(pauses).chain([((visitor_origin(), Command::Resolve), 30)]);
         let mut fired = Vec::new();
         for ((origin, command), pause) in steps {
             chat.now_secs += pause;
@@ -245,9 +245,9 @@ proptest! {
                 let proposal = chat.try_command(&Origin::System, &fire_command(&rule.name, 1));
                 if proposal.is_ok_and(|applied| !applied.events.is_empty()) {
                     prop_assert!(!fired.contains(&rule.name) && !chat.conversation.is_erased());
-                    let closed_at = last_fired_rule(&chat).closed_at.unwrap();
-                    prop_assert_eq!(&phase, &ConversationPhase::Closed { at: closed_at });
-                    prop_assert!(closed_at + rule.after.unwrap() <= at_secs(chat.now_secs));
+                    let resolved_at = last_fired_rule(&chat).resolved_at.unwrap();
+                    prop_assert_eq!(&phase, &ConversationPhase::Resolved { at: resolved_at });
+                    prop_assert!(resolved_at + rule.after.unwrap() <= at_secs(chat.now_secs));
                     fired.push(rule.name.clone());
                 }
                 prop_assert_eq!((chat.conversation.phase(), chat.episodes()), (&phase, episodes));

@@ -117,11 +117,11 @@ fn erasure_removes_text_and_keeps_everything_else() {
 }
 
 #[test]
-fn erasure_closes_conversation_for_good() {
+fn erasure_resolves_conversation_for_good() {
     let (mut conversation, _) = conversation_with_marker();
     let step = conversation.try_command(&Origin::System, &erase_command(), 50).unwrap();
-    let [closed, erased] = &step.events[..] else { panic!("{:?}", step.events) };
-    assert_eq!(closed.body, EventBody::Closed { reason: ClosedReason::Erased });
+    let [resolved, erased] = &step.events[..] else { panic!("{:?}", step.events) };
+    assert_eq!(resolved.body, EventBody::Resolved { reason: ResolvedReason::Erased });
     assert_eq!(erased.body, EventBody::Erased { reason: ErasedReason::Request });
     assert!(conversation.run_command(&Origin::System, &erase_command(), 51).is_empty());
     let refused = Err(CommandError::InvalidState("the conversation was erased"));

@@ -54,7 +54,7 @@ fn invited_agent_may_read_join_write_and_leave() {
 fn guest_lacks_rights_of_assigned_agent() {
     let mut conversation = conversation_with_guest_bob();
     let to_sales = transfer_to_queue("sales");
-    for command in [to_sales, Command::Close, invite_command(SUE), leave_command(Some(ANN))] {
+    for command in [to_sales, Command::Resolve, invite_command(SUE), leave_command(Some(ANN))] {
         let refused = conversation.try_command(&agent_origin(BOB), &command, 130);
         assert!(matches!(refused, Err(CommandError::Forbidden(_))), "{command:?}: {refused:?}");
     }
@@ -135,14 +135,14 @@ fn guests_and_readers_are_limited() {
 }
 
 #[test]
-fn guests_stay_through_transfer_until_close() {
+fn guests_stay_through_transfer_until_resolve() {
     let mut conversation = conversation_with_guest_bob();
     conversation.run_command(&agent_origin(ANN), &transfer_to_queue("support"), 130);
     conversation.run_command(&agent_origin(BOB), &send_command("b1", "One moment"), 131);
     conversation.offer_and_accept(2, BOB, 133);
     assert_eq!(guest_ids(&conversation), [] as [u128; 0], "the assigned agent is not a guest");
     conversation.run_command(&supervisor_origin(), &Command::Join, 134);
-    conversation.run_command(&agent_origin(BOB), &Command::Close, 140);
+    conversation.run_command(&agent_origin(BOB), &Command::Resolve, 140);
     assert_eq!(guest_ids(&conversation), [] as [u128; 0]);
     for command in [Command::Join, invite_command(ANN)] {
         assert_refused!(
@@ -296,8 +296,8 @@ fn attention_requests_stay_until_answered() {
     );
     conversation.run_command(&agent_origin(BOB), &Command::Join, 124);
     assert_eq!(attention_requests(&conversation).len(), 1);
-    conversation.run_command(&agent_origin(ANN), &Command::Close, 125);
-    assert_eq!(attention_requests(&conversation), [], "closing clears all requests");
+    conversation.run_command(&agent_origin(ANN), &Command::Resolve, 125);
+    assert_eq!(attention_requests(&conversation), [], "resolving clears all requests");
 }
 
 #[test]

@@ -165,12 +165,12 @@ fn lost_agent_returns_conversation_to_its_place() {
 }
 
 #[test]
-fn close_withdraws_offer_and_reopen_restarts_wait() {
+fn resolve_withdraws_offer_and_reopen_restarts_wait() {
     let (mut conversation, _) = new_conversation();
     conversation.offer_to_agent(1, ANN, 105);
-    let step = conversation.try_command(&visitor_origin(), &Command::Close, 106).unwrap();
+    let step = conversation.try_command(&visitor_origin(), &Command::Resolve, 106).unwrap();
     assert_eq!(step.events.len(), 2);
-    assert!(matches!(conversation.phase(), ConversationPhase::Closed { .. }));
+    assert!(matches!(conversation.phase(), ConversationPhase::Resolved { .. }));
     assert_refused!(
         conversation.try_command(&visitor_origin(), &send_command("a", "b"), 107),
         InvalidState
@@ -213,7 +213,7 @@ fn other_site_learns_nothing_from_same_ids() {
 }
 
 #[test]
-fn full_conversation_acknowledges_repetitions_and_closes() {
+fn full_conversation_acknowledges_repetitions_and_resolves() {
     let mut conversation = conversation_with_ann();
     conversation.run_command(&visitor_origin(), &send_command("m1", "hello"), 120);
     conversation.head_seq = Seq::new(MAX_CONVERSATION_EVENTS);
@@ -223,8 +223,8 @@ fn full_conversation_acknowledges_repetitions_and_closes() {
         InvalidState
     );
     conversation.run_command(&Origin::System, &Command::AgentLost { agent: agent_id(ANN) }, 123);
-    conversation.run_command(&visitor_origin(), &Command::Close, 124);
-    assert!(matches!(conversation.phase(), ConversationPhase::Closed { .. }));
+    conversation.run_command(&visitor_origin(), &Command::Resolve, 124);
+    assert!(matches!(conversation.phase(), ConversationPhase::Resolved { .. }));
 }
 
 #[test]
@@ -258,7 +258,7 @@ fn supervisor_reads_everything_but_writes_only_as_guest() {
         conversation.try_command(&supervisor_origin(), &send_command("m1", "hello"), 121),
         Forbidden
     );
-    conversation.run_command(&supervisor_origin(), &Command::Close, 122);
+    conversation.run_command(&supervisor_origin(), &Command::Resolve, 122);
 }
 
 #[test]

@@ -18,14 +18,14 @@ mod delayed_rules;
 mod erase;
 mod guests;
 mod lifecycle;
-mod park_action;
-mod parking;
 mod proptests;
 mod questions;
 mod random_commands;
 mod rule_fixture;
 mod rule_proptests;
 mod rules;
+mod snooze;
+mod snooze_action;
 mod start;
 mod supervisor_commands;
 mod targets;
@@ -170,8 +170,8 @@ fn warm_transfer_command(target: TransferTarget) -> Command {
     Command::Transfer { target, note: Arc::from("knows it all"), warm: true }
 }
 
-fn park_command(wakes_on: WakesOn, until_secs: Option<u64>) -> Command {
-    Command::Park(ParkRequest { wakes_on, until: until_secs.map(at_secs), seen_seq: None })
+fn snooze_command(wakes_on: WakesOn, until_secs: Option<u64>) -> Command {
+    Command::Snooze(SnoozeRequest { wakes_on, until: until_secs.map(at_secs), seen_seq: None })
 }
 
 fn guest_ids(conversation: &Conversation) -> Vec<u128> {

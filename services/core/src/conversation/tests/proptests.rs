@@ -155,7 +155,7 @@ proptest! {
                         | Command::SetTags { .. }
                         | Command::Transfer { .. }
                         | Command::SetPriority { .. }
-                        | Command::Park(_)
+                        | Command::Snooze(_)
                         | Command::Wake
                         | Command::CheckTimers
                         | Command::Invite { .. }
@@ -205,10 +205,10 @@ proptest! {
     }
 
     #[test]
-    fn closed_conversation_accepts_no_message(commands in any_command_sequence()) {
+    fn resolved_conversation_accepts_no_message(commands in any_command_sequence()) {
         run_commands(&commands, |before, (_, command, _), result, _| {
-            let was_closed = matches!(before.phase(), ConversationPhase::Closed { .. });
-            if was_closed && matches!(command, Command::Send { .. }) {
+            let was_resolved = matches!(before.phase(), ConversationPhase::Resolved { .. });
+            if was_resolved && matches!(command, Command::Send { .. }) {
                 let adds_nothing = result.as_ref().map_or(true, |step| step.events.is_empty());
                 assert!(adds_nothing, "{result:?}");
             }
@@ -236,18 +236,18 @@ proptest! {
     }
 
     #[test]
-    fn parked_conversation_is_never_forgotten(commands in any_command_sequence()) {
+    fn snoozed_conversation_is_never_forgotten(commands in any_command_sequence()) {
         run_commands(&commands, |_, (origin, _, _), result, after| {
-            let Some(parking) = after.phase().parking() else { return };
+            let Some(snooze) = after.phase().snooze() else { return };
             let summary = after.summary();
             assert!(summary.assigned_or_offered_agent().is_none() && summary.guests.is_empty());
-            assert_eq!(parking.owner, summary.last_agent);
-            assert_eq!(summary.next_timer_at(), parking.until);
-            assert!(parking.until.is_some() || parking.wakes_on == WakesOn::Reply);
+            assert_eq!(snooze.assignee, summary.last_agent);
+            assert_eq!(summary.next_timer_at(), snooze.until);
+            assert!(snooze.until.is_some() || snooze.wakes_on == WakesOn::Reply);
             let mut events = result.iter().flat_map(|step| &step.events);
             let has_message = events.any(|event| matches!(event.body, EventBody::Message { .. }));
             assert!(!has_message || *origin != visitor_origin(), "a visitor's message wakes it");
-            if let Some(until) = parking.until {
+            if let Some(until) = snooze.until {
                 let mut later = after.clone();
                 later.apply_command(&Origin::System, &Command::CheckTimers, until).unwrap();
                 assert_eq!(later.phase(), &ConversationPhase::Waiting);
@@ -263,7 +263,7 @@ proptest! {
         let record = builder.into_record();
         let (last, earlier) = record.episodes.split_last().unwrap();
         prop_assert!(earlier.iter().all(|episode| episode.ended.is_some()));
-        prop_assert_eq!(last.ended.is_some(), matches!(conversation.phase(), ConversationPhase::Closed { .. }));
+        prop_assert_eq!(last.ended.is_some(), matches!(conversation.phase(), ConversationPhase::Resolved { .. }));
         let is_assigned = matches!(conversation.phase(), ConversationPhase::Assigned { .. });
         prop_assert_eq!(last.assignments.last().is_some_and(|assignment| assignment.to.is_none()), is_assigned);
         let is_offered = last.offers.last().is_some_and(|offer| offer.outcome.is_none());
@@ -276,12 +276,12 @@ proptest! {
             }
             let agent_changes =
                 episode.transfers.len() + episode.agent_losses.len() + episode.forced_releases.len();
-            // A parking may end one wait without an agent, and begin another.
-            let parkings = episode.parkings.len() + usize::from(conversation.phase().parking().is_some());
-            prop_assert!(episode.repeated_waits.len().abs_diff(agent_changes) <= parkings);
-            for (from, to) in &episode.parkings {
+            // A snooze may end one wait without an agent, and begin another.
+            let snoozes = episode.snoozes.len() + usize::from(conversation.phase().snooze().is_some());
+            prop_assert!(episode.repeated_waits.len().abs_diff(agent_changes) <= snoozes);
+            for (from, to) in &episode.snoozes {
                 let is_outside = |a: &AssignmentPeriod| a.from >= *to || a.to.is_some_and(|end| end <= *from);
-                prop_assert!(episode.assignments.iter().all(is_outside), "parked time is no handling time");
+                prop_assert!(episode.assignments.iter().all(is_outside), "snoozed time is no handling time");
             }
             let ended_at = episode.ended.map_or(conversation.summary().last_event_at, |(at, _)| at);
             prop_assert!(episode.began_at <= ended_at);
@@ -303,7 +303,7 @@ proptest! {
             participants.sort();
             participants.dedup();
             assert_eq!(participants.len(), participant_count, "no participant is listed twice");
-            assert!(!matches!(after.phase(), ConversationPhase::Closed { .. }) || participants.is_empty());
+            assert!(!matches!(after.phase(), ConversationPhase::Resolved { .. }) || participants.is_empty());
         });
     }
 
@@ -376,7 +376,7 @@ proptest! {
             assert!(summary.tags.len() <= MAX_TAGS && summary.tags.is_sorted());
             assert!(summary.extra_priority_minutes.abs() <= MAX_EXTRA_PRIORITY_MINUTES);
             let waits = matches!(summary.phase, ConversationPhase::Waiting | ConversationPhase::Offered(_));
-            let waits_later = summary.phase.parking().is_some();
+            let waits_later = summary.phase.snooze().is_some();
             assert!(waits || waits_later || summary.transfer_skills.is_empty());
         });
     }

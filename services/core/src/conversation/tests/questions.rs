@@ -41,7 +41,7 @@ fn chat_in_quick_replies_disturbs_no_agent_and_is_not_abandoned() {
     assert_eq!(chat.answer_question("hours"), ["hours", "9 to 5", again.as_str()]);
     assert!(!is_queued(&chat) && due_actions(&chat, 9_999).is_empty());
     assert!(chat.try_command(&Origin::System, &offer_command(1, ANN, at_secs(130))).is_err());
-    chat.run_command(&visitor_origin(), &Command::Close);
+    chat.run_command(&visitor_origin(), &Command::Resolve);
     assert_eq!(chat.conversation.summary().alarm_tracker.abandoned_at, None);
     assert_eq!(chat.episodes(), []);
 }
@@ -115,14 +115,14 @@ fn answers_must_fit_their_question() {
 
 #[test]
 fn each_survey_belongs_to_its_episode_and_agent() {
-    let mut chat = ChatWithRules::start(vec![asking_rule(RuleTrigger::Closed, "stars")], None);
+    let mut chat = ChatWithRules::start(vec![asking_rule(RuleTrigger::Resolved, "stars")], None);
     for (agent, score) in [(ANN, "9"), (BOB, "3")] {
         chat.run_command(&visitor_origin(), &Command::Reopen);
         chat.assign_to_agent(agent);
-        chat.run_command(&agent_origin(agent), &Command::Close);
+        chat.run_command(&agent_origin(agent), &Command::Resolve);
         assert_eq!(chat.answer_question("4"), ["4/5", "Rated", "score?"]);
         chat.answer_question(score);
-        assert!(chat.conversation.is_closed());
+        assert!(chat.conversation.is_resolved());
     }
     let results: Vec<_> =
         chat.episodes().iter().map(|e| (e.rating, e.nps, e.surveyed_agent())).collect();
@@ -144,11 +144,13 @@ fn rating_stays_with_its_agent_after_a_transfer() {
 
 #[test]
 fn erasure_removes_answers_and_keeps_scores() {
-    let rules =
-        vec![asking_rule(RuleTrigger::Started, "email"), asking_rule(RuleTrigger::Closed, "score")];
+    let rules = vec![
+        asking_rule(RuleTrigger::Started, "email"),
+        asking_rule(RuleTrigger::Resolved, "score"),
+    ];
     let mut chat = ChatWithRules::start(rules, None);
     chat.answer_question("secret@b.example");
-    chat.run_command(&visitor_origin(), &Command::Close);
+    chat.run_command(&visitor_origin(), &Command::Resolve);
     chat.run_command(&visitor_origin(), &chat.answer_for_open_question("7", "secret"));
     chat.run_command(&Origin::System, &Command::Erase { reason: ErasedReason::Request });
     chat.events = chat.events.iter().cloned().map(Event::with_content_erased).collect();
@@ -178,5 +180,5 @@ fn chat_in_quick_replies_ends_even_if_its_queue_keeps_lost_visitors() {
     let [DueAction::RaiseAlarm(alarm)] = &due_actions[..] else { panic!("{due_actions:?}") };
     chat.now_secs = 400;
     let events = chat.run_command(&Origin::System, &Command::RaiseAlarm(alarm.clone()));
-    assert_eq!(events, ["AlarmRaised", "closed VisitorLost"]);
+    assert_eq!(events, ["AlarmRaised", "resolved VisitorLost"]);
 }

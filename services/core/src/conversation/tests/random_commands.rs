@@ -44,7 +44,7 @@ fn any_command() -> impl Strategy<Value = Command> {
         2 => (0..60u8).prop_map(|id| note_command(&format!("m{id}"))),
         2 => (0..40u32).prop_map(|seq| Command::MarkRead { seq: Seq::new(seq) }),
         1 => any::<bool>().prop_map(|typing| Command::Typing { typing, text: None }),
-        2 => Just(Command::Close),
+        2 => Just(Command::Resolve),
         2 => Just(Command::Reopen),
         1 => (0..7u8, "[a-z]{0,2}")
             .prop_map(|(score, c)| Command::Rate { score, comment: Arc::from(c) }),
@@ -57,7 +57,7 @@ fn any_command() -> impl Strategy<Value = Command> {
         2 => (1..5u128, any_offer_outcome()).prop_map(|(id, outcome)| end_offer_command(id, outcome)),
         2 => any_colleague_id().prop_map(|id| Command::AgentLost { agent: agent_id(id) }),
         3 => any_unserved_command(),
-        6 => any_parking_command(),
+        6 => any_snooze_command(),
         8 => any_guest_command(),
         6 => any_supervisor_command(),
         4 => alarm_proptests::any_alarm_command(),
@@ -80,11 +80,11 @@ fn any_guest_command() -> impl Strategy<Value = Command> {
     ]
 }
 
-fn any_parking_command() -> impl Strategy<Value = Command> {
+fn any_snooze_command() -> impl Strategy<Value = Command> {
     let wakes_on = prop_oneof![Just(WakesOn::Time), Just(WakesOn::Reply)];
     prop_oneof![
         3 => (wakes_on, prop::option::of(1_000..1_060u64))
-            .prop_map(|(wakes_on, until)| park_command(wakes_on, until)),
+            .prop_map(|(wakes_on, until)| snooze_command(wakes_on, until)),
         2 => Just(Command::Wake),
         2 => Just(Command::CheckTimers),
     ]
@@ -107,7 +107,7 @@ fn any_unserved_command() -> impl Strategy<Value = Command> {
     let reason = prop_oneof![Just(OutOfHours), Just(QueueFull), Just(WaitedTooLong)];
     let action = prop_oneof![
         queues().prop_map(UnservedAction::MoveToQueue),
-        Just(UnservedAction::CloseWithForm),
+        Just(UnservedAction::ResolveWithForm),
         Just(UnservedAction::OfferCallback)
     ];
     (queues(), reason, action).prop_map(|(queue, reason, action)| Command::HandleUnserved {

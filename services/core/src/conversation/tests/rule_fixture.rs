@@ -87,7 +87,7 @@ pub(super) fn describe_event(event: &Event) -> String {
         EventBody::RuleFired(fired) => format!("rule {}", fired.rule),
         EventBody::Queued { queue, reason } => format!("{queue}: {reason:?}"),
         EventBody::TagsChanged { tags } => format!("tags {}", tags.join(" ")),
-        EventBody::Closed { reason } => format!("closed {reason:?}"),
+        EventBody::Resolved { reason } => format!("resolved {reason:?}"),
         other => format!("{other:?}").chars().take_while(char::is_ascii_alphabetic).collect(),
     }
 }

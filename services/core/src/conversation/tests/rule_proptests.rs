@@ -19,9 +19,9 @@ fn any_rules() -> impl Strategy<Value = Vec<Rule>> {
         RuleAction::MoveToQueue(queue_id("support")),
         RuleAction::Notify,
         RuleAction::Transcript,
-        RuleAction::Park(None),
-        RuleAction::Park(Some(Millis::from_secs(20))),
-        RuleAction::Close,
+        RuleAction::Snooze(None),
+        RuleAction::Snooze(Some(Millis::from_secs(20))),
+        RuleAction::Resolve,
     ]);
     let rule = (
         select(RuleTrigger::ALL[2..].to_vec()),
@@ -36,7 +36,7 @@ fn any_rules() -> impl Strategy<Value = Vec<Rule>> {
             if trigger == RuleTrigger::Message {
                 rule.conditions.visit.text = words;
             }
-            let after = after.filter(|_| trigger != RuleTrigger::Closed);
+            let after = after.filter(|_| trigger != RuleTrigger::Resolved);
             Rule { after: after.map(Millis::from_secs), ..rule }
         });
         rules.collect()
@@ -72,7 +72,7 @@ fn has_cause(events: &[Event], trigger: RuleTrigger) -> bool {
             (RuleTrigger::Message | RuleTrigger::Answered, EventBody::Message { .. }) => {
                 event.by.kind == ParticipantKind::Visitor
             }
-            (RuleTrigger::Closed, EventBody::Closed { .. })
+            (RuleTrigger::Resolved, EventBody::Resolved { .. })
             | (RuleTrigger::Rated, EventBody::Rated { .. })
             | (RuleTrigger::Started, EventBody::Started { .. })
             | (RuleTrigger::Hand, EventBody::RuleFired(_)) => is_by_person,

@@ -3,7 +3,7 @@
 use super::rule_fixture::*;
 use super::*;
 use crate::rules::{
-    ClosingSide, Invitation, NumberRange, PriorityChange, Rule, RuleReplay, RuleTrigger,
+    Invitation, NumberRange, PriorityChange, ResolvingSide, Rule, RuleReplay, RuleTrigger,
 };
 use crate::time::Millis;
 
@@ -116,16 +116,16 @@ fn queue_gets_one_alarm_for_each_time_of_its_rules() {
     let alarms = site.rules.extend_queue_alarms(&site.queues[0]);
     let kinds: Vec<_> = alarms.iter().map(|alarm| alarm.kind).collect();
     assert_eq!(kinds, [AlarmKind::VisitorLost, AlarmKind::LongWait]);
-    assert_eq!(alarms[0].actions.last(), Some(&RuleAction::Close));
+    assert_eq!(alarms[0].actions.last(), Some(&RuleAction::Resolve));
     let queue = crate::site::QueueConfig { alarms, ..site.queues[0].clone() };
     assert_eq!(site.rules.extend_queue_alarms(&queue), queue.alarms);
 }
 
 #[test]
 fn macro_runs_once_in_the_name_of_the_agent() {
-    let actions = vec![message_action("Refunded."), tag_action("refund"), RuleAction::Close];
-    let mut survey = asking_rule(RuleTrigger::Closed, "stars");
-    survey.conditions.by = Some(ClosingSide::Agent);
+    let actions = vec![message_action("Refunded."), tag_action("refund"), RuleAction::Resolve];
+    let mut survey = asking_rule(RuleTrigger::Resolved, "stars");
+    survey.conditions.by = Some(ResolvingSide::Agent);
     let mut chat =
         ChatWithRules::start(vec![Rule::new("refund", RuleTrigger::Hand, actions), survey], None);
     chat.assign_to_agent(ANN);
@@ -136,24 +136,24 @@ fn macro_runs_once_in_the_name_of_the_agent() {
     assert!(chat.try_command(&agent_origin(ANN), &macro_command("a", "stars")).is_err());
     assert_eq!(
         chat.run_command(&agent_origin(ANN), &command),
-        ["rule refund", "Refunded.", "tags refund", "closed ByAgent", "rule stars", "stars?"]
+        ["rule refund", "Refunded.", "tags refund", "resolved ByAgent", "rule stars", "stars?"]
     );
     assert!(chat.run_command(&agent_origin(ANN), &command).is_empty());
     assert_eq!(chat.episodes()[0].first_response.map(|(_, agent)| agent), Some(agent_id(ANN)));
 }
 
 #[test]
-fn closing_by_a_bot_or_a_rule_fires_nothing() {
+fn resolving_by_a_bot_or_a_rule_fires_nothing() {
     let rules = vec![
-        keyword_rule("bye", vec![RuleAction::Close]),
-        asking_rule(RuleTrigger::Closed, "stars"),
+        keyword_rule("bye", vec![RuleAction::Resolve]),
+        asking_rule(RuleTrigger::Resolved, "stars"),
     ];
     let mut chat = ChatWithRules::start(rules.clone(), None);
-    assert_eq!(chat.send_as_visitor("bye"), ["bye", "rule bye", "closed ByRule"]);
+    assert_eq!(chat.send_as_visitor("bye"), ["bye", "rule bye", "resolved ByRule"]);
     let mut chat = ChatWithRules::start(rules, None);
     chat.assign_to_agent(ANN);
     let bot = Principal { is_bot: true, ..principal_with_id(SITE, UserRole::Agent, ANN) };
-    assert_eq!(chat.run_command(&Origin::Client(bot), &Command::Close), ["closed ByAgent"]);
+    assert_eq!(chat.run_command(&Origin::Client(bot), &Command::Resolve), ["resolved ByAgent"]);
 }
 
 #[test]
@@ -210,10 +210,10 @@ fn repeating_a_word_raises_the_priority_only_once() {
 fn late_rule_does_not_end_a_request_for_a_callback() {
     let rules = vec![
         asking_rule(RuleTrigger::Started, "email"),
-        late_rule("give up", vec![RuleAction::Close]),
+        late_rule("give up", vec![RuleAction::Resolve]),
     ];
     let mut chat = ChatWithRules::start(rules.clone(), None);
-    assert_eq!(raise_long_wait(&mut chat), ["AlarmRaised", "rule give up", "closed ByRule"]);
+    assert_eq!(raise_long_wait(&mut chat), ["AlarmRaised", "rule give up", "resolved ByRule"]);
     let mut chat = ChatWithRules::start(rules, None);
     chat.answer_question("a@b.example");
     assert_eq!(raise_long_wait(&mut chat), ["AlarmRaised"]);
@@ -224,13 +224,13 @@ fn message_of_a_macro_does_not_undo_its_notify() {
     let actions = vec![message_action("I will ask my lead."), RuleAction::Notify];
     let rules = vec![
         Rule::new("escalate", RuleTrigger::Hand, actions),
-        Rule::new("solved", RuleTrigger::Hand, vec![message_action("Done.")]),
+        Rule::new("resolved", RuleTrigger::Hand, vec![message_action("Done.")]),
     ];
     let mut chat = ChatWithRules::start(rules, None);
     chat.assign_to_agent(ANN);
     chat.run_command(&agent_origin(ANN), &macro_command("a", "escalate"));
     assert!(chat.conversation.is_flagged_by_rule());
-    chat.run_command(&agent_origin(ANN), &macro_command("b", "solved"));
+    chat.run_command(&agent_origin(ANN), &macro_command("b", "resolved"));
     assert!(!chat.conversation.is_flagged_by_rule());
 }
 

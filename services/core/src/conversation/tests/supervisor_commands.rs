@@ -14,7 +14,7 @@ fn whisper_is_internal_and_stored_once() {
     for origin in [agent_origin(ANN), visitor_origin()] {
         assert_refused!(conversation.try_command(&origin, &whisper_command("w2"), 122), Forbidden);
     }
-    conversation.run_command(&agent_origin(ANN), &Command::Close, 130);
+    conversation.run_command(&agent_origin(ANN), &Command::Resolve, 130);
     assert_refused!(
         conversation.try_command(&supervisor_origin(), &whisper_command("w3"), 131),
         InvalidState
@@ -76,7 +76,7 @@ fn clients_cannot_send_takeover_command() {
         conversation.try_command(&supervisor_origin(), &take_over_command(), 120),
         Forbidden
     );
-    conversation.run_command(&agent_origin(ANN), &Command::Close, 130);
+    conversation.run_command(&agent_origin(ANN), &Command::Resolve, 130);
     assert_refused!(
         conversation.try_command(&Origin::System, &take_over_command(), 131),
         InvalidState

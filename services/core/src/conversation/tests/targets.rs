@@ -20,10 +20,10 @@ fn chat_with_targets(secs: [u64; 3], shift: Option<&str>, rules: Vec<Rule>) -> C
         ("office".parse().unwrap(), Arc::new(hours))
     }));
     let targets = [("sales", 1), ("support", 10)].map(|(queue, factor)| {
-        let [answer_within, reply_within, solve_within] =
+        let [answer_within, reply_within, resolve_within] =
             secs.map(|secs| Some(Millis::from_secs(secs * factor)));
         let hours = shift.map(|_| "office".parse().unwrap());
-        (queue_id(queue), QueueTargets { answer_within, reply_within, solve_within, hours })
+        (queue_id(queue), QueueTargets { answer_within, reply_within, resolve_within, hours })
     });
     let policy = TicketPolicy { targets: targets.into(), ..TicketPolicy::default() };
     let engine = RuleEngine::new(rules_with_questions(rules), calendars).with_ticket_policy(policy);
@@ -42,52 +42,52 @@ fn answer_as_ann(chat: &mut ChatWithRules) -> Vec<String> {
 #[test]
 fn due_times_follow_the_turns() {
     let mut chat = chat_with_targets([10, 60, 900], None, vec![]);
-    assert_eq!(due_secs(&chat), [(Target::Answer, 110), (Target::Solve, 1_000)]);
+    assert_eq!(due_secs(&chat), [(Target::Answer, 110), (Target::Resolve, 1_000)]);
     assert_eq!(chat.send_as_visitor("Hello"), ["Hello"]);
     chat.assign_to_agent(ANN);
     assert_eq!(answer_as_ann(&mut chat), ["Yes", "DueTimesChanged"]);
-    assert_eq!(due_secs(&chat), [(Target::Solve, 1_000)]);
+    assert_eq!(due_secs(&chat), [(Target::Resolve, 1_000)]);
     assert_eq!(answer_as_ann(&mut chat), ["Yes"]);
     chat.now_secs = 200;
     chat.send_as_visitor("And then?");
     chat.now_secs = 210;
     assert_eq!(chat.send_as_visitor("Well?"), ["Well?"]);
-    assert_eq!(due_secs(&chat), [(Target::Reply, 260), (Target::Solve, 1_000)]);
-    assert_eq!(chat.run_command(&agent_origin(ANN), &Command::Close), ["closed ByAgent"]);
+    assert_eq!(due_secs(&chat), [(Target::Reply, 260), (Target::Resolve, 1_000)]);
+    assert_eq!(chat.run_command(&agent_origin(ANN), &Command::Resolve), ["resolved ByAgent"]);
     assert_eq!(due_secs(&chat), []);
     chat.now_secs = 5_000;
     chat.run_command(&visitor_origin(), &Command::Reopen);
-    assert_eq!(due_secs(&chat), [(Target::Answer, 5_010), (Target::Solve, 5_900)]);
+    assert_eq!(due_secs(&chat), [(Target::Answer, 5_010), (Target::Resolve, 5_900)]);
 }
 
 #[test]
-fn solve_target_stands_still_only_in_the_customers_turn() {
+fn resolve_target_stands_still_only_in_the_customers_turn() {
     let mut chat = chat_with_targets([10, 60, 900], None, vec![]);
     chat.assign_to_agent(ANN);
     answer_as_ann(&mut chat);
-    chat.run_command(&agent_origin(ANN), &park_command(WakesOn::Time, Some(9_000)));
+    chat.run_command(&agent_origin(ANN), &snooze_command(WakesOn::Time, Some(9_000)));
     assert_eq!(chat.conversation.summary().next_timer_at(), Some(at_secs(1_000)));
     chat.now_secs = 300;
-    chat.run_command(&agent_origin(ANN), &park_command(WakesOn::Reply, None));
+    chat.run_command(&agent_origin(ANN), &snooze_command(WakesOn::Reply, None));
     assert_eq!(due_secs(&chat), []);
     chat.now_secs = 1_300;
-    chat.run_command(&agent_origin(ANN), &park_command(WakesOn::Reply, Some(9_000)));
+    chat.run_command(&agent_origin(ANN), &snooze_command(WakesOn::Reply, Some(9_000)));
     chat.now_secs = 2_300;
     chat.send_as_visitor("Here it is");
-    assert_eq!(due_secs(&chat), [(Target::Reply, 2_360), (Target::Solve, 3_000)]);
+    assert_eq!(due_secs(&chat), [(Target::Reply, 2_360), (Target::Resolve, 3_000)]);
 }
 
 #[test]
 fn only_opening_hours_count() {
     let mut chat = chat_with_targets([HOUR, HOUR, 10 * HOUR], Some("09:00-17:00"), vec![]);
-    assert_eq!(due_secs(&chat), [(Target::Answer, 10 * HOUR), (Target::Solve, (24 + 11) * HOUR)]);
+    assert_eq!(due_secs(&chat), [(Target::Answer, 10 * HOUR), (Target::Resolve, (24 + 11) * HOUR)]);
     chat.now_secs = 16 * HOUR;
     chat.assign_to_agent(ANN);
     answer_as_ann(&mut chat);
-    chat.run_command(&agent_origin(ANN), &park_command(WakesOn::Reply, None));
+    chat.run_command(&agent_origin(ANN), &snooze_command(WakesOn::Reply, None));
     chat.now_secs = 22 * HOUR;
     chat.send_as_visitor("Good night");
-    let next_day = [(Target::Reply, (24 + 10) * HOUR), (Target::Solve, (24 + 12) * HOUR)];
+    let next_day = [(Target::Reply, (24 + 10) * HOUR), (Target::Resolve, (24 + 12) * HOUR)];
     assert_eq!(due_secs(&chat), next_day);
 }
 
@@ -135,9 +135,9 @@ proptest! {
                 prop_assert!(chat.conversation.summary().ticket.missed_targets.len() <= 3);
             }
             let is_running = chat.conversation.phase().customer_state() == CustomerState::InProgress;
-            let has_solve_target = due_secs(&chat).iter().any(|due| due.0 == Target::Solve);
+            let has_resolve_target = due_secs(&chat).iter().any(|due| due.0 == Target::Resolve);
             let has_targets = ["sales", "support"].contains(&chat.conversation.summary().queue.as_str());
-            prop_assert_eq!(has_solve_target, is_running && has_targets);
+            prop_assert_eq!(has_resolve_target, is_running && has_targets);
             prop_assert!(is_running || due_secs(&chat).is_empty());
         }
         let replayed = replay_events(&chat.events);

@@ -23,7 +23,7 @@ fn chat_with_fields() -> ChatWithRules {
         ],
     });
     let rules = vec![
-        Rule::new("done", RuleTrigger::Hand, vec![message_action("Bye"), RuleAction::Close]),
+        Rule::new("done", RuleTrigger::Hand, vec![message_action("Bye"), RuleAction::Resolve]),
         keyword_rule(
             "fire",
             vec![RuleAction::Priority(PriorityChange::Named("urgent".parse().unwrap()))],
@@ -61,20 +61,20 @@ fn fields_are_checked_merged_and_cleared() {
 }
 
 #[test]
-fn required_field_stops_only_the_staff_from_closing() {
+fn required_field_stops_only_the_staff_from_resolving() {
     let mut chat = chat_with_fields();
     for (origin, command) in [
-        (agent_origin(ANN), Command::Close),
+        (agent_origin(ANN), Command::Resolve),
         (agent_origin(ANN), macro_command("m", "done")),
-        (supervisor_origin(), Command::Close),
+        (supervisor_origin(), Command::Resolve),
     ] {
         let result = chat.try_command(&origin, &command);
         assert_eq!(result, Err(CommandError::InvalidState("a required field is empty")));
     }
     chat.run_command(&agent_origin(ANN), &fields_command(&[("order", "17")]));
-    assert_eq!(chat.run_command(&agent_origin(ANN), &Command::Close), ["closed ByAgent"]);
-    let by_visitor = chat_with_fields().run_command(&visitor_origin(), &Command::Close);
-    assert_eq!(by_visitor, ["closed ByVisitor"]);
+    assert_eq!(chat.run_command(&agent_origin(ANN), &Command::Resolve), ["resolved ByAgent"]);
+    let by_visitor = chat_with_fields().run_command(&visitor_origin(), &Command::Resolve);
+    assert_eq!(by_visitor, ["resolved ByVisitor"]);
 }
 
 #[test]

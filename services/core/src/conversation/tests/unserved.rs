@@ -1,5 +1,5 @@
-//! Tests conversations that their queue does not serve: moved, closed with a contact form, or kept
-//! in place.
+//! Tests conversations that their queue does not serve: moved, resolved with a contact form, or
+//! kept in place.
 
 use super::*;
 
@@ -33,17 +33,17 @@ fn moved_conversation_keeps_waiting_time() {
 }
 
 #[test]
-fn contact_details_after_close_restart_wait() {
+fn contact_details_after_resolve_restart_wait() {
     let (mut conversation, _) = new_conversation();
-    let ended = unserved_command(UnservedReason::OutOfHours, UnservedAction::CloseWithForm);
-    let reason = ClosedReason::Unserved(UnservedReason::OutOfHours);
+    let ended = unserved_command(UnservedReason::OutOfHours, UnservedAction::ResolveWithForm);
+    let reason = ResolvedReason::Unserved(UnservedReason::OutOfHours);
     let contact_requested = EventBody::ContactRequested {
         reason: UnservedReason::OutOfHours,
         opens_at: Some(at_secs(9_000)),
     };
     assert_eq!(
         conversation.run_command(&Origin::System, &ended, 105),
-        [contact_requested, EventBody::Closed { reason }]
+        [contact_requested, EventBody::Resolved { reason }]
     );
     let applied = conversation
         .try_command(&visitor_origin(), &contact_command("ann@example.org"), 200)
@@ -84,7 +84,7 @@ fn callback_keeps_place_and_is_offered_once() {
 
 #[test]
 fn assigned_or_offered_conversation_is_not_turned_away() {
-    let ended = unserved_command(UnservedReason::WaitedTooLong, UnservedAction::CloseWithForm);
+    let ended = unserved_command(UnservedReason::WaitedTooLong, UnservedAction::ResolveWithForm);
     assert_eq!(conversation_with_ann().run_command(&Origin::System, &ended, 120), []);
     let (mut offered, _) = new_conversation();
     offered.offer_to_agent(1, ANN, 105);
@@ -114,9 +114,9 @@ fn invalid_or_unneeded_contact_details_are_refused() {
         provide(&mut conversation_with_ann(), &contact_command("a@b.example")),
         InvalidState
     );
-    let (mut closed, _) = new_conversation();
-    closed.run_command(&visitor_origin(), &Command::Close, 101);
-    assert_refused!(provide(&mut closed, &contact_command("a@b.example")), InvalidState);
+    let (mut resolved, _) = new_conversation();
+    resolved.run_command(&visitor_origin(), &Command::Resolve, 101);
+    assert_refused!(provide(&mut resolved, &contact_command("a@b.example")), InvalidState);
     let (mut conversation, _) = new_conversation();
     for bad in ["", "nobody", "@", "a@", "a b@c.example", "a@.example", &"a".repeat(300)] {
         assert_refused!(provide(&mut conversation, &contact_command(bad)), Invalid);

@@ -46,10 +46,10 @@ impl Conversation {
         engine: Option<&RuleEngine>,
     ) -> Result<(), CommandError> {
         let settings = || engine.map(|engine| &engine.ticket_policy().settings).into_iter();
-        let closes = match command {
-            Command::Close => true,
+        let resolves = match command {
+            Command::Resolve => true,
             Command::RunMacro { name, .. } => find_macro(engine, name)
-                .is_some_and(|rule| rule.actions.contains(&RuleAction::Close)),
+                .is_some_and(|rule| rule.actions.contains(&RuleAction::Resolve)),
             Command::SetPriority { extra_priority_minutes: minutes } => {
                 let is_named =
                     settings().flat_map(|s| &s.priorities).any(|p| p.minutes == *minutes);
@@ -63,7 +63,7 @@ impl Conversation {
         };
         // A bot cannot know what a new field means, and must be able to end its chats.
         let is_person = matches!(by.kind, ParticipantKind::Agent | ParticipantKind::Supervisor);
-        if !closes || !is_person || self.is_closed() {
+        if !resolves || !is_person || self.is_resolved() {
             return Ok(());
         }
         let mut fields = settings().flat_map(|settings| &settings.fields);

@@ -5,7 +5,7 @@
 //! targets a command must cost nothing here.
 
 use crate::conversation::event::{Event, EventBody};
-use crate::conversation::parking::{WakeReason, WakesOn};
+use crate::conversation::snooze::{WakeReason, WakesOn};
 use crate::conversation::state::Conversation;
 use crate::ids::QueueId;
 use crate::principal::Participant;
@@ -19,7 +19,7 @@ use crate::time::{Millis, Timestamp};
 #[derive(Debug, PartialEq, Eq)]
 pub(in crate::conversation) struct TargetClocks {
     queue: QueueId,
-    /// `None` while the conversation is closed or in the quick replies.
+    /// `None` while the conversation is resolved or in the quick replies.
     opened_at: Option<Timestamp>,
     is_answered: bool,
     unanswered_since: Option<Timestamp>,
@@ -45,7 +45,7 @@ impl TargetClocks {
                     (self.unanswered_since?.max(opened_at), allowed)
                 }
                 Target::Answer | Target::Reply => return None,
-                Target::Solve => (opened_at, Millis::new(allowed.get() + paused_for.get())),
+                Target::Resolve => (opened_at, Millis::new(allowed.get() + paused_for.get())),
             };
             let at = match hours {
                 Some(hours) => hours.time_after_open_time(since, allowed)?,
@@ -70,14 +70,14 @@ impl Conversation {
     }
 
     fn current_clocks(&self) -> TargetClocks {
-        let is_running = !self.is_closed() && !self.is_in_quick_replies();
-        let customer_turn = self.phase.parking().filter(|now| now.wakes_on == WakesOn::Reply);
+        let is_running = !self.is_resolved() && !self.is_in_quick_replies();
+        let customer_turn = self.phase.snooze().filter(|now| now.wakes_on == WakesOn::Reply);
         TargetClocks {
             queue: self.queue.clone(),
             opened_at: is_running.then_some(self.ticket.opened_at),
             is_answered: self.alarm_tracker.answered_at.is_some(),
             unanswered_since: self.alarm_tracker.unanswered_since,
-            customer_turn_since: customer_turn.map(|parking| parking.since),
+            customer_turn_since: customer_turn.map(|snooze| snooze.since),
         }
     }
 
@@ -89,7 +89,7 @@ impl Conversation {
         now: Timestamp,
     ) -> Option<Event> {
         let clocks = self.current_clocks();
-        if before == Some(&clocks) || self.is_closed() {
+        if before == Some(&clocks) || self.is_resolved() {
             return None;
         }
         let targets = engine.and_then(|engine| engine.ticket_policy().targets.get(&self.queue));
@@ -113,7 +113,7 @@ impl Conversation {
         &self,
         now: Timestamp,
     ) -> Vec<EventBody> {
-        let wake_time = self.phase.parking().and_then(|parking| parking.until);
+        let wake_time = self.phase.snooze().and_then(|snooze| snooze.until);
         let woken = wake_time.filter(|at| *at <= now).and(self.event_for_waking(WakeReason::Time));
         let missed = self.ticket.unmissed_due_times().filter(|due| due.at <= now);
         let missed = missed.map(|due| EventBody::TargetMissed { target: due.target });

@@ -4,7 +4,7 @@ mod commands;
 mod due_times;
 
 use super::event::{Event, EventBody, QueuedReason};
-use super::parking::WakesOn;
+use super::snooze::WakesOn;
 use super::state::{Conversation, ConversationPhase};
 use super::summary::ConversationSummary;
 use crate::tickets::{DueTime, FieldValues, Target};
@@ -39,7 +39,7 @@ impl TicketState {
     }
 
     pub(super) fn next_timer_at(&self, phase: &ConversationPhase) -> Option<Timestamp> {
-        let wake_time = phase.parking().and_then(|parking| parking.until);
+        let wake_time = phase.snooze().and_then(|snooze| snooze.until);
         self.unmissed_due_times().map(|due| due.at).chain(wake_time).min()
     }
 }
@@ -58,7 +58,7 @@ impl Conversation {
             EventBody::Message { .. } if event.by.agent_id().is_some() => {
                 ticket.missed_targets.retain(|target| *target != Target::Reply);
             }
-            EventBody::Parked { wakes_on: WakesOn::Reply, .. } => {
+            EventBody::Snoozed { wakes_on: WakesOn::Reply, .. } => {
                 ticket.missed_targets.retain(|target| *target != Target::Reply);
             }
             EventBody::DueTimesChanged { due_times, paused_for } => {
@@ -70,7 +70,7 @@ impl Conversation {
                 ticket.fields.extend(values.clone());
                 ticket.fields.retain(|_, value| !value.is_empty());
             }
-            EventBody::Closed { .. } => {
+            EventBody::Resolved { .. } => {
                 let fields = std::mem::take(&mut ticket.fields);
                 *ticket = TicketState { opened_at: ticket.opened_at, fields, ..Default::default() };
             }

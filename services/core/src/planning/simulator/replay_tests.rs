@@ -166,12 +166,12 @@ fn more_agents_serve_sooner() {
 #[test]
 fn real_result_matches_statistics() {
     let mut records = recorded_day(12);
-    let closed_by_staff = records
+    let resolved_by_staff = records
         .iter_mut()
         .flat_map(|record| &mut record.episodes)
         .find(|episode| matches!(episode.ended, Some((_, EpisodeEnd::ByVisitor))))
         .unwrap();
-    closed_by_staff.ended = closed_by_staff.ended.map(|(at, _)| (at, EpisodeEnd::ByStaff));
+    resolved_by_staff.ended = resolved_by_staff.ended.map(|(at, _)| (at, EpisodeEnd::ByStaff));
     let (real, _) = compare_with_replay(&records, 0);
     let forever = Timestamp::from_millis(u64::MAX / 2);
     let mut table = StatisticsTable::new(Timestamp::ZERO, forever, vec![], "UTC").unwrap();

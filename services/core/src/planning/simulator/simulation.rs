@@ -256,7 +256,7 @@ impl<'c> Simulation<'c> {
             UnservedAction::OfferCallback => {
                 self.waiting[position].entry.contact_status = ContactStatus::Requested
             }
-            UnservedAction::CloseWithForm => {
+            UnservedAction::ResolveWithForm => {
                 self.waiting.swap_remove(position);
                 // A conversation that an agent has had counts as served.
                 if !matches!(self.result.outcomes[arrival_index], ArrivalOutcome::Served(_)) {

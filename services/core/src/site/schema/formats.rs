@@ -1,7 +1,7 @@
 //! The checks of single values for which JSON Schema has no keyword. A setting names its check with
 //! `#[schemars(transform = Format::…)]`.
 
-use super::{DurationText, MinutesText, ParkingText, PercentText, innermost_schema};
+use super::{DurationText, MinutesText, PercentText, SnoozeText, innermost_schema};
 use crate::conversation::is_valid_channel_name;
 use crate::identity::page_origins::OriginRule;
 use crate::identity::sign_in_settings::IdentityPublicKey;
@@ -50,7 +50,7 @@ pub enum Format {
     NumberRange,
     Origin,
     PageParameter,
-    Parking,
+    Snooze,
     Percent,
     Priority,
     PublicKey,
@@ -119,7 +119,7 @@ impl Format {
             Self::NumberRange => accept(read::<NumberRange>(value)),
             Self::Origin => accept(text.parse::<OriginRule>()),
             Self::PageParameter => check_characters(text, "_-.[]"),
-            Self::Parking => accept(ParkingText::parse(text)),
+            Self::Snooze => accept(SnoozeText::parse(text)),
             Self::Percent => accept(PercentText::parse(text)),
             Self::Priority => accept(read::<PriorityChange>(value)),
             Self::PublicKey => accept(read::<IdentityPublicKey>(value)),

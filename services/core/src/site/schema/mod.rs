@@ -14,7 +14,7 @@ mod text_forms;
 pub use formats::Format;
 pub use text_forms::DurationText;
 pub(crate) use text_forms::{
-    DurationOrNever, MinutesText, OptionalDuration, ParkingText, PercentText,
+    DurationOrNever, MinutesText, OptionalDuration, PercentText, SnoozeText,
 };
 
 use super::SiteDocument;

@@ -96,10 +96,10 @@ impl DurationOrNever {
 }
 
 /// A duration, or `reply` for `None`.
-pub(crate) struct ParkingText;
-text_form!(ParkingText, Option<Millis>, Parking);
+pub(crate) struct SnoozeText;
+text_form!(SnoozeText, Option<Millis>, Snooze);
 
-impl ParkingText {
+impl SnoozeText {
     pub(super) fn parse(text: &str) -> Result<Option<Millis>, String> {
         let time = (text != "reply").then(|| DurationText::parse(text)).transpose();
         time.map_err(|_| "expected a duration such as 3d, or reply".into())

@@ -44,11 +44,11 @@ async fn plain_messages_reach_only_prompt_subscribers_at_once() {
         test.wait_until(async || prompt.has_reached(message)).await;
     }
     assert!(lazy.has_reached(start));
-    let close = test.apply_command(id, &Command::Close, test.now());
-    send_notice(&follower, close).await;
-    test.wait_until(async || prompt.has_reached(close) && lazy.has_reached(close)).await;
-    assert_eq!(prompt.handled_seqs(id), seqs_from(1, close));
-    assert_eq!(lazy.handled_seqs(id), seqs_from(1, close));
+    let resolve = test.apply_command(id, &Command::Resolve, test.now());
+    send_notice(&follower, resolve).await;
+    test.wait_until(async || prompt.has_reached(resolve) && lazy.has_reached(resolve)).await;
+    assert_eq!(prompt.handled_seqs(id), seqs_from(1, resolve));
+    assert_eq!(lazy.handled_seqs(id), seqs_from(1, resolve));
 }
 
 #[tokio::test(start_paused = true)]
@@ -109,7 +109,7 @@ async fn backlog_is_complete_when_the_catch_up_ends() {
     let start_long_chat = |_| {
         let id = test.start_chat(long_ago).conversation;
         test.send_message(id, long_ago);
-        test.apply_command(id, &Command::Close, long_ago)
+        test.apply_command(id, &Command::Resolve, long_ago)
     };
     *test.roles.sessions.page_length.lock() = 70;
     let chats: Vec<_> = (0..450).map(start_long_chat).collect();

@@ -115,7 +115,7 @@ fn unseen_messages<'e>(summary: &ConversationSummary, events: &'e [Event]) -> Ve
         let is_by_staff = event.by.agent_id().is_some();
         match &event.body {
             // Such a rule has its own mail and its own limit.
-            EventBody::RuleFired(f) if f.mail_template.is_some() || f.closed_at.is_some() => {
+            EventBody::RuleFired(f) if f.mail_template.is_some() || f.resolved_at.is_some() => {
                 follow_up_time = Some(event.at);
             }
             // A visitor who writes in the chat has its messages on the screen.

@@ -138,7 +138,7 @@ fn messages_of_rules_are_mailed_only_in_reply_to_a_mail() {
     chat.receive_mail();
     chat.write_at(System, 300);
     let actions = [RuleAction::Mail("come-back".into())];
-    let fired = FiredRule::new("follow up".into(), RuleTrigger::Closed, &actions);
+    let fired = FiredRule::new("follow up".into(), RuleTrigger::Resolved, &actions);
     chat.append_event(System, EventBody::RuleFired(Box::new(fired)), 900);
     chat.write_at(System, 900);
     let kinds: Vec<_> = chat.planned_mails().iter().map(|m| (m.kind, m.class)).collect();

@@ -51,14 +51,14 @@ fn find_missing_part(action: &RuleAction, site: &SiteConfig) -> Option<String> {
 }
 
 fn find_order_problem(action: &RuleAction, earlier: &[RuleAction]) -> Option<String> {
-    use RuleActionKind::{Ask, Close, Message, Park, Tag};
+    use RuleActionKind::{Ask, Message, Resolve, Snooze, Tag};
     let (kind, name) = (action.action_kind(), action.action_kind().as_str());
     let follows = |kind| earlier.iter().any(|before| before.action_kind() == kind);
     Some(match kind {
-        _ if follows(Close) => format!("{name} is not possible after close"),
-        _ if follows(Park) => format!("{name} is not possible after park"),
-        Close if follows(Ask) => {
-            "close would end the question before the visitor can answer".into()
+        _ if follows(Resolve) => format!("{name} is not possible after resolve"),
+        _ if follows(Snooze) => format!("{name} is not possible after snooze"),
+        Resolve if follows(Ask) => {
+            "resolve would end the question before the visitor can answer".into()
         }
         Message | Tag => return None,
         _ if follows(kind) => format!("{name} is listed twice"),

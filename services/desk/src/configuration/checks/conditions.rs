@@ -10,7 +10,7 @@ use frontdesk_core::site::SiteConfig;
 use serde_json::json;
 
 fn trigger_has_condition(trigger: RuleTrigger, condition: &str) -> bool {
-    use RuleTrigger::{Answered, Closed, Event, Hand, Message, Rated, Started, Visit};
+    use RuleTrigger::{Answered, Event, Hand, Message, Rated, Resolved, Started, Visit};
     match condition {
         "page" | "language" | "during" | "outside" => trigger != Hand,
         "visits" => matches!(trigger, Visit | Event),
@@ -18,8 +18,8 @@ fn trigger_has_condition(trigger: RuleTrigger, condition: &str) -> bool {
         "target" => trigger == RuleTrigger::Due,
         "text" => matches!(trigger, Started | Message),
         "question" | "answer" | "score" => trigger == Answered,
-        "by" | "rated" | "chats" => trigger == Closed,
-        "rating" => matches!(trigger, Rated | Closed),
+        "by" | "rated" | "chats" => trigger == Resolved,
+        "rating" => matches!(trigger, Rated | Resolved),
         "agreed" => !matches!(trigger, Visit | Event | Hand | Started),
         _ => !matches!(trigger, Visit | Event | Hand),
     }
@@ -44,10 +44,10 @@ pub(super) fn check_conditions(problems: &mut Problems, rule: &Rule, site: &Site
         refuse("agreed", never(&reason));
     }
     match rule.trigger {
-        RuleTrigger::Closed if when.chats.is_some() && rule.after.is_none() => {
+        RuleTrigger::Resolved if when.chats.is_some() && rule.after.is_none() => {
             refuse("chats", "the condition chats needs after".into());
         }
-        RuleTrigger::Closed if when.rated == Some(false) && when.rating.is_some() => {
+        RuleTrigger::Resolved if when.rated == Some(false) && when.rating.is_some() => {
             refuse("rated", never("a chat without a rating has no stars"));
         }
         RuleTrigger::Event if when.event.is_empty() => {

@@ -61,8 +61,11 @@ pub(super) fn check_across_fields(
         problems.refuse("widget.texts", reason);
     }
     let retention = site.privacy.retention;
-    if retention.closed_conversations.is_some_and(|closed| retention.attachments > Some(closed)) {
-        let reason = "attachments cannot be kept longer than closed chats";
+    if retention
+        .resolved_conversations
+        .is_some_and(|resolved| retention.attachments > Some(resolved))
+    {
+        let reason = "attachments cannot be kept longer than resolved chats";
         problems.refuse("retention.attachments", reason);
     }
 }

@@ -81,16 +81,18 @@ fn check_alarm_delay(alarm: &AlarmRule, queue: &QueueConfig) -> Result<(), Strin
 const fn ineffectiveness_reason(action: &RuleAction, on: AlarmKind) -> Option<&'static str> {
     use AlarmKind::{Abandoned, AnswerOverdue, LongWait, Unanswered, VisitorLost};
     use RuleAction::{
-        Ask, Close, Invite, Mail, Message, MoveToQueue, Notify, Park, Priority, Tag, Transcript,
-        Webhook,
+        Ask, Invite, Mail, Message, MoveToQueue, Notify, Priority, Resolve, Snooze, Tag,
+        Transcript, Webhook,
     };
     match (on, action) {
         (_, Notify | Mail(_) | Transcript | Webhook(_))
         | (AnswerOverdue | LongWait, Priority(_) | MoveToQueue(_) | Message(_))
         | (Unanswered, Message(_))
-        | (VisitorLost, Message(_) | Close) => None,
-        (_, Ask(_) | Tag(_) | Invite(_) | Park(_)) => Some("only a rule can do this"),
-        (AnswerOverdue | LongWait, Close) => Some("waiting chats cannot be closed, use max_wait"),
+        | (VisitorLost, Message(_) | Resolve) => None,
+        (_, Ask(_) | Tag(_) | Invite(_) | Snooze(_)) => Some("only a rule can do this"),
+        (AnswerOverdue | LongWait, Resolve) => {
+            Some("waiting chats cannot be resolved, use max_wait")
+        }
         (Unanswered, _) => Some("an agent already has the chat"),
         (Abandoned, _) => Some("the chat has ended"),
         (VisitorLost, _) => Some("the visitor is no longer connected"),

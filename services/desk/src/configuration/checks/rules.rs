@@ -37,10 +37,10 @@ pub(super) fn check_rules_and_questions(problems: &mut Problems, site: &SiteConf
                 format!("late and unanswered may use only {MAX_RULE_TIMES} different times");
             problems.refuse("after", reason);
         }
-        if rule.delay_after_close().is_some_and(|delay| delays.insert(delay))
+        if rule.delay_after_resolve().is_some_and(|delay| delays.insert(delay))
             && delays.len() > MAX_DELAYS
         {
-            problems.refuse("after", format!("closed may use only {MAX_DELAYS} different times"));
+            problems.refuse("after", format!("resolved may use only {MAX_DELAYS} different times"));
         }
     });
     let invitations = all.public_invitations(&BTreeMap::new(), Timestamp::ZERO);

@@ -18,8 +18,8 @@ const TIME_AFTER_CHAT: RangeInclusive<Millis> =
 
 pub(super) fn check_trigger(problems: &mut Problems, rule: &Rule, site: &SiteConfig) {
     check_after(rule, &site.queues).unwrap_or_else(|reason| problems.refuse("after", reason));
-    let retention = site.privacy.retention.closed_conversations;
-    if let Some(period) = retention.filter(|period| Some(*period) <= rule.delay_after_close()) {
+    let retention = site.privacy.retention.resolved_conversations;
+    if let Some(period) = retention.filter(|period| Some(*period) <= rule.delay_after_resolve()) {
         let period = DurationText::print(period);
         problems.refuse("after", format!("can never fire: chats are erased after {period}"));
     }
@@ -79,7 +79,7 @@ fn check_after(rule: &Rule, queues: &[QueueConfig]) -> Result<(), String> {
             true => Ok(()),
             false => Err("can never fire: needs after, or answer_within in the queue".into()),
         },
-        (RuleTrigger::Closed, Some(after)) => check_delay(after, TIME_AFTER_CHAT),
+        (RuleTrigger::Resolved, Some(after)) => check_delay(after, TIME_AFTER_CHAT),
         (_, Some(_)) => Err("remove after: this rule fires at once".into()),
         (_, None) => Ok(()),
     }
@@ -87,7 +87,7 @@ fn check_after(rule: &Rule, queues: &[QueueConfig]) -> Result<(), String> {
 
 /// Returns the reason if the action can never take effect with this trigger.
 const fn ineffectiveness_reason(trigger: RuleTrigger, action: &RuleAction) -> Option<&'static str> {
-    use RuleAction::{Close, Invite, MoveToQueue, Notify, Park, Priority};
+    use RuleAction::{Invite, MoveToQueue, Notify, Priority, Resolve, Snooze};
     match (trigger, action) {
         (RuleTrigger::Visit | RuleTrigger::Event, Invite(_)) => None,
         (RuleTrigger::Visit | RuleTrigger::Event, _) => Some("there is no chat yet, use invite"),
@@ -96,12 +96,12 @@ const fn ineffectiveness_reason(trigger: RuleTrigger, action: &RuleAction) -> Op
             Some("an agent already has the chat")
         }
         (
-            RuleTrigger::Closed | RuleTrigger::Rated,
-            Priority(_) | MoveToQueue(_) | Close | Notify | Park(_),
+            RuleTrigger::Resolved | RuleTrigger::Rated,
+            Priority(_) | MoveToQueue(_) | Resolve | Notify | Snooze(_),
         ) => Some("the chat has ended"),
-        (RuleTrigger::Message, Park(_)) => Some("a message of the visitor must reach the staff"),
-        (RuleTrigger::Unanswered | RuleTrigger::Due, Park(_)) => Some("the chat is overdue"),
-        (RuleTrigger::Started | RuleTrigger::Late, Park(None)) => {
+        (RuleTrigger::Message, Snooze(_)) => Some("a message of the visitor must reach the staff"),
+        (RuleTrigger::Unanswered | RuleTrigger::Due, Snooze(_)) => Some("the chat is overdue"),
+        (RuleTrigger::Started | RuleTrigger::Late, Snooze(None)) => {
             Some("the visitor waits for an answer, use a duration")
         }
         _ => None,

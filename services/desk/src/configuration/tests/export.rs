@@ -96,7 +96,7 @@ fn any_document() -> impl Strategy<Value = Value> {
             "away_after_missed": 3,
             "proof_of_work_bits": 4,
             "require_second_factor": true,
-            "retention": { "closed": "400d", "attachments": "36h" },
+            "retention": { "resolved": "400d", "attachments": "36h" },
             "consent": { "version": "1.0", "text": { "en": text } },
             "page_parameters": ["q"],
             "limit_agents_to_own_queues": true,

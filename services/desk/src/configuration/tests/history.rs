@@ -24,7 +24,7 @@ async fn export(desk: &DeskService, known_version: u32) -> v1::Configuration {
 #[tokio::test]
 async fn omitted_parts_stay_in_their_order_without_prune() {
     let (desk, _temp) = start_demo_desk().await;
-    apply_document(&desk, &format!("{VALID_DOCUMENT}retention: {{ closed: 9d }}"), false).await;
+    apply_document(&desk, &format!("{VALID_DOCUMENT}retention: {{ resolved: 9d }}"), false).await;
     let text =
         "queues: [{ name: new }]\nroutes: [{ name: german, when: { text: [x] }, queue: tax }]";
     let applied = apply_without_prune(&desk, text, None).await.unwrap();

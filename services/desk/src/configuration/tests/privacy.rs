@@ -11,17 +11,17 @@ const QUEUES_YAML: &str = "queues: [{ name: general }]\n";
 async fn retention_and_consent_are_applied_and_removed() {
     let (desk, _temp) = start_demo_desk().await;
     apply_document(&desk, QUEUES_YAML, false).await;
-    let text = "retention: { closed: 365d, attachments: 90d }
+    let text = "retention: { resolved: 365d, attachments: 90d }
 consent: { version: '2', text: { en: May we keep it?, de: Dürfen wir? }, link: 'https://shop.example/p' }
 ";
     let changes = apply_document(&desk, &format!("{text}{QUEUES_YAML}"), false).await.change_lines;
-    for line in ["~ consent: version null -> 2", "~ retention: closed null -> 365days"] {
+    for line in ["~ consent: version null -> 2", "~ retention: resolved null -> 365days"] {
         assert!(changes.iter().any(|change| change == line), "{changes:?}");
     }
     let site = Desk::find_site_config(&desk, &demo_site_id()).await.unwrap().unwrap();
     let days = |n: u64| Some(Millis::from_mins(n * 24 * 60));
     let retention = site.privacy.retention;
-    assert_eq!((retention.closed_conversations, retention.attachments), (days(365), days(90)));
+    assert_eq!((retention.resolved_conversations, retention.attachments), (days(365), days(90)));
     let consent = site.privacy.consent.clone().unwrap();
     assert_eq!(
         (&*consent.version, &*consent.text.text_for_language("de-AT")),
@@ -40,9 +40,9 @@ consent: { version: '2', text: { en: May we keep it?, de: Dürfen wir? }, link: 
 async fn invalid_retention_and_consent_are_refused_with_line() {
     let (desk, _temp) = start_demo_desk().await;
     for (text, expected_reason) in [
-        ("retention: { closed: 5m }", "closed 5m is not within 1h to"),
-        ("retention: { closed: 1d, attachments: 2d }", "attachments cannot be kept longer"),
-        ("retention: { closed: soon }", "is not a duration"),
+        ("retention: { resolved: 5m }", "resolved 5m is not within 1h to"),
+        ("retention: { resolved: 1d, attachments: 2d }", "attachments cannot be kept longer"),
+        ("retention: { resolved: soon }", "is not a duration"),
         ("retention: { audit: 1d }", "audit"),
         ("file_extensions: [.pdf]", "must have 1 to 64 characters"),
         ("file_extensions: []", "needs at least one entry"),

@@ -26,14 +26,14 @@ questions:
     text: { en: Offers }
     choices: [{ name: yes, label: { en: Gladly }, do: [{ webhook: crm }, transcript] }]
 rules:
-  - { name: ask, on: closed, do: [{ ask: offers }] }
+  - { name: ask, on: resolved, do: [{ ask: offers }] }
   - name: discount
-    on: closed
+    on: resolved
     after: 60d
     when: { rating: 4.., rated: true, agreed: offers, chats: 2.. }
     do: [{ mail: come-back }, { webhook: crm }]
-  - { name: soon, on: hand, do: [transcript, { park: 3d }] }
-  - { name: your turn, on: hand, do: [{ park: reply }] }
+  - { name: soon, on: hand, do: [transcript, { snooze: 3d }] }
+  - { name: your turn, on: hand, do: [{ snooze: reply }] }
 ";
 
 const QUESTIONS: &str = "
@@ -56,10 +56,10 @@ rules:
     do: [{ invite: { a: { en: A }, b: { en: B }, nothing: 25% } }]
   - { name: topic, on: started, when: { queue: [general], outside: office }, do: [{ ask: topic }] }
   - { name: slow, on: late, when: { served: false }, do: [{ priority: 5m }, notify] }
-  - { name: rate us, on: closed, when: { by: agent }, do: [{ ask: csat }] }
+  - { name: rate us, on: resolved, when: { by: agent }, do: [{ ask: csat }] }
   - { name: bad, on: rated, disabled: true, when: { rating: 1 }, do: [{ tag: unhappy }] }
   - { name: fan, on: answered, when: { question: [nps], score: 9..10 }, do: [{ tag: fan }] }
-  - { name: refund, on: hand, do: [{ message: { en: 'Done, {name}.' } }, close] }
+  - { name: refund, on: hand, do: [{ message: { en: 'Done, {name}.' } }, resolve] }
 ";
 
 fn site_with_rules(rules: &str) -> SiteConfig {
@@ -87,7 +87,7 @@ fn follow_ups_are_exported_as_written() {
     assert_eq!(check_text(&exported).unwrap().rules, site.rules);
     assert_eq!(check_text(&json_to_yaml(&exported).unwrap()).unwrap().rules, site.rules);
 
-    let changed = FOLLOW_UPS.replace("60d", "90d").replace("park: reply", "park: 2h");
+    let changed = FOLLOW_UPS.replace("60d", "90d").replace("snooze: reply", "snooze: 2h");
     let changed = check_text(&format!("{QUEUES}{MAIL_AND_WEBHOOKS}{changed}")).unwrap();
     let lines = change_lines(&site, &changed);
     assert_eq!(lines[0], "~ rule discount: after 60days -> 90days");
@@ -97,7 +97,7 @@ fn follow_ups_are_exported_as_written() {
 #[test]
 fn actions_need_their_template_webhook_and_sender() {
     let document = |sections: &str, rule: &str| {
-        format!("{QUEUES}{sections}\nrules:\n  - {{ name: r, on: closed, {rule} }}\n")
+        format!("{QUEUES}{sections}\nrules:\n  - {{ name: r, on: resolved, {rule} }}\n")
     };
     for (sections, rule, reason) in [
         ("", "do: [transcript]", "needs a sender_address"),
@@ -106,7 +106,7 @@ fn actions_need_their_template_webhook_and_sender() {
     ] {
         assert_refused(&document(sections, rule), "rules[0].do[0]", reason);
     }
-    let too_late = document("retention: { closed: 7d }", "after: 7d, do: [{ tag: a }]");
+    let too_late = document("retention: { resolved: 7d }", "after: 7d, do: [{ tag: a }]");
     assert_refused(&too_late, "rules[0].after", "chats are erased after 7days");
 
     let with_alarm = |action: &str| {
@@ -115,7 +115,7 @@ fn actions_need_their_template_webhook_and_sender() {
     };
     assert!(check_text(&with_alarm("{ mail: come-back }, { webhook: crm }")).is_ok());
     assert_refused(&with_alarm("{ webhook: erp }"), "queues[0].alarms[0].do[0]", "no webhook erp");
-    assert_refused(&with_alarm("{ park: 1h }"), "queues[0].alarms[0].do[0]", "only a rule");
+    assert_refused(&with_alarm("{ snooze: 1h }"), "queues[0].alarms[0].do[0]", "only a rule");
 }
 
 #[test]
@@ -151,28 +151,28 @@ fn problems_of_rules_name_their_field() {
     let invite = "do: [{ invite: { a: { en: A } } }]";
     #[rustfmt::skip]
     let cases = [
-        ("after", "not within 1s to 90days", "on: closed, after: 91d, do: [{ tag: a }]"),
-        ("when.chats", "needs after", "on: closed, when: { chats: 2.. }, do: [{ tag: a }]"),
-        ("when.chats", "never fire", "on: closed, after: 1d, when: { chats: 101.. }, do: [{ tag: a }]"),
-        ("when.rated", "never fire", "on: closed, when: { rated: false, rating: 4.. }, do: [{ tag: a }]"),
-        ("when.agreed", "no question mood", "on: closed, when: { agreed: mood }, do: [{ tag: a }]"),
-        ("when.agreed", "no choice yes", "on: closed, when: { agreed: topic }, do: [{ ask: topic }]"),
-        ("do[0].park", "not within 1s to 365days", "on: hand, do: [{ park: 366d }]"),
-        ("do[1]", "after park", "on: hand, do: [{ park: 1d }, close]"),
-        ("do[0]", "must reach the staff", "on: message, do: [{ park: 1d }]"),
-        ("do[0]", "use a duration", "on: started, do: [{ park: reply }]"),
-        ("do[0]", "has ended", "on: closed, do: [{ park: 1d }]"),
+        ("after", "not within 1s to 90days", "on: resolved, after: 91d, do: [{ tag: a }]"),
+        ("when.chats", "needs after", "on: resolved, when: { chats: 2.. }, do: [{ tag: a }]"),
+        ("when.chats", "never fire", "on: resolved, after: 1d, when: { chats: 101.. }, do: [{ tag: a }]"),
+        ("when.rated", "never fire", "on: resolved, when: { rated: false, rating: 4.. }, do: [{ tag: a }]"),
+        ("when.agreed", "no question mood", "on: resolved, when: { agreed: mood }, do: [{ tag: a }]"),
+        ("when.agreed", "no choice yes", "on: resolved, when: { agreed: topic }, do: [{ ask: topic }]"),
+        ("do[0].snooze", "not within 1s to 365days", "on: hand, do: [{ snooze: 366d }]"),
+        ("do[1]", "after snooze", "on: hand, do: [{ snooze: 1d }, resolve]"),
+        ("do[0]", "must reach the staff", "on: message, do: [{ snooze: 1d }]"),
+        ("do[0]", "use a duration", "on: started, do: [{ snooze: reply }]"),
+        ("do[0]", "has ended", "on: resolved, do: [{ snooze: 1d }]"),
         ("after", "is missing", "on: unanswered, do: [notify]"),
         ("after", "can never fire", "on: late, when: { queue: [general] }, do: [notify]"),
         ("after", "can never fire", "on: late, after: 11m, when: { queue: [general] }, do: [notify]"),
         ("every", "only on visit", "on: started, every: 1d, do: [notify]"),
         ("do", "at least one", "on: started, do: []"),
-        ("do", "more than 8", "on: hand, do: [close, close, close, close, close, close, close, close, close]"),
+        ("do", "more than 8", "on: hand, do: [resolve, resolve, resolve, resolve, resolve, resolve, resolve, resolve, resolve]"),
         ("do[0]", "no chat yet", "on: visit, do: [{ tag: a }]"),
         ("do[0]", "only visit and event", &format!("on: started, {invite}")),
         ("do[0].invite.nothing", "0% to 90%", "on: visit, do: [{ invite: { a: { en: A }, nothing: 95% } }]"),
-        ("do[0]", "has ended", "on: closed, do: [close]"),
-        ("do[1]", "after close", "on: started, do: [close, { tag: a }]"),
+        ("do[0]", "has ended", "on: resolved, do: [resolve]"),
+        ("do[1]", "after resolve", "on: started, do: [resolve, { tag: a }]"),
         ("do[1]", "listed twice", "on: started, do: [{ ask: topic }, { ask: nps }]"),
         ("do[0]", "no queue tax", "on: started, do: [{ queue: tax }]"),
         ("do[0]", "no question mood", "on: started, do: [{ ask: mood }]"),
@@ -180,7 +180,7 @@ fn problems_of_rules_name_their_field() {
         ("do[0]", "answer itself", "on: answered, do: [{ ask: topic }]"),
         ("when.event", "at least one event", &format!("on: event, {invite}")),
         ("when.queue", "not possible on visit", &format!("on: visit, when: {{ queue: [sales] }}, {invite}")),
-        ("when.text", "not possible on closed", "on: closed, when: { text: [a] }, do: [{ tag: a }]"),
+        ("when.text", "not possible on resolved", "on: resolved, when: { text: [a] }, do: [{ tag: a }]"),
         ("when.during", "no calendar", "on: started, when: { during: night }, do: [notify]"),
         ("when.outside", "never fire", "on: started, when: { during: office, outside: office }, do: [notify]"),
         ("when.rating", "never fire", "on: rated, when: { rating: 6.. }, do: [{ tag: a }]"),

@@ -8,9 +8,9 @@ priorities: [{ name: urgent, title: Urgent, minutes: 240 }, { name: low, minutes
 fields:
   - { name: order, title: Order number, required: true }
   - { name: cause, kind: choice, choices: [Bug, 'No'] }
-queues: [{ name: general, answer_within: 1h, reply_within: 4h, solve_within: 3d }, { name: sales }]
+queues: [{ name: general, answer_within: 1h, reply_within: 4h, resolve_within: 3d }, { name: sales }]
 rules:
-  - { name: escalate, on: due, when: { target: [reply, solve] }, do: [{ priority: urgent }, notify] }
+  - { name: escalate, on: due, when: { target: [reply, resolve] }, do: [{ priority: urgent }, notify] }
 ";
 
 #[tokio::test]
@@ -48,9 +48,9 @@ fn wrong_ticket_settings_are_refused_at_their_field() {
         ("kind: choice", "kind: date", "fields[1].choices", "only the kind choice"),
         ("[Bug, 'No']", "[]", "fields[1].choices", "at least one choice"),
         ("'No'", "Bug", "fields[1].choices[1]", "listed twice"),
-        ("3d", "91d", "queues[0].solve_within", "is not within"),
+        ("3d", "91d", "queues[0].resolve_within", "is not within"),
         ("priority: urgent", "priority: high", "rules[0].do[0]", "no priority high"),
-        (", reply_within: 4h, solve_within: 3d", "", "rules[0].on", "can never fire"),
+        (", reply_within: 4h, resolve_within: 3d", "", "rules[0].on", "can never fire"),
     ] {
         let text = TICKET_DOCUMENT.replace(valid, wrong);
         let problems = check_text(&text).err().unwrap_or_default();

@@ -98,16 +98,16 @@ async fn list_conversations_in_phases(
         with_deadline(CALL_DEADLINE, "sessions", call)
     };
     let mut summaries = list(ConversationFilter::AllOfSite).await?;
-    // Older open conversations are missing from a full list if many newer ones are closed.
+    // Older open conversations are missing from a full list if many newer ones are resolved.
     if !phases.is_empty() && summaries.len() >= MAX_LIST_LIMIT as usize {
         let mut listed: HashSet<ConversationId> = summaries.iter().map(|s| s.id).collect();
         for filter in [ConversationFilter::InAnyQueue, ConversationFilter::AllAssigned] {
             let open = list(filter).await?;
             summaries.extend(open.into_iter().filter(|s| listed.insert(s.id)));
         }
-        let parked = TicketFilter::Parked { site: site.clone(), owner: None };
-        if phases.contains(&ConversationPhase::Parked.into()) {
-            let call = shared.deps.sessions.list_tickets(&parked, None, MAX_LIST_LIMIT);
+        let snoozed = TicketFilter::Snoozed { site: site.clone(), assignee: None };
+        if phases.contains(&ConversationPhase::Snoozed.into()) {
+            let call = shared.deps.sessions.list_tickets(&snoozed, None, MAX_LIST_LIMIT);
             let page = with_deadline(CALL_DEADLINE, "sessions", call).await?;
             summaries.extend(page.summaries.into_iter().filter(|s| listed.insert(s.id)));
         }

@@ -98,7 +98,8 @@ pub(crate) fn conversation_audit_details(summary: &ConversationSummary) -> Value
     json!({ "queue": summary.queue.as_str(), "agent": agent })
 }
 
-/// Whether the caller has the conversation, is offered it, or had it when it was closed or parked.
+/// Whether the caller has the conversation, is offered it, or had it when it was resolved or
+/// snoozed.
 pub(crate) fn is_own_conversation(principal: &Principal, summary: &ConversationSummary) -> bool {
     let was_last_agent =
         || summary.last_agent.as_ref().is_some_and(|agent| agent.id == principal.id);

@@ -119,7 +119,7 @@ fn stored_bytes(frame: &ClientFrame) -> usize {
             | Request::Whisper(_)
             | Request::Transfer(_)
             | Request::Invite(_)
-            | Request::Park(_)
+            | Request::Snooze(_)
             | Request::Wake(_)
             | Request::SetFields(_)
             | Request::SetPriority(_)

@@ -179,11 +179,11 @@ impl PendingMessage {
     }
 }
 
-pub(super) fn close_conversation(
+pub(super) fn resolve_conversation(
     client: &Arc<ConnectedClient>,
     id: &str,
 ) -> Result<RequestExecution, ApiError> {
-    supervisor::submit_with_audit_unless_own(client, id, AuditAction::CLOSE, Command::Close)
+    supervisor::submit_with_audit_unless_own(client, id, AuditAction::RESOLVE, Command::Resolve)
 }
 
 /// Follows a conversation after a cursor.
@@ -263,12 +263,12 @@ pub(super) fn list_conversations(
     let limit =
         resolve_page_limit(r.limit, DEFAULT_LISTED_CONVERSATIONS, MAX_LISTED_CONVERSATIONS)?;
     let filter = match client.principal().agent_id() {
-        Some(agent) => ConversationFilter::OfAgent { agent, include_closed: r.include_closed },
+        Some(agent) => ConversationFilter::OfAgent { agent, include_resolved: r.include_resolved },
         None => ConversationFilter::OfVisitor(VisitorId::from_uuid(client.principal().id)),
     };
     let client = client.clone();
     Ok(RequestExecution::Concurrent(Box::pin(async move {
-        // Closed conversations of a visitor are removed below, so more are requested here.
+        // Resolved conversations of a visitor are removed below, so more are requested here.
         let call = client.shared.deps.sessions.list_conversation_summaries(
             Some(client.principal().site.clone()),
             filter,
@@ -278,7 +278,9 @@ pub(super) fn list_conversations(
         guests::add_guest_conversations(&client, &mut summaries).await;
         let listed = summaries
             .iter()
-            .filter(|s| r.include_closed || !matches!(s.phase, ConversationPhase::Closed { .. }))
+            .filter(|s| {
+                r.include_resolved || !matches!(s.phase, ConversationPhase::Resolved { .. })
+            })
             .take(limit as usize);
         let mut conversations = Vec::new();
         for summary in listed {

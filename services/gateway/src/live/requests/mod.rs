@@ -94,7 +94,7 @@ pub(crate) fn handle_request(client: &Arc<ConnectedClient>, request: Request) ->
             let command = Command::MarkRead { seq: Seq::new(r.seq) };
             submit_and_answer_done(client, &r.conversation_id, command)
         }
-        Request::Close(r) => common::close_conversation(client, &r.conversation_id),
+        Request::Resolve(r) => common::resolve_conversation(client, &r.conversation_id),
         Request::Subscribe(r) => common::subscribe_to_conversation(client, r),
         Request::Unsubscribe(r) => {
             common::unsubscribe_from_conversation(client, &r.conversation_id)
@@ -107,7 +107,7 @@ pub(crate) fn handle_request(client: &Arc<ConnectedClient>, request: Request) ->
         Request::AddNote(r) => guests::add_private_note(client, r),
         Request::Transfer(r) => transfer::transfer_conversation(client, r),
         Request::SetTags(r) => agent::set_conversation_tags(client, r),
-        Request::Park(r) => tickets::park_conversation(client, &r),
+        Request::Snooze(r) => tickets::snooze_conversation(client, &r),
         Request::Wake(r) => tickets::wake_conversation(client, &r.conversation_id),
         Request::SetFields(r) => tickets::set_fields(client, r),
         Request::ListTickets(r) => tickets::list_tickets(client, r),

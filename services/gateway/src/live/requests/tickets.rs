@@ -1,4 +1,4 @@
-//! Parking, fields, and the lists of parked, waiting and due conversations.
+//! Snoozing, fields, and the lists of snoozed, waiting and due conversations.
 
 use super::supervisor::submit_with_audit_unless_own;
 use super::{RequestAnswer, RequestExecution, agent_lookup};
@@ -11,8 +11,8 @@ use frontdesk_core::principal::Audience;
 use frontdesk_core::tickets::{TicketFilter, TicketPosition};
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::{
-    ConvertError, field_values_from_proto, park_request_from_proto, summary_to_conversation_state,
-    timestamp_to_proto,
+    ConvertError, field_values_from_proto, snooze_request_from_proto,
+    summary_to_conversation_state, timestamp_to_proto,
 };
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::ApiError;
@@ -22,13 +22,13 @@ use std::sync::Arc;
 const DEFAULT_LISTED_TICKETS: u32 = 50;
 const MAX_LISTED_TICKETS: u32 = 100;
 
-pub(super) fn park_conversation(
+pub(super) fn snooze_conversation(
     client: &Arc<ConnectedClient>,
-    r: &v1::ParkConversation,
+    r: &v1::SnoozeConversation,
 ) -> Result<RequestExecution, ApiError> {
     client.require_agent_or_supervisor()?;
-    let command = Command::Park(park_request_from_proto(r).map_err(invalid_argument)?);
-    submit_with_audit_unless_own(client, &r.conversation_id, AuditAction::PARK, command)
+    let command = Command::Snooze(snooze_request_from_proto(r).map_err(invalid_argument)?);
+    submit_with_audit_unless_own(client, &r.conversation_id, AuditAction::SNOOZE, command)
 }
 
 pub(super) fn wake_conversation(
@@ -72,7 +72,7 @@ async fn read_ticket_list(
     let agent = (r.only_mine || client.require_supervisor().is_err()).then_some(caller);
     let site = client.principal().site.clone();
     let filter = match r.view() {
-        v1::TicketView::Parked => TicketFilter::Parked { site, owner: agent },
+        v1::TicketView::Snoozed => TicketFilter::Snoozed { site, assignee: agent },
         v1::TicketView::Due => TicketFilter::Due { site, agent },
         v1::TicketView::Queue => {
             TicketFilter::Waiting { site, queues: load_served_queues(client, agent).await? }

@@ -41,7 +41,7 @@ pub(super) fn rate_conversation(
     let rate = Command::Rate { score, comment: request.comment.into() };
     let (client, id) = (client.clone(), request.conversation_id.parse()?);
     Ok(RequestExecution::ordered(async move {
-        // A closed conversation takes a rating, and its comment reaches the staff.
+        // A resolved conversation takes a rating, and its comment reaches the staff.
         check_visitor_not_blocked(&client.shared, client.principal()).await?;
         submit_for_done(&client, id, rate).await
     }))
@@ -57,11 +57,11 @@ pub(super) fn provide_contact_details(
     let command = Command::ProvideContact(ContactDetails { email, phone, text });
     let (client, id) = (client.clone(), conversation_id.parse()?);
     Ok(RequestExecution::ordered(async move {
-        // Contact details reopen a closed conversation, so the limits for reopening apply to it.
+        // Contact details reopen a resolved conversation, so the limits for reopening apply to it.
         let visitor = Some(client.principal().clone());
         let call = client.shared.deps.sessions.read_conversation_summary(id, visitor);
         let summary = with_deadline(COMMAND_DEADLINE, "sessions", call).await?;
-        if matches!(summary.phase, ConversationPhase::Closed { .. }) {
+        if matches!(summary.phase, ConversationPhase::Resolved { .. }) {
             client.shared.limiter.spend_both(CHAT_START_RESOURCES, &client.requester, 1)?;
             return submit_reopening_command(&client, id, command).await;
         }

@@ -79,8 +79,8 @@ async fn only_supervisors_may_follow_any_conversation() {
     assert_eq!(refused.code(), Code::Unauthenticated);
     let following = admin.follow_conversation(follow_request(&fixture.supervisor_token()));
     let mut events = following.await.unwrap().into_inner();
-    let close = Ask::Close(v1::CloseConversation { conversation_id: id.clone() });
-    visitor.send_and_wait(close).await;
+    let resolve = Ask::Resolve(v1::ResolveConversation { conversation_id: id.clone() });
+    visitor.send_and_wait(resolve).await;
     for seq in 1..=3 {
         let push = events.message().await.unwrap().unwrap();
         assert_eq!((push.event.unwrap().seq, push.previous_seq), (seq, seq - 1));

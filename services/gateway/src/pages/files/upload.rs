@@ -1,8 +1,8 @@
 //! The steps of an upload: add a pending record, store the bytes, complete the record, and check
 //! the conversation again. Stored bytes must always have a record.
 //!
-//! An erasure first closes the conversation and then lists its complete records. So either it finds
-//! the file, or the last check finds the conversation closed.
+//! An erasure first resolves the conversation and then lists its complete records. So either it
+//! finds the file, or the last check finds the conversation resolved.
 
 use crate::admission::http_error::HttpError;
 use crate::admission::limiter::LimitPermit;
@@ -182,8 +182,8 @@ pub(crate) async fn check_conversation_open(
 ) -> Result<(), ApiError> {
     let summary = load_readable_summary(&shared.deps, principal, id).await?;
     match summary.phase {
-        ConversationPhase::Closed { .. } => {
-            Err(ApiError::InvalidState("the conversation is closed".into()))
+        ConversationPhase::Resolved { .. } => {
+            Err(ApiError::InvalidState("the conversation is resolved".into()))
         }
         _ => Ok(()),
     }

@@ -117,12 +117,12 @@ async fn upload_of_dropped_request_has_a_record_from_its_start() {
 async fn upload_is_removed_when_its_chat_ends_meanwhile() {
     let fixture = GatewayFixture::start().await;
     let visitor = UploadingVisitor::start_chat(&fixture);
-    let closing = async {
+    let resolving = async {
         sleep(2 * SECOND).await;
         let origin = Origin::Client(visitor.principal.clone());
-        fixture.sessions.apply_command(visitor.conversation, &origin, &Command::Close).unwrap();
+        fixture.sessions.apply_command(visitor.conversation, &origin, &Command::Resolve).unwrap();
     };
-    assert_eq!(tokio::join!(visitor.upload(5, 1), closing).0, StatusCode::CONFLICT);
+    assert_eq!(tokio::join!(visitor.upload(5, 1), resolving).0, StatusCode::CONFLICT);
     assert_eq!(stored_files(&fixture), (vec![AttachmentState::Pending], 0));
 }
 

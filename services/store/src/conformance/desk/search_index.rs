@@ -25,7 +25,7 @@ fn numbered_entry(site: &SiteId, number: u64, text: &str) -> IndexEntry {
         terms.add_address(&format!("p{}@example.com", number / 50 % 3));
     }
     let is_live = number.is_multiple_of(4);
-    terms.add_state(if is_live { SearchedState::Assigned } else { SearchedState::Closed });
+    terms.add_state(if is_live { SearchedState::Assigned } else { SearchedState::Resolved });
     terms.into_entry(numbered_conversation(number), Timestamp::from_millis(1_000 + number / 2))
 }
 

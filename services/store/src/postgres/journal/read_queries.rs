@@ -63,7 +63,7 @@ const SELECT_SUMMARIES_BY_VISITOR_CHANGED_SINCE: &str = "SELECT summary FROM con
     ORDER BY updated_at, id LIMIT $5";
 const SELECT_SUMMARIES_BY_AGENT: &str = "SELECT summary FROM conversations
     WHERE site = $1 AND agent = $2 ORDER BY updated_at DESC LIMIT $3";
-const SELECT_SUMMARIES_BY_AGENT_WITH_CLOSED: &str = "SELECT summary FROM (
+const SELECT_SUMMARIES_BY_AGENT_WITH_RESOLVED: &str = "SELECT summary FROM (
         SELECT summary, updated_at FROM conversations WHERE site = $1 AND agent = $2
         UNION ALL
         SELECT summary, updated_at FROM conversations
@@ -74,7 +74,7 @@ const SELECT_SUMMARIES_WAITING_IN_QUEUE: &str = "SELECT summary FROM conversatio
 const SELECT_SUMMARIES_WAITING_ON_SITE: &str = "SELECT summary FROM conversations
     WHERE site = $1 AND phase < 2 ORDER BY waiting_since LIMIT $2";
 /// Finds the rows first and sorts them afterwards. An index in the order of the result would lead
-/// through every conversation that was ever closed.
+/// through every conversation that was ever resolved.
 const SELECT_SUMMARIES_ASSIGNED_ON_SITE: &str =
     "WITH assigned AS MATERIALIZED (SELECT summary, updated_at
         FROM conversations WHERE site = $1 AND agent IS NOT NULL AND phase = 2)
@@ -239,9 +239,9 @@ pub(super) async fn list_conversation_summaries(
             )
             .await
         }
-        ConversationListQuery::OfAgent { site, agent, include_closed } => {
-            let sql = if *include_closed {
-                SELECT_SUMMARIES_BY_AGENT_WITH_CLOSED
+        ConversationListQuery::OfAgent { site, agent, include_resolved } => {
+            let sql = if *include_resolved {
+                SELECT_SUMMARIES_BY_AGENT_WITH_RESOLVED
             } else {
                 SELECT_SUMMARIES_BY_AGENT
             };

@@ -1,4 +1,4 @@
-//! Lists parked, waiting and due conversations.
+//! Lists snoozed, waiting and due conversations.
 
 use crate::postgres::connection_pool::PostgresPool;
 use crate::postgres::error::StatementError;
@@ -9,9 +9,9 @@ use tokio_postgres::Row;
 
 const SELECT_TIMERS: &str = "SELECT summary FROM conversations
     WHERE phase = 4 AND (timer_at, id) > ($1, $2) AND timer_at < $4 ORDER BY timer_at, id LIMIT $3";
-const SELECT_PARKED: &str = "SELECT summary FROM conversations
+const SELECT_SNOOZED: &str = "SELECT summary FROM conversations
     WHERE phase = 4 AND site = $4 AND (timer_at, id) > ($1, $2) ORDER BY timer_at, id LIMIT $3";
-const SELECT_PARKED_BY_OWNER: &str = "SELECT summary FROM conversations
+const SELECT_SNOOZED_BY_ASSIGNEE: &str = "SELECT summary FROM conversations
     WHERE phase = 4 AND site = $4 AND last_agent = $5 AND (timer_at, id) > ($1, $2)
     ORDER BY timer_at, id LIMIT $3";
 const SELECT_DUE: &str = "SELECT summary FROM conversations
@@ -36,12 +36,13 @@ pub(super) async fn list_ticket_rows(
         TicketFilter::TimerBefore(end) => {
             pool.query_rows(SELECT_TIMERS, &[&time, &id, &limit, &time_to_column(*end)]).await
         }
-        TicketFilter::Parked { site, owner: None } => {
-            pool.query_rows(SELECT_PARKED, &[&time, &id, &limit, &site.as_str()]).await
+        TicketFilter::Snoozed { site, assignee: None } => {
+            pool.query_rows(SELECT_SNOOZED, &[&time, &id, &limit, &site.as_str()]).await
         }
-        TicketFilter::Parked { site, owner: Some(owner) } => {
-            let (site, owner) = (site.as_str(), owner.as_uuid());
-            pool.query_rows(SELECT_PARKED_BY_OWNER, &[&time, &id, &limit, &site, &owner]).await
+        TicketFilter::Snoozed { site, assignee: Some(assignee) } => {
+            let (site, assignee) = (site.as_str(), assignee.as_uuid());
+            pool.query_rows(SELECT_SNOOZED_BY_ASSIGNEE, &[&time, &id, &limit, &site, &assignee])
+                .await
         }
         TicketFilter::Due { site, agent: None } => {
             pool.query_rows(SELECT_DUE, &[&time, &id, &limit, &site.as_str()]).await

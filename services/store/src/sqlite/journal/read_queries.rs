@@ -44,7 +44,7 @@ const SELECT_SUMMARIES_BY_VISITOR_CHANGED_SINCE: &str = "SELECT summary FROM con
     ORDER BY updated_at, id LIMIT ?5";
 const SELECT_SUMMARIES_BY_AGENT: &str = "SELECT summary FROM conversations
     WHERE site = ?1 AND agent = ?2 ORDER BY updated_at DESC LIMIT ?3";
-const SELECT_SUMMARIES_BY_AGENT_WITH_CLOSED: &str = "SELECT summary FROM (
+const SELECT_SUMMARIES_BY_AGENT_WITH_RESOLVED: &str = "SELECT summary FROM (
         SELECT summary, updated_at FROM conversations WHERE site = ?1 AND agent = ?2
         UNION ALL
         SELECT summary, updated_at FROM conversations
@@ -58,7 +58,7 @@ const SELECT_SUMMARIES_WAITING_ON_SITE: &str = "SELECT summary FROM conversation
             ORDER BY waiting_since LIMIT ?2)
     ORDER BY waiting_since";
 /// Does not use the index by time, which would lead through every conversation that was ever
-/// closed.
+/// resolved.
 const SELECT_SUMMARIES_ASSIGNED_ON_SITE: &str =
     "SELECT summary FROM conversations INDEXED BY conversations_of_agent
     WHERE site = ?1 AND agent IS NOT NULL AND phase = 2 ORDER BY updated_at DESC LIMIT ?2";
@@ -290,14 +290,16 @@ pub(super) fn list_conversation_summaries(
             cached(SELECT_SUMMARIES_BY_VISITOR)?,
             params![site.as_str(), visitor.as_bytes(), limit],
         ),
-        ConversationListQuery::OfAgent { site, agent, include_closed: closed } => query_summaries(
-            cached(if *closed {
-                SELECT_SUMMARIES_BY_AGENT_WITH_CLOSED
-            } else {
-                SELECT_SUMMARIES_BY_AGENT
-            })?,
-            params![site.as_str(), agent.as_bytes(), limit],
-        ),
+        ConversationListQuery::OfAgent { site, agent, include_resolved: resolved } => {
+            query_summaries(
+                cached(if *resolved {
+                    SELECT_SUMMARIES_BY_AGENT_WITH_RESOLVED
+                } else {
+                    SELECT_SUMMARIES_BY_AGENT
+                })?,
+                params![site.as_str(), agent.as_bytes(), limit],
+            )
+        }
         ConversationListQuery::InQueue(site, queue) => query_summaries(
             cached(SELECT_SUMMARIES_WAITING_IN_QUEUE)?,
             params![site.as_str(), queue.as_str(), limit],

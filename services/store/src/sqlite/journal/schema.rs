@@ -68,14 +68,14 @@ CREATE INDEX conversations_of_site ON conversations (site, updated_at, id);
 CREATE INDEX conversations_of_visitor ON conversations (site, visitor, updated_at, id);
 CREATE INDEX conversations_of_agent ON conversations (site, agent, updated_at, id)
     WHERE agent IS NOT NULL;
-CREATE INDEX conversations_closed_by ON conversations (site, last_agent, updated_at, id)
+CREATE INDEX conversations_resolved_by ON conversations (site, last_agent, updated_at, id)
     WHERE phase = 3;
 CREATE INDEX conversations_waiting ON conversations (site, queue, waiting_since, id)
     WHERE phase < 2;
 CREATE INDEX conversations_open ON conversations (updated_at, id) WHERE phase < 3;
 CREATE INDEX conversations_timers ON conversations (timer_at, id) WHERE phase = 4;
-CREATE INDEX conversations_parked ON conversations (site, timer_at, id) WHERE phase = 4;
-CREATE INDEX conversations_parked_by ON conversations (site, last_agent, timer_at, id)
+CREATE INDEX conversations_snoozed ON conversations (site, timer_at, id) WHERE phase = 4;
+CREATE INDEX conversations_snoozed_by ON conversations (site, last_agent, timer_at, id)
     WHERE phase = 4;
 CREATE INDEX conversations_due ON conversations (site, due_at, id) WHERE due_at IS NOT NULL;
 CREATE INDEX conversations_due_for ON conversations (site, last_agent, due_at, id)

@@ -1,4 +1,4 @@
-//! Lists parked, waiting and due conversations. Each statement reads only its page from the table.
+//! Lists snoozed, waiting and due conversations. Each statement reads only its page from the table.
 
 use super::read_queries::query_summaries;
 use crate::sql_common::{ticket_page_start, time_to_column};
@@ -9,10 +9,10 @@ use std::sync::Arc;
 
 const SELECT_TIMERS: &str = "SELECT summary FROM conversations INDEXED BY conversations_timers
     WHERE phase = 4 AND (timer_at, id) > (?1, ?2) AND timer_at < ?4 ORDER BY timer_at, id LIMIT ?3";
-const SELECT_PARKED: &str = "SELECT summary FROM conversations INDEXED BY conversations_parked
+const SELECT_SNOOZED: &str = "SELECT summary FROM conversations INDEXED BY conversations_snoozed
     WHERE phase = 4 AND site = ?4 AND (timer_at, id) > (?1, ?2) ORDER BY timer_at, id LIMIT ?3";
-const SELECT_PARKED_BY_OWNER: &str =
-    "SELECT summary FROM conversations INDEXED BY conversations_parked_by
+const SELECT_SNOOZED_BY_ASSIGNEE: &str =
+    "SELECT summary FROM conversations INDEXED BY conversations_snoozed_by
     WHERE phase = 4 AND site = ?4 AND last_agent = ?5 AND (timer_at, id) > (?1, ?2)
     ORDER BY timer_at, id LIMIT ?3";
 const SELECT_DUE: &str = "SELECT summary FROM conversations INDEXED BY conversations_due
@@ -44,9 +44,9 @@ pub(super) fn list_tickets(
     };
     match filter {
         TicketFilter::TimerBefore(end) => list(SELECT_TIMERS, &[&time_to_column(*end)]),
-        TicketFilter::Parked { site, owner: None } => list(SELECT_PARKED, &[&site.as_str()]),
-        TicketFilter::Parked { site, owner: Some(owner) } => {
-            list(SELECT_PARKED_BY_OWNER, &[&site.as_str(), owner.as_bytes()])
+        TicketFilter::Snoozed { site, assignee: None } => list(SELECT_SNOOZED, &[&site.as_str()]),
+        TicketFilter::Snoozed { site, assignee: Some(assignee) } => {
+            list(SELECT_SNOOZED_BY_ASSIGNEE, &[&site.as_str(), assignee.as_bytes()])
         }
         TicketFilter::Due { site, agent: None } => list(SELECT_DUE, &[&site.as_str()]),
         TicketFilter::Due { site, agent: Some(agent) } => {

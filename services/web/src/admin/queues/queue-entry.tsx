@@ -99,7 +99,7 @@ function QueueFields({ queue, index }: QueueProps) {
         <DurationField {...setting<string>("reply_within")} />
       </FieldRow>
       <FieldRow>
-        <DurationField {...setting<string>("solve_within")} units={["h", "d"]} />
+        <DurationField {...setting<string>("resolve_within")} units={["h", "d"]} />
         <DurationField {...setting<string>("ask_for_contact_after")} placeholder="3" />
       </FieldRow>
       <FieldRow>

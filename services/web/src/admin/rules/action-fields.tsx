@@ -6,9 +6,9 @@ import { ListEditor, SelectField, TextField } from "../kit";
 import { FieldGroup } from "../kit/field";
 import {
   MailActionFields,
-  ParkActionFields,
   PriorityActionFields,
   SenderField,
+  SnoozeActionFields,
   useAddMailTemplate,
 } from "./action-value-fields";
 import { AddMenu, VisitorTextField } from "./form-parts";
@@ -26,7 +26,7 @@ import { useRuleContext } from "./use-rule-editing";
 const MAX_ACTIONS = 8;
 const REPEATABLE_ACTIONS: readonly ActionKind[] = ["message", "tag"];
 /** Nothing can follow them. */
-const FINAL_ACTIONS: readonly string[] = ["park", "close"];
+const FINAL_ACTIONS: readonly string[] = ["snooze", "resolve"];
 
 interface ActionFieldsProps {
   /** The place of the list in the document. */
@@ -37,7 +37,7 @@ interface ActionFieldsProps {
 }
 
 function createAction(kind: ActionKind, site: RuleContext, addMail: () => string): RuleAction {
-  if (kind === "notify" || kind === "transcript" || kind === "close") return kind;
+  if (kind === "notify" || kind === "transcript" || kind === "resolve") return kind;
   if (kind === "mail") return { mail: Object.keys(site.mail?.templates ?? {})[0] ?? addMail() };
   const values = {
     message: {},
@@ -46,7 +46,7 @@ function createAction(kind: ActionKind, site: RuleContext, addMail: () => string
     priority: "5m",
     queue: site.queues[0]?.name,
     webhook: site.webhooks?.[0]?.name,
-    park: "1d",
+    snooze: "1d",
   };
   return { [kind]: values[kind] };
 }
@@ -125,8 +125,8 @@ function ActionField(props: { action: RuleAction; path: DocumentPath; site: Rule
     }
     case "priority":
       return <PriorityActionFields {...field} site={site} />;
-    case "park":
-      return <ParkActionFields {...field} site={site} />;
+    case "snooze":
+      return <SnoozeActionFields {...field} site={site} />;
     case "mail":
       return <MailActionFields {...field} site={site} />;
     case "transcript":
@@ -141,7 +141,7 @@ function ActionField(props: { action: RuleAction; path: DocumentPath; site: Rule
     case "webhook":
       return <SelectField {...field} options={options(site.webhooks ?? [], String)} />;
     default: {
-      const help = kind === "notify" ? t("notifyHelp") : kind !== "close" && t("keptAsItIs");
+      const help = kind === "notify" ? t("notifyHelp") : kind !== "resolve" && t("keptAsItIs");
       return (
         <FieldGroup {...field} help={help}>
           {null}

@@ -1,4 +1,4 @@
-// The fields of the actions that have more than one value: mail, parking and priority.
+// The fields of the actions that have more than one value: mail, snoozing and priority.
 
 import { useState } from "preact/hooks";
 import { useAdmin } from "../admin-store";
@@ -81,16 +81,16 @@ export function SenderField(props: { actionPath: FieldLabels["path"]; site: Rule
   );
 }
 
-export function ParkActionFields({ site, ...field }: ActionValueProps) {
+export function SnoozeActionFields({ site, ...field }: ActionValueProps) {
   const isTimed = field.value !== "reply";
   return (
     <FieldRow>
       <SelectField
         {...field}
-        help={t("parkHelp")}
+        help={t("snoozeHelp")}
         options={[
-          { value: "time", label: t("parkForTime") },
-          { value: "reply", label: t("parkUntilReply") },
+          { value: "time", label: t("snoozeForTime") },
+          { value: "reply", label: t("snoozeUntilReply") },
         ]}
         value={isTimed ? "time" : "reply"}
         onChange={(kind) => field.onChange(kind === "time" ? "1d" : "reply")}

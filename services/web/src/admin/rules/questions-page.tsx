@@ -168,7 +168,7 @@ function ChoicesCard({ open: { item: question, path } }: { open: OpenItem<Questi
 function QuestionUsersCard({ question, users }: { question: Question; users: RuleSections }) {
   const site = useRuleContext();
   const addToDraft = useAddToDraft();
-  const askButton = (on: "started" | "closed") => {
+  const askButton = (on: "started" | "resolved") => {
     const atStart = { on, do: [{ ask: question.name }] };
     const content = on === "started" ? atStart : createSurveyRule(question.name, site.rules);
     const rule = { name: t(`askOn.${on}`), ...content };
@@ -187,7 +187,7 @@ function QuestionUsersCard({ question, users }: { question: Question; users: Rul
       {isUnused(users) ? (
         <div class="ask-buttons">
           {askButton("started")}
-          {askButton("closed")}
+          {askButton("resolved")}
         </div>
       ) : (
         <ul class="question-users">

@@ -25,7 +25,7 @@ const rule = (name: string, on: Rule["on"], rest = {}): Rule => ({
 
 describe("pageOfRule", () => {
   it("lists each rule on one page", () => {
-    const macro = rule("macro", "hand", { do: [message, "close"] });
+    const macro = rule("macro", "hand", { do: [message, "resolve"] });
     const rules = [
       rule("a", "visit"),
       rule("b", "hand"),
@@ -47,7 +47,7 @@ describe("withTrigger", () => {
   it("keeps a delay only where there is one", () => {
     const late = rule("a", "late", { after: "5m", when: { queue: ["general"] } });
     expect(withTrigger(late, "unanswered").after).toBe("5m");
-    expect(withTrigger(late, "closed").after).toBeUndefined();
+    expect(withTrigger(late, "resolved").after).toBeUndefined();
     expect(withTrigger(late, "hand")).toStrictEqual(rule("a", "hand"));
   });
 });
@@ -94,7 +94,7 @@ describe("withTemplate", () => {
 describe("createSurveyRule", () => {
   it("asks a second survey after the answer to the first", () => {
     const first = { name: "a", ...createSurveyRule("rating", []) };
-    expect(first.on).toBe("closed");
+    expect(first.on).toBe("resolved");
     const second: Omit<Rule, "name"> = {
       on: "answered",
       when: { question: ["rating"] },
@@ -106,14 +106,14 @@ describe("createSurveyRule", () => {
   });
 
   it("does not wait for a question of a later day", () => {
-    const tomorrow = rule("a", "closed", { after: "1d", do: [{ ask: "rating" }] });
-    expect(createSurveyRule("nps", [tomorrow]).on).toBe("closed");
+    const tomorrow = rule("a", "resolved", { after: "1d", do: [{ ask: "rating" }] });
+    expect(createSurveyRule("nps", [tomorrow]).on).toBe("resolved");
   });
 });
 
 describe("withRuleMoved", () => {
   it("skips the rules of other pages", () => {
-    const [first, greeting, last] = [rule("a", "closed"), rule("b", "visit"), rule("c", "rated")];
+    const [first, greeting, last] = [rule("a", "resolved"), rule("b", "visit"), rule("c", "rated")];
     expect(withRuleMoved([first, greeting, last], last, -1)).toEqual([last, greeting, first]);
     expect(withRuleMoved([first, greeting, last], last, 1)).toEqual([first, greeting, last]);
   });

@@ -36,17 +36,17 @@ export const ACTION_KINDS = [
   "mail",
   "transcript",
   "webhook",
-  "park",
-  "close",
+  "snooze",
+  "resolve",
 ] as const;
 
 export type ActionKind = (typeof ACTION_KINDS)[number];
 
 export const ANSWER_ACTIONS = ACTION_KINDS.filter((kind) => kind !== "notify");
 const AFTER_END_ACTIONS = ["message", "ask", "tag", "mail", "transcript", "webhook"] as const;
-const ACTIONS_WITHOUT_PARK = ACTION_KINDS.filter((kind) => kind !== "park");
+const ACTIONS_WITHOUT_SNOOZE = ACTION_KINDS.filter((kind) => kind !== "snooze");
 
-export const TARGETS = ["answer", "reply", "solve"] as const;
+export const TARGETS = ["answer", "reply", "resolve"] as const;
 
 export const QUESTION_KINDS = [
   "choice",
@@ -95,7 +95,7 @@ const LATER_CONDITIONS = [...CHAT_CONDITIONS, "agreed"] as const;
 
 export const CHAT_TRIGGERS = {
   started: { conditions: ["text", ...CHAT_CONDITIONS], actions: ACTION_KINDS },
-  message: { conditions: ["text", ...LATER_CONDITIONS], actions: ACTIONS_WITHOUT_PARK },
+  message: { conditions: ["text", ...LATER_CONDITIONS], actions: ACTIONS_WITHOUT_SNOOZE },
   answered: {
     conditions: ["question", "answer", "score", ...LATER_CONDITIONS],
     actions: ACTION_KINDS,
@@ -103,11 +103,11 @@ export const CHAT_TRIGGERS = {
   late: { conditions: LATER_CONDITIONS, actions: ACTION_KINDS, delay: "optional" },
   unanswered: {
     conditions: LATER_CONDITIONS,
-    actions: [...AFTER_END_ACTIONS, "notify", "close"],
+    actions: [...AFTER_END_ACTIONS, "notify", "resolve"],
     delay: "required",
   },
-  due: { conditions: ["target", ...LATER_CONDITIONS], actions: ACTIONS_WITHOUT_PARK },
-  closed: {
+  due: { conditions: ["target", ...LATER_CONDITIONS], actions: ACTIONS_WITHOUT_SNOOZE },
+  resolved: {
     conditions: ["by", "rated", "rating", "chats", ...LATER_CONDITIONS],
     actions: AFTER_END_ACTIONS,
     delay: "optional",
@@ -168,7 +168,7 @@ export function withTrigger(rule: Rule, on: Rule["on"]): Rule {
     ([name]) => !isConditionName(name) || conditions.includes(name),
   );
   // The time after the end has nothing to do with a waiting time.
-  const keptAfter = (on === "closed") === (rule.on === "closed") ? after : undefined;
+  const keptAfter = (on === "resolved") === (rule.on === "resolved") ? after : undefined;
   const newAfter = delay && (keptAfter ?? (delay === "required" ? "2m" : undefined));
   return {
     ...rest,
@@ -240,7 +240,7 @@ export function createSurveyRule(question: string, rules: readonly Rule[]): Omit
   const chain: string[] = [];
   const follows = ({ on, after, when }: Rule) =>
     chain.length === 0
-      ? on === "closed" && !after
+      ? on === "resolved" && !after
       : on === "answered" && [when?.question].flat().includes(chain.at(-1));
   const findNext = () =>
     rules
@@ -250,7 +250,7 @@ export function createSurveyRule(question: string, rules: readonly Rule[]): Omit
   for (let next = findNext(); next; next = findNext()) chain.push(next);
   const ask = [{ ask: question }];
   if (chain.length > 0) return { on: "answered", when: { question: chain.slice(-1) }, do: ask };
-  return { on: "closed", when: { served: true }, do: ask };
+  return { on: "resolved", when: { served: true }, do: ask };
 }
 
 /** Appends a template. Its rules get free names, and use the site's questions of the same name. */

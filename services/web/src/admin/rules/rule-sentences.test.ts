@@ -30,7 +30,7 @@ describe("describeRule", () => {
       "After 15 seconds on a page, if the page is “…/cart…”: show the greeting.",
     ],
     [
-      { on: "closed", after: "14days", when: { chats: "2.." }, do: [{ mail: "back" }] },
+      { on: "resolved", after: "14days", when: { chats: "2.." }, do: [{ mail: "back" }] },
       "14 days after a chat ends, if the visitor’s number of chats is 2 or more: send the mail “Come back”.",
     ],
     [
@@ -38,8 +38,8 @@ describe("describeRule", () => {
       "When a chat misses a target, if the target is “Next answer”: set the priority “Urgent” and call the webhook “crm”.",
     ],
     [
-      { on: "hand", do: ["transcript", { park: "reply" }] },
-      "When an agent picks this rule: mail the transcript and park the chat until the visitor answers.",
+      { on: "hand", do: ["transcript", { snooze: "reply" }] },
+      "When an agent picks this rule: mail the transcript and snooze the chat until the visitor answers.",
     ],
     [
       JSON.parse('{ "on": "moon", "when": { "phase": 1 }, "do": [{ "howl": "x" }] }'),

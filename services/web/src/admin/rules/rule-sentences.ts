@@ -118,7 +118,7 @@ function describeAction(action: RuleAction, site: RuleContext): string {
   const [kind, value] = splitAction(action);
   if (kind === "invite") return t("do.invite");
   if (!isActionKind(kind)) return kind;
-  if (kind === "park" && value === "reply") return t("doParkUntilReply");
+  if (kind === "snooze" && value === "reply") return t("doSnoozeUntilReply");
   if (kind === "priority" && isPriorityName(value))
     return t("doSetPriority", { value: quote(priorityTitle(value, site)) });
   const describeValue = {
@@ -131,8 +131,8 @@ function describeAction(action: RuleAction, site: RuleContext): string {
     mail: () => quote(mailTitle(value, site)),
     transcript: () => "",
     webhook: () => quote(String(value)),
-    park: () => durationInWords(value),
-    close: () => "",
+    snooze: () => durationInWords(value),
+    resolve: () => "",
   };
   return t(`do.${kind}`, { value: describeValue[kind]() });
 }
@@ -141,7 +141,7 @@ function describeTrigger({ on, after }: Rule): string {
   const time = durationInWords(after);
   if (on === "visit" || on === "event") return t(`on.${on}`, { time });
   if (on === "late" && after) return t("onLateAfter", { time });
-  if (on === "closed" && after) return t("onClosedAfter", { time });
+  if (on === "resolved" && after) return t("onResolvedAfter", { time });
   return isChatTrigger(on) ? t(`on.${on}`, { time }) : on;
 }
 

@@ -53,7 +53,7 @@ function createFollowUpTemplate(
 ): RuleTemplate {
   const actions = [...(rule.do ?? []), { mail }];
   return {
-    ...createTemplate(name, { on: "closed", ...rule, do: actions }, questions),
+    ...createTemplate(name, { on: "resolved", ...rule, do: actions }, questions),
     defaults: [[["mail", "templates", mail], createMailTemplate(name)]],
   };
 }

@@ -95,7 +95,7 @@ function RuleForm({ open, trial }: { open: OpenItem<Rule>; trial: RuleTrial }) {
   const text = findActionValue<LocalizedText>(rule.do, "message");
   const shown = site.questions.find(({ name }) => name === asked) ?? (text && { text });
   const mail = site.mail?.templates?.[findActionValue<string>(rule.do, "mail") ?? ""];
-  const isAfterEnd = rule.on === "closed";
+  const isAfterEnd = rule.on === "resolved";
   const fieldPaths = [
     ...["name", "on", ...(delay ? ["after"] : [])].map((member) => [member]),
     ...Object.keys(rule.when ?? {}).map((name) => ["when", name]),

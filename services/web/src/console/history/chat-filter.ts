@@ -23,8 +23,8 @@ export const SEARCHED_STATES = {
   open: "SEARCHED_STATE_OPEN",
   waiting: "SEARCHED_STATE_WAITING",
   assigned: "SEARCHED_STATE_ASSIGNED",
-  parked: "SEARCHED_STATE_PARKED",
-  closed: "SEARCHED_STATE_CLOSED",
+  snoozed: "SEARCHED_STATE_SNOOZED",
+  resolved: "SEARCHED_STATE_RESOLVED",
 } as const;
 
 /** The server accepts 256 bytes, and a character of this length has at most 3. */

@@ -16,12 +16,12 @@ interface ChatHitProps {
   hit: ChatHit;
 }
 
-const STATE_NAMES: Record<string, "waiting" | "assigned" | "parked" | "closed"> = {
+const STATE_NAMES: Record<string, "waiting" | "assigned" | "snoozed" | "resolved"> = {
   CONVERSATION_PHASE_WAITING: "waiting",
   CONVERSATION_PHASE_OFFERED: "waiting",
   CONVERSATION_PHASE_ASSIGNED: "assigned",
-  CONVERSATION_PHASE_PARKED: "parked",
-  CONVERSATION_PHASE_CLOSED: "closed",
+  CONVERSATION_PHASE_SNOOZED: "snoozed",
+  CONVERSATION_PHASE_RESOLVED: "resolved",
 };
 
 export function ChatHitRow({ store, hit }: ChatHitProps) {

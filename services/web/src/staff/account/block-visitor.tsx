@@ -23,7 +23,7 @@ const MAX_REASON_LENGTH = 166;
 export function BlockVisitorButton({ store, chat }: ChatProps) {
   const [isOpen, setOpen] = useState(false);
   const lastAgent = chat.events.findLast((event) => event.assigned)?.assigned?.agent;
-  const isOwnChat = chat.role === "assignee" || (chat.isClosed && lastAgent?.id === store.me.id);
+  const isOwnChat = chat.role === "assignee" || (chat.isResolved && lastAgent?.id === store.me.id);
   if (!isOwnChat && !store.isSupervisor) return null;
   return (
     <div>

@@ -2,9 +2,9 @@
 
 import {
   type Consent,
-  type Customer,
   type Participant,
   parseTimestampMs,
+  type SignedCustomer,
 } from "@frontdesk/client/staff";
 import type { ComponentChildren } from "preact";
 import { useMemo, useState } from "preact/hooks";
@@ -104,7 +104,7 @@ export function ChatDetails({ store, chat, children }: ChatDetailsProps) {
 }
 
 /** Has a section of its own, because a visitor can give an attribute any name. */
-function VerifiedCustomer({ customer }: { customer: Customer }) {
+function VerifiedCustomer({ customer }: { customer: SignedCustomer }) {
   return (
     <section aria-label={t("verifiedCustomer")}>
       <h2>{t("verifiedCustomer")}</h2>
@@ -176,7 +176,7 @@ function VisitorDetailRow({ name, value }: { name: string; value: string }) {
 function ChatStaffList({ store, chat }: ChatDetailsProps) {
   const { agent, guests } = chat;
   const canRemoveGuests = chat.role === "assignee" || store.isSupervisor;
-  if (chat.isClosed || (!agent && guests.length === 0)) return null;
+  if (chat.isResolved || (!agent && guests.length === 0)) return null;
   const nameOf = (participant: Participant) =>
     participant.id === store.me.id ? t("you") : participant.name || t("agent");
   return (

@@ -83,9 +83,9 @@ function withNote(text: string, note: string | undefined): string {
 /** Start, end and rating of the conversation. */
 function lifecycleEventText(event: ConversationEvent): string | undefined {
   if (event.started) return t("startedChat", { name: event.by?.name || t("theVisitor") });
-  if (event.closed) {
+  if (event.resolved) {
     const name = event.by?.name || t("anAgent");
-    return t.optional(`closed.${event.closed.reason}`) ?? t("endedChat", { name });
+    return t.optional(`resolved.${event.resolved.reason}`) ?? t("endedChat", { name });
   }
   // `by` may still have a name that the visitor has typed.
   if (event.customerIdentified)

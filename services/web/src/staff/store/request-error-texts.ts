@@ -22,11 +22,11 @@ const SPECIFIC_ERROR_TEXTS: Partial<Record<RequestKind, Partial<Record<ErrorCode
   },
   forceRelease: { ERROR_CODE_FAILED_PRECONDITION: t("releaseFailed") },
   setPriority: { ERROR_CODE_FAILED_PRECONDITION: t("priorityFailed") },
-  close: { ERROR_CODE_FAILED_PRECONDITION: t("requiredFieldsMissing") },
+  resolve: { ERROR_CODE_FAILED_PRECONDITION: t("requiredFieldsMissing") },
   runMacro: { ERROR_CODE_FAILED_PRECONDITION: t("macroFailed") },
-  park: {
-    ERROR_CODE_FAILED_PRECONDITION: t("parkFailed"),
-    ERROR_CODE_INVALID_ARGUMENT: t("parkTimeRefused"),
+  snooze: {
+    ERROR_CODE_FAILED_PRECONDITION: t("snoozeFailed"),
+    ERROR_CODE_INVALID_ARGUMENT: t("snoozeTimeRefused"),
   },
   setFields: { ERROR_CODE_INVALID_ARGUMENT: t("fieldRefused") },
   mailTranscript: {

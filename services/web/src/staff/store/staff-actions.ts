@@ -148,14 +148,14 @@ export class StaffActions {
     return this.#sendSuccessfully({ setPriority: { conversationId, extraPriorityMinutes } });
   }
 
-  /** Without a time the conversation waits for the visitor. An unseen message prevents parking. */
-  parkConversation(chat: StaffChat, untilMs: number | undefined): Promise<boolean> {
+  /** Without a time the conversation waits for the visitor. An unseen message prevents snoozing. */
+  snoozeConversation(chat: StaffChat, untilMs: number | undefined): Promise<boolean> {
     const waking =
       untilMs === undefined
         ? ({ wakesOn: "WAKES_ON_REPLY" } as const)
         : ({ wakesOn: "WAKES_ON_TIME", until: new Date(untilMs).toISOString() } as const);
     const seenSeq = chat.events.at(-1)?.seq ?? 0;
-    return this.#sendSuccessfully({ park: { conversationId: chat.id, seenSeq, ...waking } });
+    return this.#sendSuccessfully({ snooze: { conversationId: chat.id, seenSeq, ...waking } });
   }
 
   wakeConversation(conversationId: string): Promise<boolean> {

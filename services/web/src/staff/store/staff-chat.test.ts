@@ -39,7 +39,7 @@ describe("role in a chat", () => {
       chat,
       { assigned: { agent: sam } },
       { guestJoined: { agent: alex } },
-      { closed: {} },
+      { resolved: {} },
     );
     expect(chat).toMatchObject({ role: "none", isOpen: false, guests: [] });
   });

@@ -11,9 +11,9 @@ import type {
   ConversationEvent,
   ConversationPhase,
   ConversationState,
-  Customer,
   Participant,
   ReadReceiptPush,
+  SignedCustomer,
   TypingPush,
 } from "@frontdesk/client/staff";
 import { parseTimestampMs } from "@frontdesk/client/staff";
@@ -34,10 +34,10 @@ export interface StaffChatCallbacks {
 }
 
 /**
- * The reader's role in a conversation: its assigned agent, its owner while it is parked, a guest, an
+ * The reader's role in a conversation: its assigned agent, its assignee while it is snoozed, a guest, an
  * observer (invited, mentioned, watching or transferring it), or none.
  */
-export type ChatRole = "assignee" | "owner" | "guest" | "observer" | "none";
+export type ChatRole = "assignee" | "snoozed-assignee" | "guest" | "observer" | "none";
 
 /** Who receives the text: everybody, only the staff, or the staff as a supervisor's whisper. */
 export type ComposerMode = "reply" | "note" | "whisper";
@@ -65,7 +65,7 @@ export class StaffChat {
   /** The visitor or the page has chosen these. */
   attributes: Record<string, string> = {};
   /** The site's back end has signed these. */
-  customer: Customer | undefined;
+  customer: SignedCustomer | undefined;
   language = "";
   channel = "";
   consent: Consent | undefined;
@@ -131,25 +131,25 @@ export class StaffChat {
     return visitorDisplayName(this.visitor, this.id);
   }
 
-  get isClosed(): boolean {
-    return this.phase === "CONVERSATION_PHASE_CLOSED";
+  get isResolved(): boolean {
+    return this.phase === "CONVERSATION_PHASE_RESOLVED";
   }
 
   get role(): ChatRole {
     const { id } = this.#me();
     if (this.isInaccessible || id === undefined) return "none";
     if (this.phase === "CONVERSATION_PHASE_ASSIGNED" && this.agent?.id === id) return "assignee";
-    if (this.ticket.parking?.owner?.id === id) return "owner";
+    if (this.ticket.snooze?.assignee?.id === id) return "snoozed-assignee";
     if (this.guests.some((guest) => guest.id === id)) return "guest";
     return this.isObserving || this.isWatching ? "observer" : "none";
   }
 
   /** Whether the reader is responsible for the conversation. */
   get isOwn(): boolean {
-    return this.role === "assignee" || this.role === "owner";
+    return this.role === "assignee" || this.role === "snoozed-assignee";
   }
 
-  /** Agents may read a closed or parked chat of a colleague, but change nothing in it. */
+  /** Agents may read a resolved or snoozed chat of a colleague, but change nothing in it. */
   get isReadOnly(): boolean {
     const { id, kind } = this.#me();
     if (!this.isUnlisted || this.isOwn || kind === "PARTICIPANT_KIND_SUPERVISOR") return false;
@@ -159,7 +159,7 @@ export class StaffChat {
 
   /** Whether the conversation is still open for the reader. */
   get isOpen(): boolean {
-    return !this.isClosed && this.role !== "none";
+    return !this.isResolved && this.role !== "none";
   }
 
   /** Whether the reader may write to the visitor. */
@@ -312,8 +312,8 @@ export class StaffChat {
   /** Applies information that the server's state also contains. */
   #applyStateChange(event: ConversationEvent): void {
     this.ticket.applyEvent(event);
-    if (event.parked) {
-      this.phase = "CONVERSATION_PHASE_PARKED";
+    if (event.snoozed) {
+      this.phase = "CONVERSATION_PHASE_SNOOZED";
       this.agent = undefined;
       this.guests = [];
       this.alarms = [];
@@ -331,8 +331,8 @@ export class StaffChat {
       this.removeGuest(event.guestJoined.agent?.id);
       this.guests = [...this.guests, event.guestJoined.agent ?? {}];
     } else if (event.guestLeft) this.removeGuest(event.guestLeft.agent?.id);
-    else if (event.closed) {
-      this.phase = "CONVERSATION_PHASE_CLOSED";
+    else if (event.resolved) {
+      this.phase = "CONVERSATION_PHASE_RESOLVED";
       this.guests = [];
     } else if (event.tagsChanged) this.tags = event.tagsChanged.tags ?? [];
     else if (event.priorityChanged)

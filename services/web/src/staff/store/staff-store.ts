@@ -431,7 +431,7 @@ export abstract class StaffStore extends ObservableStore {
         onClick: () => this.selectChat(chat.id),
       });
     }
-    if (event.closed) this.#staffRequestList.removeConversationRequests(chat.id);
+    if (event.resolved) this.#staffRequestList.removeConversationRequests(chat.id);
     // After a guest has left, no more events arrive.
     const hasLeft = event.guestLeft?.agent?.id === this.me.id && !chat.stateIncludes(event);
     if (hasLeft && !chat.isOpen) this.client.unfollowConversation(chat.id);

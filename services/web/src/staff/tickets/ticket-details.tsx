@@ -85,7 +85,7 @@ function PrioritySelect({ store, chat }: ChatProps) {
       <select
         id={id}
         value={chat.extraPriorityMinutes}
-        disabled={chat.isClosed || !(chat.isOwn || store.isSupervisor)}
+        disabled={chat.isResolved || !(chat.isOwn || store.isSupervisor)}
         onChange={(event) => void choose(Number(event.currentTarget.value))}
       >
         {choices.map((minutes) => (

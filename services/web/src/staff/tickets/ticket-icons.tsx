@@ -2,7 +2,7 @@
 
 import { createIcon } from "../../ui/icons";
 
-export const ParkIcon = createIcon(<path d="M19.5 14.2A8 8 0 019.8 4.5a8 8 0 109.7 9.7z" />);
+export const SnoozeIcon = createIcon(<path d="M19.5 14.2A8 8 0 019.8 4.5a8 8 0 109.7 9.7z" />);
 export const WakeIcon = createIcon(
   <>
     <circle cx="12" cy="12" r="3.8" />

@@ -4,7 +4,7 @@ import type {
   ConversationEvent,
   ConversationState,
   DueTime,
-  ParkedEvent,
+  SnoozedEvent,
 } from "@frontdesk/client/staff";
 
 /** The server mails only to addresses in ASCII. */
@@ -12,8 +12,8 @@ const MAILABLE_ADDRESS = /^[!-?A-~]+@[\w-]+(\.[\w-]+)+$/;
 
 export class TicketState {
   reference = "";
-  /** Present while the conversation is parked. */
-  parking: ParkedEvent | undefined;
+  /** Present while the conversation is snoozed. */
+  snooze: SnoozedEvent | undefined;
   /** The earliest comes first. */
   dueTimes: DueTime[] = [];
   /** The address to which mails for the visitor go; empty if there is none. */
@@ -27,7 +27,7 @@ export class TicketState {
 
   applyConversationState(state: ConversationState): void {
     this.reference = state.reference ?? this.reference;
-    this.parking = state.parked;
+    this.snooze = state.snoozed;
     this.dueTimes = state.dueTimes ?? [];
     this.mailAddress = state.mailAddress ?? "";
     this.fields = state.fields ?? {};
@@ -35,10 +35,10 @@ export class TicketState {
 
   /** For events that are newer than the server's state. */
   applyEvent(event: ConversationEvent): void {
-    if (event.parked) this.parking = event.parked;
-    if (event.queued || event.assigned || event.closed) this.parking = undefined;
+    if (event.snoozed) this.snooze = event.snoozed;
+    if (event.queued || event.assigned || event.resolved) this.snooze = undefined;
     if (event.dueTimesChanged) this.dueTimes = event.dueTimesChanged.dueTimes ?? [];
-    if (event.closed) this.dueTimes = [];
+    if (event.resolved) this.dueTimes = [];
     if (event.fieldsChanged) this.#changeFields(event.fieldsChanged.values ?? {});
     this.#useMailAddress(event.contactProvided?.email);
     if (!this.mailAddress) this.#useMailAddress(event.customerIdentified?.customer?.email);

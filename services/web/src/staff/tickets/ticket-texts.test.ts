@@ -59,15 +59,15 @@ describe("due times", () => {
 });
 
 describe("the lines of a conversation", () => {
-  it("say until when a chat is parked, and why it woke", () => {
+  it("say until when a chat is snoozed, and why it woke", () => {
     const until = "2026-03-04T12:00:00Z";
-    expect(noticeOf({ parked: { wakesOn: "WAKES_ON_REPLY" } })).toBe(
-      "Parked until the customer answers",
+    expect(noticeOf({ snoozed: { wakesOn: "WAKES_ON_REPLY" } })).toBe(
+      "Snoozed until the customer answers",
     );
-    expect(noticeOf({ parked: { wakesOn: "WAKES_ON_TIME", until } })).toMatch(
-      /^Parked until (Wed|Thu)/,
+    expect(noticeOf({ snoozed: { wakesOn: "WAKES_ON_TIME", until } })).toMatch(
+      /^Snoozed until (Wed|Thu)/,
     );
-    expect(noticeOf({ parked: { wakesOn: "WAKES_ON_REPLY", until } })).toContain("at the latest");
+    expect(noticeOf({ snoozed: { wakesOn: "WAKES_ON_REPLY", until } })).toContain("at the latest");
     expect(noticeOf({ queued: { reason: "QUEUED_REASON_VISITOR_REPLIED" } })).toBe(
       "Woke up: the customer answered",
     );
@@ -81,7 +81,9 @@ describe("the lines of a conversation", () => {
   });
 
   it("show a missed target, but not each new due time", () => {
-    expect(noticeOf({ targetMissed: { target: "TARGET_SOLVE" } })).toBe("Target missed: Solution");
+    expect(noticeOf({ targetMissed: { target: "TARGET_RESOLVE" } })).toBe(
+      "Target missed: Solution",
+    );
     expect(isShownAsNotice(createEvent({ dueTimesChanged: {} }))).toBe(false);
   });
 

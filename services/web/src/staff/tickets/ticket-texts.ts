@@ -1,4 +1,4 @@
-// Describes parking, priorities, due times and fields, and their events. Pure.
+// Describes snoozing, priorities, due times and fields, and their events. Pure.
 
 import {
   type ConversationEvent,
@@ -6,8 +6,8 @@ import {
   type FieldDefinition,
   findPriority,
   type NamedPriority,
-  type ParkedEvent,
   parseTimestampMs,
+  type SnoozedEvent,
   type Welcome,
 } from "@frontdesk/client/staff";
 import { signedMinutesText } from "../chat/staff-notices";
@@ -46,15 +46,15 @@ export function priorityText(settings: TicketSettings | undefined, minutes: numb
   return priority ? `${titleOf(priority)} (${minutesText})` : minutesText;
 }
 
-/** "Parked until Mon 09:00". */
-export function parkedText({ until, wakesOn }: ParkedEvent, now: number): string {
-  if (!until) return t("parkedUntilReply");
+/** "Snoozed until Mon 09:00". */
+export function snoozedText({ until, wakesOn }: SnoozedEvent, now: number): string {
+  if (!until) return t("snoozedUntilReply");
   const time = formatMoment(parseTimestampMs(until, 0), now);
-  return t(wakesOn === "WAKES_ON_REPLY" ? "parkedUntilReplyOrTime" : "parkedUntilTime", { time });
+  return t(wakesOn === "WAKES_ON_REPLY" ? "snoozedUntilReplyOrTime" : "snoozedUntilTime", { time });
 }
 
 /** The same for a row of a list: "until Mon 09:00". */
-export function shortParkedText({ until, wakesOn }: ParkedEvent, now: number): string {
+export function shortSnoozedText({ until, wakesOn }: SnoozedEvent, now: number): string {
   if (!until || wakesOn === "WAKES_ON_REPLY") return t("awaitsCustomer");
   return formatMoment(parseTimestampMs(until, 0), now);
 }
@@ -95,8 +95,8 @@ export function ticketNoticeText(
   settings: TicketSettings | undefined,
   now: number,
 ): string | undefined {
-  const { parked, fieldsChanged, priorityChanged, targetMissed, queued } = event;
-  if (parked) return parkedText(parked, now);
+  const { snoozed, fieldsChanged, priorityChanged, targetMissed, queued } = event;
+  if (snoozed) return snoozedText(snoozed, now);
   if (targetMissed) return t("targetMissed", { target: targetName(targetMissed.target) });
   if (priorityChanged) {
     const priority = priorityText(settings, priorityChanged.extraPriorityMinutes ?? 0);

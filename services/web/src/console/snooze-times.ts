@@ -1,15 +1,15 @@
-// The times that the console offers for parking, in the agent's time zone. Pure.
+// The times that the console offers for snoozing, in the agent's time zone. Pure.
 
 const HOUR_MS = 3_600_000;
 const MORNING_HOUR = 9;
 const MONDAY = 1;
 
-export interface ParkTime {
+export interface SnoozeTime {
   name: "hour" | "tomorrow" | "nextWeek";
   untilMs: number;
 }
 
-export function listParkTimes(now: number): ParkTime[] {
+export function listSnoozeTimes(now: number): SnoozeTime[] {
   const daysToMonday = (MONDAY - new Date(now).getDay() + 7) % 7 || 7;
   return [
     { name: "hour", untilMs: now + HOUR_MS },

@@ -1,11 +1,11 @@
-//! Parks a conversation and wakes it. A parked conversation is open, has no slot and no place in a
-//! queue, and must never keep a visitor's message from the staff.
+//! Snoozes a conversation and wakes it. A snoozed conversation is open, has no slot and no place in
+//! a queue, and must never keep a visitor's message from the staff.
 
 use super::alarm_tracker::AlarmInputs;
 use super::command::CommandError;
 use super::command_rules::offer_ended_event;
 use super::event::{Event, EventBody, OfferOutcome, QueuedReason};
-use super::limits::{ABSENT_VISITOR_PARKING_TIME, MAX_PARKING_TIME, OWNER_RESERVATION_TIME};
+use super::limits::{ABSENT_VISITOR_SNOOZE_TIME, ASSIGNEE_RESERVATION_TIME, MAX_SNOOZE_TIME};
 use super::questions::QuestionPart;
 use super::state::{Conversation, ConversationPhase};
 use crate::ids::Seq;
@@ -32,9 +32,9 @@ pub enum WakeReason {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Parking {
+pub struct Snooze {
     /// The last agent, if there was one.
-    pub owner: Option<Participant>,
+    pub assignee: Option<Participant>,
     pub since: Timestamp,
     /// Always set with `WakesOn::Time`.
     pub until: Option<Timestamp>,
@@ -42,7 +42,7 @@ pub struct Parking {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ParkRequest {
+pub struct SnoozeRequest {
     pub wakes_on: WakesOn,
     pub until: Option<Timestamp>,
     /// The last event that the sender has seen, if known.
@@ -55,59 +55,59 @@ pub enum CustomerState {
     /// "We are on it."
     InProgress,
     YourTurn,
-    Solved,
+    Resolved,
 }
 
 impl ConversationPhase {
-    pub fn parking(&self) -> Option<&Parking> {
+    pub fn snooze(&self) -> Option<&Snooze> {
         match self {
-            Self::Parked(parking) => Some(parking),
+            Self::Snoozed(snooze) => Some(snooze),
             _ => None,
         }
     }
 
     pub fn customer_state(&self) -> CustomerState {
         match self {
-            Self::Closed { .. } => CustomerState::Solved,
-            Self::Parked(parking) if parking.wakes_on == WakesOn::Reply => CustomerState::YourTurn,
+            Self::Resolved { .. } => CustomerState::Resolved,
+            Self::Snoozed(snooze) if snooze.wakes_on == WakesOn::Reply => CustomerState::YourTurn,
             _ => CustomerState::InProgress,
         }
     }
 }
 
 impl Conversation {
-    /// Empty if the conversation cannot be parked, or is already parked like this.
-    pub(super) fn events_for_parking(
+    /// Empty if the conversation cannot be snoozed, or is already snoozed like this.
+    pub(super) fn events_for_snooze(
         &self,
         wakes_on: WakesOn,
         until: Option<Timestamp>,
     ) -> Vec<EventBody> {
-        let parked = EventBody::Parked { owner: self.last_agent.clone(), until, wakes_on };
+        let snoozed = EventBody::Snoozed { assignee: self.last_agent.clone(), until, wakes_on };
         match &self.phase {
             _ if self.is_in_quick_replies() => vec![],
-            ConversationPhase::Closed { .. } => vec![],
-            ConversationPhase::Parked(now) if (now.wakes_on, now.until) == (wakes_on, until) => {
+            ConversationPhase::Resolved { .. } => vec![],
+            ConversationPhase::Snoozed(now) if (now.wakes_on, now.until) == (wakes_on, until) => {
                 vec![]
             }
             ConversationPhase::Offered(offer) => {
-                vec![offer_ended_event(offer, OfferOutcome::Withdrawn, ""), parked]
+                vec![offer_ended_event(offer, OfferOutcome::Withdrawn, ""), snoozed]
             }
             ConversationPhase::Waiting
             | ConversationPhase::Assigned { .. }
-            | ConversationPhase::Parked(_) => vec![parked],
+            | ConversationPhase::Snoozed(_) => vec![snoozed],
         }
     }
 
-    pub(super) fn events_for_park_request(
+    pub(super) fn events_for_snooze_request(
         &self,
-        request: &ParkRequest,
+        request: &SnoozeRequest,
         now: Timestamp,
     ) -> Result<Vec<EventBody>, CommandError> {
-        self.check_not_closed()?;
+        self.check_not_resolved()?;
         if self.is_in_quick_replies() {
             return Err(CommandError::InvalidState("the visitor is in the quick replies"));
         }
-        let bodies = self.events_for_parking(request.wakes_on, request.until);
+        let bodies = self.events_for_snooze(request.wakes_on, request.until);
         let has_unseen_message = self.alarm_tracker.unanswered_since.is_some()
             && request.seen_seq.is_some_and(|seen| seen < self.public_head_seq);
         match request.until {
@@ -115,7 +115,7 @@ impl Conversation {
             None if request.wakes_on == WakesOn::Time => {
                 Err(CommandError::Invalid("until is missing"))
             }
-            Some(until) if until <= now || until > now + MAX_PARKING_TIME => {
+            Some(until) if until <= now || until > now + MAX_SNOOZE_TIME => {
                 Err(CommandError::Invalid("until is not within the next 365 days"))
             }
             _ if has_unseen_message => {
@@ -135,11 +135,11 @@ impl Conversation {
         {
             return vec![];
         }
-        self.events_for_parking(WakesOn::Reply, Some(now + ABSENT_VISITOR_PARKING_TIME))
+        self.events_for_snooze(WakesOn::Reply, Some(now + ABSENT_VISITOR_SNOOZE_TIME))
     }
 
     pub(super) fn event_for_waking(&self, reason: WakeReason) -> Option<EventBody> {
-        self.phase.parking()?;
+        self.phase.snooze()?;
         Some(EventBody::Queued { queue: self.queue.clone(), reason: QueuedReason::Woken(reason) })
     }
 
@@ -161,18 +161,21 @@ impl Conversation {
         (by.id == self.visitor.id && bodies.iter().any(needs_answer)).then_some(woken)
     }
 
-    pub(super) fn check_not_parked(&self) -> Result<(), CommandError> {
-        match self.phase.parking() {
-            Some(_) => Err(CommandError::InvalidState("the conversation is parked")),
+    pub(super) fn check_not_snoozed(&self) -> Result<(), CommandError> {
+        match self.phase.snooze() {
+            Some(_) => Err(CommandError::InvalidState("the conversation is snoozed")),
             None => Ok(()),
         }
     }
 
-    /// Must be called before the event `Queued` changes the phase. Parked time is no waiting time.
-    pub(super) fn end_parking(&mut self, event: &Event, reason: QueuedReason) {
-        let Some(owner) = self.phase.parking().map(|parking| parking.owner.clone()) else { return };
+    /// Must be called before the event `Queued` changes the phase. Snoozed time is no waiting time.
+    pub(super) fn end_snooze(&mut self, event: &Event, reason: QueuedReason) {
+        let Some(assignee) = self.phase.snooze().map(|snooze| snooze.assignee.clone()) else {
+            return;
+        };
         self.restart_wait(event.at);
-        let owner = owner.filter(|_| matches!(reason, QueuedReason::Woken(_)));
-        self.reserved_for = owner.map(|owner| Box::new((owner, event.at + OWNER_RESERVATION_TIME)));
+        let assignee = assignee.filter(|_| matches!(reason, QueuedReason::Woken(_)));
+        self.reserved_for =
+            assignee.map(|assignee| Box::new((assignee, event.at + ASSIGNEE_RESERVATION_TIME)));
     }
 }

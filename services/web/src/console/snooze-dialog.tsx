@@ -3,38 +3,38 @@
 import { useState } from "preact/hooks";
 import { Dialog } from "../staff/dialog";
 import type { ChatDialogProps } from "../staff/store/chat-props";
-import { formatMoment, parkedText } from "../staff/tickets/ticket-texts";
+import { formatMoment, snoozedText } from "../staff/tickets/ticket-texts";
 import type { ConsoleStore } from "./console-store";
-import { listParkTimes, toLocalDateTime } from "./park-times";
+import { listSnoozeTimes, toLocalDateTime } from "./snooze-times";
 import { t } from "./texts";
 
 /** The server's limit. */
-const MAX_PARKING_MS = 365 * 86_400_000;
+const MAX_SNOOZE_MS = 365 * 86_400_000;
 
-export function ParkDialog({ store, chat: shownChat, close }: ChatDialogProps<ConsoleStore>) {
+export function SnoozeDialog({ store, chat: shownChat, close }: ChatDialogProps<ConsoleStore>) {
   // The page may select another chat while the dialog is open.
   const [chat] = useState(shownChat);
   const now = store.serverTimeMs();
-  const park = async (untilMs?: number) => {
+  const snooze = async (untilMs?: number) => {
     // The reason of a failure, and a new message, appear behind the dialog.
     close();
     const until = untilMs === undefined ? undefined : new Date(untilMs).toISOString();
-    if (await store.parkChat(chat, untilMs)) store.showToast(parkedText({ until }, now));
+    if (await store.snoozeChat(chat, untilMs)) store.showToast(snoozedText({ until }, now));
   };
   return (
-    <Dialog title={t("parkTitle", { name: chat.visitorName })} close={close}>
-      <p class="muted">{t("parkHint")}</p>
-      <fieldset class="park-choices" aria-label={t("parkUntil")} onKeyDown={moveFocusByArrows}>
-        <button type="button" autofocus onClick={() => void park()}>
+    <Dialog title={t("snoozeTitle", { name: chat.visitorName })} close={close}>
+      <p class="muted">{t("snoozeHint")}</p>
+      <fieldset class="snooze-choices" aria-label={t("snoozeUntil")} onKeyDown={moveFocusByArrows}>
+        <button type="button" autofocus onClick={() => void snooze()}>
           {t("untilReply")}
         </button>
-        {listParkTimes(now).map(({ name, untilMs }) => (
-          <button key={name} type="button" onClick={() => void park(untilMs)}>
-            {t(`parkTime.${name}`)} <span class="muted">{formatMoment(untilMs, now)}</span>
+        {listSnoozeTimes(now).map(({ name, untilMs }) => (
+          <button key={name} type="button" onClick={() => void snooze(untilMs)}>
+            {t(`snoozeTime.${name}`)} <span class="muted">{formatMoment(untilMs, now)}</span>
           </button>
         ))}
       </fieldset>
-      <ChosenTimeForm now={now} park={park} />
+      <ChosenTimeForm now={now} snooze={snooze} />
     </Dialog>
   );
 }
@@ -45,15 +45,15 @@ function moveFocusByArrows({ key, target }: KeyboardEvent): void {
   (neighbour as HTMLElement | null)?.focus();
 }
 
-function ChosenTimeForm({ now, park }: { now: number; park(untilMs: number): unknown }) {
+function ChosenTimeForm({ now, snooze }: { now: number; snooze(untilMs: number): unknown }) {
   const [chosen, setChosen] = useState("");
   const untilMs = new Date(chosen).getTime();
   return (
     <form
-      class="park-time"
+      class="snooze-time"
       onSubmit={(event) => {
         event.preventDefault();
-        park(untilMs);
+        snooze(untilMs);
       }}
     >
       <label>
@@ -62,12 +62,12 @@ function ChosenTimeForm({ now, park }: { now: number; park(untilMs: number): unk
           type="datetime-local"
           required
           min={toLocalDateTime(now + 60_000)}
-          max={toLocalDateTime(now + MAX_PARKING_MS)}
+          max={toLocalDateTime(now + MAX_SNOOZE_MS)}
           onInput={(event) => setChosen(event.currentTarget.value)}
         />
       </label>
       <button type="submit" class="primary" disabled={Number.isNaN(untilMs)}>
-        {t("park")}
+        {t("snooze")}
       </button>
     </form>
   );

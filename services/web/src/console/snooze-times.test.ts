@@ -1,8 +1,8 @@
 import { expect, it, vi } from "vitest";
-import { listParkTimes, toLocalDateTime } from "./park-times";
+import { listSnoozeTimes, toLocalDateTime } from "./snooze-times";
 
 const timesFrom = (localTime: string) =>
-  listParkTimes(new Date(localTime).getTime()).map(({ untilMs }) => toLocalDateTime(untilMs));
+  listSnoozeTimes(new Date(localTime).getTime()).map(({ untilMs }) => toLocalDateTime(untilMs));
 
 it("offers the next Monday, also on a Monday", () => {
   expect(timesFrom("2026-01-05T08:00")).toEqual([

@@ -1,16 +1,16 @@
 import { Button } from "../../ui/buttons";
 import type { ChatProps } from "../store/chat-props";
 import { t } from "./texts";
-import { ParkIcon, WakeIcon } from "./ticket-icons";
-import { parkedText } from "./ticket-texts";
+import { SnoozeIcon, WakeIcon } from "./ticket-icons";
+import { snoozedText } from "./ticket-texts";
 
-export function ParkedNotice({ store, chat }: ChatProps) {
-  const { parking } = chat.ticket;
-  if (!parking) return null;
+export function SnoozedNotice({ store, chat }: ChatProps) {
+  const { snooze } = chat.ticket;
+  if (!snooze) return null;
   return (
-    <div class="parked-notice">
-      <ParkIcon />
-      <p>{parkedText(parking, store.serverTimeMs())}</p>
+    <div class="snoozed-notice">
+      <SnoozeIcon />
+      <p>{snoozedText(snooze, store.serverTimeMs())}</p>
       {(chat.isOwn || store.isSupervisor) && (
         <Button onClick={() => void store.actions.wakeConversation(chat.id)}>
           <WakeIcon /> {t("wakeNow")}

@@ -15,7 +15,7 @@ import type { StaffChat } from "../staff/store/staff-chat";
 import { loadTicketPages } from "../staff/tickets/ticket-list";
 import { ConsoleStore } from "./console-store";
 
-const PARKED = { parked: { owner: alex, wakesOn: "WAKES_ON_REPLY" } } as const;
+const SNOOZED = { snoozed: { assignee: alex, wakesOn: "WAKES_ON_REPLY" } } as const;
 
 let server: FakeChatServer;
 
@@ -45,14 +45,14 @@ async function createStore(...conversations: ConversationState[]) {
 const listedIds = (store: ConsoleStore) =>
   [...store.openChats, ...store.handedOnChats, ...store.finishedChats].map((chat) => chat.id);
 
-describe("a parked chat", () => {
-  it("is parked with the last event that the agent saw, and the next chat is shown", async () => {
+describe("a snoozed chat", () => {
+  it("is snoozed with the last event that the agent saw, and the next chat is shown", async () => {
     const store = await createStore(ownChat("c1"), ownChat("c2"));
     pushEvents(server, "c1", [{ by: ada, message: { text: "Hi" } }]);
-    void store.parkChat(store.selectedChat as StaffChat, Date.parse("2026-02-01T09:00:00Z"));
+    void store.snoozeChat(store.selectedChat as StaffChat, Date.parse("2026-02-01T09:00:00Z"));
     await runPendingPromises();
-    const frame = server.lastSocket.takeFrame("park");
-    expect(frame.park).toEqual({
+    const frame = server.lastSocket.takeFrame("snooze");
+    expect(frame.snooze).toEqual({
       conversationId: "c1",
       seenSeq: 1,
       wakesOn: "WAKES_ON_TIME",
@@ -63,11 +63,15 @@ describe("a parked chat", () => {
     expect(store.selectedChatId).toBe("c2");
   });
 
-  it("leaves the list until its owner has it again", async () => {
+  it("leaves the list until its assignee has it again", async () => {
     const store = await createStore(ownChat("c1"));
-    pushEvents(server, "c1", [PARKED]);
+    pushEvents(server, "c1", [SNOOZED]);
     expect(listedIds(store)).toEqual([]);
-    expect(store.selectedChat).toMatchObject({ role: "owner", canReply: true, isReadOnly: false });
+    expect(store.selectedChat).toMatchObject({
+      role: "snoozed-assignee",
+      canReply: true,
+      isReadOnly: false,
+    });
 
     pushEvents(server, "c1", [{ queued: { reason: "QUEUED_REASON_WAKE_TIME" } }], 2);
     expect(listedIds(store)).toEqual([]);
@@ -83,8 +87,8 @@ describe("a parked chat", () => {
     await replyToNextRequest(server, "subscribe", {
       conversation: {
         conversationId: "c9",
-        phase: "CONVERSATION_PHASE_PARKED",
-        parked: { owner: sam },
+        phase: "CONVERSATION_PHASE_SNOOZED",
+        snoozed: { assignee: sam },
       },
     });
     expect(store.selectedChat?.isReadOnly).toBe(true);
@@ -117,7 +121,7 @@ it("sorts by due time when the agent wants it, also after a reload", async () =>
 
 it("loads the wanted pages of a list, and lists a ticket once", async () => {
   const store = await createStore();
-  const loading = loadTicketPages(store, "TICKET_VIEW_PARKED", 2);
+  const loading = loadTicketPages(store, "TICKET_VIEW_SNOOZED", 2);
   await replyToNextRequest(server, "listTickets", {
     ticketList: { conversations: [ownChat("c1")], nextPageToken: "2" },
   });

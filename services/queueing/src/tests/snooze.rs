@@ -1,8 +1,8 @@
-//! Tests the timers of parked conversations, with a paused clock.
+//! Tests the timers of snoozed conversations, with a paused clock.
 
 use super::fixture::*;
 use frontdesk_core::conversation::{
-    AlarmKind, Command, ContactDetails, ConversationPhase, ConversationSummary, ParkRequest,
+    AlarmKind, Command, ContactDetails, ConversationPhase, ConversationSummary, SnoozeRequest,
     VisitorConnection, WakesOn,
 };
 use frontdesk_core::queue::AlarmRule;
@@ -10,18 +10,18 @@ use frontdesk_core::rules::RuleAction;
 use frontdesk_core::time::Millis;
 use std::sync::Arc;
 
-fn park_until(fixture: &QueueingFixture, n: u128, secs: u64) -> Arc<ConversationSummary> {
+fn snooze_until(fixture: &QueueingFixture, n: u128, secs: u64) -> Arc<ConversationSummary> {
     let until = Some(at_second(secs));
-    let park = Command::Park(ParkRequest { wakes_on: WakesOn::Time, until, seen_seq: None });
-    fixture.apply_command(n, &park, fixture.now())
+    let snooze = Command::Snooze(SnoozeRequest { wakes_on: WakesOn::Time, until, seen_seq: None });
+    fixture.apply_command(n, &snooze, fixture.now())
 }
 
 #[tokio::test(start_paused = true)]
-async fn parked_conversation_leaves_its_queue_and_wakes_on_time() {
+async fn snoozed_conversation_leaves_its_queue_and_wakes_on_time() {
     let fixture = QueueingFixture::new();
     let (queueing, _running) = fixture.start_ready_queueing().await;
     notify(&queueing, [fixture.open_conversation(1, 1)]).await;
-    notify(&queueing, [park_until(&fixture, 1, 4)]).await;
+    notify(&queueing, [snooze_until(&fixture, 1, 4)]).await;
     sleep_secs(2).await;
     assert_eq!(waiting_in(&queueing, "sales").await, []);
     sleep_secs(2).await;
@@ -33,12 +33,12 @@ async fn new_owner_finds_distant_timers_in_the_journal() {
     let fixture = QueueingFixture::new();
     for n in 1..=5 {
         fixture.open_conversation(n, 0);
-        park_until(&fixture, n, 3_605);
+        snooze_until(&fixture, n, 3_605);
     }
     let (queueing, _running) = fixture.start_queueing();
     sleep_secs(3_604).await;
-    assert!((1..=5).all(|n| fixture.latest_summary(n).phase.parking().is_some()));
-    assert_eq!(fixture.summary_request_count(), 0, "parked conversations cause no work");
+    assert!((1..=5).all(|n| fixture.latest_summary(n).phase.snooze().is_some()));
+    assert_eq!(fixture.summary_request_count(), 0, "snoozed conversations cause no work");
     sleep_secs(2).await;
     assert!((1..=5).all(|n| fixture.latest_summary(n).phase == ConversationPhase::Waiting));
     sleep_secs(10).await;
@@ -46,9 +46,9 @@ async fn new_owner_finds_distant_timers_in_the_journal() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn answered_chat_of_a_reachable_visitor_is_parked_instead_of_closed() {
+async fn answered_chat_of_a_reachable_visitor_is_snoozed_instead_of_resolved() {
     let fixture = QueueingFixture::new();
-    let (after, actions) = (Some(Millis::from_secs(60)), vec![RuleAction::Close]);
+    let (after, actions) = (Some(Millis::from_secs(60)), vec![RuleAction::Resolve]);
     fixture.set_alarm_rules([AlarmRule { kind: AlarmKind::VisitorLost, after, actions }]);
     fixture.set_visitor_connection(VisitorConnection::Disconnected { since: at_second(0) });
     fixture.open_conversation(1, 0);
@@ -63,5 +63,5 @@ async fn answered_chat_of_a_reachable_visitor_is_parked_instead_of_closed() {
     sleep_secs(58).await;
     assert!(matches!(fixture.latest_summary(1).phase, ConversationPhase::Assigned { .. }));
     sleep_secs(4).await;
-    assert_eq!(fixture.latest_summary(1).phase.parking().map(|p| p.wakes_on), Some(WakesOn::Reply));
+    assert_eq!(fixture.latest_summary(1).phase.snooze().map(|p| p.wakes_on), Some(WakesOn::Reply));
 }

@@ -1,4 +1,4 @@
-//! Parking a conversation, and waking it.
+//! Snoozing a conversation, and waking it.
 
 use super::rule_fixture::*;
 use super::*;
@@ -14,19 +14,19 @@ fn chat_with_ann() -> ChatWithRules {
     chat
 }
 
-fn parked_chat(wakes_on: WakesOn, until_secs: Option<u64>) -> ChatWithRules {
+fn snoozed_chat(wakes_on: WakesOn, until_secs: Option<u64>) -> ChatWithRules {
     let mut chat = chat_with_ann();
     chat.now_secs = 200;
     assert_eq!(
-        chat.run_command(&agent_origin(ANN), &park_command(wakes_on, until_secs)),
-        ["Parked"]
+        chat.run_command(&agent_origin(ANN), &snooze_command(wakes_on, until_secs)),
+        ["Snoozed"]
     );
     chat
 }
 
 #[test]
-fn time_wakes_the_conversation_for_its_owner() {
-    let mut chat = parked_chat(WakesOn::Time, Some(500));
+fn time_wakes_the_conversation_for_its_assignee() {
+    let mut chat = snoozed_chat(WakesOn::Time, Some(500));
     assert_eq!(chat.conversation.phase().customer_state(), CustomerState::InProgress);
     chat.now_secs = 499;
     assert!(chat.run_command(&Origin::System, &Command::CheckTimers).is_empty());
@@ -39,9 +39,9 @@ fn time_wakes_the_conversation_for_its_owner() {
 
 #[test]
 fn visitor_message_wakes_both_kinds() {
-    let your_turn = parked_chat(WakesOn::Reply, None);
+    let your_turn = snoozed_chat(WakesOn::Reply, None);
     assert_eq!(your_turn.conversation.phase().customer_state(), CustomerState::YourTurn);
-    for mut chat in [your_turn, parked_chat(WakesOn::Time, Some(500))] {
+    for mut chat in [your_turn, snoozed_chat(WakesOn::Time, Some(500))] {
         assert_eq!(chat.send_as_visitor("Here"), ["Here", "sales: Woken(VisitorReplied)"]);
         assert_eq!(chat.conversation.phase().customer_state(), CustomerState::InProgress);
     }
@@ -52,33 +52,33 @@ fn stars_wake_nothing() {
     let mut chat = ChatWithRules::start(vec![asking_rule(RuleTrigger::Hand, "stars")], None);
     chat.assign_to_agent(ANN);
     chat.run_command(&agent_origin(ANN), &macro_command("m", "stars"));
-    chat.run_command(&agent_origin(ANN), &park_command(WakesOn::Reply, None));
+    chat.run_command(&agent_origin(ANN), &snooze_command(WakesOn::Reply, None));
     chat.answer_question("5");
-    assert!(chat.conversation.phase().parking().is_some());
+    assert!(chat.conversation.phase().snooze().is_some());
 }
 
 #[test]
-fn owner_works_on_a_parked_conversation_without_waking_it() {
-    let mut chat = parked_chat(WakesOn::Reply, None);
+fn assignee_works_on_a_snoozed_conversation_without_waking_it() {
+    let mut chat = snoozed_chat(WakesOn::Reply, None);
     let tags = Command::SetTags { tags: vec!["late".into()] };
-    let park_again = park_command(WakesOn::Time, Some(900));
-    for command in [send_command("a", "Any news?"), note_command("b"), tags, park_again] {
+    let snooze_again = snooze_command(WakesOn::Time, Some(900));
+    for command in [send_command("a", "Any news?"), note_command("b"), tags, snooze_again] {
         assert_eq!(chat.run_command(&agent_origin(ANN), &command).len(), 1, "{command:?}");
     }
     let lost = Command::AgentLost { agent: agent_id(ANN) };
     assert!(chat.run_command(&Origin::System, &lost).is_empty());
     assert_eq!(chat.conversation.summary().next_timer_at(), Some(at_secs(900)));
-    assert_eq!(chat.run_command(&agent_origin(ANN), &Command::Close), ["closed ByAgent"]);
-    assert_eq!(chat.conversation.phase().customer_state(), CustomerState::Solved);
+    assert_eq!(chat.run_command(&agent_origin(ANN), &Command::Resolve), ["resolved ByAgent"]);
+    assert_eq!(chat.conversation.phase().customer_state(), CustomerState::Resolved);
     assert_eq!(chat.conversation.summary().next_timer_at(), None);
 }
 
 #[test]
-fn only_owner_and_supervisors_park_and_wake() {
-    let mut chat = parked_chat(WakesOn::Reply, None);
+fn only_assignee_and_supervisors_snooze_and_wake() {
+    let mut chat = snoozed_chat(WakesOn::Reply, None);
     chat.run_command(&agent_origin(ANN), &mention_command("n", &[BOB]));
     for origin in [agent_origin(BOB), visitor_origin()] {
-        for command in [Command::Wake, park_command(WakesOn::Time, Some(900))] {
+        for command in [Command::Wake, snooze_command(WakesOn::Time, Some(900))] {
             assert_refused!(chat.try_command(&origin, &command), Forbidden);
         }
     }
@@ -89,42 +89,46 @@ fn only_owner_and_supervisors_park_and_wake() {
 fn wake_time_must_be_within_a_year() {
     let mut chat = chat_with_ann();
     for until in [None, Some(100), Some(101 + 365 * 86_400)] {
-        let result = chat.try_command(&agent_origin(ANN), &park_command(WakesOn::Time, until));
+        let result = chat.try_command(&agent_origin(ANN), &snooze_command(WakesOn::Time, until));
         assert!(matches!(result, Err(CommandError::Invalid(_))), "{until:?}: {result:?}");
     }
 }
 
 #[test]
-fn unseen_message_prevents_parking() {
+fn unseen_message_prevents_snoozing() {
     let mut chat = chat_with_ann();
-    let park_after = |seq: Seq| {
-        Command::Park(ParkRequest { wakes_on: WakesOn::Reply, until: None, seen_seq: Some(seq) })
+    let snooze_after = |seq: Seq| {
+        Command::Snooze(SnoozeRequest {
+            wakes_on: WakesOn::Reply,
+            until: None,
+            seen_seq: Some(seq),
+        })
     };
-    let too_early = park_after(chat.conversation.head_seq());
+    let too_early = snooze_after(chat.conversation.head_seq());
     chat.send_as_visitor("One more thing");
     assert_refused!(chat.try_command(&agent_origin(ANN), &too_early), InvalidState);
-    let informed = park_after(chat.conversation.head_seq());
-    assert_eq!(chat.run_command(&agent_origin(ANN), &informed), ["Parked"]);
+    let informed = snooze_after(chat.conversation.head_seq());
+    assert_eq!(chat.run_command(&agent_origin(ANN), &informed), ["Snoozed"]);
 }
 
 #[test]
-fn parked_time_is_no_handling_time_and_no_waiting_time() {
-    let mut chat = parked_chat(WakesOn::Reply, None);
+fn snoozed_time_is_no_handling_time_and_no_waiting_time() {
+    let mut chat = snoozed_chat(WakesOn::Reply, None);
     chat.now_secs = 5_000;
     chat.send_as_visitor("Here");
     chat.now_secs = 5_007;
     chat.assign_to_agent(ANN);
     let episode = chat.episodes().remove(0);
     assert_eq!(episode.assignments[0].to, Some(at_secs(200)));
-    assert_eq!(episode.parkings, [(at_secs(200), at_secs(5_000))]);
+    assert_eq!(episode.snoozes, [(at_secs(200), at_secs(5_000))]);
     assert_eq!(episode.repeated_waits[0].from, at_secs(5_000));
     assert_eq!(episode.requeues, []);
 }
 
-/// The due actions at `now_secs` in a queue that closes chats 300 s after their visitor has left.
+/// The due actions at `now_secs` in a queue that resolves chats 300 s after their visitor has left.
 /// The visitor has been away since 100 s.
 fn actions_for_absence(chat: &ChatWithRules, sends_mail: bool, now_secs: u64) -> Vec<DueAction> {
-    let (after, actions) = (Some(Millis::from_secs(300)), vec![RuleAction::Close]);
+    let (after, actions) = (Some(Millis::from_secs(300)), vec![RuleAction::Resolve]);
     let rules = &[AlarmRule { kind: AlarmKind::VisitorLost, after, actions }];
     let (answer_within, return_transfer_after, hours) = (None, None, None);
     let settings =
@@ -138,7 +142,7 @@ fn actions_for_absence(chat: &ChatWithRules, sends_mail: bool, now_secs: u64) ->
 }
 
 #[test]
-fn absent_visitor_with_an_address_is_parked_after_the_answer() {
+fn absent_visitor_with_an_address_is_snoozed_after_the_answer() {
     let mut start = start_request();
     start.attributes.insert("email".into(), "ada@customer.test".into());
     start.first_message = Some(("first".parse().unwrap(), "Hello?".into()));
@@ -154,19 +158,19 @@ fn absent_visitor_with_an_address_is_parked_after_the_answer() {
     assert_eq!(actions_for_absence(&chat, true, 10_299), []);
     let answered_at = at_secs(10_000);
     let due = actions_for_absence(&chat, true, 10_300);
-    assert_eq!(due, [DueAction::ParkForAbsentVisitor { answered_at }]);
+    assert_eq!(due, [DueAction::SnoozeForAbsentVisitor { answered_at }]);
 
-    let park = Command::ParkForAbsentVisitor { answered_at };
+    let snooze = Command::SnoozeForAbsentVisitor { answered_at };
     let mut continued = chat.conversation.clone();
     continued.run_command(&visitor_origin(), &send_command("b", "Thanks"), 10_300);
-    assert_eq!(continued.run_command(&Origin::System, &park, 10_300), []);
-    assert_eq!(chat.run_command(&Origin::System, &park), ["Parked"]);
+    assert_eq!(continued.run_command(&Origin::System, &snooze, 10_300), []);
+    assert_eq!(chat.run_command(&Origin::System, &snooze), ["Snoozed"]);
     assert_eq!(chat.conversation.phase().customer_state(), CustomerState::YourTurn);
 }
 
 #[test]
-fn woken_conversation_is_not_closed_as_lost() {
-    let mut chat = parked_chat(WakesOn::Time, Some(500));
+fn woken_conversation_is_not_resolved_as_lost() {
+    let mut chat = snoozed_chat(WakesOn::Time, Some(500));
     assert_eq!(actions_for_absence(&chat, false, 450), []);
     chat.now_secs = 500;
     chat.run_command(&Origin::System, &Command::CheckTimers);
