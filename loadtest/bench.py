@@ -68,6 +68,8 @@ def running_server(build, command, extra_agents=10):
         # As root, PostgreSQL runs as another user, who must be able to enter.
         os.chmod(folder, 0o711)
         arguments = ["--data", f"{folder}/data", "--output", "json", "--extra-agents", str(extra_agents)]
+        # A cluster has no sample conversations, and an earlier build may have none.
+        arguments += ["--empty"] if b"--empty" in subprocess.check_output([binary, *command, "--help"]) else []
         with subprocess.Popen([binary, *command, *arguments], stdout=subprocess.PIPE, env=environment) as process:
             try:
                 announcement = process.stdout.readline()

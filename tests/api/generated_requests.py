@@ -87,7 +87,7 @@ def translate_argument(argument):
 arguments = [translate_argument(argument) for argument in sys.argv[1:]]
 with tempfile.TemporaryDirectory() as folder:
     # schemathesis writes its caches into the current folder.
-    command = [Path(BINARY).resolve(), "dev", "--data", "data", "--listen", "127.0.0.1:0"]
+    command = [Path(BINARY).resolve(), "dev", "--empty", "--data", "data", "--listen", "127.0.0.1:0"]
     os.chdir(folder)
     command += ["--output", "json"]
     with subprocess.Popen(command, env=ENVIRONMENT, stdout=subprocess.PIPE) as server:

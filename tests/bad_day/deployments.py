@@ -155,7 +155,8 @@ def account_options(extra_agents):
 class OneProcess(Deployment):
     def __init__(self, stage, name="server", env=None, agents=USUAL_EXTRA_AGENTS):
         self.data = stage.folder / name
-        command = [FRONTDESK, "dev", "--data", self.data, "--listen", "127.0.0.1:0", *account_options(agents)]
+        command = [FRONTDESK, "dev", "--empty", "--data", self.data, "--listen", "127.0.0.1:0"]
+        command += account_options(agents)
         process, self.ready, self.accounts_file = stage.start_until_ready(command, name, env)
         self.targets = [self.ready["listen"]]
         log = stage.folder / f"{name}.log"

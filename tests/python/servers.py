@@ -25,8 +25,9 @@ class Frontdesk:
     def start(self):
         """Starts on a free port. After `kill`, it starts on the same port with the same data."""
         listen = self.url.removeprefix("http://")
+        options = ["--data", self.folder / "data", "--listen", listen, "--output", "json"]
         self.process = subprocess.Popen(
-            [BINARY, "dev", "--data", self.folder / "data", "--listen", listen, "--output", "json"],
+            [BINARY, "dev", "--empty", *options],
             env=ENVIRONMENT | {"FRONTDESK_GATEWAY__UNLIMITED_NETWORKS": '["127.0.0.1"]'},
             stdout=subprocess.PIPE,
         )

@@ -115,7 +115,7 @@ pub fn frontdesk_dev_command(
     let mut command = program_paths::frontdesk_command();
     command.envs(settings_as_env_variables(&with_lifted_limits(settings)));
     command
-        .args(["dev", "--listen", listen_address, "--output", "json", "--data"])
+        .args(["dev", "--empty", "--listen", listen_address, "--output", "json", "--data"])
         .arg(data_folder);
     command
 }

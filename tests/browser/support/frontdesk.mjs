@@ -19,7 +19,7 @@ const STOP_TIMEOUT_MS = 15_000;
  */
 export async function startFrontdesk({ settings, listen = "127.0.0.1:0", extraAgents = 0 } = {}) {
   const data = await mkdtemp(path.join(tmpdir(), "frontdesk-browser-"));
-  const extraArgs = ["dev", "--extra-agents", String(extraAgents)];
+  const extraArgs = ["dev", "--empty", "--extra-agents", String(extraAgents)];
   if (settings) {
     const file = path.join(data, "frontdesk.toml");
     await writeFile(file, settings);

@@ -29,7 +29,7 @@ pub(super) async fn measure_one_process(
 ) -> Result<SystemMeasurement, ComparedSystemError> {
     let folder = create_data_folder(locations)?;
     let mut command = frontdesk_command(program);
-    command.arg("dev").arg("--data").arg(folder.path().join("data"));
+    command.args(["dev", "--empty", "--data"]).arg(folder.path().join("data"));
     command.args(["--listen", "127.0.0.1:0", "--log", "error"]);
     measure_frontdesk(command, load).await
 }

@@ -349,6 +349,9 @@ pub(crate) struct ServeArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct DevArgs {
+    /// Leave out the week of sample conversations that a new data folder gets.
+    #[arg(long)]
+    pub(crate) empty: bool,
     #[command(flatten)]
     pub(crate) settings: SettingsArgs,
     /// Address for health checks, metrics and debug pages [default: a free port of 127.0.0.1].
