@@ -4,6 +4,7 @@
 use crate::ApiError;
 use crate::convert::duration_to_proto;
 use crate::v1::{self, ErrorCode};
+use frontdesk_core::conversation::UNSEEN_MESSAGE;
 use frontdesk_schema::grpc_error::status_with_error;
 use frontdesk_schema::grpc_retry::RETRY_DELAY_METADATA;
 use tonic::{Code, Status};
@@ -42,7 +43,11 @@ pub fn error_to_client_error(error: &ApiError) -> v1::Error {
         retryable: error.is_retryable(),
         retry_after: error.retry_after().map(duration_to_proto),
         conversation_id: String::new(),
-        reason: if *error == ApiError::VisitorBlocked { "visitor_blocked" } else { "" }.to_owned(),
+        reason: match error {
+            ApiError::VisitorBlocked => "visitor_blocked".into(),
+            ApiError::InvalidState(cause) if cause == UNSEEN_MESSAGE => "unseen_messages".into(),
+            _ => String::new(),
+        },
         details: Default::default(),
         problems: match error {
             ApiError::InvalidFields(problems) => problems.clone(),

@@ -59,9 +59,7 @@ pub(super) fn build_line_message(conversation: &str, line_index: usize, text: &s
         conversation_id: conversation.to_owned(),
         client_msg_id: format!("line-{line_index}"),
         text: text.to_owned(),
-        attachment_ids: Vec::new(),
-        previous_client_msg_id: String::new(),
-        answer: None,
+        ..Default::default()
     }
 }
 

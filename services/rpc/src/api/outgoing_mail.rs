@@ -52,6 +52,9 @@ role_calls! {
         async fn check_mail_server() -> v1::GetMailServerStatusResponse
             => any_courier_route().with_deadline(MAIL_CALL_DEADLINE);
 
+        /// Whether a mail server is set. It need not answer at the moment.
+        async fn has_mail_transport() -> bool => any_courier_route();
+
         async fn send_test_mail(&site: SiteId, to: MailAddress, &language: str) -> ()
             => courier_owner_route(site).with_deadline(MAIL_CALL_DEADLINE);
 

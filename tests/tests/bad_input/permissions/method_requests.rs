@@ -27,6 +27,7 @@ pub(super) fn missing_id(field: &str) -> Value {
     match field {
         "version" | "key_id" | "sign_in_id" => json!("999"),
         "name" => json!("missing"),
+        "conversation_ids" => json!([new_uuid()]),
         _ => json!(new_uuid()),
     }
 }
@@ -45,6 +46,8 @@ pub(super) async fn create_subjects(
                 let block = json!({ "conversationId": id, "reason": "rude", "duration": "60s" });
                 auditor.call_json("BlockVisitor", block).await["visitor"]["id"].take()
             }
+            "conversation_ids" => json!([fixture.start_assigned_conversation().await]),
+            "agent_id" if method.http_path.ends_with(":assign") => json!(fixture.colleague_id),
             "account" => json!(fixture.colleague_id),
             "token" => {
                 let link = json!({ "account": fixture.colleague_id, "purpose": RESET });
@@ -80,12 +83,16 @@ pub(super) fn request_about(method: &ApiMethod, subjects: &[(FieldDescriptor, Va
     let new_password = "another long password";
     let mut request = match method.descriptor.name() {
         "ApplyConfiguration" => json!({ "document": "title: Changed" }),
+        "BatchUpdateConversations" => json!({ "resolve": {} }),
         "BlockVisitor" => json!({ "reason": "rude", "duration": "60s" }),
         "ChangeOwnPassword" => {
             json!({ "oldPassword": STAFF_PASSWORD, "newPassword": new_password })
         }
         "ChangeOwnProfile" => json!({ "name": "Kim" }),
         "CreateApiKey" => new_key_request(),
+        "CreateConversation" => {
+            json!({ "kind": 1, "customer": { "email": "a@example.com" }, "text": "Hi" })
+        }
         "CreatePasswordLink" => json!({ "purpose": RESET }),
         "ReplayWebhook" => json!({ "from": "2020-01-01T00:00:00Z" }),
         "UsePasswordLink" => json!({ "password": new_password }),

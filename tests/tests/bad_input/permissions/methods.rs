@@ -116,6 +116,7 @@ async fn another_sites_administrator_is_answered_as_if_nothing_existed() {
             let mut text =
                 outsider.call_over_http(method.descriptor.name(), request).await.body_text();
             for (_, id) in missing.iter().chain(&existing) {
+                let id = id.get(0).unwrap_or(id);
                 text = text.replace(id.as_str().expect("the id is no text"), "ID");
             }
             answers.push(text);

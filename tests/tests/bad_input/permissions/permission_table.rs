@@ -44,6 +44,7 @@ const REQUEST_RULES: &[(&str, RequestPermissions, Option<&str>, &str)] = &[
     ("reopen", FOR_VISITOR, None, ""),
     ("send", FOR_PARTICIPANTS, None, r#""text": "hello""#),
     ("typing", FOR_PARTICIPANTS, None, r#""typing": true"#),
+    ("viewing", FOR_ITS_STAFF, None, r#""viewing": true"#),
     ("mark_read", FOR_PARTICIPANTS, None, r#""seq": 1"#),
     ("mail_transcript", FOR_READERS, Some("mail_transcript"), r#""email": "a@example.com""#),
     ("subscribe", FOR_READERS, Some("watch"), ""),

@@ -43,9 +43,7 @@ impl ClientSession {
             conversation_id: conversation.to_owned(),
             client_msg_id: client_msg_id.to_owned(),
             text: text.to_owned(),
-            attachment_ids: Vec::new(),
-            previous_client_msg_id: String::new(),
-            answer: None,
+            ..Default::default()
         })
         .await
     }

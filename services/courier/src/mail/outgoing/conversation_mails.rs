@@ -10,7 +10,7 @@ use super::texts::{MailTexts, fill_in_site, texts_for_language};
 use super::{CALL_DEADLINE, read_events};
 use crate::mail::MAIL_CHANNEL;
 use crate::mail::status::{MailKind, MailProblem};
-use frontdesk_core::conversation::{ConversationSummary, Event, EventBody};
+use frontdesk_core::conversation::{ConversationSummary, Event, EventBody, SUBJECT_ATTRIBUTE};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::mail::{MailAddress, MailClass};
 use frontdesk_core::principal::ParticipantKind;
@@ -86,7 +86,6 @@ impl ConversationMails<'_> {
         let subject = fill_in_site(texts.answers_subject, &self.site.title);
         let mut draft =
             MailDraft::from_program(texts, format!("{subject} [{}]", self.summary.reference));
-        draft.content.heading = texts.answers_heading.into();
         draft.content.messages = events.iter().filter_map(|e| self.show_message(e, None)).collect();
         // No mail has this id. All answers refer to it, so mail programs show one thread.
         let thread_id = self.message_id(MailKind::Answers, Seq::ZERO, MailRecipient::Visitor);
@@ -98,6 +97,18 @@ impl ConversationMails<'_> {
             }
             _ => None,
         });
+        // A visitor may set the attribute too, and must not choose the subject of a stranger's mail.
+        let is_first = earlier.len() == 1 && events.iter().all(is_reply_to_mail);
+        match self.summary.attributes.get(SUBJECT_ATTRIBUTE) {
+            Some(subject) if is_first => draft.subject = subject.to_string(),
+            Some(subject) if self.summary.is_address_proven => {
+                draft.subject = reply_subject(subject);
+            }
+            _ => {}
+        }
+        if !is_first {
+            draft.content.heading = texts.answers_heading.into();
+        }
         if let Some(last_mail) = last_mail {
             draft.references.push(last_mail.external_id.to_string());
             if let Some(subject) = last_mail.data.get("subject") {
@@ -106,7 +117,7 @@ impl ConversationMails<'_> {
         }
         if mail.class == MailClass::Answer {
             draft.author = MailAuthor::Person;
-        } else if events.iter().any(is_reply_to_mail) {
+        } else if !is_first && events.iter().any(is_reply_to_mail) {
             draft.author = MailAuthor::AutoReply;
         }
         Ok(draft)

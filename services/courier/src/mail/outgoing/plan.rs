@@ -11,7 +11,7 @@ use frontdesk_core::principal::{Participant, ParticipantKind};
 use frontdesk_core::time::{Millis, Timestamp};
 use std::sync::Arc;
 
-/// Collects the lines of one answer to a visitor who has written by mail.
+/// Collects the lines of one answer to a visitor who has written by mail or in a form.
 const REPLY_DELAY: Millis = Millis::from_secs(3);
 const FIRST_RETRY_DELAY: Millis = Millis::from_secs(5);
 const LONGEST_RETRY_DELAY: Millis = Millis::from_mins(10);
@@ -140,7 +140,10 @@ fn unseen_messages<'e>(summary: &ConversationSummary, events: &'e [Event]) -> Ve
 fn collect_messages(mut messages: &[&Event], unread_after: Millis) -> Vec<PlannedMail> {
     // A visitor could otherwise make rules write to any address, without a person noticing.
     let may_begin = |event: &&Event| is_reply_to_mail(event) || event.by.agent_id().is_some();
-    let due_time = |e: &Event| e.at + if is_reply_to_mail(e) { REPLY_DELAY } else { unread_after };
+    let due_time = |event: &Event| match event.body {
+        EventBody::Message { delivery: Some(_), .. } => event.at + REPLY_DELAY,
+        _ => event.at + unread_after,
+    };
     let mut mails = Vec::new();
     while let Some(start) = messages.iter().position(may_begin) {
         let (first, rest) = (messages[start], &messages[start..]);

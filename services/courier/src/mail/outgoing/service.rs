@@ -135,6 +135,10 @@ impl OutgoingMail for OutgoingMailService {
         Ok(status)
     }
 
+    async fn has_mail_transport(&self) -> Result<bool, ApiError> {
+        Ok(!matches!(self.mailer.transport, MailTransport::Missing))
+    }
+
     async fn send_test_mail(
         &self,
         site: &SiteId,

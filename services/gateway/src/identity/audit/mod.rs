@@ -82,14 +82,18 @@ pub(crate) async fn record_every_access_unless_own(
     act: AuditAction,
     summary: &ConversationSummary,
 ) -> Result<bool, ApiError> {
-    let is_supervising = principal.role.may_supervise() && !is_own_conversation(principal, summary);
-    let is_others = is_supervising || is_uninvolved_agent(principal, summary);
+    let is_others = is_audited_access(principal, summary);
     if is_others && let Some(author) = audit_author(shared, principal, peer) {
         let details = conversation_audit_details(summary);
         record_action(shared, &principal.site, author, act, summary.id.to_string(), details)
             .await?;
     }
     Ok(is_others)
+}
+
+pub(crate) fn is_audited_access(principal: &Principal, summary: &ConversationSummary) -> bool {
+    let is_supervising = principal.role.may_supervise() && !is_own_conversation(principal, summary);
+    is_supervising || is_uninvolved_agent(principal, summary)
 }
 
 /// The queue and agent of the conversation, for the log entry.

@@ -85,7 +85,10 @@ impl<C: ClientTransport> ClientConnection<C> {
         for frame in std::mem::take(&mut self.backlog) {
             if !is_refused(&frame) {
                 self.backlog.push_back(frame);
-            } else if !matches!(frame.request, Some(Request::Pong(_) | Request::Typing(_))) {
+            } else if !matches!(
+                frame.request,
+                Some(Request::Pong(_) | Request::Typing(_) | Request::Viewing(_))
+            ) {
                 self.refuse_request(frame.id, &error);
             }
         }

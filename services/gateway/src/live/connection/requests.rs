@@ -43,7 +43,8 @@ pub(super) enum OrderedRequestResult {
 /// The conversation that the error of this request names. An error with the id 0 and a conversation
 /// means that the subscription has ended, so a refused hint without an id names none.
 fn conversation_for_error(id: u32, request: &Request) -> Option<String> {
-    if id == 0 && matches!(request, Request::Typing(_) | Request::MarkRead(_)) {
+    if id == 0 && matches!(request, Request::Typing(_) | Request::Viewing(_) | Request::MarkRead(_))
+    {
         return None;
     }
     requests::request_conversation_id(request).map(str::to_owned)

@@ -21,7 +21,7 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 use uuid::Uuid;
 
-/// Maximum number of events in `GetConversation` and in one page of a follower.
+/// Maximum number of events in one page of a follower.
 const MAX_PAGE_EVENTS: u32 = 200;
 /// Pause before a failed read of a page is retried.
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
@@ -54,7 +54,7 @@ pub(crate) async fn start_conversation_follower(
     Ok(())
 }
 
-pub(crate) async fn load_history_page(
+async fn load_history_page(
     shared: &LiveState,
     principal: &Principal,
     conversation: ConversationId,

@@ -1,8 +1,9 @@
 //! Looks up agents of the caller's site for requests that name them.
 
 use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::live::LiveState;
 use crate::live::connection::ConnectedClient;
-use frontdesk_core::ids::AgentId;
+use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::presence::{AgentStatus, AgentView};
 use frontdesk_core::principal::Participant;
 use frontdesk_proto::v1::{ServerFrame, server_frame::Frame};
@@ -17,10 +18,11 @@ pub(super) async fn load_own_site(client: &ConnectedClient) -> Result<Arc<SiteCo
 
 /// An agent of the caller's site, as participants are named in events.
 pub(super) async fn load_agent_participant(
-    client: &ConnectedClient,
+    shared: &LiveState,
+    site: &SiteId,
     agent: AgentId,
 ) -> Result<Participant, ApiError> {
-    let account = client.shared.deps.find_account(&client.principal().site, agent).await?;
+    let account = shared.deps.find_account(site, agent).await?;
     let account = account.filter(|account| !account.disabled);
     let account = account.ok_or_else(|| ApiError::NotFound(format!("agent {agent}")))?;
     Ok(Participant::from_agent_profile(agent, &account.profile))
@@ -31,7 +33,8 @@ pub(super) async fn load_connected_agent(
     client: &ConnectedClient,
     agent: AgentId,
 ) -> Result<Participant, ApiError> {
-    let participant = load_agent_participant(client, agent).await?;
+    let participant =
+        load_agent_participant(&client.shared, &client.principal().site, agent).await?;
     let call = client.shared.deps.presence.find_agent(&client.principal().site, agent);
     let view = with_deadline(CALL_DEADLINE, "presence", call).await?;
     if view.is_none_or(|view| view.status == AgentStatus::Offline) {
@@ -52,11 +55,16 @@ pub(super) async fn list_connected_agents(
 
 /// Sends a frame to all connections of an agent, on any gateway. Nothing waits for the result. The
 /// task ends with the answer or at its time limit.
-pub(super) fn notify_agent_on_any_gateway(client: &ConnectedClient, agent: AgentId, frame: Frame) {
+pub(super) fn notify_agent_on_any_gateway(
+    shared: &LiveState,
+    site: &SiteId,
+    agent: AgentId,
+    frame: Frame,
+) {
     let frame = ServerFrame { id: 0, frame: Some(frame) }.encode_to_vec();
-    let (shared, site) = (client.shared.clone(), client.principal().site.clone());
-    tasks::spawn_tracked(&client.shared.tasks, "gateway.notify_agent", async move {
-        let call = shared.deps.routing.push_frame_to_agent(&site, agent, frame);
+    let (routing, site) = (shared.deps.routing.clone(), site.clone());
+    tasks::spawn_tracked(&shared.tasks, "gateway.notify_agent", async move {
+        let call = routing.push_frame_to_agent(&site, agent, frame);
         if let Err(error) = with_deadline(CALL_DEADLINE, "routing", call).await {
             tracing::debug!(%agent, %error, "failed to notify agent of an invitation or mention");
         }

@@ -11,9 +11,7 @@ use crate::live::delivery::history_budget::read_page_within_budget;
 use crate::live::requests::audit;
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::cluster::trace_context::TraceContext;
-use frontdesk_core::conversation::{
-    Attachment, Command, CommandOutcome, ConversationPhase, MAX_ATTACHMENTS,
-};
+use frontdesk_core::conversation::{Attachment, Command, CommandOutcome, ConversationPhase};
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq, VisitorId};
 use frontdesk_core::principal::Origin;
 use frontdesk_proto::convert::MessageAcknowledgement;
@@ -26,8 +24,8 @@ use frontdesk_telemetry::traces::{self, Span, TraceSpanKind};
 use prost::Message as _;
 use std::sync::Arc;
 
-const DEFAULT_HISTORY_EVENTS: u32 = 50;
-const MAX_HISTORY_EVENTS: u32 = 200;
+pub(crate) const DEFAULT_HISTORY_EVENTS: u32 = 50;
+pub(crate) const MAX_HISTORY_EVENTS: u32 = 200;
 const DEFAULT_LISTED_CONVERSATIONS: u32 = 50;
 const MAX_LISTED_CONVERSATIONS: u32 = 100;
 
@@ -37,28 +35,22 @@ pub(super) fn send_message_with_files(
     r: v1::SendMessage,
 ) -> Result<RequestExecution, ApiError> {
     let id: ConversationId = r.conversation_id.parse()?;
-    if r.attachment_ids.len() > MAX_ATTACHMENTS {
-        return Err(ApiError::InvalidArgument("a message has at most 10 attachments".into()));
-    }
     let client = client.clone();
     // Files are looked up first, and later requests of the client must not overtake the message.
     Ok(RequestExecution::Ordered(Box::pin(async move {
         let mut files = MessageFiles::default();
-        let attachments = files.mark_as_sending(&client, id, &r.attachment_ids).await;
+        let (deps, site) = (&client.shared.deps, &client.principal().site);
+        let attachments = files.mark_as_sending(deps, site, id, &r.attachment_ids).await;
         let trace = traces::current_trace_context();
         let message = attachments.and_then(|files| submit_message(&client, id, &r, files, trace));
         match message {
             Ok(message) => StartedRequest::AnswerPending(Box::pin(async move {
                 let answer = message.wait_for_answer().await;
-                match &answer {
-                    Err(error) if !error.is_retryable() => files.mark_as_unsent(&client).await,
-                    // After a temporary error, the message may have been stored too.
-                    _ => files.mark_as_sent(&client).await,
-                }
+                files.mark_by_answer(&client.shared.deps, answer.as_ref().err()).await;
                 answer
             })),
             Err(error) => {
-                files.mark_as_unsent(&client).await;
+                files.mark_as_unsent(deps).await;
                 StartedRequest::Answered(Box::new(Err(error)))
             }
         }

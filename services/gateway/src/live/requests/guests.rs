@@ -6,14 +6,15 @@ use super::{
     submit_for_sent, supervisor,
 };
 use crate::deps::with_deadline;
+use crate::live::LiveState;
 use crate::live::connection::ConnectedClient;
 use crate::live::requests::audit;
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::{
     AttentionRequestKind, Command, ConversationSummary, MAX_INVITATION_NOTE_BYTES, MAX_MENTIONS,
 };
-use frontdesk_core::ids::{AgentId, ClientMsgId, ConversationId, Seq};
-use frontdesk_core::principal::Participant;
+use frontdesk_core::ids::{AgentId, ClientMsgId, ConversationId, Seq, SiteId};
+use frontdesk_core::principal::{Participant, Principal};
 use frontdesk_proto::convert::{build_invitation_push, build_mention_push};
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::ApiError;
@@ -56,7 +57,12 @@ pub(super) fn invite_agent(
         let seq = invitation.map_or(Seq::ZERO, |request| request.seq);
         let author = client.principal().to_participant();
         let push = build_invitation_push(&summary, &author, &r.note, seq);
-        agent_lookup::notify_agent_on_any_gateway(&client, agent, Frame::Invitation(push));
+        agent_lookup::notify_agent_on_any_gateway(
+            &client.shared,
+            &summary.site,
+            agent,
+            Frame::Invitation(push),
+        );
         Ok(Some(Frame::Done(v1::Done {})))
     }))
 }
@@ -135,56 +141,59 @@ pub(super) fn add_private_note(
     client.require_agent_or_supervisor()?;
     let id: ConversationId = r.conversation_id.parse()?;
     let client_msg_id: ClientMsgId = r.client_msg_id.parse()?;
-    if r.mention_agent_ids.len() > MAX_MENTIONS {
-        return Err(ApiError::InvalidArgument("a note mentions at most 16 agents".into()));
-    }
     let text: Arc<str> = r.text.into();
-    let mentioned_agents: Vec<AgentId> =
-        r.mention_agent_ids.iter().map(|agent| agent.parse()).collect::<Result<_, _>>()?;
-    if mentioned_agents.is_empty() && client.require_supervisor().is_err() {
+    if r.mention_agent_ids.is_empty() && client.require_supervisor().is_err() {
         let note = Command::Note { client_msg_id: client_msg_id.clone(), text, mentions: vec![] };
         return Ok(RequestExecution::Concurrent(submit_for_sent(client, id, client_msg_id, note)));
     }
     let client = client.clone();
     // Colleagues are looked up first, and later requests of the client must not overtake the note.
     Ok(RequestExecution::ordered_start(async move {
-        let mentions = load_mentioned_agents(&client, id, &mentioned_agents).await?;
+        // A caller without access to the conversation must learn nothing about colleagues.
+        let site = client.load_conversation_summary(id).await?.site;
+        let mentions = load_mentioned_agents(&client.shared, &site, &r.mention_agent_ids).await?;
         audit::record_action_unless_own(&client, AuditAction::ADD_NOTE, id, json!({})).await?;
-        let note =
-            Command::Note { client_msg_id: client_msg_id.clone(), text: text.clone(), mentions };
+        let note = Command::Note {
+            client_msg_id: client_msg_id.clone(),
+            text: text.clone(),
+            mentions: mentions.clone(),
+        };
         let answer = submit_for_sent(&client, id, client_msg_id, note);
         let notify = move |answer: &RequestAnswer| {
             if let Ok(Some(Frame::Sent(sent))) = answer {
-                notify_mentioned_agents(&client, &mentioned_agents, sent, &text);
+                notify_mentioned_agents(&client.shared, client.principal(), &mentions, sent, &text);
             }
         };
         Ok(answer.inspect(notify).boxed())
     }))
 }
 
-async fn load_mentioned_agents(
-    client: &ConnectedClient,
-    id: ConversationId,
-    agents: &[AgentId],
+pub(crate) async fn load_mentioned_agents(
+    shared: &LiveState,
+    site: &SiteId,
+    agent_ids: &[String],
 ) -> Result<Vec<Participant>, ApiError> {
-    // A caller without access to the conversation must not learn anything about colleagues either.
-    client.load_conversation_summary(id).await?;
-    let mut mentions = Vec::with_capacity(agents.len());
-    for agent in agents {
-        mentions.push(agent_lookup::load_agent_participant(client, *agent).await?);
+    if agent_ids.len() > MAX_MENTIONS {
+        return Err(ApiError::InvalidArgument("a note mentions at most 16 agents".into()));
+    }
+    let mut mentions = Vec::with_capacity(agent_ids.len());
+    for id in agent_ids {
+        mentions.push(agent_lookup::load_agent_participant(shared, site, id.parse()?).await?);
     }
     Ok(mentions)
 }
 
-fn notify_mentioned_agents(
-    client: &ConnectedClient,
-    agents: &[AgentId],
+pub(crate) fn notify_mentioned_agents(
+    shared: &LiveState,
+    author: &Principal,
+    mentions: &[Participant],
     sent: &v1::Sent,
     text: &str,
 ) {
-    let author = client.principal().to_participant();
+    let (site, author) = (&author.site, author.to_participant());
     let push = build_mention_push(&sent.conversation_id, &author, text, Seq::new(sent.seq));
-    for agent in agents {
-        agent_lookup::notify_agent_on_any_gateway(client, *agent, Frame::Mention(push.clone()));
+    for agent in mentions.iter().filter_map(Participant::agent_id) {
+        let frame = Frame::Mention(push.clone());
+        agent_lookup::notify_agent_on_any_gateway(shared, site, agent, frame);
     }
 }

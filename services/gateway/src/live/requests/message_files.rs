@@ -2,37 +2,40 @@
 //! so a file is marked before its message is submitted, and unmarked only after a refusal. The desk
 //! turns the mark of a second message into `Sent`, which no refusal undoes.
 
-use crate::deps::{CALL_DEADLINE, with_deadline};
-use crate::live::connection::ConnectedClient;
-use frontdesk_core::conversation::Attachment;
-use frontdesk_core::ids::{AttachmentId, ConversationId};
+use crate::deps::{CALL_DEADLINE, GatewayDeps, with_deadline};
+use frontdesk_core::conversation::{Attachment, MAX_ATTACHMENTS};
+use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId};
 use frontdesk_core::site::AttachmentState::{Sending, Sent, Uploaded};
 use frontdesk_rpc::{ApiError, AttachmentRecord, AttachmentState};
 
 /// The files of one message, each in the state in which it was found.
 #[derive(Default)]
-pub(super) struct MessageFiles(Vec<AttachmentRecord>);
+pub(crate) struct MessageFiles(Vec<AttachmentRecord>);
 
 impl MessageFiles {
     /// Returns the files, which must have been uploaded to the same conversation.
-    pub(super) async fn mark_as_sending(
+    pub(crate) async fn mark_as_sending(
         &mut self,
-        client: &ConnectedClient,
+        deps: &GatewayDeps,
+        site: &SiteId,
         conversation: ConversationId,
         attachment_ids: &[String],
     ) -> Result<Vec<Attachment>, ApiError> {
+        if attachment_ids.len() > MAX_ATTACHMENTS {
+            return Err(ApiError::InvalidArgument("a message has at most 10 attachments".into()));
+        }
         for id in attachment_ids {
             let id: AttachmentId = id.parse()?;
-            let call = client.shared.deps.desk.find_attachment_record(&client.principal().site, id);
+            let call = deps.desk.find_attachment_record(site, id);
             let record = with_deadline(CALL_DEADLINE, "desk", call)
                 .await?
                 .filter(|record| record.conversation == conversation && record.state.is_available())
                 .ok_or_else(|| ApiError::NotFound(format!("attachment {id}")))?;
             if record.state != Sent {
-                match change_file_state(client, &record, Uploaded, Sending).await {
+                match change_file_state(deps, &record, Uploaded, Sending).await {
                     // Another message with this file may have been stored meanwhile.
                     Err(ApiError::NotFound(_)) => {
-                        change_file_state(client, &record, Sent, Sent).await?;
+                        change_file_state(deps, &record, Sent, Sent).await?;
                     }
                     result => result?,
                 }
@@ -49,14 +52,21 @@ impl MessageFiles {
         Ok(self.0.iter().map(to_attachment).collect())
     }
 
+    /// Call this when a submitted message has its answer.
+    pub(crate) async fn mark_by_answer(&self, deps: &GatewayDeps, error: Option<&ApiError>) {
+        match error {
+            Some(error) if !error.is_retryable() => self.mark_as_unsent(deps).await,
+            // After a temporary error, the message may have been stored too.
+            _ => self.mark_as_sent(deps).await,
+        }
+    }
+
     /// After this, the refusal of another message no longer unmarks the files.
-    pub(super) async fn mark_as_sent(&self, client: &ConnectedClient) {
+    async fn mark_as_sent(&self, deps: &GatewayDeps) {
         for record in self.0.iter().filter(|record| record.state != Sent) {
-            let result = match change_file_state(client, record, Sending, Sent).await {
+            let result = match change_file_state(deps, record, Sending, Sent).await {
                 // Another message with this file was refused meanwhile.
-                Err(ApiError::NotFound(_)) => {
-                    change_file_state(client, record, Uploaded, Sent).await
-                }
+                Err(ApiError::NotFound(_)) => change_file_state(deps, record, Uploaded, Sent).await,
                 result => result,
             };
             log_unchanged_file(record, result);
@@ -64,21 +74,21 @@ impl MessageFiles {
     }
 
     /// Leaves the files that this message has marked to the sweep.
-    pub(super) async fn mark_as_unsent(&self, client: &ConnectedClient) {
+    pub(crate) async fn mark_as_unsent(&self, deps: &GatewayDeps) {
         for record in self.0.iter().filter(|record| record.state == Uploaded) {
-            log_unchanged_file(record, change_file_state(client, record, Sending, Uploaded).await);
+            log_unchanged_file(record, change_file_state(deps, record, Sending, Uploaded).await);
         }
     }
 }
 
 async fn change_file_state(
-    client: &ConnectedClient,
+    deps: &GatewayDeps,
     record: &AttachmentRecord,
     from: AttachmentState,
     to: AttachmentState,
 ) -> Result<(), ApiError> {
     let changed = AttachmentRecord { state: to, ..record.clone() };
-    let call = client.shared.deps.desk.advance_attachment_record(changed, from);
+    let call = deps.desk.advance_attachment_record(changed, from);
     with_deadline(CALL_DEADLINE, "desk", call).await
 }
 

@@ -10,9 +10,9 @@ mod board;
 pub(crate) mod common;
 mod conversation_opening;
 mod conversation_start;
-mod guests;
+pub(crate) mod guests;
 mod mail_transcript;
-mod message_files;
+pub(crate) mod message_files;
 mod request_names;
 mod request_scopes;
 mod request_tracing;
@@ -90,6 +90,7 @@ pub(crate) fn handle_request(client: &Arc<ConnectedClient>, request: Request) ->
             None => common::send_message_with_files(client, r),
         },
         Request::Typing(r) => typing::send_typing_hint(client, &r),
+        Request::Viewing(r) => typing::send_viewing_hint(client, r),
         Request::MarkRead(r) => {
             let command = Command::MarkRead { seq: Seq::new(r.seq) };
             submit_and_answer_done(client, &r.conversation_id, command)

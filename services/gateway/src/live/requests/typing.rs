@@ -1,12 +1,14 @@
-//! Passes on that somebody is typing. A visitor's unsent text must reach the staff only if the site
-//! has turned that on.
+//! Passes on that somebody is typing or looking. A visitor's unsent text must reach the staff only
+//! if the site has turned that on.
 
 use super::{RequestExecution, submit_and_answer_done, submit_for_done};
 use crate::live::connection::ConnectedClient;
 use frontdesk_core::conversation::{Command, MAX_TYPING_TEXT_BYTES};
 use frontdesk_core::principal::UserRole;
-use frontdesk_proto::v1;
+use frontdesk_proto::convert::participant_to_proto;
+use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::ApiError;
+use prost::Message as _;
 use std::sync::Arc;
 
 pub(super) fn send_typing_hint(
@@ -26,6 +28,25 @@ pub(super) fn send_typing_hint(
         let text = site_shows_typing_text(&client).await.then_some(text);
         Ok(submit_for_done(&client, id, Command::Typing { typing, text }))
     }))
+}
+
+/// No process remembers who is looking: the conversation's owner only passes the hint on.
+pub(super) fn send_viewing_hint(
+    client: &Arc<ConnectedClient>,
+    v1::Viewing { conversation_id, viewing }: v1::Viewing,
+) -> Result<RequestExecution, ApiError> {
+    client.require_agent_or_supervisor()?;
+    let (client, id) = (client.clone(), conversation_id.parse()?);
+    Ok(RequestExecution::Concurrent(Box::pin(async move {
+        if !client.shared.registry.is_following(id, &client.reader) {
+            client.load_conversation_summary(id).await?;
+        }
+        let by = Some(participant_to_proto(&client.principal().to_participant()));
+        let push = v1::ViewingPush { conversation_id: id.to_string(), by, viewing };
+        let frame = v1::ServerFrame { id: 0, frame: Some(Frame::Viewing(push)) };
+        client.shared.deps.sessions.send_hint_to_gateways(id, true, frame.encode_to_vec().into());
+        Ok(Some(Frame::Done(v1::Done {})))
+    })))
 }
 
 /// The site's configuration is cached, so this seldom leaves the process.

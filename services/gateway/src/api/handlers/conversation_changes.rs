@@ -1,0 +1,241 @@
+//! Changes conversations for the staff and for keys. Each change must first pass the limit to the
+//! agent's own queues, which the owner of a conversation does not know.
+
+use super::Handlers;
+use crate::api::calls::Call;
+use crate::deps::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
+use crate::identity::audit::is_own_conversation;
+use crate::identity::queue_limit::load_readable_summary;
+use crate::live::requests::guests::{load_mentioned_agents, notify_mentioned_agents};
+use crate::live::requests::message_files::MessageFiles;
+use frontdesk_core::conversation::{Command, CommandError, CommandOutcome, ConversationSummary};
+use frontdesk_core::ids::{AgentId, ClientMsgId, ConversationId, Seq};
+use frontdesk_core::principal::{Audience, Origin, Participant};
+use frontdesk_core::site::queue_limit::ReadableQueues;
+use frontdesk_proto::client_errors::error_to_client_error;
+use frontdesk_proto::convert::{
+    field_values_from_proto, snooze_request_from_proto, summary_to_conversation_state,
+    timestamp_to_proto,
+};
+use frontdesk_proto::v1::{self, batch_update_conversations_request::Change};
+use frontdesk_rpc::{ApiError, CommandEnvelope};
+use futures::stream::{StreamExt as _, iter};
+use serde_json::json;
+use std::sync::Arc;
+use tokio::time::Instant;
+use uuid::Uuid;
+
+const MAX_BATCH_CONVERSATIONS: usize = 100;
+const MAX_PARALLEL_CHANGES: usize = 16;
+
+pub(super) fn add_handlers(Handlers { signed_in, .. }: &mut Handlers) {
+    macro_rules! add_changes {
+        ($($change:ident($request:ident)),*) => {$(
+            signed_in.add(|call, request: v1::$request| {
+                change_one(call, request.conversation_id.clone(), Change::$change(request))
+            });
+        )*};
+    }
+    add_changes!(
+        Update(UpdateConversationRequest),
+        Pick(PickConversationRequest),
+        Assign(AssignConversationRequest),
+        Unassign(UnassignConversationRequest),
+        Snooze(SnoozeConversationRequest),
+        Resolve(ResolveConversationRequest),
+        Reopen(ReopenConversationRequest)
+    );
+    signed_in.add(change_several);
+    signed_in.add(create_message);
+    signed_in.add(create_note);
+}
+
+async fn change_one(
+    call: Call,
+    id: String,
+    change: Change,
+) -> Result<v1::ConversationState, ApiError> {
+    apply_change(&call, &id, change).await?;
+    // The change may have ended the caller's access.
+    let summary = load_summary_of_site(&call, id.parse()?).await?;
+    Ok(summary_to_conversation_state(&summary, Audience::Internal))
+}
+
+async fn change_several(
+    call: Call,
+    request: v1::BatchUpdateConversationsRequest,
+) -> Result<v1::BatchUpdateConversationsResponse, ApiError> {
+    if !(1..=MAX_BATCH_CONVERSATIONS).contains(&request.conversation_ids.len()) {
+        return Err(ApiError::invalid_field("conversation_ids", "must have 1 to 100 ids"));
+    }
+    let change = request.change.ok_or_else(|| ApiError::invalid_field("change", "is missing"))?;
+    let (call, change, started_at) = (&call, &change, Instant::now());
+    let results = iter(request.conversation_ids).map(|conversation_id: String| async move {
+        let result = match started_at.elapsed() < COMMAND_DEADLINE {
+            true => apply_change(call, &conversation_id, change.clone()).await,
+            false => Err(ApiError::unavailable("the earlier changes took too long")),
+        };
+        let error = result.as_ref().err().map(error_to_client_error);
+        v1::BatchUpdateResult { conversation_id, error }
+    });
+    let results = results.buffered(MAX_PARALLEL_CHANGES).collect().await;
+    Ok(v1::BatchUpdateConversationsResponse { results })
+}
+
+async fn apply_change(call: &Call, id: &str, change: Change) -> Result<(), ApiError> {
+    let id = id.parse()?;
+    let commands = match change {
+        Change::Pick(_) => return assign(call, id, None).await,
+        Change::Assign(to) => return assign(call, id, Some(to.agent_id.parse()?)).await,
+        Change::Update(update) => commands_of_update(call, update).await?,
+        Change::Unassign(_) => vec![Command::Unassign { agent: None }],
+        Change::Snooze(v1::SnoozeConversationRequest { conversation_id, until, seen_seq }) => {
+            let wakes_on =
+                if until.is_some() { v1::WakesOn::Time } else { v1::WakesOn::Reply }.into();
+            let snooze = v1::SnoozeConversation { conversation_id, wakes_on, until, seen_seq };
+            let snooze = snooze_request_from_proto(&snooze);
+            vec![Command::Snooze(snooze.map_err(|error| ApiError::invalid_field("until", error))?)]
+        }
+        Change::Resolve(_) => vec![Command::Resolve],
+        Change::Reopen(_) => vec![Command::Reopen],
+    };
+    admit_change(call, id).await?;
+    for command in commands {
+        submit_command(call, id, command).await?;
+    }
+    Ok(())
+}
+
+async fn commands_of_update(
+    call: &Call,
+    update: v1::UpdateConversationRequest,
+) -> Result<Vec<Command>, ApiError> {
+    let to_tags = |tags: Vec<String>| tags.into_iter().map(Arc::from).collect();
+    let (add, remove) = (to_tags(update.add_tags), to_tags(update.remove_tags));
+    let values = field_values_from_proto(update.fields);
+    let values = values.map_err(|error| ApiError::invalid_field("fields", error))?;
+    let mut commands = vec![Command::ChangeTags { add, remove }, Command::SetFields { values }];
+    if let Some(extra_priority_minutes) = update.extra_priority_minutes {
+        commands.push(Command::SetPriority { extra_priority_minutes });
+    }
+    if !update.queue.is_empty() {
+        let site = call.deps.load_site(call.site()).await?;
+        let queue = site.queues.iter().find(|queue| queue.id.as_str() == update.queue);
+        let queue = queue.ok_or_else(|| ApiError::invalid_field("queue", "does not exist"))?;
+        commands.push(Command::MoveToQueue { queue: queue.id.clone() });
+    }
+    Ok(commands)
+}
+
+/// Without an agent, the caller picks the conversation.
+async fn assign(call: &Call, id: ConversationId, agent: Option<AgentId>) -> Result<(), ApiError> {
+    let (deps, caller) = (&call.deps, call.caller());
+    // An agent may pick a waiting visitor, whose conversation the agent cannot read yet.
+    let summary = load_summary_of_site(call, id).await?;
+    if !caller.role.may_supervise() {
+        let site = deps.load_site(call.site()).await?;
+        let own = deps.find_account(call.site(), call.author.id).await?;
+        let queues = own.map(|account| ReadableQueues::of_account(&site, &account));
+        if !queues.is_some_and(|queues| queues.allow_assigning(caller, &summary)) {
+            return Err(CommandError::NotFound.into());
+        }
+    }
+    let account = deps.find_account(call.site(), agent.unwrap_or(call.author.id)).await?;
+    let account = account.ok_or_else(|| ApiError::NotFound("agent".into()))?;
+    if account.disabled {
+        return Err(ApiError::InvalidState("the agent's account is disabled".into()));
+    }
+    audit_change(call, &summary).await?;
+    let assignee = Participant::from_agent_profile(account.id, &account.profile);
+    let assigned = deps.routing.assign_conversation(caller, id, &assignee, agent.is_none());
+    with_deadline(COMMAND_DEADLINE, "routing", assigned).await
+}
+
+async fn create_message(
+    call: Call,
+    request: v1::CreateMessageRequest,
+) -> Result<v1::Sent, ApiError> {
+    let (id, client_msg_id) = (request.conversation_id.parse()?, message_id(&request.request_id)?);
+    let summary = load_summary_of_site(&call, id).await?;
+    // The owner lets a reply pick only a conversation that takes no capacity.
+    if summary.phase.is_live() && summary.assignee.is_none() && !call.caller().is_bot {
+        assign(&call, id, None).await?;
+    }
+    admit_change(&call, id).await?;
+    let mut files = MessageFiles::default();
+    let marked = files.mark_as_sending(&call.deps, call.site(), id, &request.attachment_ids).await;
+    if marked.is_err() {
+        files.mark_as_unsent(&call.deps).await;
+    }
+    let command = Command::Send {
+        client_msg_id,
+        text: request.text.into(),
+        attachments: marked?,
+        previous_message: None,
+        seen_seq: (request.seen_seq != 0).then_some(Seq::new(request.seen_seq)),
+    };
+    let sent = submit_for_sent(&call, id, command).await;
+    files.mark_by_answer(&call.deps, sent.as_ref().err()).await;
+    sent
+}
+
+async fn create_note(call: Call, request: v1::CreateNoteRequest) -> Result<v1::Sent, ApiError> {
+    let (id, client_msg_id) = (request.conversation_id.parse()?, message_id(&request.request_id)?);
+    admit_change(&call, id).await?;
+    let mentions = load_mentioned_agents(&call, call.site(), &request.mention_agent_ids).await?;
+    let text = request.text.as_str().into();
+    let note = Command::Note { client_msg_id, text, mentions: mentions.clone() };
+    let sent = submit_for_sent(&call, id, note).await?;
+    notify_mentioned_agents(&call, call.caller(), &mentions, &sent, &request.text);
+    Ok(sent)
+}
+
+fn message_id(request_id: &str) -> Result<ClientMsgId, ApiError> {
+    let id = if request_id.is_empty() { Uuid::now_v7().to_string() } else { request_id.into() };
+    id.parse::<ClientMsgId>().map_err(|error| ApiError::invalid_field("request_id", error))
+}
+
+async fn admit_change(call: &Call, id: ConversationId) -> Result<(), ApiError> {
+    audit_change(call, &load_readable_summary(&call.deps, call.caller(), id).await?).await
+}
+
+async fn audit_change(call: &Call, summary: &ConversationSummary) -> Result<(), ApiError> {
+    if call.caller().role.may_supervise() && !is_own_conversation(call.caller(), summary) {
+        call.audit(summary.id.to_string(), json!({})).await?;
+    }
+    Ok(())
+}
+
+/// Checks only the site, and not whether the caller may read the conversation.
+async fn load_summary_of_site(
+    call: &Call,
+    id: ConversationId,
+) -> Result<ConversationSummary, ApiError> {
+    let summary = call.deps.sessions.read_conversation_summary(id, None);
+    let summary = with_deadline(CALL_DEADLINE, "sessions", summary).await?;
+    if summary.site == *call.site() { Ok(summary) } else { Err(CommandError::NotFound.into()) }
+}
+
+async fn submit_command(
+    call: &Call,
+    conversation: ConversationId,
+    command: Command,
+) -> Result<CommandOutcome, ApiError> {
+    let origin = Origin::Client(call.caller().clone());
+    let envelope = CommandEnvelope { conversation, origin, command };
+    with_deadline(COMMAND_DEADLINE, "sessions", call.deps.sessions.submit_command(envelope)).await
+}
+
+async fn submit_for_sent(
+    call: &Call,
+    id: ConversationId,
+    command: Command,
+) -> Result<v1::Sent, ApiError> {
+    let client_msg_id = command.client_msg_id().map_or("", ClientMsgId::as_str).to_owned();
+    let outcome = submit_command(call, id, command).await?;
+    let CommandOutcome::Sent { seq, at, duplicate } = outcome else {
+        return Err(ApiError::Internal("the owner did not return the message's seq".into()));
+    };
+    let (seq, at) = (seq.get(), Some(timestamp_to_proto(at)));
+    Ok(v1::Sent { conversation_id: id.to_string(), client_msg_id, seq, at, duplicate })
+}
