@@ -63,6 +63,10 @@ pub(super) fn sample_alarm_event_bodies() -> Vec<frontdesk_core::conversation::E
     let agent = frontdesk_core::ids::AgentId::from_uuid(uuid::Uuid::from_u128(7));
     let others = [
         EventBody::PriorityChanged { extra_priority_minutes: -30 },
+        EventBody::MovedToInbox { queue: queue(), reason: QueuedReason::VisitorLeft },
+        EventBody::AssigneeChanged { assignee: Some(Participant::agent_participant(agent, "Ana")) },
+        EventBody::AssigneeChanged { assignee: None },
+        EventBody::QueueChanged { queue: queue() },
         EventBody::TransferReturned { to_agent: Participant::agent_participant(agent, "Ana") },
         EventBody::Queued { queue: queue(), reason: QueuedReason::TransferReturned },
         EventBody::Queued { queue: queue(), reason: QueuedReason::Alarm },

@@ -18,6 +18,7 @@ pub fn phase_to_client_phase(phase: &ConversationPhase) -> v1::ConversationPhase
         ConversationPhase::Waiting => v1::ConversationPhase::Waiting,
         ConversationPhase::Offered(_) => v1::ConversationPhase::Offered,
         ConversationPhase::Assigned { .. } => v1::ConversationPhase::Assigned,
+        ConversationPhase::Inbox => v1::ConversationPhase::Inbox,
         ConversationPhase::Snoozed(_) => v1::ConversationPhase::Snoozed,
         ConversationPhase::Resolved { .. } => v1::ConversationPhase::Resolved,
     }
@@ -46,6 +47,7 @@ pub fn summary_to_conversation_state(
     };
     let strings = |v: &[std::sync::Arc<str>]| v.iter().map(ToString::to_string).collect();
     let ticket = Some(&summary.ticket).filter(|_| is_staff);
+    let last_message = summary.last_customer_message.as_ref().filter(|_| is_staff);
     let due_times = ticket.iter().flat_map(|ticket| &ticket.due_times);
     v1::ConversationState {
         conversation_id: summary.id.to_string(),
@@ -53,6 +55,11 @@ pub fn summary_to_conversation_state(
         queue: summary.queue.to_string(),
         visitor: Some(participant_to_proto(&summary.visitor)),
         agent,
+        assignee: summary.assignee.as_ref().filter(|_| is_staff).map(participant_to_proto),
+        rating: summary.rating.filter(|_| is_staff).map_or(0, u32::from),
+        last_customer_message: last_message.map(|last| last.text.to_string()).unwrap_or_default(),
+        last_customer_message_at: last_message.map(|last| timestamp_to_proto(last.at)),
+        unread: is_staff && summary.is_unread(),
         head_seq: head.get(),
         started_at: Some(timestamp_to_proto(summary.started_at)),
         last_event_at: Some(timestamp_to_proto(summary.last_event_at)),
@@ -86,7 +93,7 @@ pub fn summary_to_conversation_state(
         reference: summary.reference.to_string(),
         customer_state: summary.phase.customer_state().to_proto().into(),
         snoozed: summary.phase.snooze().map(|snooze| {
-            tickets::snoozed_to_proto(snooze.assignee.as_ref(), snooze.until, snooze.wakes_on)
+            tickets::snoozed_to_proto(summary.assignee.as_ref(), snooze.until, snooze.wakes_on)
         }),
         due_times: due_times.map(tickets::due_time_to_proto).collect(),
         fields: ticket
@@ -115,7 +122,10 @@ pub fn build_offer_push(summary: &ConversationSummary, offer: &Offer) -> v1::Off
         visitor: Some(participant_to_proto(&summary.visitor)),
         expires_at: Some(timestamp_to_proto(offer.expires_at)),
         waiting_since: Some(timestamp_to_proto(summary.waiting_since)),
-        preview: summary.preview.to_string(),
+        preview: match &summary.last_customer_message {
+            Some(last) if summary.arrival.has_turned_live() => last.text.to_string(),
+            _ => summary.preview.to_string(),
+        },
         language: summary.language.to_string(),
         transfer_note: summary.transfer_note.as_deref().unwrap_or_default().to_owned(),
     }

@@ -79,7 +79,7 @@ wire_enum!(EpisodeEnd: ByVisitor, ByStaff, VisitorLost;
     WaitedTooLong = Unserved(UnservedReason::WaitedTooLong)
 );
 wire_enum!(QueuedReason: Started, Reopened, Transferred, AgentLost, ContactProvided, Released,
-    TransferReturned, Alarm, Rule, QuickReplies;
+    TransferReturned, Alarm, Rule, QuickReplies, VisitorLeft, Moved;
     OutOfHours = Unserved(UnservedReason::OutOfHours),
     QueueFull = Unserved(UnservedReason::QueueFull),
     WaitedTooLong = Unserved(UnservedReason::WaitedTooLong),

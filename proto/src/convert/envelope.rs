@@ -21,13 +21,14 @@ pub fn encode_command_envelope(envelope: &CommandEnvelope) -> Bytes {
     match (&envelope.origin, &envelope.command) {
         (
             Origin::Client(principal),
-            Command::Send { client_msg_id, text, attachments, previous_message: after },
-        ) if attachments.is_empty() => {
+            Command::Send { client_msg_id, text, attachments, previous_message: after, seen_seq },
+        ) if attachments.is_empty() && *seen_seq != Some(Seq::ZERO) => {
             let after = after.as_ref().map_or("", ClientMsgId::as_str);
             encode_message_envelope(
                 envelope.conversation,
                 principal,
                 [client_msg_id.as_str(), text, after],
+                seen_seq.map_or(0, |seq| seq.get().into()),
             )
         }
         _ => command_envelope_to_proto(envelope).encode_to_vec().into(),
@@ -39,6 +40,7 @@ fn encode_message_envelope(
     conversation: ConversationId,
     principal: &Principal,
     message_fields: [&str; 3],
+    seen_seq: u64,
 ) -> Bytes {
     let role = u64::from((role_to_proto(principal) as i32).unsigned_abs());
     let (site, id, name) =
@@ -48,7 +50,8 @@ fn encode_message_envelope(
         + bytes_field_len(3, id.len())
         + bytes_field_len(4, name.len());
     let fields = || (1..).zip(message_fields.map(str::as_bytes));
-    let fields_len = fields().map(|(tag, field)| bytes_field_len(tag, field.len())).sum();
+    let fields_len = fields().map(|(tag, field)| bytes_field_len(tag, field.len())).sum::<usize>()
+        + number_field_len(4, seen_seq);
     let len = bytes_field_len(1, 16)
         + message_field_len(2, principal_len)
         + message_field_len(4, fields_len);
@@ -61,6 +64,7 @@ fn encode_message_envelope(
     write_bytes_field(&mut out, 4, name);
     write_message_header(&mut out, 4, fields_len);
     fields().for_each(|(tag, field)| write_bytes_field(&mut out, tag, field));
+    write_number_field(&mut out, 4, seen_seq);
     out.freeze()
 }
 
@@ -93,6 +97,7 @@ fn command_from_proto(command: ProtoCommand) -> Result<Command, ConvertError> {
             client_msg_id: parse_id(&message.client_msg_id, "message.client_msg_id")?,
             text: parse_utf8(&message.text, "message.text")?.into(),
             attachments: Vec::new(),
+            seen_seq: (message.seen_seq != 0).then_some(Seq::new(message.seen_seq)),
             previous_message: match &*message.previous_client_msg_id {
                 [] => None,
                 id => Some(parse_id(id, "message.previous_client_msg_id")?),
@@ -212,7 +217,8 @@ mod tests {
                 ["é", "p"].map(|start| format!("{start}{number}").parse().unwrap());
             let send = |attachments, previous_message| {
                 let (client_msg_id, text) = (id.clone(), text.as_str().into());
-                Command::Send { client_msg_id, text, attachments, previous_message }
+                let seen_seq = (number % 2 == 1).then_some(Seq::new(number));
+                Command::Send { client_msg_id, text, attachments, previous_message, seen_seq }
             };
             let (uuid, name) = (Uuid::from_u128(number.into()), text.as_str().into());
             let file_id = AttachmentId::from_uuid(uuid);

@@ -103,6 +103,17 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
             queue: queue.to_string(),
             reason: reason.to_proto().into(),
         }),
+        EventBody::MovedToInbox { queue, reason } => ProtoEventBody::MovedToInbox(v1::Queued {
+            queue: queue.to_string(),
+            reason: reason.to_proto().into(),
+        }),
+        EventBody::AssigneeChanged { assignee } => {
+            let assignee = assignee.as_ref().map(participant_to_proto);
+            ProtoEventBody::AssigneeChanged(v1::AssigneeChanged { assignee })
+        }
+        EventBody::QueueChanged { queue } => {
+            ProtoEventBody::QueueChanged(v1::QueueChanged { queue: queue.to_string() })
+        }
         EventBody::Offered { offer, agent, expires_at } => ProtoEventBody::Offered(v1::Offered {
             offer_id: offer.to_string(),
             agent: Some(participant_to_proto(agent)),
@@ -248,6 +259,16 @@ fn event_body_from_proto(
             reason: required_enum(b.reason(), "queued.reason")?,
             queue: parse_field(&b.queue, "queued.queue")?,
         },
+        ProtoEventBody::MovedToInbox(b) => EventBody::MovedToInbox {
+            reason: required_enum(b.reason(), "moved_to_inbox.reason")?,
+            queue: parse_field(&b.queue, "moved_to_inbox.queue")?,
+        },
+        ProtoEventBody::AssigneeChanged(b) => EventBody::AssigneeChanged {
+            assignee: b.assignee.map(participant_from_proto).transpose()?,
+        },
+        ProtoEventBody::QueueChanged(b) => {
+            EventBody::QueueChanged { queue: parse_field(&b.queue, "queue_changed.queue")? }
+        }
         ProtoEventBody::Offered(b) => EventBody::Offered {
             offer: parse_field(&b.offer_id, "offered.offer_id")?,
             agent: required_participant(b.agent, "offered.agent")?,

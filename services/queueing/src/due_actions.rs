@@ -106,8 +106,8 @@ async fn execute_due_action(
         DueAction::CheckTimers => {
             submit(Command::CheckTimers).await?;
         }
-        DueAction::SnoozeForAbsentVisitor { answered_at } => {
-            submit(Command::SnoozeForAbsentVisitor { answered_at }).await?;
+        DueAction::HandleAbsentVisitor { quiet_since } => {
+            submit(Command::HandleAbsentVisitor { quiet_since }).await?;
         }
         DueAction::ReturnTransfer { transferred_at } => {
             submit(Command::ReturnTransfer { transferred_at }).await?;

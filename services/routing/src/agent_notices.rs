@@ -105,6 +105,10 @@ fn build_new_assignment_notice(
     summary: &ConversationSummary,
     now: Timestamp,
 ) -> Option<RoutingNotice> {
+    if summary.phase == ConversationPhase::Inbox {
+        let push = v1::AssignmentPush { conversation_id: summary.id.to_string() };
+        return Some(build_frame_notice(summary, summary.assignee_id()?, Frame::Assignment(push)));
+    }
     let ConversationPhase::Assigned { agent, since } = &summary.phase else {
         return None;
     };

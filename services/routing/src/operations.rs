@@ -6,6 +6,7 @@ use crate::matching_input::MatchingInput;
 use crate::reconcile::ReconcileData;
 use crate::routed_conversations::HeldCapacity;
 use crate::saga::{OfferPlan, SagaReport, SagaRunner};
+use frontdesk_core::conversation::AssignRequest;
 use frontdesk_core::ids::{AgentId, ConversationId, OfferId, QueueId, SiteId};
 use frontdesk_core::limits::fair_slots::FairSlots;
 use frontdesk_core::principal::Principal;
@@ -31,7 +32,7 @@ pub(crate) enum ConversationOperation {
     Offer(OfferPlan),
     Accept { principal: Principal, offer: OfferId, reply: OperationReplySender },
     Decline { principal: Principal, offer: OfferId, reason: String, reply: OperationReplySender },
-    TakeOver { principal: Principal, reply: OperationReplySender },
+    Assign { request: AssignRequest, reply: OperationReplySender },
     Repair { site: SiteId, agents_to_check: Vec<AgentId> },
 }
 
@@ -223,16 +224,15 @@ impl ConversationOperation {
     fn site(&self) -> &SiteId {
         match self {
             Self::Offer(OfferPlan { site, .. }) | Self::Repair { site, .. } => site,
-            Self::Accept { principal, .. }
-            | Self::Decline { principal, .. }
-            | Self::TakeOver { principal, .. } => &principal.site,
+            Self::Accept { principal, .. } | Self::Decline { principal, .. } => &principal.site,
+            Self::Assign { request, .. } => &request.by.site,
         }
     }
 
     fn reply_with_error(self, error: RoutingError) {
         if let Self::Accept { reply, .. }
         | Self::Decline { reply, .. }
-        | Self::TakeOver { reply, .. } = self
+        | Self::Assign { reply, .. } = self
         {
             // Fails if the caller has given up, which is fine.
             let _ = reply.send(Err(error.into()));
@@ -256,8 +256,8 @@ async fn run_operation(
         ConversationOperation::Decline { principal, offer, reason, reply } => {
             (reply, saga.decline_offer(&principal, conversation, offer, &reason).await)
         }
-        ConversationOperation::TakeOver { principal, reply } => {
-            (reply, saga.take_over_conversation(&principal, conversation).await)
+        ConversationOperation::Assign { request, reply } => {
+            (reply, saga.assign_conversation(request, conversation).await)
         }
     };
     // Fails if the caller has given up. The completed steps stay in effect.

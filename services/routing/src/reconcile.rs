@@ -124,6 +124,7 @@ pub(crate) fn contradicts_agent_state(
             })
         }
         ConversationPhase::Waiting
+        | ConversationPhase::Inbox
         | ConversationPhase::Snoozed(_)
         | ConversationPhase::Resolved { .. } => false,
     }

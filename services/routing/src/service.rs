@@ -7,9 +7,9 @@ use crate::settings::RoutingSettings;
 use async_trait::async_trait;
 use frontdesk_bus::Bus;
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::conversation::{AssignRequest, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId, Epoch, OfferId, SiteId};
-use frontdesk_core::principal::Principal;
+use frontdesk_core::principal::{Participant, Principal};
 use frontdesk_rpc::{
     AcquireError, ApiError, Clock, ConversationObserver, Desk, FairSender, Presence, Queueing,
     Routing, RoutingExplanation, Sessions, ShardHost, ShardOwnership, fair_channel,
@@ -202,17 +202,17 @@ impl Routing for RoutingService {
         self.run_agent_operation(principal, conversation, build_operation).await
     }
 
-    async fn take_over_conversation(
+    async fn assign_conversation(
         &self,
         principal: &Principal,
         conversation: ConversationId,
+        assignee: &Participant,
+        only_if_unassigned: bool,
     ) -> Result<(), ApiError> {
-        let caller = principal.clone();
-        self.run_agent_operation(principal, conversation, |reply| ConversationOperation::TakeOver {
-            principal: caller,
-            reply,
-        })
-        .await
+        let (by, assignee) = (principal.clone(), assignee.clone());
+        let request = AssignRequest { by, assignee, only_if_unassigned };
+        let build_operation = |reply| ConversationOperation::Assign { request, reply };
+        self.run_agent_operation(principal, conversation, build_operation).await
     }
 
     async fn push_frame_to_agent(

@@ -15,7 +15,7 @@ use frontdesk_core::matching::{
 use frontdesk_core::presence::AgentView;
 use frontdesk_core::principal::Participant;
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{QueueConfig, RoutingExplanation, SiteConfig};
+use frontdesk_rpc::{RoutingExplanation, SiteConfig};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Instant;
@@ -222,7 +222,9 @@ impl SiteMatcher {
                 queue: queue.clone(),
                 entry: entry.clone(),
                 ask_again_at: routed.and_then(|routed| routed.ask_again_at),
-                rules: queue_config_or_default(&input.config, queue)
+                rules: input
+                    .config
+                    .queue_or_default(queue)
                     .map_or_else(Arc::<MatchingRules>::default, |config| config.rules.clone()),
             });
         }
@@ -264,19 +266,13 @@ fn build_agent_candidates(
     agent_views.agents_of_site(site).map(build_candidate).collect()
 }
 
-/// A queue that was removed from the configuration is served like the default queue.
-fn queue_config_or_default<'c>(config: &'c SiteConfig, queue: &QueueId) -> Option<&'c QueueConfig> {
-    let find_queue = |name: &QueueId| config.queues.iter().find(|q| q.id == *name);
-    find_queue(queue).or_else(|| find_queue(&config.default_queue))
-}
-
 fn build_offer_plan(
     assignment: &ProposedAssignment,
     config: &SiteConfig,
     agent_views: &AgentViews,
 ) -> Option<OfferPlan> {
     let view = agent_views.find_agent(&config.id, assignment.agent)?;
-    let queue = queue_config_or_default(config, &assignment.queue)?;
+    let queue = config.queue_or_default(&assignment.queue)?;
     let agent = Participant::from_agent_profile(view.id, &view.profile);
     Some(OfferPlan {
         site: config.id.clone(),

@@ -198,7 +198,7 @@ fn still_matches_query(summary: &ConversationSummary, query: &ConversationListQu
             let is_agent = |participant: Option<&Participant>| {
                 participant.and_then(Participant::agent_id) == Some(*agent)
             };
-            is_agent(summary.phase.assigned_or_offered_agent())
+            summary.working_agent() == Some(*agent)
                 || (*include_resolved && is_resolved && is_agent(summary.last_agent.as_ref()))
         }
     }

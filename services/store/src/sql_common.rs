@@ -14,8 +14,8 @@ pub(crate) const PHASE_WAITING: u8 = 0;
 pub(crate) const PHASE_OFFERED: u8 = 1;
 pub(crate) const PHASE_ASSIGNED: u8 = 2;
 pub(crate) const PHASE_RESOLVED: u8 = 3;
-/// Above `PHASE_RESOLVED`, so that the lists of open conversations leave snoozed ones out.
-pub(crate) const PHASE_SNOOZED: u8 = 4;
+/// Above `PHASE_RESOLVED`, so that the lists of live conversations leave these out.
+pub(crate) const PHASE_INBOX_OR_SNOOZED: u8 = 4;
 
 /// The code of a phase in its column.
 pub(crate) fn phase_code(phase: &ConversationPhase) -> u8 {
@@ -24,7 +24,7 @@ pub(crate) fn phase_code(phase: &ConversationPhase) -> u8 {
         ConversationPhase::Offered(_) => PHASE_OFFERED,
         ConversationPhase::Assigned { .. } => PHASE_ASSIGNED,
         ConversationPhase::Resolved { .. } => PHASE_RESOLVED,
-        ConversationPhase::Snoozed(_) => PHASE_SNOOZED,
+        ConversationPhase::Inbox | ConversationPhase::Snoozed(_) => PHASE_INBOX_OR_SNOOZED,
     }
 }
 

@@ -2,9 +2,9 @@
 
 use crate::{Calls, FakeSessions};
 use async_trait::async_trait;
-use frontdesk_core::conversation::{Command, ConversationSummary, OfferOutcome};
+use frontdesk_core::conversation::{AssignRequest, Command, ConversationSummary, OfferOutcome};
 use frontdesk_core::ids::{AgentId, ConversationId, OfferId, SiteId};
-use frontdesk_core::principal::{Origin, Principal};
+use frontdesk_core::principal::{Origin, Participant, Principal};
 use frontdesk_rpc::{ApiError, ConversationObserver, Routing, RoutingExplanation};
 use std::sync::Arc;
 
@@ -75,13 +75,17 @@ impl Routing for FakeRouting {
         self.submit("decline_offer", id, Command::EndOffer { offer, outcome, reason }).await
     }
 
-    async fn take_over_conversation(
+    async fn assign_conversation(
         &self,
         by: &Principal,
         id: ConversationId,
+        assignee: &Participant,
+        only_if_unassigned: bool,
     ) -> Result<(), ApiError> {
-        let command = Command::TakeOver { supervisor: by.to_participant() };
-        self.submit("take_over_conversation", id, command).await
+        let request =
+            AssignRequest { by: by.clone(), assignee: assignee.clone(), only_if_unassigned };
+        let command = Command::Assign { request: Box::new(request), has_reservation: true };
+        self.submit("assign_conversation", id, command).await
     }
 
     async fn list_guest_conversations(

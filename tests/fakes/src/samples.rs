@@ -58,5 +58,11 @@ pub fn start_request(queue: &str) -> StartRequest {
 /// A message with an id of its own.
 pub fn new_message(text: &str) -> Command {
     let client_msg_id = Uuid::now_v7().to_string().parse().unwrap();
-    Command::Send { client_msg_id, text: text.into(), attachments: vec![], previous_message: None }
+    Command::Send {
+        client_msg_id,
+        text: text.into(),
+        attachments: vec![],
+        seen_seq: None,
+        previous_message: None,
+    }
 }

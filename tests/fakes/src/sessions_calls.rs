@@ -35,9 +35,7 @@ fn is_selected(summary: &ConversationSummary, filter: &ConversationFilter) -> bo
         matches!(summary.phase, ConversationPhase::Waiting | ConversationPhase::Offered(_));
     match filter {
         ConversationFilter::OfVisitor(visitor) => summary.visitor.id == visitor.as_uuid(),
-        ConversationFilter::OfAgent { agent, .. } => {
-            summary.assigned_or_offered_agent() == Some(*agent)
-        }
+        ConversationFilter::OfAgent { agent, .. } => summary.working_agent() == Some(*agent),
         ConversationFilter::InQueue(queue) => is_queued && summary.queue == *queue,
         ConversationFilter::InAnyQueue => is_queued,
         ConversationFilter::AllAssigned => {

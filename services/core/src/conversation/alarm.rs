@@ -107,10 +107,7 @@ impl AlarmInputs {
             // Only the owner knows whether the visitor is connected. This checks only that the
             // visitor has done nothing since.
             AlarmKind::VisitorLost => {
-                !matches!(
-                    self.phase,
-                    ConversationPhaseKind::Snoozed | ConversationPhaseKind::Resolved
-                ) && alarm.since >= self.alarm_tracker.last_visitor_action_at
+                self.phase.is_live() && alarm.since >= self.alarm_tracker.last_visitor_action_at
             }
             kind => self.alarm_cause_since(kind) == Some(alarm.since),
         };

@@ -53,9 +53,9 @@ pub struct AlarmTracker {
     /// When the staff last wrote to the visitor, since the start or reopening.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub answered_at: Option<Timestamp>,
-    /// Whether the conversation was snoozed since the start or reopening.
+    /// Whether the conversation was snoozed or in the inbox since the start or reopening.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub was_snoozed: bool,
+    pub was_put_aside: bool,
     /// When the visitor left, or was lost, before an agent had the conversation.
     pub abandoned_at: Option<Timestamp>,
     /// Set until an agent takes the transfer.
@@ -85,6 +85,12 @@ impl AlarmTracker {
         self.raised_alarms.push(RaisedAlarmWithTime { alarm: alarm.clone(), at });
     }
 
+    fn end_live_phase(&mut self) {
+        self.was_put_aside = true;
+        self.pending_transfer = None;
+        self.raised_alarms.clear();
+    }
+
     fn forget_alarms_of_kind(&mut self, kind: AlarmKind) {
         self.raised_alarms.retain(|raised| raised.alarm.kind != kind);
     }
@@ -100,8 +106,14 @@ pub enum ConversationPhaseKind {
     Assigned {
         since: Timestamp,
     },
-    Snoozed,
+    InboxOrSnoozed,
     Resolved,
+}
+
+impl ConversationPhaseKind {
+    pub fn is_live(self) -> bool {
+        !matches!(self, Self::InboxOrSnoozed | Self::Resolved)
+    }
 }
 
 /// Everything that alarms depend on.
@@ -129,7 +141,9 @@ impl AlarmInputs {
                 ConversationPhase::Assigned { since, .. } => {
                     ConversationPhaseKind::Assigned { since: *since }
                 }
-                ConversationPhase::Snoozed(_) => ConversationPhaseKind::Snoozed,
+                ConversationPhase::Inbox | ConversationPhase::Snoozed(_) => {
+                    ConversationPhaseKind::InboxOrSnoozed
+                }
                 ConversationPhase::Resolved { .. } => ConversationPhaseKind::Resolved,
             },
             queue: summary.queue.clone(),
@@ -165,10 +179,7 @@ impl AlarmInputs {
             (AlarmKind::Abandoned, ConversationPhaseKind::Resolved) => {
                 self.alarm_tracker.abandoned_at
             }
-            (
-                AlarmKind::VisitorLost,
-                ConversationPhaseKind::Snoozed | ConversationPhaseKind::Resolved,
-            ) => None,
+            (AlarmKind::VisitorLost, phase) if !phase.is_live() => None,
             (AlarmKind::VisitorLost, _) => match self.alarm_tracker.visitor_connection {
                 Some(VisitorConnection::Disconnected { since }) => {
                     Some(since.max(self.alarm_tracker.last_visitor_action_at))
@@ -182,15 +193,7 @@ impl AlarmInputs {
     /// Whether the conversation must outlast its visitor's absence, whatever the site's settings
     /// are. The visitor was promised an answer, or the staff has put the conversation aside.
     pub fn outlasts_visitor(&self) -> bool {
-        self.contact_status == ContactStatus::Provided || self.alarm_tracker.was_snoozed
-    }
-
-    /// When the staff last wrote, if that was during this assignment and the visitor has not written
-    /// since.
-    pub fn final_answer_at(&self) -> Option<Timestamp> {
-        let ConversationPhaseKind::Assigned { since } = self.phase else { return None };
-        let tracker = &self.alarm_tracker;
-        tracker.answered_at.filter(|at| *at >= since && tracker.unanswered_since.is_none())
+        self.contact_status == ContactStatus::Provided || self.alarm_tracker.was_put_aside
     }
 
     /// Whether this rule of the current queue was applied already.
@@ -251,15 +254,15 @@ impl Conversation {
             EventBody::Message { .. } if event.by.agent_id().is_some() => {
                 tracker.unanswered_since = None;
                 tracker.answered_at = Some(event.at);
+                tracker.was_served |= !self.phase.is_live();
                 tracker.forget_alarms_of_kind(AlarmKind::Unanswered);
             }
             EventBody::Snoozed { wakes_on, .. } => {
-                tracker.was_snoozed = true;
-                tracker.pending_transfer = None;
-                tracker.raised_alarms.clear();
+                tracker.end_live_phase();
                 tracker.unanswered_since.take_if(|_| *wakes_on == WakesOn::Reply);
             }
-            EventBody::Assigned { .. } => {
+            EventBody::MovedToInbox { .. } => tracker.end_live_phase(),
+            EventBody::Assigned { .. } | EventBody::AssigneeChanged { assignee: Some(_) } => {
                 tracker.was_served = true;
                 tracker.pending_transfer = None;
             }
@@ -276,7 +279,8 @@ impl Conversation {
                 tracker.pending_transfer = None;
                 let gave_up =
                     matches!(reason, ResolvedReason::ByVisitor | ResolvedReason::VisitorLost);
-                let was_waiting = !tracker.was_served && tracker.quick_replies.is_none();
+                let was_waiting =
+                    self.phase.is_live() && !tracker.was_served && tracker.quick_replies.is_none();
                 tracker.abandoned_at = (gave_up && was_waiting).then_some(event.at);
             }
             EventBody::Reopened

@@ -51,6 +51,9 @@ impl Conversation {
         let (by, mut event_bodies) = events_for_start(origin, start, reference, now)?;
         if let Some(received) = received {
             event_bodies.splice(1..1, received.events_for_opening()?);
+            if let Some(EventBody::Queued { queue, reason }) = event_bodies.pop() {
+                event_bodies.push(EventBody::MovedToInbox { queue, reason });
+            }
         }
         let mut event_bodies = event_bodies.into_iter();
         let first = Event {

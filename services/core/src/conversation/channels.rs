@@ -85,7 +85,7 @@ impl ReceivedMessage {
         })
     }
 
-    /// The events between `Started` and `Queued`.
+    /// The events between `Started` and `MovedToInbox`.
     pub(super) fn events_for_opening(&self) -> Result<Vec<EventBody>, CommandError> {
         self.contact.iter().try_for_each(check_contact_details)?;
         let mut bodies = vec![self.to_message_event()?];
@@ -100,7 +100,7 @@ impl Conversation {
         received: &ReceivedMessage,
     ) -> Result<Vec<EventBody>, CommandError> {
         if self.is_resolved() {
-            let mut bodies = self.events_for_reopen();
+            let mut bodies = self.events_for_reopen_in_inbox();
             bodies.push(received.to_message_event()?);
             return Ok(bodies);
         }

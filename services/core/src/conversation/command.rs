@@ -5,6 +5,7 @@ use super::alarm::DueQueueAlarm;
 use super::channels::ReceivedMessage;
 use super::customer::{CustomerSignIn, SignedCustomer};
 use super::event::{Attachment, ContactDetails, ErasedReason, OfferOutcome, UnservedReason};
+use super::inbox::AssignRequest;
 use super::questions::AnswerInput;
 use super::snooze::SnoozeRequest;
 use crate::ids::{AgentId, ClientMsgId, ConversationId, OfferId, QueueId, Seq};
@@ -86,6 +87,9 @@ pub enum Command {
         attachments: Vec<Attachment>,
         /// The sender's message that must come before this one.
         previous_message: Option<ClientMsgId>,
+        /// The last event that the sender has seen. A later message or note of somebody else holds
+        /// a reply of the staff back.
+        seen_seq: Option<Seq>,
     },
     /// From the courier, in the visitor's name. Starts or reopens the conversation if necessary.
     ReceiveMessage(Box<ReceivedMessage>),
@@ -133,7 +137,7 @@ pub enum Command {
     Resolve,
     /// From the gateway, after the staff has blocked the visitor.
     ResolveBlocked,
-    /// Visitors only.
+    /// The visitor makes the conversation live. The staff moves it to the inbox.
     Reopen,
     /// Visitors only.
     Rate {
@@ -162,9 +166,15 @@ pub enum Command {
         /// `None`: the sender.
         agent: Option<AgentId>,
     },
-    ForceRelease {
-        /// Applies only if this agent has the conversation; `None`: any agent.
+    /// A live conversation returns to its queue, unless the sender is the system.
+    Unassign {
+        /// Applies only if this agent is the assignee; `None`: any agent.
         agent: Option<AgentId>,
+    },
+    /// Keeps the assignee.
+    MoveToQueue {
+        /// The sender has checked that it exists.
+        queue: QueueId,
     },
     /// The assigned agent, the assignee or a supervisor.
     Snooze(SnoozeRequest),
@@ -174,10 +184,10 @@ pub enum Command {
     SetFields { values: FieldValues },
     /// From queueing, when a wake time or a due time has come.
     CheckTimers,
-    /// From queueing, when a visitor who can be reached later has left and has an answer.
-    SnoozeForAbsentVisitor {
-        /// Identifies the answer.
-        answered_at: Timestamp,
+    /// From queueing, when a visitor who can be reached later has left.
+    HandleAbsentVisitor {
+        /// Since when the visitor has been away and nobody has written.
+        quiet_since: Timestamp,
     },
     /// The assigned agent, the assignee or a supervisor. Changes the place in the queue.
     SetPriority {
@@ -189,6 +199,8 @@ pub enum Command {
         /// Replaces all previous tags.
         tags: Vec<Arc<str>>,
     },
+    /// Staff only. Keeps the other tags.
+    ChangeTags { add: Vec<Arc<str>>, remove: Vec<Arc<str>> },
     /// From routing.
     Offer {
         offer: OfferId,
@@ -202,11 +214,14 @@ pub enum Command {
         /// The reservation of this agent is already confirmed.
         agent: AgentId,
     },
-    /// From routing. Assigns the conversation, even if another agent has it.
-    TakeOver {
-        /// The reservation of this supervisor is already confirmed.
-        supervisor: Participant,
+    /// From routing, in any phase.
+    Assign {
+        request: Box<AssignRequest>,
+        /// The assignee's reservation is confirmed. Only a live conversation needs one.
+        has_reservation: bool,
     },
+    /// From the courier. Applies only to an unassigned conversation in the inbox.
+    AssignInTurn { assignee: Participant },
     /// From routing, when an offer ends without an assignment.
     EndOffer {
         offer: OfferId,

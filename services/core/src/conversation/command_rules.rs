@@ -90,8 +90,8 @@ impl Conversation {
             }
             Origin::Client(principal) => principal.to_participant(),
             Origin::System => match command {
-                // Routing sends this command, but the supervisor acts.
-                Command::TakeOver { supervisor } => supervisor.clone(),
+                // Routing sends this command, but the staff acts.
+                Command::Assign { request, .. } => request.by.to_participant(),
                 Command::IdentifyCustomer(sign_in) => self.visitor_after_sign_in(sign_in),
                 _ => Participant::system_participant(),
             },
@@ -106,8 +106,10 @@ impl Conversation {
         }
         self.check_ticket_policy(&by, command, rules)?;
         let mut event_bodies = self.events_for_command(&by, command, rules, now)?;
-        if let Some(woken) = self.event_for_visitor_reply(&by, &event_bodies) {
-            event_bodies.push(woken);
+        if let (Origin::Client(sender), Some(first)) = (origin, event_bodies.first())
+            && let Some(consequence) = self.event_after_reply(sender, first)
+        {
+            event_bodies.push(consequence);
         }
         if !event_bodies.is_empty() && self.erased {
             return Err(CommandError::InvalidState("the conversation was erased"));
@@ -139,8 +141,9 @@ impl Conversation {
         Ok(match command {
             // A retried start: the conversation exists and belongs to the caller.
             Command::Start(_) => vec![],
-            Command::Send { client_msg_id, text, attachments, previous_message } => {
+            Command::Send { client_msg_id, text, attachments, previous_message, seen_seq } => {
                 self.check_message_order(by, previous_message.as_ref())?;
+                self.latest_messages.check_all_seen(by, *seen_seq)?;
                 self.events_for_message(by, client_msg_id, text, attachments)?
             }
             Command::ReceiveMessage(received) => self.events_for_received_message(received)?,
@@ -168,7 +171,8 @@ impl Conversation {
             }
             Command::Resolve => self.events_for_resolve(ResolvedReason::ByAgent),
             Command::ResolveBlocked => self.events_for_resolve(ResolvedReason::Blocked),
-            Command::Reopen => self.events_for_reopen(),
+            Command::Reopen if by.id == self.visitor.id => self.events_for_reopen(),
+            Command::Reopen => self.events_for_reopen_in_inbox(),
             Command::Rate { score, comment } => self.events_for_rating(*score, comment)?,
             Command::Transfer { target, note, warm } => {
                 self.events_for_transfer(target, note, *warm)?
@@ -176,23 +180,31 @@ impl Conversation {
             Command::Invite { agent, note } => self.events_for_invitation(agent, note)?,
             Command::Join => self.events_for_join(by)?,
             Command::Leave { agent } => self.events_for_leave(by, *agent),
-            Command::ForceRelease { agent } => self.events_for_forced_release(*agent)?,
+            Command::Unassign { agent } => self.events_for_unassignment(by, *agent),
+            Command::MoveToQueue { queue } => self.events_for_queue_change(queue.clone()),
             Command::SetPriority { extra_priority_minutes } => {
                 self.events_for_priority(*extra_priority_minutes)?
             }
-            Command::SetTags { tags } => self.events_for_tags(tags)?,
+            Command::SetTags { tags } => self.events_for_tags(tags.clone())?,
+            Command::ChangeTags { add, remove } => {
+                let kept = self.tags.iter().filter(|tag| !remove.contains(tag));
+                self.events_for_tags(kept.chain(add).cloned().collect())?
+            }
             Command::SetFields { values } => self.events_for_fields(values, rules)?,
             Command::Snooze(request) => self.events_for_snooze_request(request, now)?,
             Command::Wake => self.event_for_waking(WakeReason::Staff).into_iter().collect(),
             Command::CheckTimers => self.events_for_ended_timers(now),
-            Command::SnoozeForAbsentVisitor { answered_at } => {
-                self.events_for_absent_visitor(*answered_at, now)
+            Command::HandleAbsentVisitor { quiet_since } => {
+                self.events_for_absent_visitor(*quiet_since, now)
             }
             Command::Offer { offer, agent, expires_at } => {
                 self.events_for_offer(*offer, agent, *expires_at, now)?
             }
             Command::Accept { offer, agent } => self.events_for_acceptance(*offer, *agent, now)?,
-            Command::TakeOver { supervisor } => self.events_for_takeover(supervisor)?,
+            Command::Assign { request, has_reservation } => {
+                self.events_for_assign_request(request, *has_reservation)?
+            }
+            Command::AssignInTurn { assignee } => self.events_for_assignment_in_turn(assignee),
             Command::EndOffer { offer, outcome, reason } => {
                 self.events_for_ended_offer(*offer, *outcome, reason)?
             }
@@ -278,17 +290,7 @@ impl Conversation {
     pub(super) fn events_for_resolve(&self, reason: ResolvedReason) -> Vec<EventBody> {
         match &self.phase {
             ConversationPhase::Resolved { .. } => vec![],
-            ConversationPhase::Offered(offer) => {
-                vec![
-                    offer_ended_event(offer, OfferOutcome::Withdrawn, ""),
-                    EventBody::Resolved { reason },
-                ]
-            }
-            ConversationPhase::Waiting
-            | ConversationPhase::Assigned { .. }
-            | ConversationPhase::Snoozed(_) => {
-                vec![EventBody::Resolved { reason }]
-            }
+            _ => self.withdraw_offer_before(EventBody::Resolved { reason }),
         }
     }
 
@@ -320,8 +322,7 @@ impl Conversation {
         })
     }
 
-    fn events_for_tags(&self, tags: &[Arc<str>]) -> Result<Vec<EventBody>, CommandError> {
-        let mut tags = tags.to_vec();
+    fn events_for_tags(&self, mut tags: Vec<Arc<str>>) -> Result<Vec<EventBody>, CommandError> {
         tags.sort();
         tags.dedup();
         if tags.len() > MAX_TAGS {

@@ -39,6 +39,7 @@ impl Conversation {
         self.page = Arc::from("");
         self.contact_details = None;
         self.channel_state = None;
+        self.latest_messages.of_customer = None;
         self.transfer_note = None;
         self.tags = Box::default();
         self.preview = Arc::from("");
@@ -86,6 +87,9 @@ impl Event {
                 (*email, *phone, *text) = (empty_text(), empty_text(), empty_text());
             }
             EventBody::Queued { .. }
+            | EventBody::MovedToInbox { .. }
+            | EventBody::AssigneeChanged { .. }
+            | EventBody::QueueChanged { .. }
             | EventBody::Offered { .. }
             | EventBody::Assigned { .. }
             | EventBody::Released { .. }

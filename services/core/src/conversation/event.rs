@@ -61,8 +61,12 @@ pub enum QueuedReason {
     Rule,
     /// It has left the quick replies and begins to wait.
     QuickReplies,
-    /// It was snoozed.
+    /// It was snoozed, or it was in the inbox and has turned live.
     Woken(WakeReason),
+    /// Its visitor has left and gets the answer later.
+    VisitorLeft,
+    /// The staff moved it here.
+    Moved,
 }
 
 /// How an offer ended without an assignment.
@@ -158,6 +162,19 @@ pub enum EventBody {
         queue: QueueId,
         reason: QueuedReason,
     },
+    /// The conversation is open in `queue`, but not live. It keeps its assignee.
+    MovedToInbox {
+        queue: QueueId,
+        reason: QueuedReason,
+    },
+    /// Leaves the phase as it is. A live conversation gets its assignee by `Assigned`.
+    AssigneeChanged {
+        assignee: Option<Participant>,
+    },
+    /// Leaves the phase and the assignee as they are.
+    QueueChanged {
+        queue: QueueId,
+    },
     /// An agent has an offer until `expires_at`.
     Offered {
         offer: OfferId,
@@ -205,7 +222,6 @@ pub enum EventBody {
     Reopened,
     /// The conversation is put aside. Its agent no longer has it, and its guests have left.
     Snoozed {
-        /// The last agent.
         assignee: Option<Participant>,
         until: Option<Timestamp>,
         wakes_on: WakesOn,
@@ -302,6 +318,8 @@ impl EventBody {
             | Self::Offered { .. }
             | Self::OfferEnded { .. }
             | Self::Transferred { .. }
+            | Self::AssigneeChanged { .. }
+            | Self::QueueChanged { .. }
             | Self::TagsChanged { .. }
             | Self::FieldsChanged { .. }
             | Self::DueTimesChanged { .. }
@@ -315,6 +333,7 @@ impl EventBody {
             Self::Started { .. }
             | Self::Message { .. }
             | Self::Queued { .. }
+            | Self::MovedToInbox { .. }
             | Self::Assigned { .. }
             | Self::Released { .. }
             | Self::Resolved { .. }

@@ -41,22 +41,24 @@ struct StaffReader {
     /// The newest unanswered mention.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     mention: Option<Seq>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    was_mentioned: bool,
 }
 
 impl StaffReader {
     fn new(agent: AgentId) -> Self {
-        Self { agent, invitation: None, mention: None }
+        Self { agent, invitation: None, mention: None, was_mentioned: false }
     }
 
     fn add_attention_request(&mut self, kind: AttentionRequestKind, seq: Seq) {
         match kind {
             AttentionRequestKind::Invitation => self.invitation = Some(seq),
-            AttentionRequestKind::Mention => self.mention = Some(seq),
+            AttentionRequestKind::Mention => (self.mention, self.was_mentioned) = (Some(seq), true),
         }
     }
 
     fn clear_attention_requests(&mut self) {
-        *self = Self::new(self.agent);
+        (self.invitation, self.mention) = (None, None);
     }
 
     fn unanswered_attention_requests(&self) -> impl Iterator<Item = AttentionRequest> {
@@ -100,6 +102,10 @@ impl InvolvedStaff {
 
     pub(super) fn staff_reader_ids(&self) -> impl Iterator<Item = AgentId> {
         self.readers.iter().map(|reader| reader.agent)
+    }
+
+    pub(super) fn mentioned_agents(&self) -> Vec<AgentId> {
+        self.readers.iter().filter(|reader| reader.was_mentioned).map(|r| r.agent).collect()
     }
 
     pub(super) fn warm_transfer_sender(&self) -> Option<&Participant> {
@@ -211,7 +217,9 @@ impl InvolvedStaff {
                 self.clear_attention_requests(agent.id);
                 self.warm_transfer_sender = None;
             }
-            EventBody::Resolved { .. } | EventBody::Snoozed { .. } => {
+            EventBody::Resolved { .. }
+            | EventBody::Snoozed { .. }
+            | EventBody::MovedToInbox { .. } => {
                 self.guests.clear();
                 self.readers.iter_mut().for_each(StaffReader::clear_attention_requests);
                 self.warm_transfer_sender = None;
@@ -245,6 +253,7 @@ impl Conversation {
             EventBody::Assigned { .. }
             | EventBody::Resolved { .. }
             | EventBody::Snoozed { .. }
+            | EventBody::MovedToInbox { .. }
             | EventBody::GuestLeft { .. } => self.involved_staff.is_some(),
             EventBody::AgentInvited { .. } | EventBody::GuestJoined { .. } => true,
             _ => false,
@@ -278,13 +287,22 @@ impl Conversation {
         Ok(vec![EventBody::Note { client_msg_id: id.clone(), text: text.clone(), mentions }])
     }
 
+    pub(super) fn events_for_whisper(
+        &self,
+        id: &ClientMsgId,
+        text: &Arc<str>,
+    ) -> Result<Vec<EventBody>, CommandError> {
+        self.check_not_resolved()?;
+        check_message_content(text, &[])?;
+        Ok(vec![EventBody::Whisper { client_msg_id: id.clone(), text: text.clone() }])
+    }
+
     pub(super) fn events_for_invitation(
         &self,
         invited: &Participant,
         note: &Arc<str>,
     ) -> Result<Vec<EventBody>, CommandError> {
-        self.check_not_resolved()?;
-        self.check_not_snoozed()?;
+        self.check_live()?;
         if invited.agent_id().is_none() {
             return Err(CommandError::Invalid("only agents can be invited"));
         }
@@ -300,8 +318,7 @@ impl Conversation {
     }
 
     pub(super) fn events_for_join(&self, by: &Participant) -> Result<Vec<EventBody>, CommandError> {
-        self.check_not_resolved()?;
-        self.check_not_snoozed()?;
+        self.check_live()?;
         if by.agent_id().is_none() {
             return Err(CommandError::Invalid("only agents can join"));
         }
@@ -339,6 +356,14 @@ impl Conversation {
             Err(CommandError::InvalidState("the conversation is resolved"))
         } else {
             Ok(())
+        }
+    }
+
+    fn check_live(&self) -> Result<(), CommandError> {
+        self.check_not_resolved()?;
+        match self.phase.is_live() {
+            true => Ok(()),
+            false => Err(CommandError::InvalidState("the conversation is not live")),
         }
     }
 

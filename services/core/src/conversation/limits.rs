@@ -53,8 +53,6 @@ pub const MAX_RECENT_MESSAGE_IDS: usize = 8;
 pub const MAX_CONVERSATION_EVENTS: u32 = 10_000_000;
 /// How long a transfer waits for the named agent. After that, any agent may take it.
 pub const TRANSFER_RESERVATION_TIME: Millis = Millis::from_secs(60);
-/// How long a woken conversation waits for its assignee, if the assignee is online.
-pub const ASSIGNEE_RESERVATION_TIME: Millis = Millis::from_secs(60);
 pub const MAX_SNOOZE_TIME: Millis = Millis::from_mins(365 * 24 * 60);
 /// If the visitor does not answer within this time, the assignee gets the conversation back and can
 /// resolve it. Otherwise retention would never reach it.

@@ -17,6 +17,7 @@ mod delayed_rules;
 mod erase;
 mod event;
 mod guests;
+mod inbox;
 mod input_checks;
 mod limits;
 mod openings;
@@ -29,7 +30,6 @@ mod rule_state;
 mod snooze;
 mod state;
 mod summary;
-mod supervisor_commands;
 #[cfg(test)]
 mod tests;
 mod ticket;
@@ -54,6 +54,7 @@ pub use event::{
     QueuedReason, ReleasedReason, ResolvedReason, UnservedReason,
 };
 pub use guests::{AttentionRequest, AttentionRequestKind};
+pub use inbox::{AssignRequest, MessagePreview, UNSEEN_MESSAGE};
 pub use input_checks::is_valid_channel_name;
 pub use limits::*;
 pub use openings::{ConversationOpening, PendingOpenings, has_room_to_open};

@@ -2,18 +2,21 @@
 //! access to internal events or commands.
 
 use super::command::{Command, CommandError};
+use super::event::QueuedReason;
 use super::state::{Conversation, ConversationPhase};
 use crate::principal::{Participant, Principal, UserRole};
 
+const ONLY_IN_CHARGE: &str = "only the assigned agent or a supervisor may do this";
+
 impl Conversation {
     /// Whether the caller may know of this conversation. Every agent of the site may read it while
-    /// it is resolved or snoozed, so that a returning visitor need not repeat anything.
+    /// it is not live, so that a returning visitor need not repeat anything.
     pub fn may_read_conversation(&self, principal: &Principal) -> bool {
         let is_agent_of_site = principal.role == UserRole::Agent && principal.site == self.site;
         self.takes_part(principal) || (is_agent_of_site && !self.phase.is_live())
     }
 
-    /// Whether the caller may send any command at all. A supervisor takes part in all conversations
+    /// A supervisor takes part in all conversations
     /// of the site. An agent takes part in those that it has, had last or is offered, and in those
     /// that it has joined or in which it was invited or mentioned.
     pub(super) fn takes_part(&self, principal: &Principal) -> bool {
@@ -25,7 +28,7 @@ impl Conversation {
             UserRole::Visitor => principal.id == self.visitor.id,
             UserRole::Agent => {
                 let is = |p: &Participant| p.id == principal.id;
-                self.last_agent.as_ref().is_some_and(is)
+                self.last_agent.as_deref().is_some_and(is)
                     || self.phase.assigned_or_offered_agent().is_some_and(is)
                     || self.involved_staff().is_staff_reader(principal.id)
             }
@@ -37,14 +40,19 @@ impl Conversation {
         principal: &Principal,
         command: &Command,
     ) -> Result<(), CommandError> {
-        if !self.takes_part(principal) {
+        // The team shares all that is not live. The caller has applied `ReadableQueues`.
+        let is_shared = !self.phase.is_live()
+            && principal.site == self.site
+            && principal.role != UserRole::Visitor
+            && !principal.is_bot;
+        if !is_shared && !self.takes_part(principal) {
             return Err(CommandError::NotFound);
         }
         let is_visitor = principal.role == UserRole::Visitor;
         let is_supervisor = principal.role.may_supervise();
+        let may_manage = is_shared || is_supervisor || self.is_in_charge(principal);
         match command {
             Command::Start(_)
-            | Command::Reopen
             | Command::ReceiveMessage(_)
             | Command::Rate { .. }
             | Command::Answer { .. }
@@ -54,17 +62,29 @@ impl Conversation {
             Command::Send { .. } | Command::Typing { .. } | Command::MarkRead { .. } => {
                 let takes_part =
                     is_visitor || self.is_in_charge(principal) || self.is_guest(principal);
-                forbid_unless(takes_part, "only the assigned agent or a guest may do this")
+                let may_step_in = match command {
+                    // A colleague's look must leave the conversation unread for its assignee.
+                    Command::MarkRead { .. } => is_shared && self.assignee().is_none(),
+                    _ => is_shared || is_supervisor && principal.is_bot,
+                };
+                forbid_unless(
+                    takes_part || may_step_in,
+                    "only the assigned agent or a guest may do this",
+                )
             }
-            Command::Resolve => forbid_unless(
-                is_visitor || self.is_in_charge(principal) || is_supervisor || self.is_resolved(),
-                "only the assigned agent or a supervisor may do this",
+            Command::Resolve => {
+                forbid_unless(is_visitor || may_manage || self.is_resolved(), ONLY_IN_CHARGE)
+            }
+            Command::Reopen => forbid_unless(is_visitor || may_manage, ONLY_IN_CHARGE),
+            // A repetition finds no assignee, and changes nothing.
+            Command::Unassign { .. } => forbid_unless(
+                may_manage || !is_visitor && self.assignee().is_none(),
+                ONLY_IN_CHARGE,
             ),
             Command::Note { mentions, .. } => {
                 forbid_unless(!is_visitor, "only the staff may do this")?;
                 // A mention gives access that outlasts an offer.
-                let has_more_than_offer = is_supervisor
-                    || self.is_assigned_to(principal)
+                let has_more_than_offer = may_manage
                     || self.last_agent.as_ref().is_some_and(|agent| agent.id == principal.id)
                     || self.involved_staff().is_staff_reader(principal.id);
                 forbid_unless(
@@ -73,34 +93,29 @@ impl Conversation {
                 )
             }
             Command::RunMacro { .. } => {
-                forbid_unless(self.is_in_charge(principal), "only the assigned agent may do this")
+                let may_run = is_shared || self.is_in_charge(principal);
+                forbid_unless(may_run, "only the assigned agent may do this")?;
+                self.check_not_resolved()
             }
-            Command::SetTags { .. } | Command::SetFields { .. } | Command::RecordActivity(_) => {
+            Command::SetTags { .. }
+            | Command::ChangeTags { .. }
+            | Command::SetFields { .. }
+            | Command::RecordActivity(_) => {
                 forbid_unless(!is_visitor, "only the staff may do this")
             }
-            Command::Snooze(_) | Command::SetPriority { .. } => forbid_unless(
-                self.is_in_charge(principal) || is_supervisor,
-                "only the assigned agent or a supervisor may do this",
-            ),
-            // A repetition finds the conversation awake, and changes nothing.
-            Command::Wake => forbid_unless(
-                self.is_in_charge(principal)
-                    || is_supervisor
-                    || !is_visitor && self.phase.snooze().is_none(),
-                "only the assignee or a supervisor may do this",
-            ),
+            Command::Snooze(_)
+            | Command::Wake
+            | Command::SetPriority { .. }
+            | Command::MoveToQueue { .. } => forbid_unless(may_manage, ONLY_IN_CHARGE),
             Command::Transfer { target, note, warm } => {
                 forbid_unless(!is_visitor, "only the staff may do this")?;
                 forbid_unless(
-                    self.is_assigned_to(principal)
+                    self.is_in_charge(principal)
                         || self.is_repeated_transfer(principal, target, note, *warm),
                     "only the assigned agent may do this",
                 )
             }
-            Command::Invite { .. } => forbid_unless(
-                self.is_assigned_to(principal) || is_supervisor,
-                "only the assigned agent or a supervisor may do this",
-            ),
+            Command::Invite { .. } => forbid_unless(may_manage, ONLY_IN_CHARGE),
             Command::Join => {
                 forbid_unless(!is_visitor, "only the staff may do this")?;
                 let may_join = self.is_assigned_to(principal)
@@ -119,18 +134,19 @@ impl Conversation {
                     "only the assigned agent or a supervisor may remove others",
                 )
             }
-            Command::Whisper { .. } | Command::ForceRelease { .. } => {
+            Command::Whisper { .. } => {
                 forbid_unless(is_supervisor, "only a supervisor may do this")
             }
             Command::Offer { .. }
             | Command::Accept { .. }
-            | Command::TakeOver { .. }
+            | Command::Assign { .. }
+            | Command::AssignInTurn { .. }
             | Command::EndOffer { .. }
             | Command::HandleUnserved { .. }
             | Command::FireDelayedRule { .. }
             | Command::RaiseAlarm(_)
             | Command::CheckTimers
-            | Command::SnoozeForAbsentVisitor { .. }
+            | Command::HandleAbsentVisitor { .. }
             | Command::ReturnTransfer { .. }
             | Command::EndQuickReplies
             | Command::IdentifyCustomer(_)
@@ -150,11 +166,16 @@ impl Conversation {
         matches!(&self.phase, ConversationPhase::Assigned { agent, .. } if agent.id == principal.id)
     }
 
-    /// Whether the caller has the conversation, or owns it while it is snoozed.
+    /// Whether the caller is the assignee, and the conversation is not on its way to a colleague.
     fn is_in_charge(&self, principal: &Principal) -> bool {
-        let assignee = self.phase.snooze().and_then(|snooze| snooze.assignee.as_ref());
-        self.is_assigned_to(principal)
-            || assignee.is_some_and(|assignee| assignee.id == principal.id)
+        let is_leaving = match &self.phase {
+            ConversationPhase::Offered(offer) if offer.agent.id != principal.id => true,
+            ConversationPhase::Waiting | ConversationPhase::Offered(_) => {
+                self.arrival.reason == QueuedReason::AgentLost
+            }
+            _ => false,
+        };
+        !is_leaving && self.assignee().is_some_and(|assignee| assignee.id == principal.id)
     }
 
     fn is_guest(&self, principal: &Principal) -> bool {

@@ -127,6 +127,7 @@ impl AskedQuestion {
 impl Conversation {
     fn has_no_agent_yet(&self) -> bool {
         matches!(self.phase, ConversationPhase::Waiting | ConversationPhase::Offered(_))
+            || self.phase == ConversationPhase::Inbox && self.assignee().is_none()
     }
 
     pub(super) fn localize_question(

@@ -4,9 +4,8 @@
 //! events of all other actions never are, so rules cannot form a loop.
 
 use super::command::{AcceptedInvitation, Command, CommandError, TransferTarget};
-use super::command_rules::offer_ended_event;
 use super::delayed_rules::find_delayed_rule;
-use super::event::{Event, EventBody, OfferOutcome, QueuedReason, ResolvedReason};
+use super::event::{Event, EventBody, QueuedReason, ResolvedReason};
 use super::limits::{ABSENT_VISITOR_SNOOZE_TIME, MAX_EXTRA_PRIORITY_MINUTES, MAX_TAGS};
 use super::questions::{GivenAnswer, QuestionPart};
 use super::rule_state::FiredRule;
@@ -283,6 +282,7 @@ impl<'a> RuleReaction<'a> {
             RuleAction::Priority(PriorityChange::Named(name)) => {
                 let named =
                     self.engine.and_then(|e| e.ticket_policy().settings.find_priority(name));
+                let named = named.filter(|_| !conversation.is_resolved());
                 named.and_then(|named| conversation.events_for_priority(named.minutes).ok()?.pop())
             }
             RuleAction::MoveToQueue(queue) => return conversation.events_for_move(queue, source),
@@ -385,9 +385,11 @@ impl Conversation {
         }
     }
 
-    /// Only a macro takes a conversation from its agent.
+    /// Only a macro takes a live chat from its agent. Other conversations also leave their
+    /// assignee for a missed SLA target.
     fn events_for_move(&self, queue: &QueueId, source: ActionSource<'_>) -> Vec<EventBody> {
         let queued = |reason| EventBody::Queued { queue: queue.clone(), reason };
+        let in_inbox = EventBody::MovedToInbox { queue: queue.clone(), reason: QueuedReason::Rule };
         match (&self.phase, source) {
             (ConversationPhase::Assigned { .. }, ActionSource::Macro(_)) => {
                 let target = TransferTarget::Queue(queue.clone());
@@ -398,14 +400,14 @@ impl Conversation {
             }
             _ if *queue == self.queue => vec![],
             (
-                ConversationPhase::Snoozed(_),
+                ConversationPhase::Inbox | ConversationPhase::Snoozed(_),
                 ActionSource::Macro(_) | ActionSource::Rule(RuleTrigger::Due),
-            ) => vec![queued(QueuedReason::Rule)],
+            ) => [vec![in_inbox], self.events_for_assignee(None)].concat(),
+            (ConversationPhase::Inbox, _) if self.assignee().is_none() => vec![in_inbox],
             (ConversationPhase::Waiting, ActionSource::Alarm) => vec![queued(QueuedReason::Alarm)],
             (ConversationPhase::Waiting, _) => vec![queued(QueuedReason::Rule)],
-            (ConversationPhase::Offered(offer), ActionSource::Rule(_) | ActionSource::Answer) => {
-                let withdrawn = offer_ended_event(offer, OfferOutcome::Withdrawn, "");
-                vec![withdrawn, queued(QueuedReason::Rule)]
+            (ConversationPhase::Offered(_), ActionSource::Rule(_) | ActionSource::Answer) => {
+                self.withdraw_offer_before(queued(QueuedReason::Rule))
             }
             _ => vec![],
         }

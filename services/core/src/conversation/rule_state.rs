@@ -190,6 +190,7 @@ impl Conversation {
                 self.alarm_tracker.quick_replies = Some(QuickReplyHold::Until(end));
             }
             EventBody::Queued { reason: QueuedReason::QuickReplies, .. }
+            | EventBody::MovedToInbox { reason: QueuedReason::VisitorLeft, .. }
             | EventBody::Assigned { .. } => {
                 self.alarm_tracker.quick_replies = None;
                 if let Some(state) = &mut self.rule_state {

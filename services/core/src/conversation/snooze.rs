@@ -1,15 +1,11 @@
 //! Snoozes a conversation and wakes it. A snoozed conversation is open, has no slot and no place in
 //! a queue, and must never keep a visitor's message from the staff.
 
-use super::alarm_tracker::AlarmInputs;
 use super::command::CommandError;
-use super::command_rules::offer_ended_event;
-use super::event::{Event, EventBody, OfferOutcome, QueuedReason};
-use super::limits::{ABSENT_VISITOR_SNOOZE_TIME, ASSIGNEE_RESERVATION_TIME, MAX_SNOOZE_TIME};
-use super::questions::QuestionPart;
+use super::event::{EventBody, QueuedReason};
+use super::limits::MAX_SNOOZE_TIME;
 use super::state::{Conversation, ConversationPhase};
 use crate::ids::Seq;
-use crate::principal::Participant;
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -33,8 +29,6 @@ pub enum WakeReason {
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Snooze {
-    /// The last agent, if there was one.
-    pub assignee: Option<Participant>,
     pub since: Timestamp,
     /// Always set with `WakesOn::Time`.
     pub until: Option<Timestamp>,
@@ -82,20 +76,18 @@ impl Conversation {
         wakes_on: WakesOn,
         until: Option<Timestamp>,
     ) -> Vec<EventBody> {
-        let snoozed = EventBody::Snoozed { assignee: self.last_agent.clone(), until, wakes_on };
         match &self.phase {
             _ if self.is_in_quick_replies() => vec![],
             ConversationPhase::Resolved { .. } => vec![],
             ConversationPhase::Snoozed(now) if (now.wakes_on, now.until) == (wakes_on, until) => {
                 vec![]
             }
-            ConversationPhase::Offered(offer) => {
-                vec![offer_ended_event(offer, OfferOutcome::Withdrawn, ""), snoozed]
-            }
-            ConversationPhase::Waiting
-            | ConversationPhase::Assigned { .. }
-            | ConversationPhase::Snoozed(_) => vec![snoozed],
+            _ => self.withdraw_offer_before(self.event_for_snooze(wakes_on, until)),
         }
+    }
+
+    fn event_for_snooze(&self, wakes_on: WakesOn, until: Option<Timestamp>) -> EventBody {
+        EventBody::Snoozed { assignee: self.assignee().cloned(), until, wakes_on }
     }
 
     pub(super) fn events_for_snooze_request(
@@ -103,11 +95,14 @@ impl Conversation {
         request: &SnoozeRequest,
         now: Timestamp,
     ) -> Result<Vec<EventBody>, CommandError> {
-        self.check_not_resolved()?;
         if self.is_in_quick_replies() {
             return Err(CommandError::InvalidState("the visitor is in the quick replies"));
         }
-        let bodies = self.events_for_snooze(request.wakes_on, request.until);
+        let mut bodies = self.events_for_snooze(request.wakes_on, request.until);
+        if self.is_resolved() {
+            bodies = self.events_for_reopen_in_inbox();
+            bodies.push(self.event_for_snooze(request.wakes_on, request.until));
+        }
         let has_unseen_message = self.alarm_tracker.unanswered_since.is_some()
             && request.seen_seq.is_some_and(|seen| seen < self.public_head_seq);
         match request.until {
@@ -125,57 +120,7 @@ impl Conversation {
         }
     }
 
-    /// Frees the agent's slot. Nothing happens if anybody has written since `answered_at`.
-    pub(super) fn events_for_absent_visitor(
-        &self,
-        answered_at: Timestamp,
-        now: Timestamp,
-    ) -> Vec<EventBody> {
-        if AlarmInputs::inputs_from_summary(&self.summary()).final_answer_at() != Some(answered_at)
-        {
-            return vec![];
-        }
-        self.events_for_snooze(WakesOn::Reply, Some(now + ABSENT_VISITOR_SNOOZE_TIME))
-    }
-
     pub(super) fn event_for_waking(&self, reason: WakeReason) -> Option<EventBody> {
-        self.phase.snooze()?;
-        Some(EventBody::Queued { queue: self.queue.clone(), reason: QueuedReason::Woken(reason) })
-    }
-
-    /// Wakes the conversation if `bodies` contain a message of its visitor. Stars and scores need no
-    /// answer.
-    pub(super) fn event_for_visitor_reply(
-        &self,
-        by: &Participant,
-        bodies: &[EventBody],
-    ) -> Option<EventBody> {
-        let woken = self.event_for_waking(WakeReason::VisitorReplied)?;
-        let needs_answer = |body: &EventBody| match body {
-            EventBody::Message { question, .. } => !matches!(
-                question.as_deref(),
-                Some(QuestionPart::Answer(answer)) if answer.kind.is_survey()
-            ),
-            _ => false,
-        };
-        (by.id == self.visitor.id && bodies.iter().any(needs_answer)).then_some(woken)
-    }
-
-    pub(super) fn check_not_snoozed(&self) -> Result<(), CommandError> {
-        match self.phase.snooze() {
-            Some(_) => Err(CommandError::InvalidState("the conversation is snoozed")),
-            None => Ok(()),
-        }
-    }
-
-    /// Must be called before the event `Queued` changes the phase. Snoozed time is no waiting time.
-    pub(super) fn end_snooze(&mut self, event: &Event, reason: QueuedReason) {
-        let Some(assignee) = self.phase.snooze().map(|snooze| snooze.assignee.clone()) else {
-            return;
-        };
-        self.restart_wait(event.at);
-        let assignee = assignee.filter(|_| matches!(reason, QueuedReason::Woken(_)));
-        self.reserved_for =
-            assignee.map(|assignee| Box::new((assignee, event.at + ASSIGNEE_RESERVATION_TIME)));
+        self.phase.snooze().map(|_| self.event_for_inbox(QueuedReason::Woken(reason)))
     }
 }

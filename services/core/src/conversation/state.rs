@@ -7,6 +7,7 @@ use super::event::{
     Consent, ContactDetails, Event, EventBody, OfferOutcome, QueuedReason, ReleasedReason,
 };
 use super::guests::InvolvedStaff;
+use super::inbox::LatestMessages;
 use super::limits::{MAX_EXCLUDED_AGENTS, MAX_PREVIEW_BYTES, TRANSFER_RESERVATION_TIME};
 use super::recent_messages::RecentMessageIds;
 use super::rule_reaction::is_rule_message_id;
@@ -43,6 +44,8 @@ pub enum ConversationPhase {
         agent: Participant,
         since: Timestamp,
     },
+    /// Open, but the customer is not waiting in the widget. It takes no capacity and never rings.
+    Inbox,
     /// Open, but put aside. Lists of open conversations leave it out.
     Snoozed(Box<Snooze>),
     Resolved {
@@ -57,12 +60,17 @@ impl ConversationPhase {
         matches!(self, Self::Waiting | Self::Offered(_) | Self::Assigned { .. })
     }
 
+    /// Routing and queueing keep nothing about such a conversation, but its timers run.
+    pub fn is_open_and_not_live(&self) -> bool {
+        matches!(self, Self::Inbox | Self::Snoozed(_))
+    }
+
     /// The agent who has the conversation or an open offer for it.
     pub fn assigned_or_offered_agent(&self) -> Option<&Participant> {
         match self {
             Self::Offered(offer) => Some(&offer.agent),
             Self::Assigned { agent, .. } => Some(agent),
-            Self::Waiting | Self::Snoozed(_) | Self::Resolved { .. } => None,
+            Self::Waiting | Self::Inbox | Self::Snoozed(_) | Self::Resolved { .. } => None,
         }
     }
 }
@@ -104,7 +112,9 @@ pub struct Conversation {
     pub(super) rule_state: Option<Box<RuleState>>,
     pub(super) ticket: Box<TicketState>,
     pub(super) extra_priority_minutes: i32,
-    pub(super) last_agent: Option<Participant>,
+    pub(super) last_agent: Option<Box<Participant>>,
+    pub(super) is_last_agent_assignee: bool,
+    pub(super) latest_messages: Box<LatestMessages>,
     pub(super) tags: Box<[Arc<str>]>,
     pub(super) rating: Option<Box<(u8, Arc<str>)>>,
     pub(super) preview: Arc<str>,
@@ -171,6 +181,8 @@ impl Conversation {
             involved_staff: None,
             rule_state: None,
             last_agent: None,
+            is_last_agent_assignee: false,
+            latest_messages: Box::default(),
             tags: Box::default(),
             rating: None,
             preview: Arc::from(""),
@@ -205,6 +217,7 @@ impl Conversation {
         {
             self.recent_messages.remember_message_id(event.by.id, id, event.seq, event.at);
         }
+        self.latest_messages.remember_if_message(event);
         self.update_contact_status(event);
         self.update_channel_state(event);
         self.update_involved_staff(event);
@@ -236,17 +249,21 @@ impl Conversation {
                 }
             }
             EventBody::Queued { queue, reason } => {
-                self.end_snooze(event, *reason);
-                self.queue = queue.clone();
+                self.enter_queue(queue, QueueArrival { at: event.at, reason: *reason });
                 self.phase = ConversationPhase::Waiting;
-                self.arrival = QueueArrival { at: event.at, reason: *reason };
-                if *reason != QueuedReason::Transferred {
-                    self.transfer_skills = None;
-                }
-                if let QueuedReason::ContactProvided | QueuedReason::QuickReplies = reason {
-                    self.restart_wait(event.at);
+            }
+            EventBody::MovedToInbox { queue, reason } => {
+                self.enter_queue(queue, QueueArrival { at: event.at, reason: *reason });
+                self.phase = ConversationPhase::Inbox;
+                self.reserved_for = None;
+                // An agent who has missed the live chat may still get it in turn.
+                if *reason == QueuedReason::VisitorLeft {
+                    self.excluded_agents.clear();
                 }
             }
+            EventBody::QueueChanged { queue } => self.queue = queue.clone(),
+            EventBody::AssigneeChanged { assignee: Some(agent) } => self.set_assignee(agent),
+            EventBody::AssigneeChanged { assignee: None } => self.clear_assignee(),
             EventBody::Offered { offer, agent, expires_at } => {
                 let (id, agent, expires_at) = (*offer, agent.clone(), *expires_at);
                 self.phase = ConversationPhase::Offered(Offer { id, agent, expires_at });
@@ -257,16 +274,12 @@ impl Conversation {
             }
             EventBody::Assigned { agent } => {
                 self.phase = ConversationPhase::Assigned { agent: agent.clone(), since: event.at };
-                self.last_agent = Some(agent.clone());
-                self.excluded_agents.clear();
-                self.reserved_for = None;
-                self.transfer_skills = None;
+                self.set_assignee(agent);
             }
-            EventBody::Released { agent, reason, .. } => {
+            EventBody::Released { reason, .. } => {
                 self.phase = ConversationPhase::Waiting;
-                // Otherwise this agent would be asked first, as the last agent of the conversation.
-                if let ReleasedReason::Transferred | ReleasedReason::Forced = reason {
-                    self.exclude_agent(agent);
+                if *reason != ReleasedReason::AgentLost {
+                    self.clear_assignee();
                 }
             }
             EventBody::Transferred { to_queue, to_agent, note, to_skills, .. } => {
@@ -290,9 +303,8 @@ impl Conversation {
                 self.phase = ConversationPhase::Resolved { at: event.at };
                 self.transfer_skills = None;
             }
-            EventBody::Snoozed { assignee, until, wakes_on } => {
-                let (assignee, until, wakes_on) = (assignee.clone(), *until, *wakes_on);
-                let snooze = Snooze { assignee, since: event.at, until, wakes_on };
+            EventBody::Snoozed { until, wakes_on, .. } => {
+                let snooze = Snooze { since: event.at, until: *until, wakes_on: *wakes_on };
                 self.phase = ConversationPhase::Snoozed(Box::new(snooze));
             }
             EventBody::Reopened => {
@@ -307,6 +319,32 @@ impl Conversation {
                 self.rating = Some(Box::new((*score, comment.clone())));
             }
         }
+    }
+
+    fn enter_queue(&mut self, queue: &QueueId, arrival: QueueArrival) {
+        (self.queue, self.arrival) = (queue.clone(), arrival);
+        match arrival.reason {
+            QueuedReason::ContactProvided | QueuedReason::QuickReplies | QueuedReason::Woken(_) => {
+                self.restart_wait(arrival.at)
+            }
+            QueuedReason::Transferred | QueuedReason::VisitorLeft => {}
+            _ => self.transfer_skills = None,
+        }
+    }
+
+    fn set_assignee(&mut self, agent: &Participant) {
+        (self.last_agent, self.is_last_agent_assignee) = (Some(Box::new(agent.clone())), true);
+        self.excluded_agents.clear();
+        self.reserved_for = None;
+        self.transfer_skills = None;
+    }
+
+    fn clear_assignee(&mut self) {
+        // Otherwise the conversation would return to this agent at once.
+        if let Some(agent) = self.assignee().cloned() {
+            self.exclude_agent(&agent);
+        }
+        self.is_last_agent_assignee = false;
     }
 
     pub(super) fn restart_wait(&mut self, since: Timestamp) {
@@ -394,10 +432,10 @@ impl Conversation {
     }
 }
 
-fn truncate_preview(text: &str) -> Arc<str> {
-    let mut end = text.len().min(MAX_PREVIEW_BYTES);
-    while !text.is_char_boundary(end) {
-        end -= 1;
+/// A short text is shared, so that a chat message costs no allocation here.
+pub(super) fn truncate_preview(text: &Arc<str>) -> Arc<str> {
+    match text.len() <= MAX_PREVIEW_BYTES {
+        true => text.clone(),
+        false => Arc::from(&text[..text.floor_char_boundary(MAX_PREVIEW_BYTES)]),
     }
-    Arc::from(&text[..end])
 }

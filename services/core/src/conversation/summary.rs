@@ -4,6 +4,7 @@ use super::alarm_tracker::AlarmTracker;
 use super::customer::SignedCustomer;
 use super::event::Consent;
 use super::guests::AttentionRequest;
+use super::inbox::MessagePreview;
 use super::state::{Conversation, ConversationPhase};
 use super::ticket::TicketState;
 use super::unserved::{ContactStatus, QueueArrival};
@@ -59,7 +60,18 @@ pub struct ConversationSummary {
     /// Agents with an unanswered invitation or mention.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub attention_requests: Vec<AttentionRequest>,
+    /// All agents whom a note has mentioned and who may still read.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub mentioned_agents: Vec<AgentId>,
+    /// The responsible agent, in any phase.
+    pub assignee: Option<Participant>,
+    /// The assignee, or else the previous one.
     pub last_agent: Option<Participant>,
+    /// 1–5.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rating: Option<u8>,
+    /// The stored summary of a live conversation may have an older one.
+    pub last_customer_message: Option<MessagePreview>,
     /// Sorted.
     pub tags: Vec<Arc<str>>,
     /// Pre-chat attributes. Most lists and all notifications leave them out.
@@ -114,7 +126,11 @@ impl Conversation {
             transfer_skills: self.transfer_skills.as_deref().cloned().unwrap_or_default(),
             guests: self.involved_staff().guests().to_vec(),
             attention_requests: self.unanswered_attention_requests(),
-            last_agent: self.last_agent.clone(),
+            mentioned_agents: self.involved_staff().mentioned_agents(),
+            assignee: self.assignee().cloned(),
+            last_agent: self.last_agent.as_deref().cloned(),
+            rating: self.rating.as_ref().map(|rating| rating.0),
+            last_customer_message: self.latest_messages.of_customer.clone(),
             tags: self.tags.to_vec(),
             attributes: self.attributes.clone(),
             customer: self.customer.clone(),
@@ -135,10 +151,32 @@ impl Conversation {
 
 impl ConversationSummary {
     /// The present and the last agent, the guests, and those who are invited or mentioned.
-    pub(crate) fn involved_agents(&self) -> impl Iterator<Item = AgentId> {
+    pub fn involved_agents(&self) -> impl Iterator<Item = AgentId> {
         let asked = self.attention_requests.iter().map(|request| request.agent);
+        let asked = asked.chain(self.mentioned_agents.iter().copied());
         let present = self.last_agent.iter().chain(self.phase.assigned_or_offered_agent());
         present.chain(&self.guests).filter_map(Participant::agent_id).chain(asked)
+    }
+
+    pub fn assignee_id(&self) -> Option<AgentId> {
+        self.assignee.as_ref().and_then(Participant::agent_id)
+    }
+
+    /// The agent whose list of current work contains the conversation.
+    pub fn working_agent(&self) -> Option<AgentId> {
+        match self.phase {
+            ConversationPhase::Inbox => self.assignee_id(),
+            _ => self.assigned_or_offered_agent(),
+        }
+    }
+
+    /// Whether the staff has neither read nor answered the customer's last message.
+    pub fn is_unread(&self) -> bool {
+        self.alarm_tracker.unanswered_since.is_some()
+            && self
+                .last_customer_message
+                .as_ref()
+                .is_some_and(|last| last.seq > self.agent_read_seq)
     }
 
     /// For receivers that do not need the attributes, which may be most of a summary's bytes.

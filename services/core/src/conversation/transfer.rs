@@ -15,17 +15,12 @@ impl Conversation {
         note: &Arc<str>,
         warm: bool,
     ) -> Result<Vec<EventBody>, CommandError> {
-        let agent = match &self.phase {
-            ConversationPhase::Assigned { agent, .. } => agent,
-            // This repeats a transfer that was already carried out.
-            ConversationPhase::Waiting | ConversationPhase::Offered(_) => return Ok(vec![]),
-            ConversationPhase::Snoozed(_) => {
-                return Err(CommandError::InvalidState("the conversation is snoozed"));
-            }
-            ConversationPhase::Resolved { .. } => {
-                return Err(CommandError::InvalidState("the conversation is resolved"));
-            }
-        };
+        self.check_not_resolved()?;
+        // Without an assignee, this repeats a transfer that was already carried out.
+        let Some(agent) = self.assignee() else { return Ok(vec![]) };
+        if matches!(self.phase, ConversationPhase::Waiting | ConversationPhase::Offered(_)) {
+            return Err(CommandError::InvalidState("accept or pick the conversation first"));
+        }
         if note.len() > MAX_TRANSFER_NOTE_BYTES {
             return Err(CommandError::Invalid("the transfer note is too long"));
         }
@@ -48,6 +43,14 @@ impl Conversation {
             TransferTarget::Skill(skills) => (current_queue(), None, skills.clone()),
         };
         let note = note.clone();
+        if !self.phase.is_live() {
+            let (queue, assignee) = (to_queue.clone(), to_agent.clone());
+            return Ok(vec![
+                EventBody::Transferred { to_queue, to_agent, note, to_skills, warm },
+                EventBody::MovedToInbox { queue, reason: QueuedReason::Transferred },
+                EventBody::AssigneeChanged { assignee },
+            ]);
+        }
         let next_agent_name = to_agent.as_ref().map(|to| to.name.clone());
         Ok(vec![
             EventBody::Transferred { to_queue: to_queue.clone(), to_agent, note, to_skills, warm },
@@ -68,8 +71,7 @@ impl Conversation {
         note: &str,
         warm: bool,
     ) -> bool {
-        let is_waiting =
-            matches!(self.phase, ConversationPhase::Waiting | ConversationPhase::Offered(_));
+        let is_waiting = self.assignee().is_none() && !self.is_resolved();
         let was_last_agent = self.last_agent.as_ref().is_some_and(|a| a.id == principal.id);
         let has_same_target =
             match (target, self.reserved_for.as_deref(), self.transfer_skills.as_deref()) {

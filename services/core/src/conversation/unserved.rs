@@ -18,6 +18,13 @@ pub struct QueueArrival {
     pub reason: QueuedReason,
 }
 
+impl QueueArrival {
+    /// Whether a waiting conversation was resolved, snoozed or in the inbox just before.
+    pub fn has_turned_live(self) -> bool {
+        matches!(self.reason, QueuedReason::Woken(_) | QueuedReason::Reopened)
+    }
+}
+
 /// Whether the visitor can be reached after leaving.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -43,6 +50,7 @@ impl Conversation {
             ConversationPhase::Waiting => true,
             ConversationPhase::Offered(_) => *action == UnservedAction::OfferCallback,
             ConversationPhase::Assigned { .. }
+            | ConversationPhase::Inbox
             | ConversationPhase::Snoozed(_)
             | ConversationPhase::Resolved { .. } => false,
         };
@@ -81,6 +89,7 @@ impl Conversation {
         match self.phase {
             ConversationPhase::Waiting
             | ConversationPhase::Offered(_)
+            | ConversationPhase::Inbox
             | ConversationPhase::Snoozed(_) => {}
             ConversationPhase::Resolved { .. } if ended_unserved => {}
             ConversationPhase::Assigned { .. } | ConversationPhase::Resolved { .. } => {

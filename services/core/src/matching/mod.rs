@@ -72,7 +72,7 @@ pub struct LanguageRequirement {
 }
 
 /// Which agents get the conversations of a queue.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct MatchingRules {
     /// Which of several suitable agents is asked first.
@@ -83,6 +83,11 @@ pub struct MatchingRules {
     #[serde(with = "DurationText")]
     #[schemars(extend("x-range" = ["0s", "1h"]))]
     pub wait_for_previous_agent: Millis,
+    /// How long a conversation that turns live waits for its assignee, even if that agent is offline
+    /// or full. Then it is offered to the others.
+    #[serde(with = "DurationText")]
+    #[schemars(extend("x-range" = ["0s", "1h"]))]
+    pub wait_for_assignee: Millis,
     /// The skills that agents need, at first and after some waiting time. No step may require more
     /// than the step before it.
     #[serde(rename = "skills")]
@@ -99,6 +104,21 @@ pub struct MatchingRules {
     pub max_active: Option<u32>,
     /// How an agent gets a conversation.
     pub acceptance: AcceptanceMode,
+}
+
+impl Default for MatchingRules {
+    fn default() -> Self {
+        Self {
+            policy: SelectionPolicy::default(),
+            wait_for_previous_agent: Millis::ZERO,
+            wait_for_assignee: Millis::from_secs(30),
+            skill_requirements: SkillRequirements::default(),
+            language_rule: None,
+            max_per_agent: None,
+            max_active: None,
+            acceptance: AcceptanceMode::default(),
+        }
+    }
 }
 
 impl MatchingRules {

@@ -167,7 +167,7 @@ impl AlarmSchedule {
 
 /// Whether no alarm can become due any more, or no timer of a snoozed conversation ends soon.
 fn can_raise_no_alarm(summary: &ConversationSummary, now: Timestamp) -> bool {
-    if summary.phase.snooze().is_some() {
+    if summary.phase.is_open_and_not_live() {
         return summary.next_timer_at().is_none_or(|at| at > now + SNOOZED_TIMER_HORIZON);
     }
     let alarm_inputs = AlarmInputs::inputs_from_summary(summary);

@@ -17,8 +17,8 @@ use serde::{Deserialize, Serialize};
 
 /// Time between two checks whether the agent who transferred a conversation is available.
 const AGENT_RECHECK_DELAY: Millis = Millis::from_secs(15);
-/// How long after the queue's last alarm for a lost visitor a chat in the quick replies ends.
-const LOST_IN_QUICK_REPLIES_DELAY: Millis = Millis::from_mins(5);
+/// How long after the queue's last alarm for a lost visitor the visitor counts as gone.
+const FINAL_LOSS_DELAY: Millis = Millis::from_mins(5);
 
 /// Actions for a state of a conversation that lasts too long.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -133,9 +133,9 @@ pub enum DueAction {
     EndQuickReplies,
     /// Wake the conversation, or record that it has missed a target.
     CheckTimers,
-    /// Snooze a conversation whose visitor has left and gets this answer later.
-    SnoozeForAbsentVisitor {
-        answered_at: Timestamp,
+    /// End the live phase of a conversation whose visitor has left and gets answers later.
+    HandleAbsentVisitor {
+        quiet_since: Timestamp,
     },
     /// Ask the owner of the conversation for its current state.
     AskOwner,
@@ -192,7 +192,10 @@ impl ObservedConversation {
                 assessment.due_actions.push(DueAction::EndQuickReplies)
             }
             Some(QuickReplyHold::UntilVisitorActs) => {
-                self.assess_loss_in_quick_replies(settings, now, &mut assessment)
+                self.assess_loss_despite_settings(settings, now, &mut assessment)
+            }
+            None if self.is_visitor_reachable(settings) => {
+                self.assess_loss_despite_settings(settings, now, &mut assessment)
             }
             None => {}
         }
@@ -207,8 +210,9 @@ impl ObservedConversation {
         }
     }
 
-    /// No agent ever gets such a chat, so it must end even if the queue keeps lost visitors.
-    fn assess_loss_in_quick_replies(
+    /// Even if the queue keeps lost visitors, a chat in the quick replies must end, because no agent
+    /// ever gets it. The chat of a reachable visitor must stop being live.
+    fn assess_loss_despite_settings(
         &self,
         settings: &QueueAlarmSettings<'_>,
         now: Timestamp,
@@ -220,7 +224,7 @@ impl ObservedConversation {
             return;
         }
         let last_alarm = lost_rules().filter_map(|rule| rule.after).max().unwrap_or(Millis::ZERO);
-        let after = Millis::new(last_alarm.get() + LOST_IN_QUICK_REPLIES_DELAY.get());
+        let after = Millis::new(last_alarm.get() + FINAL_LOSS_DELAY.get());
         let rule = AlarmRule { kind, after: Some(after), actions: vec![RuleAction::Resolve] };
         self.assess_lost_visitor_alarm(&rule, after, settings, now, assessment);
     }
@@ -301,16 +305,11 @@ impl ObservedConversation {
         assessment: &mut AlarmAssessment,
     ) {
         let inputs = &self.alarm_inputs;
-        if matches!(inputs.phase, ConversationPhaseKind::Snoozed | ConversationPhaseKind::Resolved)
-        {
+        if !inputs.phase.is_live() {
             return;
         }
-        // A chat in the quick replies has no question that a mail could answer.
-        let gets_mail = settings.sends_mail
-            && inputs.has_mail_address
-            && inputs.alarm_tracker.quick_replies != Some(QuickReplyHold::UntilVisitorActs);
-        if rule.actions.contains(&RuleAction::Resolve) && (inputs.outlasts_visitor() || gets_mail) {
-            return self.assess_snooze_for_absent_visitor(after, now, assessment);
+        if rule.actions.contains(&RuleAction::Resolve) && self.is_visitor_reachable(settings) {
+            return self.assess_absent_visitor(after, now, assessment);
         }
         let since = inputs.alarm_cause_since(rule.kind);
         let is_raised = since.is_some_and(|since| inputs.was_alarm_raised(rule.kind, after, since));
@@ -329,25 +328,31 @@ impl ObservedConversation {
         }
     }
 
-    /// Replaces the end of a chat whose visitor is lost. It keeps its place or its agent until the
-    /// agent has answered, and is snoozed when nothing has happened for `after` since.
-    fn assess_snooze_for_absent_visitor(
+    fn is_visitor_reachable(&self, settings: &QueueAlarmSettings<'_>) -> bool {
+        let inputs = &self.alarm_inputs;
+        // A chat in the quick replies has no question that a mail could answer.
+        let gets_mail = settings.sends_mail
+            && inputs.has_mail_address
+            && inputs.alarm_tracker.quick_replies != Some(QuickReplyHold::UntilVisitorActs);
+        inputs.outlasts_visitor() || gets_mail
+    }
+
+    /// Replaces the end of a chat whose visitor is lost: it only stops being live.
+    fn assess_absent_visitor(
         &self,
         after: Millis,
         now: Timestamp,
         assessment: &mut AlarmAssessment,
     ) {
         let inputs = &self.alarm_inputs;
-        let ConversationPhaseKind::Assigned { since: assigned_at } = inputs.phase else { return };
-        let known_at = self.connection_checked_at.unwrap_or(self.first_seen_at).max(assigned_at);
+        let known_at = self.connection_checked_at.unwrap_or(self.first_seen_at);
         let absent_since = inputs.alarm_cause_since(AlarmKind::VisitorLost);
-        let cause = inputs.final_answer_at().zip(absent_since);
-        let due_at =
-            cause.map_or(known_at, |(answered_at, absent)| answered_at.max(absent)) + after;
-        match cause {
+        let quiet_since = absent_since.and(absent_since.max(inputs.alarm_tracker.answered_at));
+        let due_at = quiet_since.unwrap_or(known_at) + after;
+        match quiet_since {
             _ if now < due_at => assessment.check_again_at(due_at),
-            Some((answered_at, _)) if self.connection_checked_at.is_some_and(|at| at >= due_at) => {
-                assessment.due_actions.push(DueAction::SnoozeForAbsentVisitor { answered_at });
+            Some(quiet_since) if self.connection_checked_at.is_some_and(|at| at >= due_at) => {
+                assessment.due_actions.push(DueAction::HandleAbsentVisitor { quiet_since });
             }
             _ => assessment.add_owner_question(),
         }

@@ -121,6 +121,8 @@ impl QueueLimits {
             | QueuedReason::AgentLost
             | QueuedReason::ContactProvided
             | QueuedReason::Released
+            | QueuedReason::VisitorLeft
+            | QueuedReason::Moved
             | QueuedReason::Woken(_)
             | QueuedReason::TransferReturned => false,
         };

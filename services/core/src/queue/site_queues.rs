@@ -157,9 +157,9 @@ impl SiteQueues {
             ConversationPhase::Assigned { since, .. } => {
                 (KnownPhase::Assigned { queue: queue.clone(), since: *since }, None)
             }
-            ConversationPhase::Snoozed(_) | ConversationPhase::Resolved { .. } => {
-                (KnownPhase::Resolved, None)
-            }
+            ConversationPhase::Inbox
+            | ConversationPhase::Snoozed(_)
+            | ConversationPhase::Resolved { .. } => (KnownPhase::Resolved, None),
         };
         if matches!(phase, KnownPhase::Assigned { .. }) {
             self.queues.entry(queue.clone()).or_default().assigned_count += 1;
@@ -194,6 +194,7 @@ impl SiteQueues {
         waiting_queue.assigned_count = waiting_queue.assigned_count.saturating_sub(1);
         let at = match &summary.phase {
             ConversationPhase::Resolved { at } => *at,
+            ConversationPhase::Inbox => summary.arrival.at,
             ConversationPhase::Snoozed(snooze) => snooze.since,
             _ => return,
         };
@@ -305,7 +306,7 @@ impl SiteQueues {
             }
             (KnownPhase::Waiting { .. }, ConversationPhase::Offered(_)) => is_offered,
             (KnownPhase::Assigned { .. }, ConversationPhase::Assigned { .. }) => true,
-            (KnownPhase::Resolved, ConversationPhase::Snoozed(_)) => {
+            (KnownPhase::Resolved, ConversationPhase::Inbox | ConversationPhase::Snoozed(_)) => {
                 known.version == listed.head_seq
             }
             _ => false,

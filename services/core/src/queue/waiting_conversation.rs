@@ -5,7 +5,7 @@ use crate::conversation::{ContactStatus, ConversationSummary, QueueArrival, Queu
 use crate::ids::{AgentId, ConversationId, Seq};
 use crate::matching::skills::Skills;
 use crate::site::language::Language;
-use crate::time::Timestamp;
+use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -26,7 +26,7 @@ pub struct WaitingConversation {
     pub excluded_agents: Vec<AgentId>,
     /// The target agent of a transfer, and the time until which no other agent may take it.
     pub reserved_for: Option<(AgentId, Timestamp)>,
-    /// The agent who had it before.
+    /// The agent who had it before. For a conversation that has turned live: its assignee.
     pub previous_agent: Option<AgentId>,
     /// Skills that a transfer requires, besides those that the queue requires.
     pub transfer_skills: Skills,
@@ -52,10 +52,23 @@ impl WaitingConversation {
             weight: priority_and_weight.weight,
             excluded_agents: summary.excluded_agents.clone(),
             reserved_for: reserved_for.and_then(|(agent, until)| Some((agent.agent_id()?, *until))),
-            previous_agent: summary.last_agent.as_ref().and_then(|agent| agent.agent_id()),
+            previous_agent: match summary.arrival.has_turned_live() {
+                true => summary.assignee_id(),
+                false => summary.last_agent.as_ref().and_then(|agent| agent.agent_id()),
+            },
             transfer_skills: summary.transfer_skills.clone(),
             language: Language::from_tag(&summary.language),
         }
+    }
+
+    /// The only agent who may get the conversation at first, and until when: the target of a
+    /// transfer, or the assignee of a conversation that has turned live.
+    pub fn exclusive_agent(&self, wait_for_assignee: Millis) -> Option<(AgentId, Timestamp)> {
+        if !self.arrival.has_turned_live() {
+            return self.reserved_for;
+        }
+        let assignee = self.previous_agent.filter(|id| !self.excluded_agents.contains(id))?;
+        Some((assignee, self.arrival.at + wait_for_assignee))
     }
 
     /// Since when the conversation waits for its previous agent. If that agent was lost, this is

@@ -55,7 +55,11 @@ impl<'s> RuleReplay<'s> {
         conversation.apply_event(event);
         let site = self.site;
         match (RuleCause::from_event(event), &event.body) {
-            (_, EventBody::Queued { reason: QueuedReason::Started, .. }) => {
+            (
+                _,
+                EventBody::Queued { reason: QueuedReason::Started, .. }
+                | EventBody::MovedToInbox { reason: QueuedReason::Started, .. },
+            ) => {
                 self.has_started = true;
                 let text = self.first_message.take();
                 let started =

@@ -110,8 +110,9 @@ impl<'s> EntryTerms<'s> {
         self.add_fact(TermKind::Reference, reference);
         summary.tags.iter().for_each(|tag| self.add_tag(tag));
         self.add_queue(&summary.queue);
-        self.add_state(SearchedState::of_phase(&summary.phase));
+        self.add_state(SearchedState::of_phase(&summary.phase, summary.assignee.is_some()));
         if !summary.phase.is_live() {
+            self.terms.insert(Term::of_mark(self.site, Mark::ReadableByAllAgents));
             self.add_fact(TermKind::ReadableInQueue, summary.queue.as_str());
         }
         for agent in summary.involved_agents() {
@@ -132,7 +133,10 @@ impl<'s> EntryTerms<'s> {
             EventBody::FieldsChanged { values } => {
                 values.values().for_each(|value| self.add_text(value));
             }
-            EventBody::Assigned { agent } => self.add_agent(AgentId::from_uuid(agent.id)),
+            EventBody::Assigned { agent }
+            | EventBody::AssigneeChanged { assignee: Some(agent) } => {
+                self.add_agent(AgentId::from_uuid(agent.id))
+            }
             _ => {}
         }
         self.add_text(searchable_text(&event.body).unwrap_or_default());

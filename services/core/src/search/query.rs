@@ -29,8 +29,10 @@ pub enum SearchedState {
 }
 
 impl SearchedState {
-    pub(super) fn of_phase(phase: &ConversationPhase) -> Self {
+    pub(super) fn of_phase(phase: &ConversationPhase, has_assignee: bool) -> Self {
         match phase {
+            ConversationPhase::Inbox if has_assignee => Self::Assigned,
+            ConversationPhase::Inbox => Self::Waiting,
             ConversationPhase::Waiting | ConversationPhase::Offered(_) => Self::Waiting,
             ConversationPhase::Assigned { .. } => Self::Assigned,
             ConversationPhase::Snoozed(_) => Self::Snoozed,

@@ -70,6 +70,15 @@ pub struct QueueConfig {
     #[serde(with = "DurationOrNever")]
     #[schemars(extend("x-range" = ["5s", "1day"]))]
     pub return_transfer_after: Option<Millis>,
+    /// Hands out conversations that are not live in turn, until an agent has so many open ones.
+    /// Agents pick them if absent.
+    #[schemars(range(min = 1, max = 1_000))]
+    pub round_robin_limit: Option<u32>,
+    /// How long an assignee may be away before their open conversations go to Unassigned.
+    /// `0s`: they never do.
+    #[serde(with = "DurationOrNever")]
+    #[schemars(extend("x-range" = ["1s", "90days"]))]
+    pub unassign_after_away: Option<Millis>,
 }
 
 impl Default for QueueConfig {
@@ -89,6 +98,8 @@ impl Default for QueueConfig {
             limits: QueueLimits::default(),
             alarms: Vec::new(),
             return_transfer_after: Some(Millis::from_mins(2)),
+            round_robin_limit: None,
+            unassign_after_away: Some(Millis::from_mins(3 * 24 * 60)),
         }
     }
 }

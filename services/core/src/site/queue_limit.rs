@@ -17,14 +17,19 @@ impl ReadableQueues {
     }
 
     pub fn allow_reading(&self, reader: &Principal, summary: &ConversationSummary) -> bool {
+        summary.phase.is_live() || self.allow_assigning(reader, summary)
+    }
+
+    /// Unlike reading, this limit also covers live conversations, which any agent may pick.
+    pub fn allow_assigning(&self, caller: &Principal, summary: &ConversationSummary) -> bool {
         self.0.is_empty()
             || self.0.contains(&summary.queue)
-            || !is_uninvolved_agent(reader, summary)
+            || caller.role != UserRole::Agent
+            || summary.involved_agents().any(|agent| agent.as_uuid() == caller.id)
     }
 }
 
-/// Whether the reader is an agent who may read the conversation only because it is resolved or
-/// snoozed.
+/// Whether the reader is an agent who may read the conversation only because it is not live.
 pub fn is_uninvolved_agent(reader: &Principal, summary: &ConversationSummary) -> bool {
     reader.role == UserRole::Agent
         && !summary.phase.is_live()

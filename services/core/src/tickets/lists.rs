@@ -54,7 +54,9 @@ impl TicketFilter {
                 let is_listed = waits && summary.site == *site && queues.contains(&summary.queue);
                 is_listed.then_some(summary.waiting_since)
             }
-            Self::TimerBefore(end) => (is_snoozed && timer < *end).then_some(timer),
+            Self::TimerBefore(end) => {
+                (summary.phase.is_open_and_not_live() && timer < *end).then_some(timer)
+            }
         };
         Some(TicketPosition { time: time?, conversation: summary.id })
     }

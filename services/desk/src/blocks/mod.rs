@@ -121,9 +121,9 @@ async fn resolve_open_conversations(
 fn may_block_visitor(caller: &Principal, summary: &ConversationSummary) -> bool {
     let agent = match &summary.phase {
         ConversationPhase::Assigned { agent, .. } => Some(agent),
-        ConversationPhase::Snoozed(_) | ConversationPhase::Resolved { .. } => {
-            summary.last_agent.as_ref()
-        }
+        ConversationPhase::Inbox
+        | ConversationPhase::Snoozed(_)
+        | ConversationPhase::Resolved { .. } => summary.last_agent.as_ref(),
         ConversationPhase::Waiting | ConversationPhase::Offered(_) => None,
     };
     caller.role.may_supervise() || agent.is_some_and(|agent| agent.id == caller.id)

@@ -278,6 +278,10 @@ fn describe_event(body: &EventBody, author: &str) -> String {
         }
         EventBody::Offered(b) => format!("offered to {}", name_of(&b.agent)),
         EventBody::OfferEnded(b) => format!("offer to {} ended", name_of(&b.agent)),
+        EventBody::MovedToInbox(b) => format!("open in {}", b.queue),
+        EventBody::QueueChanged(b) => format!("moved to {}", b.queue),
+        EventBody::AssigneeChanged(b) if b.assignee.is_none() => "unassigned".into(),
+        EventBody::AssigneeChanged(b) => format!("assigned to {}", name_of(&b.assignee)),
         EventBody::Assigned(b) => format!("{} joined", name_of(&b.agent)),
         EventBody::Released(b) => format!("{} left", name_of(&b.agent)),
         EventBody::Transferred(b) => {

@@ -62,6 +62,12 @@ pub(crate) fn format_event(event: &Event, own_id: &str) -> String {
                 enum_value_label(o.outcome().as_str_name())
             )
         }
+        Body::MovedToInbox(q) => format!("in the inbox of the queue {}", q.queue),
+        Body::QueueChanged(q) => format!("moved to the queue {}", q.queue),
+        Body::AssigneeChanged(a) if a.assignee.is_none() => "unassigned".into(),
+        Body::AssigneeChanged(a) => {
+            format!("assigned to {}", participant_name_or_empty(a.assignee.as_ref()))
+        }
         Body::Assigned(a) => format!("{} has joined", participant_name_or_empty(a.agent.as_ref())),
         Body::Released(r) => format!("{} has left", participant_name_or_empty(r.agent.as_ref())),
         Body::Transferred(t) => {

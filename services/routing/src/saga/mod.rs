@@ -4,11 +4,11 @@
 //! and reports its findings at the end. It must read the conversation again before it releases
 //! capacity, and must not release that of the agent named there.
 
+mod assign;
 mod offer;
 mod offer_answer;
 mod repair;
 mod site_configs;
-mod takeover;
 
 pub(crate) use offer::{OfferPlan, build_agent_queue_limit};
 

@@ -8,7 +8,7 @@ use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{AgentId, ConversationId, OfferId, QueueId, SiteId};
 use frontdesk_core::matching::MatchTrace;
 use frontdesk_core::presence::NodeRole;
-use frontdesk_core::principal::Principal;
+use frontdesk_core::principal::{Participant, Principal};
 use frontdesk_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -61,11 +61,15 @@ role_calls! {
             &reason: str,
         ) -> () => routing_owner_route(&principal.site);
 
-        /// Assigns a conversation to a supervisor, even if another agent has it or is offered it.
-        /// `InvalidState` when the conversation is resolved, or when the supervisor is offline or
-        /// has no capacity. Repeating it is harmless.
-        async fn take_over_conversation(&principal: Principal, conversation: ConversationId) -> ()
-            => routing_owner_route(&principal.site);
+        /// Assigns a conversation in any phase. The caller has checked the assignee's account and
+        /// `ReadableQueues`. `InvalidState` if the precondition fails, or if the conversation is
+        /// live and the assignee is not online or is full. Repeating it is harmless.
+        async fn assign_conversation(
+            &principal: Principal,
+            conversation: ConversationId,
+            &assignee: Participant,
+            only_if_unassigned: bool,
+        ) -> () => routing_owner_route(&principal.site);
 
         /// Sends an encoded `ServerFrame` push to all connections of an agent. It may be lost.
         async fn push_frame_to_agent(&site: SiteId, agent: AgentId, frame: Vec<u8>) -> ()

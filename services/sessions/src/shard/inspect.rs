@@ -50,6 +50,7 @@ fn describe_phase(phase: &ConversationPhase, queue: &str) -> (&'static str, Stri
             ("offered", format!("agent {}, to answer the offer", offer.agent.id))
         }
         ConversationPhase::Assigned { .. } => ("assigned", "nothing".into()),
+        ConversationPhase::Inbox => ("inbox", "the staff".into()),
         ConversationPhase::Snoozed(_) => ("snoozed", "its time or a message of the visitor".into()),
         ConversationPhase::Resolved { .. } => ("resolved", "nothing".into()),
     }

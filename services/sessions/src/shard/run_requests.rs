@@ -187,7 +187,7 @@ fn requires_absent_visitor(pending_command: &PendingCommand) -> bool {
     matches!(
         command,
         Command::RaiseAlarm(DueQueueAlarm { kind: AlarmKind::VisitorLost, .. })
-            | Command::SnoozeForAbsentVisitor { .. }
+            | Command::HandleAbsentVisitor { .. }
     )
 }
 

@@ -196,6 +196,7 @@ pub(crate) fn message_command(key: &str) -> Command {
         text: format!("text of {key}").into(),
         attachments: Vec::new(),
         previous_message: None,
+        seen_seq: None,
     }
 }
 

@@ -163,9 +163,7 @@ impl SimulatedJournalData {
                     |p: &frontdesk_core::principal::Participant| p.agent_id() == Some(*agent);
                 let was_last_agent =
                     *include_resolved && row.last_agent.as_ref().is_some_and(is_this_agent);
-                row.site == *site
-                    && (row.phase.assigned_or_offered_agent().is_some_and(is_this_agent)
-                        || was_last_agent)
+                row.site == *site && (row.working_agent() == Some(*agent) || was_last_agent)
             }
             ConversationListQuery::InQueue(site, queue) => {
                 row.site == *site && row.queue == *queue && is_waiting(row)

@@ -53,6 +53,7 @@ fn conversation_with_marker() -> (Conversation, Vec<Event>) {
                 client_msg_id: "m2".parse().unwrap(),
                 text: text.clone(),
                 attachments: vec![file],
+                seen_seq: None,
                 previous_message: None,
             },
         ),

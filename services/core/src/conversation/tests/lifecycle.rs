@@ -32,6 +32,7 @@ fn message_before_its_predecessor_is_refused() {
         client_msg_id: id.parse().unwrap(),
         text: Arc::from("text"),
         attachments: vec![],
+        seen_seq: None,
         previous_message: Some(previous.parse().unwrap()),
     };
     assert_refused!(

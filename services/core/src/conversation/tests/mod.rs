@@ -104,6 +104,7 @@ fn send_command(id: &str, text: &str) -> Command {
         client_msg_id: id.parse().unwrap(),
         text: Arc::from(text),
         attachments: vec![],
+        seen_seq: None,
         previous_message: None,
     }
 }

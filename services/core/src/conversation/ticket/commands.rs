@@ -2,6 +2,7 @@
 
 use crate::conversation::command::{Command, CommandError};
 use crate::conversation::event::EventBody;
+use crate::conversation::limits::MAX_EXTRA_PRIORITY_MINUTES;
 use crate::conversation::rule_reaction::find_macro;
 use crate::conversation::state::Conversation;
 use crate::principal::{Participant, ParticipantKind};
@@ -12,6 +13,25 @@ use crate::tickets::{FieldValues, MAX_FIELDS};
 const MAX_STORED_FIELDS: usize = 2 * MAX_FIELDS;
 
 impl Conversation {
+    pub(in crate::conversation) fn events_for_priority(
+        &self,
+        extra_priority_minutes: i32,
+    ) -> Result<Vec<EventBody>, CommandError> {
+        if !(-MAX_EXTRA_PRIORITY_MINUTES..=MAX_EXTRA_PRIORITY_MINUTES)
+            .contains(&extra_priority_minutes)
+        {
+            return Err(CommandError::Invalid(
+                "the additional priority is not within -1440 to 1440 minutes",
+            ));
+        }
+        let is_unchanged = extra_priority_minutes == self.extra_priority_minutes;
+        Ok(if is_unchanged {
+            vec![]
+        } else {
+            vec![EventBody::PriorityChanged { extra_priority_minutes }]
+        })
+    }
+
     pub(in crate::conversation) fn events_for_fields(
         &self,
         values: &FieldValues,

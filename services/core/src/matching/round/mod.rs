@@ -110,8 +110,8 @@ impl<'a> MatchingRound<'a> {
     pub(super) fn match_request_with_agent(&mut self, request: &'a MatchRequest) {
         let queue = self.candidates_by_queue.index_of_queue(request);
         let records_trace = self.recorded_verdicts + self.candidates.len() <= MAX_RECORDED_VERDICTS;
-        let no_open_candidate =
-            self.open_candidates_by_queue[queue] == 0 && request.entry.reserved_for.is_none();
+        let no_open_candidate = self.open_candidates_by_queue[queue] == 0
+            && request.entry.exclusive_agent(request.rules.wait_for_assignee).is_none();
         if no_open_candidate && !records_trace {
             // An agent who becomes free causes another round.
             return;
@@ -139,7 +139,7 @@ impl<'a> MatchingRound<'a> {
         let since = entry.waiting_since;
         let recheck_times = [
             entry
-                .reserved_for
+                .exclusive_agent(rules.wait_for_assignee)
                 .map(|(_, until)| until)
                 .filter(|_| constraints.reserved_for.is_some()),
             constraints

@@ -2,14 +2,12 @@
 
 use super::agent_rejections::requirement_mismatch_reason;
 use super::{MatchingRound, RequestConstraints};
-use crate::conversation::QueuedReason;
 use crate::ids::AgentId;
 use crate::matching::request_classes::{CandidateIndex, RequestClassKey};
 use crate::matching::requirements::{
     ConversationRequirements, CurrentRequirements, current_requirements,
 };
 use crate::matching::{MatchRequest, MatchingRules};
-use crate::presence::AgentStatus;
 use crate::site::language::Language;
 
 impl<'a> MatchingRound<'a> {
@@ -27,8 +25,10 @@ impl<'a> MatchingRound<'a> {
                 .map(|i| &self.candidates[i])
                 .filter(|candidate| candidate.is_signed_in())
         };
-        let reserved_for =
-            entry.reserved_for.filter(|(_, until)| now < *until).map(|(agent, _)| agent);
+        let reserved_for = entry
+            .exclusive_agent(rules.wait_for_assignee)
+            .filter(|(_, until)| now < *until)
+            .map(|(agent, _)| agent);
         let is_held =
             now < entry.waiting_for_previous_agent_since() + rules.wait_for_previous_agent;
         let held_for_previous =
@@ -38,12 +38,9 @@ impl<'a> MatchingRound<'a> {
                 requirement_mismatch_reason(candidate, request, &requirements).is_none()
             })
         };
-        // A transfer waits for a colleague who is busy or away. A woken conversation does not.
-        let is_woken = matches!(entry.arrival.reason, QueuedReason::Woken(_));
-        let is_worth_waiting_for = |id: &AgentId| {
-            signed_in_candidate(id)
-                .is_some_and(|candidate| !is_woken || candidate.agent.status == AgentStatus::Online)
-        };
+        // A conversation waits for an assignee who is offline. A transfer does not.
+        let is_worth_waiting_for =
+            |id: &AgentId| entry.arrival.has_turned_live() || signed_in_candidate(id).is_some();
         RequestConstraints {
             queue,
             reserved_for: reserved_for.filter(is_worth_waiting_for),

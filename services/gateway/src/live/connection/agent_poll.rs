@@ -64,7 +64,9 @@ fn send_changes(
                     push(Frame::Offer(build_offer_push(summary, offer)));
                 }
             }
-            ConversationPhase::Assigned { agent, .. } if agent.id == client.principal().id => {
+            ConversationPhase::Assigned { .. } | ConversationPhase::Inbox
+                if summary.assignee_id() == client.principal().agent_id() =>
+            {
                 let follow = FollowSignal::FollowConversation(summary.id);
                 client.reader.outbox.signal_connection_task(follow);
             }

@@ -112,6 +112,12 @@ impl<C: ClientTransport> ClientConnection<C> {
             self.trace_failed_request(&error);
             return self.send_error(id, &error, conversation_for_error(id, request));
         }
+        let is_checked = match (&self.stage, &request) {
+            (ConnectionStage::Open(open), Some(send @ Request::Send(_))) => {
+                requests::find_unchecked_conversation(&open.client, send).is_none()
+            }
+            _ => false,
+        };
         let refusal = match request {
             None => {
                 ApiError::Unimplemented("this gateway does not know this kind of request".into())
@@ -121,7 +127,7 @@ impl<C: ClientTransport> ClientConnection<C> {
             }
             Some(Request::RefreshToken(refresh)) => return self.start_refresh(id, refresh.token),
             Some(Request::Send(send))
-                if send.attachment_ids.is_empty() && send.answer.is_none() =>
+                if is_checked && send.attachment_ids.is_empty() && send.answer.is_none() =>
             {
                 return self.start_send_message(id, send, Instant::now());
             }

@@ -268,6 +268,11 @@ fn resend_offer_or_assignment(
             let frame = codec::build_push_frame(Frame::Offer(build_offer_push(summary, offer)));
             agents.notify_local_agent_connections(site, agent, &frame.encode_to_vec(), None);
         }
+        ConversationPhase::Inbox => {
+            let push = v1::AssignmentPush { conversation_id: summary.id.to_string() };
+            let frame = codec::build_push_frame(Frame::Assignment(push));
+            agents.notify_local_agent_connections(site, agent, &frame.encode_to_vec(), None);
+        }
         ConversationPhase::Assigned { agent: assigned, .. } if assigned.id == agent.as_uuid() => {
             agents.notify_local_agent_connections(site, agent, &[], Some(summary.id));
         }

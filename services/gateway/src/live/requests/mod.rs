@@ -13,6 +13,7 @@ mod conversation_start;
 pub(crate) mod guests;
 mod mail_transcript;
 pub(crate) mod message_files;
+mod queue_guard;
 mod request_names;
 mod request_scopes;
 mod request_tracing;
@@ -24,6 +25,7 @@ mod typing;
 mod visitor;
 
 pub(crate) use common::{PendingMessage, submit_message};
+pub(crate) use queue_guard::{find_unchecked_conversation, handle_request};
 pub(crate) use request_names::{request_conversation_id, request_name};
 pub(crate) use request_scopes::check_request_scope;
 pub(crate) use request_tracing::trace_request;
@@ -78,7 +80,7 @@ impl RequestExecution {
     }
 }
 
-pub(crate) fn handle_request(client: &Arc<ConnectedClient>, request: Request) -> RequestExecution {
+fn execute_request(client: &Arc<ConnectedClient>, request: Request) -> RequestExecution {
     let execution = match request {
         Request::Start(r) => visitor::start_conversation(client, r),
         Request::Rate(r) => visitor::rate_conversation(client, r),

@@ -55,7 +55,8 @@ pub(super) fn take_over_conversation(
     let client = client.clone();
     Ok(RequestExecution::ordered(async move {
         check_conversation_and_audit_action(&client, id, AuditAction::TAKE_OVER, json!({})).await?;
-        let call = client.shared.deps.routing.take_over_conversation(client.principal(), id);
+        let (caller, assignee) = (client.principal(), client.principal().to_participant());
+        let call = client.shared.deps.routing.assign_conversation(caller, id, &assignee, false);
         with_deadline(COMMAND_DEADLINE, "routing", call).await?;
         ensure_following_and_return_state(&client, id).await
     }))
@@ -73,7 +74,7 @@ pub(super) fn force_release_conversation(
     if r.reason.len() > MAX_REASON_BYTES {
         return Err(ApiError::InvalidArgument("reason is at most 200 bytes".into()));
     }
-    let command = Command::ForceRelease { agent };
+    let command = Command::Unassign { agent };
     let details = json!({ "reason": r.reason });
     Ok(submit_with_audit(client, id, AuditAction::FORCE_RELEASE, details, command))
 }

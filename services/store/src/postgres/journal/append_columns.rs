@@ -133,7 +133,7 @@ impl<'a> SummaryColumns<'a> {
         self.visitor.push(summary.visitor.id);
         self.queue.push(summary.queue.as_str());
         self.phase.push(i16::from(phase_code(&summary.phase)));
-        self.agent.push(summary.phase.assigned_or_offered_agent().and_then(agent));
+        self.agent.push(summary.working_agent().map(|id| id.as_uuid()));
         self.last_agent.push(summary.last_agent.as_ref().and_then(agent));
         self.waiting_since.push(time_to_column(summary.waiting_since));
         self.updated_at.push(time_to_column(summary.last_event_at));

@@ -61,8 +61,9 @@ const SELECT_SUMMARIES_OPEN_BY_VISITOR: &str = "WITH own AS MATERIALIZED (SELECT
 const SELECT_SUMMARIES_BY_VISITOR_CHANGED_SINCE: &str = "SELECT summary FROM conversations
     WHERE site = $1 AND visitor = $2 AND (updated_at, id) > ($3, $4)
     ORDER BY updated_at, id LIMIT $5";
+/// Live conversations come first, so that a full inbox never hides one.
 const SELECT_SUMMARIES_BY_AGENT: &str = "SELECT summary FROM conversations
-    WHERE site = $1 AND agent = $2 ORDER BY updated_at DESC LIMIT $3";
+    WHERE site = $1 AND agent = $2 ORDER BY phase = 4, updated_at DESC LIMIT $3";
 const SELECT_SUMMARIES_BY_AGENT_WITH_RESOLVED: &str = "SELECT summary FROM (
         SELECT summary, updated_at FROM conversations WHERE site = $1 AND agent = $2
         UNION ALL

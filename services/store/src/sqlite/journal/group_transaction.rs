@@ -267,7 +267,7 @@ impl<'w> GroupTransaction<'w> {
     }
 
     fn put_summary(&mut self, summary: &ConversationSummary, json: &str) -> rusqlite::Result<()> {
-        let (phase, agent) = (phase_code(&summary.phase), summary.assigned_or_offered_agent());
+        let (phase, agent) = (phase_code(&summary.phase), summary.working_agent());
         let last_agent = summary.last_agent.as_ref().and_then(|agent| agent.agent_id());
         let (timer_at, due_at) = ticket_columns(summary);
         self.connection.prepare_cached(PUT_SUMMARY)?.execute(params![

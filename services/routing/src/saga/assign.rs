@@ -1,15 +1,16 @@
-//! Takes a conversation over for a supervisor: reserves the supervisor's capacity, changes the
-//! agent, then releases the former agent's capacity.
+//! Assigns a conversation as the staff asks. For a live one it reserves the assignee's capacity,
+//! changes the agent, then releases the former agent's capacity.
 
 use super::offer_answer::{ReportAndAnswer, report_with_summary};
 use super::site_configs::find_queue_config;
 use super::{SagaReport, SagaRunner};
 use crate::calls;
 use crate::routed_conversations::HeldCapacity;
-use frontdesk_core::conversation::{Command, ConversationPhase, ConversationSummary};
+use frontdesk_core::conversation::{
+    AssignRequest, Command, ConversationPhase, ConversationSummary,
+};
 use frontdesk_core::ids::{AgentId, ConversationId};
 use frontdesk_core::presence::AgentQueueLimit;
-use frontdesk_core::principal::{Participant, Principal};
 use frontdesk_core::time::Millis;
 use frontdesk_rpc::{ApiError, ReserveRequest};
 use frontdesk_telemetry::metric_catalog;
@@ -19,56 +20,48 @@ use std::sync::Arc;
 const CONFIRM_TIMEOUT: Millis = Millis::from_secs(10);
 
 impl SagaRunner {
-    /// Takes a conversation over. The reservation is confirmed before the agent changes; otherwise
-    /// the supervisor's capacity could be exceeded. Safe to repeat.
-    pub(crate) async fn take_over_conversation(
+    /// The reservation is confirmed before the agent changes; otherwise the assignee's capacity
+    /// could be exceeded. Safe to repeat.
+    pub(crate) async fn assign_conversation(
         &self,
-        principal: &Principal,
+        request: AssignRequest,
         conversation: ConversationId,
     ) -> ReportAndAnswer {
-        let (summary, agent) = match self.check_may_take_over(principal, conversation).await {
-            Ok(found) => found,
+        let summary = match self.read_summary(conversation).await {
+            Ok(summary) if summary.site == request.by.site => summary,
+            Ok(_) => {
+                return (SagaReport::default(), Err(ApiError::NotFound("conversation".into())));
+            }
             Err(e) => return (SagaReport::default(), Err(e)),
         };
-        if is_assigned_to(&summary, agent) {
-            return (report_with_summary(summary), Ok(()));
+        let has_effect = request.check_against(&summary.phase, summary.assignee.as_ref());
+        if has_effect != Ok(true) {
+            return (report_with_summary(summary), has_effect.map(drop).map_err(ApiError::from));
         }
-        if let Err(e) = self.reserve_supervisor_capacity(&summary, agent).await {
+        let (agent, is_live) = (AgentId::from_uuid(request.assignee.id), summary.phase.is_live());
+        let command = Command::Assign { request: Box::new(request), has_reservation: is_live };
+        if !is_live {
+            let answer = self.submit_command(conversation, command).await;
+            return (SagaReport::default(), answer.map(drop));
+        }
+        if let Err(e) = self.reserve_assignee_capacity(&summary, agent).await {
             // The reservation may have succeeded nevertheless. `repair_conversation` releases it
             // if it is not needed.
             let report =
                 self.repair_conversation(conversation, summary.site.clone(), vec![agent]).await;
             return (report, Err(e));
         }
-        self.assign_to_supervisor(summary, agent, principal.to_participant()).await
+        self.assign_with_reservation(summary, agent, command).await
     }
 
-    async fn check_may_take_over(
-        &self,
-        principal: &Principal,
-        conversation: ConversationId,
-    ) -> Result<(Arc<ConversationSummary>, AgentId), ApiError> {
-        let agent = principal.agent_id().filter(|_| principal.role.may_supervise());
-        let agent =
-            agent.ok_or_else(|| ApiError::Forbidden("only a supervisor may do this".into()))?;
-        let summary = self.read_summary(conversation).await?;
-        if summary.site != principal.site {
-            return Err(ApiError::NotFound("conversation".into()));
-        }
-        if matches!(summary.phase, ConversationPhase::Resolved { .. }) {
-            return Err(ApiError::InvalidState("the conversation is resolved".into()));
-        }
-        Ok((summary, agent))
-    }
-
-    async fn reserve_supervisor_capacity(
+    async fn reserve_assignee_capacity(
         &self,
         summary: &ConversationSummary,
         agent: AgentId,
     ) -> Result<(), ApiError> {
         let config = self.fetch_site_config(&summary.site).await?;
         let queue = find_queue_config(&config, &summary.queue);
-        // The conversation counts towards the queue's limits, but no limit stops a supervisor.
+        // The conversation counts towards the queue's limits, but only capacity stops the staff.
         let is_counted = queue.is_some_and(|queue| {
             queue.rules.max_per_agent.is_some() || queue.rules.max_active.is_some()
         });
@@ -88,16 +81,16 @@ impl SagaRunner {
         self.confirm_reservation(&summary.site, agent, summary.id).await
     }
 
-    async fn assign_to_supervisor(
+    async fn assign_with_reservation(
         &self,
         previous: Arc<ConversationSummary>,
         agent: AgentId,
-        supervisor: Participant,
+        command: Command,
     ) -> ReportAndAnswer {
         let (site, conversation) = (previous.site.clone(), previous.id);
-        let submitted = self.submit_command(conversation, Command::TakeOver { supervisor }).await;
+        let submitted = self.submit_command(conversation, command).await;
         let answer = submitted.map(|_| ());
-        // The offer may have been made to the supervisor.
+        // The offer may have been made to the assignee.
         let former_agent =
             previous.assigned_or_offered_agent().filter(|former_agent| *former_agent != agent);
         let mut agents_to_check: Vec<AgentId> = former_agent.into_iter().chain([agent]).collect();

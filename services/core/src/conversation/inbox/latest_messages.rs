@@ -1,0 +1,74 @@
+//! Remembers the newest messages of a conversation: for lists, and to hold back a reply whose
+//! author has not seen them.
+
+use crate::conversation::command::CommandError;
+use crate::conversation::event::{Event, EventBody};
+use crate::conversation::questions::QuestionPart;
+use crate::conversation::state::truncate_preview;
+use crate::ids::Seq;
+use crate::principal::{Participant, ParticipantKind};
+use crate::time::Timestamp;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+use uuid::Uuid;
+
+/// The text of the refusal that holds a reply back.
+pub const UNSEEN_MESSAGE: &str = "a message has arrived that you have not seen";
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MessagePreview {
+    pub seq: Seq,
+    pub at: Timestamp,
+    /// The first `MAX_PREVIEW_BYTES`.
+    pub text: Arc<str>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct LatestMessages {
+    pub(crate) of_customer: Option<MessagePreview>,
+    /// The author and the place of the newest message or note. Those of rules do not count.
+    newest: (Uuid, Seq),
+    /// The newest one of any other author.
+    newest_of_others: Seq,
+}
+
+impl LatestMessages {
+    pub(crate) fn remember_if_message(&mut self, event: &Event) {
+        match (&event.body, event.by.kind) {
+            (_, ParticipantKind::System) => return,
+            (EventBody::Message { text, question, .. }, ParticipantKind::Visitor)
+                if !question.as_deref().is_some_and(QuestionPart::is_clicked_answer) =>
+            {
+                let text = truncate_preview(text);
+                self.of_customer = Some(MessagePreview { seq: event.seq, at: event.at, text });
+            }
+            (EventBody::Message { .. } | EventBody::Note { .. } | EventBody::Whisper { .. }, _) => {
+            }
+            _ => return,
+        }
+        let (author, seq) = std::mem::replace(&mut self.newest, (event.by.id, event.seq));
+        if author != event.by.id {
+            self.newest_of_others = seq;
+        }
+    }
+
+    pub(crate) fn forget_text_of(&mut self, seq: Seq) {
+        if let Some(message) = self.of_customer.as_mut().filter(|message| message.seq == seq) {
+            message.text = Arc::from("");
+        }
+    }
+
+    /// A visitor is never held back, because the refusal would reveal notes.
+    pub(crate) fn check_all_seen(
+        &self,
+        by: &Participant,
+        seen_seq: Option<Seq>,
+    ) -> Result<(), CommandError> {
+        let (author, seq) = self.newest;
+        let newest = if author == by.id { self.newest_of_others } else { seq };
+        match by.kind != ParticipantKind::Visitor && seen_seq.is_some_and(|seen| seen < newest) {
+            true => Err(CommandError::InvalidState(UNSEEN_MESSAGE)),
+            false => Ok(()),
+        }
+    }
+}
