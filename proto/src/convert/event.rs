@@ -213,6 +213,9 @@ fn event_body_to_proto(body: &EventBody) -> ProtoEventBody {
                 to_agent: Some(participant_to_proto(to_agent)),
             })
         }
+        EventBody::MessageRemoved { seq, .. } => {
+            ProtoEventBody::MessageRemoved(v1::MessageRemoved { seq: seq.get() })
+        }
         EventBody::Erased { reason } => {
             ProtoEventBody::Erased(v1::Erased { reason: reason.to_proto().into() })
         }
@@ -354,6 +357,10 @@ fn event_body_from_proto(
         }
         ProtoEventBody::TransferReturned(b) => EventBody::TransferReturned {
             to_agent: required_participant(b.to_agent, "transfer_returned.to_agent")?,
+        },
+        ProtoEventBody::MessageRemoved(b) => EventBody::MessageRemoved {
+            seq: Seq::new(b.seq),
+            audience: required_enum(audience, "event.audience")?,
         },
         ProtoEventBody::Erased(b) => {
             EventBody::Erased { reason: required_enum(b.reason(), "erased.reason")? }

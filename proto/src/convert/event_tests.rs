@@ -74,6 +74,7 @@ fn common_event_bodies() -> Vec<EventBody> {
         EventBody::Resolved { reason: ResolvedReason::ByAgent },
         EventBody::Resolved { reason: ResolvedReason::Blocked },
         EventBody::Resolved { reason: ResolvedReason::Erased },
+        EventBody::MessageRemoved { seq: Seq::new(2), audience: Audience::Internal },
         EventBody::Erased { reason: ErasedReason::Request },
         EventBody::Erased { reason: ErasedReason::Retention },
         EventBody::Reopened,

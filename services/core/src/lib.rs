@@ -12,6 +12,7 @@ pub mod ids;
 pub mod limits;
 pub mod mail;
 pub mod matching;
+pub mod messages;
 pub mod planning;
 pub mod presence;
 pub mod principal;

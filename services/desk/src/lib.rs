@@ -71,6 +71,7 @@ pub const DESK_SCHEMAS: &[Schema] = &[
     schema!("setup"),
     schema!("sign_in"),
     schema!("statistics"),
+    schema!("visitor_data"),
 ];
 
 /// Each feature adds the handlers of its methods of the public API.
@@ -89,5 +90,6 @@ const FEATURES: &[fn(&mut api::Handlers)] = &[
     sign_in::second_factor::add_handlers,
     statistics::api::add_handlers,
     visitor_data::api::add_handlers,
+    visitor_data::removal::add_handlers,
     webhooks::api::add_handlers,
 ];

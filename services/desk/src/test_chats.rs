@@ -56,7 +56,12 @@ impl TestChats {
         self.apply_visitor_command(id, visitor, &Command::Rate { score: 5, comment: "".into() });
     }
 
-    fn apply_visitor_command(&self, id: ConversationId, visitor: VisitorId, command: &Command) {
+    pub(crate) fn apply_visitor_command(
+        &self,
+        id: ConversationId,
+        visitor: VisitorId,
+        command: &Command,
+    ) {
         let origin = Origin::Client(test_principal(UserRole::Visitor, visitor.as_uuid()));
         self.role.apply_command(id, &origin, command).unwrap();
     }

@@ -1,4 +1,4 @@
-//! Removes the content of an erased conversation from the journal, in small steps.
+//! Removes the content of an erased conversation or a removed message from the journal, in steps.
 //!
 //! `Command::Erase` is an ordinary command: it ends the conversation for good. From then on readers
 //! get the events without their content, although the journal may still have it. The steps here
@@ -7,14 +7,16 @@
 use crate::journal_calls::with_journal_timeout;
 use crate::service::SessionsService;
 use crate::shard::{decode_record, encode_snapshot, replay_conversation};
-use bytes::Bytes;
+use crate::shard_requests::ShardRequest;
+use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
 use frontdesk_proto::convert::encode_event;
 use frontdesk_rpc::ApiError;
 use frontdesk_store::journal::{
-    Journal, JournalError, PayloadReplacement, Record, RecordPage, RecordPageQuery,
+    Journal, JournalError, PayloadReplacement, RecordPage, RecordPageQuery,
 };
+use std::sync::Arc;
 
 /// The size of one step. On SQLite, an append may have to wait for one step.
 const MAX_STEP_RECORDS: u32 = 128;
@@ -27,41 +29,68 @@ impl SessionsService {
         conversation: ConversationId,
         after: Seq,
     ) -> Result<Option<Seq>, ApiError> {
-        if !self.is_erased_in_journal(conversation).await? {
+        let summary = self.load_summary_for_erasure(conversation).await?;
+        if !summary.erased {
             return Err(ApiError::InvalidState("the conversation is not erased".into()));
         }
-        with_journal_timeout(erase_record_page(&*self.journal, conversation, after)).await
+        let step = erase_record_page(&*self.journal, &summary, after, MAX_STEP_RECORDS);
+        let next_step = with_journal_timeout(step).await?;
+        if next_step.is_none() {
+            with_journal_timeout(replace_snapshot(&*self.journal, conversation)).await?;
+        }
+        Ok(next_step)
     }
 
-    pub(crate) async fn is_erased_in_journal(&self, id: ConversationId) -> Result<bool, ApiError> {
+    /// See `Sessions::erase_removed_message`.
+    pub(crate) async fn replace_removed_message(
+        &self,
+        id: ConversationId,
+        seq: Seq,
+    ) -> Result<(), ApiError> {
+        let after = Seq::new(seq.get().saturating_sub(1));
+        // The marker names the sender. The second round takes the name out again if an erasure has
+        // overtaken the first.
+        for _ in 0..2 {
+            let summary = self.load_summary_for_erasure(id).await?;
+            if !summary.erased && !summary.is_message_removed(seq) {
+                self.post_request(ShardRequest::CheckJournal(id));
+                return Err(ApiError::unavailable("the journal has lost the removal"));
+            }
+            with_journal_timeout(erase_record_page(&*self.journal, &summary, after, 1)).await?;
+        }
+        with_journal_timeout(replace_snapshot(&*self.journal, id)).await
+    }
+
+    async fn load_summary_for_erasure(
+        &self,
+        id: ConversationId,
+    ) -> Result<Arc<ConversationSummary>, ApiError> {
         let summary = with_journal_timeout(self.journal.load_conversation_summary(id)).await?;
-        Ok(summary.ok_or_else(|| ApiError::NotFound("conversation".into()))?.erased)
+        summary.ok_or_else(|| ApiError::NotFound("conversation".into()))
     }
 }
 
 async fn erase_record_page(
     journal: &dyn Journal,
-    conversation: ConversationId,
+    summary: &ConversationSummary,
     after: Seq,
+    limit: u32,
 ) -> Result<Option<Seq>, JournalError> {
     let query = RecordPageQuery {
-        conversation,
+        conversation: summary.id,
         audience: Audience::Internal,
         exclusive_start: after,
-        limit: MAX_STEP_RECORDS,
+        limit,
         max_bytes: MAX_STEP_BYTES,
         backwards: false,
     };
-    let page = journal.scan_record_page(query).await?;
-    let payloads = page.records.iter().map(payload_without_content).collect::<Result<_, _>>()?;
-    let replacement = PayloadReplacement { conversation, after, payloads };
+    let mut page = journal.scan_record_page(query).await?;
+    remove_content_from_page(&mut page, summary)?;
+    let payloads = page.records.into_iter().map(|record| record.payload).collect();
+    let replacement = PayloadReplacement { conversation: summary.id, after, payloads };
     let erased_up_to = replacement.last_seq();
     journal.replace_payloads(replacement).await?;
-    if page.has_more {
-        return Ok(Some(erased_up_to));
-    }
-    replace_snapshot(journal, conversation).await?;
-    Ok(None)
+    Ok(page.has_more.then_some(erased_up_to))
 }
 
 /// The new snapshot includes the last event, so the journal ignores an older one that arrives late.
@@ -72,14 +101,17 @@ async fn replace_snapshot(journal: &dyn Journal, id: ConversationId) -> Result<(
     journal.save_snapshot(id, snapshot?).await
 }
 
-/// Prepares a page of an erased conversation for a reader, because the steps may not be done yet.
-pub(crate) fn remove_content_from_page(page: &mut RecordPage) -> Result<(), JournalError> {
+/// Takes out what is erased or removed. Readers need it too, because the steps may not be done yet.
+pub(crate) fn remove_content_from_page(
+    page: &mut RecordPage,
+    summary: &ConversationSummary,
+) -> Result<(), JournalError> {
     for record in &mut page.records {
-        record.payload = payload_without_content(record)?;
+        if summary.erased {
+            record.payload = encode_event(&decode_record(record)?.with_content_erased());
+        } else if summary.is_message_removed(record.seq) {
+            record.payload = encode_event(&decode_record(record)?.with_message_removed());
+        }
     }
     Ok(())
-}
-
-fn payload_without_content(record: &Record) -> Result<Bytes, JournalError> {
-    Ok(encode_event(&decode_record(record)?.with_content_erased()))
 }

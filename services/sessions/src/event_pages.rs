@@ -41,9 +41,7 @@ impl SessionsService {
                 self.check_cursor_exists(query.conversation, audience, last_read).await?;
             }
         }
-        if summary.erased {
-            remove_content_from_page(&mut page).map_err(journal_error_to_api_error)?;
-        }
+        remove_content_from_page(&mut page, &summary).map_err(journal_error_to_api_error)?;
         let events = page.records.into_iter().map(|r| record_to_page_event(r, audience)).collect();
         Ok(EventPage { events, has_more: page.has_more })
     }

@@ -67,9 +67,7 @@ impl SessionsService {
         let mut page = with_journal_timeout(self.journal.scan_record_page(query)).await?;
         let summary = with_journal_timeout(self.journal.load_conversation_summary(conversation));
         let summary = summary.await?.ok_or_else(|| ApiError::NotFound("conversation".into()))?;
-        if summary.erased {
-            remove_content_from_page(&mut page).map_err(journal_error_to_api_error)?;
-        }
+        remove_content_from_page(&mut page, &summary).map_err(journal_error_to_api_error)?;
         Ok((page, summary))
     }
 }

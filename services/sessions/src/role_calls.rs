@@ -138,6 +138,10 @@ impl Sessions for SessionsService {
         self.run_erasure_step(conversation, after).await
     }
 
+    async fn erase_removed_message(&self, id: ConversationId, seq: Seq) -> Result<(), ApiError> {
+        self.replace_removed_message(id, seq).await
+    }
+
     async fn finish_erasures(
         &self,
         conversations: Vec<ConversationId>,

@@ -262,8 +262,8 @@ pub trait Journal: Send + Sync + 'static {
         Ok(Vec::new())
     }
 
-    /// Replaces payloads. The conversation's pending erasure advances only when all are replaced.
-    /// Repeating it is harmless, so it needs no epoch.
+    /// Replaces payloads. The conversation's pending erasure advances only when all are replaced,
+    /// and never over a gap. Repeating it is harmless, so it needs no epoch.
     async fn replace_payloads(&self, _: PayloadReplacement) -> Result<(), JournalError> {
         Err(erasure_unsupported_error())
     }

@@ -2,6 +2,7 @@
 //   widget/loader.js                  a classic script for the tag
 //   widget/app.js, widget/texts/*.js  modules that the loader imports
 //   widget/invitations.js             a module for sites that have invitations
+//   widget/marked.esm.js              a module that the app imports for the first Markdown
 //   console/, admin/ and others       pages with hashed assets
 // The widget's files have fixed names, so that a page that stays open finds them after an upgrade.
 
@@ -25,7 +26,7 @@ function buildScript(name, entry, format) {
       emptyOutDir: false,
       lib: { entry, formats: [format], name: "frontdeskScript", fileName: () => `${name}.js` },
       // Vite keeps the white space of a module, because it expects another build to follow.
-      rolldownOptions: { output: { minify: true } },
+      rolldownOptions: { output: { minify: true, chunkFileNames: "[name].js" } },
     },
   });
 }

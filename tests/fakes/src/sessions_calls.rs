@@ -338,6 +338,10 @@ impl Sessions for FakeSessions {
         self.calls.answer("sessions", "erase_next_events", erase).await
     }
 
+    async fn erase_removed_message(&self, _: ConversationId, _: Seq) -> Result<(), ApiError> {
+        self.admit("erase_removed_message").await
+    }
+
     async fn finish_erasures(
         &self,
         ids: Vec<ConversationId>,

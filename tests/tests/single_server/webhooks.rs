@@ -1,17 +1,19 @@
 //! Tests webhooks and `frontdesk ctl webhooks` with a receiver that accepts, refuses or is late.
 
-use frontdesk_client::{Chat, Client, Login};
+use crate::is_in_data_folder;
+use frontdesk_client::{Chat, Client, Login, Transport};
 use frontdesk_proto::v1::{
-    Audience, Event, ListAuditEntriesRequest, ListWebhooksRequest, RetryWebhookRequest,
-    TestWebhookRequest, WebhookState, WebhookStatus,
+    Attachment, Audience, Event, ListAuditEntriesRequest, ListWebhooksRequest, RetryWebhookRequest,
+    StartConversation, TestWebhookRequest, WebhookState, WebhookStatus,
 };
 use frontdesk_tests::caller::TestCaller;
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::fake_clock::FakeClock;
 use frontdesk_tests::server::{ServerOptions, TestServer};
-use frontdesk_tests::test_connection::message_text;
+use frontdesk_tests::test_connection::{message_text, new_message, new_uuid};
 use frontdesk_tests::webhook_receiver::{WebhookReceiver, add_webhook};
 use http::StatusCode;
+use serde_json::json;
 use std::time::{Duration, Instant};
 
 /// A server with the webhook `crm`, which gets all events.
@@ -128,9 +130,12 @@ async fn rotated_secret_signs_beside_the_previous_one_and_is_shown_nowhere() {
     let signers = |secrets: &[&String]| -> Vec<bool> {
         assert!(site.server.run_ctl(&["webhooks", "test", "crm"]).contains("accepted"));
         let request = site.receiver.requests().pop().expect("no request has arrived");
+        assert_eq!(request.headers["x-key"], "Hkey7Qx");
         secrets.iter().map(|secret| request.is_signed_with(secret)).collect()
     };
     let second = create("1h");
+    let headers = json!({ "name": "crm", "headers": { "X-Key": "Hkey7Qx" } });
+    site.supervisor.call_json("SetWebhookHeaders", headers).await;
     site.server.apply_document("title: Another title");
     assert_eq!(signers(&[&site.secret, &second]), [true, true]);
     let third = create("0s");
@@ -142,6 +147,7 @@ async fn rotated_secret_signs_beside_the_previous_one_and_is_shown_nowhere() {
     assert_eq!((count("create_webhook_secret"), count("test_webhook")), (3, 2));
     let document = site.server.run_ctl(&["config", "get"]);
     assert!(document.contains("crm") && !document.contains("secret"), "{document}");
+    assert!(!document.contains("x-key") && !is_in_data_folder(&site.server, "Hkey7Qx"));
     assert!(!format!("{entries:?}").contains(&third["whsec_".len()..]));
 }
 
@@ -197,13 +203,70 @@ async fn erased_conversation_delivers_only_its_erasure() {
     site.receiver.answer_with(|_| StatusCode::TEMPORARY_REDIRECT);
     let chat = site.start_chat(&["My address is Elm Street 3"]).await;
     site.wait_for_state(WebhookState::Failing).await;
-    let visitor = chat.initial_state().visitor.as_ref().expect("the chat has no visitor");
-    site.server.run_ctl(&["visitor", "erase", &visitor.id]);
+    site.supervisor.call_json("RemoveConversation", json!({ "conversationId": chat.id() })).await;
+    assert!(!is_in_data_folder(&site.server, "Elm Street"));
     site.refuse_text("nothing");
     site.retry().await;
     let events = site.wait_for_delivery(chat.id()).await;
     let types: Vec<_> = events.iter().filter_map(|e| Some(e.body.as_ref()?.type_name())).collect();
     assert_eq!(types, ["erased"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn body_describes_conversation_and_customer_without_card_numbers() {
+    let site = WebhookSite::start(ServerOptions::default()).await;
+    let text = "My card is 4242 4242 4242 4242";
+    let customer = json!({ "externalId": "4711", "email": "ada@customer.test" });
+    let kind = "FIRST_MESSAGE_KIND_FORM";
+    let form = json!({ "customer": customer, "kind": kind, "text": text, "subject": text });
+    let created = site.supervisor.call_json("CreateConversation", form).await;
+    let events = site.wait_for_delivery(created["conversationId"].as_str().unwrap()).await;
+    assert_eq!(texts(&events), ["My card is XXXX XXXX XXXX 4242"]);
+    let payload = site.receiver.requests().remove(0).payload;
+    assert_eq!(created["reference"], payload.conversation.unwrap().reference);
+    assert_eq!(payload.customer.unwrap().external_id, "4711");
+    site.start_chat(&[text, text]).await;
+    assert!(!is_in_data_folder(&site.server, "4242 4242"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn removed_message_is_in_no_file_search_result_or_later_webhook() {
+    const SECRET: &str = "mpassword7qx";
+    let options = ServerOptions::default().with_setting("sessions.snapshot_events", 2);
+    let mut site = WebhookSite::start(options).await;
+    site.refuse_text(SECRET);
+    let token = site.server.request_visitor_token().await.token;
+    let mut visitor = site.server.connect_with_token(Transport::Grpc, &token).await;
+    let start = StartConversation { conversation_id: new_uuid(), ..Default::default() };
+    let id = visitor.request_or_panic(start).await.conversation_id;
+    let upload = site.server.caller(&token).upload_file(&id, SECRET, SECRET.as_bytes()).await;
+    let mut message = new_message(&id, SECRET);
+    message.attachment_ids = vec![upload.expect_ok().parse_json_body::<Attachment>().id];
+    let seq = visitor.request_or_panic(message.clone()).await.seq;
+    site.supervisor
+        .call_json("CreateNote", json!({ "conversationId": id, "text": "parcel" }))
+        .await;
+    let finds = async |text: &str| {
+        let found = site.supervisor.call_json("SearchConversations", json!({ "text": text }));
+        found.await.to_string().contains(&id)
+    };
+    wait_until("the index has both", || async { finds("parcel").await.then_some(()) }).await;
+    assert!(finds(SECRET).await && is_in_data_folder(&site.server, SECRET));
+
+    site.supervisor.call_json("RemoveMessage", json!({ "conversationId": id, "seq": seq })).await;
+    assert!(!is_in_data_folder(&site.server, SECRET));
+    let finds_the_rest = || async { (!finds(SECRET).await && finds("parcel").await).then_some(()) };
+    wait_until("the index has only the note", finds_the_rest).await;
+    let earlier_requests = site.receiver.request_count();
+    site.retry().await;
+    assert_eq!(texts(&site.wait_for_delivery(&id).await), [""]);
+    assert!(!format!("{:?}", &site.receiver.requests()[earlier_requests..]).contains(SECRET));
+
+    site.server.kill_and_restart().await;
+    let mut visitor = site.server.connect_with_token(Transport::Grpc, &token).await;
+    message.attachment_ids.clear();
+    assert_eq!(visitor.request_or_panic(message).await.seq, seq);
+    assert!(!is_in_data_folder(&site.server, SECRET));
 }
 
 #[tokio::test(flavor = "multi_thread")]

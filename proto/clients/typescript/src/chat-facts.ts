@@ -71,7 +71,7 @@ export function questionFactsOfEvent(
       question: { ...ask, seq: event.seq },
       ...(ask.beforeQueue && { inQuickReplies: true }),
     };
-  if (answer) return { question: undefined };
+  if (answer || (open && event.messageRemoved?.seq === open.seq)) return { question: undefined };
   if (event.resolved || event.reopened) return { question: undefined, inQuickReplies: false };
   if (!event.assigned && event.queued?.reason !== "QUEUED_REASON_QUICK_REPLIES") return {};
   return {

@@ -26,7 +26,7 @@ export interface Message {
   readonly own: boolean;
   /** Only the staff sees notes and whispers. */
   readonly kind: "message" | "note" | "whisper";
-  /** Empty if the message has only files or was erased. */
+  /** Markdown, unless a visitor wrote it. Empty if the message has only files or was removed. */
   readonly text: string;
   /** Until `seq` is set, a file may lack its name, and its `id` is empty before the upload. */
   readonly attachments: readonly Attachment[];

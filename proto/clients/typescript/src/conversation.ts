@@ -27,7 +27,7 @@ import type {
 } from "./generated/schema.js";
 import type { FileTransfer } from "./http/file-transfer.js";
 import { createRandomId } from "./ids.js";
-import { isSamePerson, isVisitor, listMessages } from "./messages.js";
+import { dropRemovedContent, isSamePerson, isVisitor, listMessages } from "./messages.js";
 import { Observable } from "./observable.js";
 import { restartTimer, type Timer } from "./times.js";
 import type { ClientRequest } from "./wire/client-requests.js";
@@ -251,6 +251,7 @@ export class Conversation extends Observable {
   /** @internal */
   applyEvent(event: ConversationEvent): void {
     const { phase, typing, question } = this.#facts;
+    dropRemovedContent(this.#events, event);
     this.#events.push(event);
     this.update({
       ...(phase === "starting" && { phase: "waiting" }),

@@ -16,6 +16,20 @@ export function isSamePerson(
   return isVisitor(one) ? isVisitor(other) : one?.id === other?.id;
 }
 
+/** Takes the content that `event` removes or erases out of the earlier `events`, in place. */
+export function dropRemovedContent(events: ConversationEvent[], event: ConversationEvent): void {
+  if (!event.messageRemoved && !event.erased) return;
+  for (const [index, old] of events.entries()) {
+    if (!event.erased && old.seq !== event.messageRemoved?.seq) continue;
+    const marker = { ...old };
+    for (const kind of ["message", "note", "whisper"] as const)
+      if (old[kind]) marker[kind] = { clientMsgId: old[kind].clientMsgId ?? "" };
+    if (old.rated) marker.rated = { ...old.rated, comment: "" };
+    if (old.contactProvided) marker.contactProvided = { ...old.contactProvided, text: "" };
+    events[index] = marker;
+  }
+}
+
 export interface MessageSources {
   events: readonly ConversationEvent[];
   entries: readonly OutboxEntry[];

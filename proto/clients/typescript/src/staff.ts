@@ -40,6 +40,7 @@ export { FileTransfer } from "./http/file-transfer.js";
 export { fetchJson } from "./http/http-api.js";
 export { createRandomId } from "./ids.js";
 export * from "./index.js";
+export { dropRemovedContent } from "./messages.js";
 export { JsonStore } from "./storage.js";
 export { findMissingFields, findPriority, type SnoozeOptions } from "./tickets.js";
 export type * from "./wire/client-requests.js";

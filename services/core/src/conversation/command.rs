@@ -10,7 +10,7 @@ use super::questions::AnswerInput;
 use super::snooze::SnoozeRequest;
 use crate::ids::{AgentId, ClientMsgId, ConversationId, OfferId, QueueId, Seq};
 use crate::matching::skills::Skills;
-use crate::principal::{Origin, Participant};
+use crate::principal::{Audience, Origin, Participant};
 use crate::tickets::FieldValues;
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -253,6 +253,8 @@ pub enum Command {
     EndQuickReplies,
     /// From the gateway. Gives an open, anonymous conversation to the customer who has signed in.
     IdentifyCustomer(CustomerSignIn),
+    /// From desk, which has checked that the event `seq` has a text and this audience.
+    RemoveMessage { seq: Seq, audience: Audience },
     /// From desk. Erases the content. The owner also replaces all stored events in the same step.
     Erase {
         /// Recorded in the `Erased` event.

@@ -209,6 +209,7 @@ impl Conversation {
                 self.events_for_ended_offer(*offer, *outcome, reason)?
             }
             Command::AgentLost { agent } => self.events_for_lost_agent(*agent),
+            Command::RemoveMessage { seq, audience } => self.events_for_removal(*seq, *audience)?,
             Command::Erase { reason: erased_reason } => self.events_for_erasure(*erased_reason),
             Command::IdentifyCustomer(sign_in) => self.events_for_customer_sign_in(sign_in)?,
             Command::RaiseAlarm(alarm) => self.events_for_alarm(alarm, now),

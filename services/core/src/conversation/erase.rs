@@ -1,14 +1,36 @@
-//! Erases the content of a conversation from its state and from earlier events.
+//! Erases the content of a conversation or of one message from the state and from earlier events.
 //!
 //! Statistics need the remaining data: times, queues, agents and scores. It contains no data of the
 //! visitor except ids. Each event keeps its `seq`, its audience and the id of its author, so that
 //! readers can continue after their last event.
 
+use super::command::CommandError;
 use super::command_rules::offer_ended_event;
 use super::event::{ContactDetails, ErasedReason, Event, EventBody, OfferOutcome, ResolvedReason};
 use super::state::{Conversation, ConversationPhase};
-use crate::principal::ParticipantKind;
+use super::summary::ConversationSummary;
+use crate::ids::Seq;
+use crate::principal::{Audience, ParticipantKind};
+use serde::{Deserialize, Serialize};
 use std::sync::Arc;
+
+/// Each summary lists them.
+const MAX_REMOVED_MESSAGES: usize = 1_000;
+
+/// The removed messages, and the events whose text the state has copied.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MessageRemovals {
+    removed: Vec<Seq>,
+    preview: Seq,
+    rating: Seq,
+    contact: Seq,
+}
+
+impl ConversationSummary {
+    pub fn is_message_removed(&self, seq: Seq) -> bool {
+        self.ticket.removals.removed.contains(&seq)
+    }
+}
 
 impl Conversation {
     pub fn is_erased(&self) -> bool {
@@ -28,6 +50,47 @@ impl Conversation {
         }
         bodies.push(EventBody::Erased { reason });
         bodies
+    }
+
+    pub(super) fn events_for_removal(
+        &self,
+        seq: Seq,
+        audience: Audience,
+    ) -> Result<Vec<EventBody>, CommandError> {
+        let removed = &self.ticket.removals.removed;
+        if self.erased || removed.contains(&seq) {
+            return Ok(vec![]);
+        }
+        if seq > self.head_seq {
+            return Err(CommandError::NotFound);
+        }
+        if removed.len() >= MAX_REMOVED_MESSAGES {
+            return Err(CommandError::InvalidState("too many removals; remove the conversation"));
+        }
+        Ok(vec![EventBody::MessageRemoved { seq, audience }])
+    }
+
+    /// Must be called before the event sets the preview.
+    pub(super) fn update_message_removals(&mut self, event: &Event) {
+        let removals = &mut self.ticket.removals;
+        match event.body {
+            EventBody::Message { .. } if self.preview.is_empty() => removals.preview = event.seq,
+            EventBody::Rated { .. } => removals.rating = event.seq,
+            EventBody::ContactProvided(_) => removals.contact = event.seq,
+            EventBody::Erased { .. } => *removals = MessageRemovals::default(),
+            EventBody::MessageRemoved { seq, .. } => {
+                removals.removed.push(seq);
+                let copies = [
+                    Some((removals.preview, &mut self.preview)),
+                    self.rating.as_mut().map(|rating| (removals.rating, &mut rating.1)),
+                    self.contact_details.as_mut().map(|c| (removals.contact, &mut c.text)),
+                ];
+                for (_, text) in copies.into_iter().flatten().filter(|(source, _)| *source == seq) {
+                    *text = Arc::from("");
+                }
+            }
+            _ => {}
+        }
     }
 
     /// Removes all texts from the state. Called for the event `Erased`.
@@ -50,6 +113,22 @@ impl Conversation {
 }
 
 impl Event {
+    /// The marker of a removed message. It keeps the sender, so that answers still find their way.
+    pub fn with_message_removed(self) -> Self {
+        let mut body = self.clone().with_content_erased().body;
+        match (&mut body, self.body) {
+            (EventBody::Message { origin, .. }, EventBody::Message { origin: old, .. }) => {
+                *origin = old;
+                origin.iter_mut().for_each(|origin| origin.data.clear());
+            }
+            (EventBody::ContactProvided(contact), EventBody::ContactProvided(old)) => {
+                (contact.email, contact.phone) = (old.email, old.phone);
+            }
+            _ => {}
+        }
+        Self { body, ..self }
+    }
+
     /// The event without its content, as it is stored after the erasure.
     pub fn with_content_erased(mut self) -> Self {
         let empty_text = || Arc::<str>::from("");
@@ -104,6 +183,7 @@ impl Event {
             | EventBody::PriorityChanged { .. }
             | EventBody::AlarmRaised(_)
             | EventBody::RuleFired(_)
+            | EventBody::MessageRemoved { .. }
             | EventBody::TransferReturned { .. }
             | EventBody::Erased { .. } => {}
         }

@@ -287,6 +287,12 @@ pub enum EventBody {
     },
     /// The visitor is this customer. From now on, the event's author is the visitor.
     CustomerIdentified(Arc<SignedCustomer>),
+    /// The event `seq` has lost its text and files.
+    MessageRemoved {
+        seq: Seq,
+        /// That of the event `seq`.
+        audience: Audience,
+    },
     /// The content of all earlier events was erased. Always the last event.
     Erased {
         reason: ErasedReason,
@@ -314,6 +320,7 @@ impl EventBody {
     pub fn audience(&self) -> Audience {
         match self {
             Self::Activity(activity) => activity.audience,
+            Self::MessageRemoved { audience, .. } => *audience,
             Self::Note { .. }
             | Self::Offered { .. }
             | Self::OfferEnded { .. }

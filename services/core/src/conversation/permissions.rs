@@ -152,6 +152,7 @@ impl Conversation {
             | Command::IdentifyCustomer(_)
             | Command::ResolveBlocked
             | Command::Erase { .. }
+            | Command::RemoveMessage { .. }
             | Command::AgentLost { .. } => {
                 Err(CommandError::Forbidden("clients may not send this command"))
             }

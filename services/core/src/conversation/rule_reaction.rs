@@ -13,6 +13,7 @@ use super::snooze::WakesOn;
 use super::state::{Conversation, ConversationPhase};
 use super::unserved::ContactStatus;
 use crate::ids::{ClientMsgId, QueueId, Seq};
+use crate::messages::escape_markdown;
 use crate::principal::Participant;
 use crate::rules::{
     ANYTHING_ELSE, PERSON_CHOICE, PriorityChange, Question, QuestionKind, Rule, RuleAction,
@@ -266,7 +267,7 @@ impl<'a> RuleReaction<'a> {
             | RuleAction::Webhook(_) => None,
             RuleAction::Message(texts) => {
                 let text = texts.text_for_language(&conversation.language);
-                let text = fill_in_name(&text, &conversation.visitor.name);
+                let text = fill_in_name(&text, &escape_markdown(&conversation.visitor.name));
                 Some(conversation.event_for_rule_message(text, None))
             }
             RuleAction::Ask(name) => {
@@ -323,7 +324,7 @@ impl Conversation {
             && self.phase == ConversationPhase::Waiting
             && question.kind == QuestionKind::Choice;
         let prompt = question.text.text_for_language(&self.language);
-        let prompt = fill_in_name(&prompt, &self.visitor.name);
+        let prompt = fill_in_name(&prompt, &escape_markdown(&self.visitor.name));
         self.event_for_question(
             question,
             prompt,

@@ -185,6 +185,11 @@ impl Conversation {
                     state.fired_delayed_rules.push(fired.rule.clone());
                 }
             }
+            EventBody::MessageRemoved { seq, .. } => {
+                if let Some(state) = &mut self.rule_state {
+                    state.open_question.take_if(|(ask_seq, _)| *ask_seq == *seq);
+                }
+            }
             EventBody::ContactProvided(_) if self.is_in_quick_replies() => {
                 let end = event.at + QUICK_REPLY_PATIENCE;
                 self.alarm_tracker.quick_replies = Some(QuickReplyHold::Until(end));

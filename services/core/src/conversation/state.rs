@@ -224,6 +224,7 @@ impl Conversation {
         self.update_alarm_tracker(event);
         self.update_rule_state(event);
         self.update_ticket_state(event);
+        self.update_message_removals(event);
         self.apply_event_body(event);
     }
 
@@ -241,6 +242,7 @@ impl Conversation {
             | EventBody::ContactRequested { .. }
             | EventBody::ContactProvided(_)
             | EventBody::RuleFired(_)
+            | EventBody::MessageRemoved { .. }
             | EventBody::AlarmRaised(_) => {}
             EventBody::Activity(_) => self.has_activities = true,
             EventBody::Message { text, .. } => {

@@ -143,6 +143,7 @@ impl SiteConfig {
         for webhook in &mut self.webhooks {
             let stored = current.webhooks.iter().find(|stored| stored.id == webhook.id);
             webhook.secrets = stored.map(|stored| stored.secrets.clone()).unwrap_or_default();
+            webhook.headers = stored.map(|stored| stored.headers.clone()).unwrap_or_default();
         }
         Arc::make_mut(&mut self.rules).set_in_force_times(&current.rules, now);
     }

@@ -27,6 +27,9 @@ pub struct PrivacySettings {
     /// Agents and bots read others' resolved and snoozed conversations only in the queues that they
     /// serve.
     pub limit_agents_to_own_queues: bool,
+    /// Stores the numbers of payment cards as they were written. Otherwise only their last four
+    /// digits are stored.
+    pub keep_card_numbers: bool,
 }
 
 impl PrivacySettings {

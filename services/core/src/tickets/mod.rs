@@ -59,6 +59,7 @@ impl TicketSettings {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TicketPolicy {
     pub settings: Arc<TicketSettings>,
+    pub keep_card_numbers: bool,
     /// Only the queues that have a target.
     pub targets: BTreeMap<QueueId, QueueTargets>,
 }
@@ -68,7 +69,11 @@ impl TicketPolicy {
         let queues = site.queues.iter();
         let targets =
             queues.filter_map(|queue| Some((queue.id.clone(), QueueTargets::of_queue(queue)?)));
-        Self { settings: site.tickets.clone(), targets: targets.collect() }
+        Self {
+            settings: site.tickets.clone(),
+            keep_card_numbers: site.privacy.keep_card_numbers,
+            targets: targets.collect(),
+        }
     }
 
     pub fn is_empty(&self) -> bool {

@@ -1,11 +1,12 @@
 //! The settings of a webhook, and the events that they select.
 
-use super::secrets::WebhookSecrets;
+use super::secrets::{EncryptedWebhookKey, WebhookSecrets};
 use crate::ids::WebhookId;
 use crate::principal::Audience;
 use crate::site::schema::Format;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use url::Url;
 
 pub const MAX_WEBHOOKS: usize = 32;
@@ -34,6 +35,10 @@ pub struct WebhookConfig {
     #[serde(default)]
     #[schemars(skip)]
     pub secrets: WebhookSecrets,
+    /// Encrypted values by lower-case name.
+    #[serde(default)]
+    #[schemars(skip)]
+    pub headers: BTreeMap<String, EncryptedWebhookKey>,
 }
 
 const fn public_audience() -> Audience {
@@ -43,6 +48,14 @@ const fn public_audience() -> Audience {
 impl WebhookConfig {
     pub fn encryption_context(&self) -> String {
         format!("webhook {}", self.id)
+    }
+
+    pub fn header_encryption_context(&self) -> String {
+        format!("headers of webhook {}", self.id)
+    }
+
+    pub fn has_secret_or_headers(&self) -> bool {
+        self.secrets.newest_key().is_some() || !self.headers.is_empty()
     }
 
     /// `named_by_rule` is the webhook that the event names, if it reports a fired rule.
@@ -93,7 +106,8 @@ mod tests {
     fn webhook(audience: Audience, events: &[&str]) -> WebhookConfig {
         let (id, secrets) = ("crm".parse().unwrap(), WebhookSecrets::default());
         let events = events.iter().map(ToString::to_string).collect();
-        WebhookConfig { id, url: String::new(), audience, events, only_from_rules: false, secrets }
+        let (url, headers) = (String::new(), BTreeMap::new());
+        WebhookConfig { id, url, audience, events, only_from_rules: false, secrets, headers }
     }
 
     #[test]

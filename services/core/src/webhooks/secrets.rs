@@ -3,7 +3,7 @@
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
-/// A key for HMAC-SHA256. Only the roles `desk` and `courier` can decrypt it.
+/// A key for HMAC-SHA256, or the value of a header. Only `desk` and `courier` can decrypt it.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize, derive_more::Debug)]
 #[serde(transparent)]
 #[debug("EncryptedWebhookKey(..)")]

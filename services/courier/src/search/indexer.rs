@@ -6,9 +6,12 @@ use crate::follow::{
     BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
 };
 use async_trait::async_trait;
+use frontdesk_core::conversation::EventBody;
 use frontdesk_core::ids::{Seq, SiteId};
+use frontdesk_core::principal::Audience;
 use frontdesk_core::search::EntryTerms;
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_proto::convert::event_from_proto;
 use frontdesk_rpc::ApiError;
 
 const SUBSCRIBER_NAME: &str = "search";
@@ -71,6 +74,12 @@ impl SearchIndexer {
     async fn index_batch(&self, batch: &EventBatch) -> Result<(), ApiError> {
         let (index, summary) = (self.context.store.search_index(), &*batch.summary);
         let site = &summary.site;
+        // The index cannot tell which words a removed message had, so the entry begins anew.
+        let has_removal =
+            batch.events.iter().any(|event| matches!(event.body, EventBody::MessageRemoved { .. }));
+        if has_removal {
+            index.erase_index_entry(site, summary.id).await.map_err(store_error_to_api_error)?;
+        }
         let stored =
             index.load_index_terms(site, summary.id).await.map_err(store_error_to_api_error)?;
         if stored.is_empty() {
@@ -79,6 +88,14 @@ impl SearchIndexer {
         let kept = if batch.cursor == Seq::ZERO { &[] } else { stored.as_slice() };
         let mut terms = EntryTerms::from_stored_terms(site, kept);
         terms.add_summary(summary);
+        let mut next_page = has_removal.then_some(Seq::ZERO);
+        while let Some(after) = next_page.filter(|after| *after < batch.cursor) {
+            let sessions = &self.context.sessions;
+            let page = sessions.scan_event_page(summary.id, Audience::Internal, after).await?;
+            let events = page.events.into_iter().flat_map(|e| event_from_proto(e, Seq::ZERO));
+            events.for_each(|event| terms.add_event(&event));
+            next_page = page.next_page;
+        }
         batch.events.iter().for_each(|event| terms.add_event(event));
         let entry = terms.into_entry(summary.id, summary.started_at);
         if entry.terms == stored {

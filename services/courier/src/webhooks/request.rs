@@ -22,7 +22,7 @@ impl WebhookRequest {
             timestamp: event.at,
             site: site.to_string(),
             conversation_id: event.conversation_id.clone(),
-            data: None,
+            ..Default::default()
         };
         let id = format!("{}_{}", event.conversation_id, event.seq);
         Self { id, payload: v1::WebhookPayload { data: Some(event), ..payload } }

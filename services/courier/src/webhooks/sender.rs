@@ -39,6 +39,8 @@ pub(super) enum DeliveryError {
     Unreachable(String),
     #[error("cannot encode the event: {0}")]
     Encoding(String),
+    #[error("cannot read the customer from the database")]
+    CustomerUnavailable,
     #[error(transparent)]
     Url(#[from] WebhookUrlError),
     #[error(transparent)]
@@ -99,7 +101,7 @@ impl Resolve for AddressFilter {
 pub(super) struct WebhookSender {
     client: Client,
     filter: AddressFilter,
-    database: DeskDatabase,
+    pub(super) database: DeskDatabase,
     clock: Arc<dyn Clock>,
 }
 
@@ -156,11 +158,15 @@ impl WebhookSender {
         if signatures.is_empty() {
             return Err(UnreadableSecret.into());
         }
-        let request = (self.client.post(url))
+        let mut request = (self.client.post(url))
             .header("content-type", "application/json")
             .header("webhook-id", id)
             .header("webhook-timestamp", unix_seconds)
             .header("webhook-signature", signatures.join(" "));
+        for (name, value) in &webhook.headers {
+            let context = webhook.header_encryption_context();
+            request = request.header(name, self.database.decrypt_secret(&context, &value.0)?);
+        }
         let answer = request.body(body).send().await?;
         let status = answer.status();
         discard_body(answer).await;

@@ -9,11 +9,14 @@ use crate::follow::{
 use async_trait::async_trait;
 use frontdesk_core::conversation::{Event, EventBody};
 use frontdesk_core::ids::{Seq, WebhookId};
+use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::webhooks::{
     FailurePacer, MAX_WEBHOOK_CONCURRENCY, WebhookConfig, next_webhook_attempt,
 };
-use frontdesk_proto::convert::event_to_proto;
+use frontdesk_proto::convert::{
+    customer_record_to_proto, event_to_proto, summary_to_conversation_state,
+};
 use parking_lot::Mutex;
 use std::sync::Arc;
 use std::time::Duration;
@@ -59,6 +62,23 @@ impl WebhookSubscriber {
         let is_selected =
             self.webhook.selects_event(event_type, event.body.audience(), named_by_rule);
         is_selected.then_some(request)
+    }
+
+    async fn describe_and_send(
+        &self,
+        batch: &EventBatch,
+        mut request: WebhookRequest,
+    ) -> Result<(), DeliveryError> {
+        let mut conversation = summary_to_conversation_state(&batch.summary, Audience::Internal);
+        // A plain message stores no summary.
+        conversation.head_seq = conversation.head_seq.max(batch.last_seq().get());
+        let customer = self.sender.database.link_customer(&batch.summary, &[]).await;
+        if let Some(mut customer) = customer.map_err(|_| DeliveryError::CustomerUnavailable)? {
+            customer.note.clear();
+            request.payload.customer = Some(customer_record_to_proto(&customer));
+        }
+        request.payload.conversation = Some(conversation);
+        self.sender.send(&self.webhook, request).await
     }
 
     /// `cursor` is the event before the one that has failed.
@@ -107,7 +127,7 @@ impl Subscriber for WebhookSubscriber {
                 return BatchOutcome { cursor, next: NextCall::At(self.sender.now()) };
             }
             if let Some(request) = self.build_request(batch, event) {
-                if let Err(error) = self.sender.send(&self.webhook, request).await {
+                if let Err(error) = self.describe_and_send(batch, request).await {
                     return self.handle_failure(batch, cursor, error).await;
                 }
                 if self.pacer.lock().record_success() {

@@ -25,6 +25,7 @@ async fn send_test(url: &str, allowed: &[&str], proxy: Option<&str>) -> Result<(
         events: Vec::new(),
         only_from_rules: false,
         secrets: Default::default(),
+        headers: Default::default(),
     };
     let key = EncryptedWebhookKey(store.encrypt_secret(&webhook.encryption_context(), b"key"));
     webhook.secrets.rotate(key, Timestamp::ZERO, Timestamp::ZERO);

@@ -130,11 +130,19 @@ mod tests {
         by_key("webhooks: [{ name: crm, url: 'https://a' }]").await.unwrap();
         let secret = v1::CreateWebhookSecretRequest { name: "crm".into(), ..Default::default() };
         api.call(secret).await.unwrap();
+        by_key("webhooks: [{ name: erp, url: 'https://a' }]").await.unwrap();
+        for (header, is_valid) in [("Host", false), ("a b", false), ("X-Key", true)] {
+            let (name, headers) = ("erp".into(), [(header.into(), "secret".into())].into());
+            let answer = api.call(v1::SetWebhookHeadersRequest { name, headers }).await;
+            assert_eq!(answer.is_ok(), is_valid, "{header}");
+        }
         by_key("limit_agents_to_own_queues: true\nrequire_second_factor: true").await.unwrap();
         for document in [
             "webhooks: [{ name: crm, url: 'https://b' }]",
             "limit_agents_to_own_queues: false",
             "require_second_factor: false",
+            "webhooks: [{ name: erp, url: 'https://b' }]",
+            "keep_card_numbers: true",
             "retention: { resolved: 1h }",
             &format!("identity: {{ public_keys: ['{}='] }}", "A".repeat(43)),
         ] {

@@ -171,13 +171,15 @@ fn refuse_wider_access(plan: &PlannedChange, accounts: &[AgentAccount]) -> Resul
 /// These settings would let a key read or erase conversations. A new webhook sends nothing until
 /// an administrator creates its secret.
 fn refuse_new_readers(new: &SiteConfig, old: &SiteConfig) -> Result<(), ApiError> {
-    let mut sending = new.webhooks.iter().filter(|hook| hook.secrets.oldest_created_at().is_some());
+    let mut sending = new.webhooks.iter().filter(|hook| hook.has_secret_or_headers());
     let change = if sending.any(|hook| !old.webhooks.contains(hook)) {
         "change a webhook that has a secret"
     } else if new.identity.public_keys.iter().any(|key| !old.identity.public_keys.contains(key)) {
         "add a public key for customers"
     } else if old.privacy.limit_agents_to_own_queues && !new.privacy.limit_agents_to_own_queues {
         "turn off limit_agents_to_own_queues"
+    } else if !old.privacy.keep_card_numbers && new.privacy.keep_card_numbers {
+        "turn on keep_card_numbers"
     } else if old.privacy.retention != new.privacy.retention {
         "change retention"
     } else if old.require_second_factor && !new.require_second_factor {

@@ -4,6 +4,7 @@
 pub(crate) mod api;
 mod erasure;
 mod pending_erasures;
+pub(crate) mod removal;
 mod retention;
 #[cfg(test)]
 mod tests;

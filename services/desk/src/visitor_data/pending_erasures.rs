@@ -27,6 +27,9 @@ impl VisitorDataService {
     pub(super) async fn resume_erasures_periodically(&self) {
         loop {
             sleep(RESUME_INTERVAL).await;
+            if let Err(error) = self.resume_pending_removals().await {
+                tracing::debug!(%error, "failed to list pending removals, retrying in a minute");
+            }
             if let Err(error) = self.resume_pending_erasures().await {
                 tracing::debug!(%error, "failed to list pending erasures, retrying in a minute");
             }

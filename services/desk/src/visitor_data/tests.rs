@@ -236,6 +236,23 @@ async fn retention_skips_failing_conversations_and_resumes_them() {
 }
 
 #[tokio::test]
+async fn interrupted_removal_of_a_message_is_resumed() {
+    let (fixture, visitor) = (VisitorDataFixture::new().await, new_visitor_id());
+    let id = fixture.sessions.start_conversation(visitor, "");
+    let (file, other_file) = (fixture.upload_file(id).await, fixture.upload_file(id).await);
+    let attachments = serde_json::json!([{ "id": file, "name": "", "media_type": "", "size": 1 }]);
+    let send = serde_json::json!({ "client_msg_id": "m", "text": "", "attachments": attachments });
+    let send = serde_json::from_value(serde_json::json!({ "send": send })).unwrap();
+    fixture.sessions.apply_visitor_command(id, visitor, &send);
+    let seq = fixture.sessions.role.summary(id).head_seq;
+    *fixture.files.locked_file.lock().unwrap() = Some(file);
+    fixture.service.remove_message(&demo_site_id(), id, seq).await.unwrap_err();
+    *fixture.files.locked_file.lock().unwrap() = None;
+    fixture.service.resume_pending_removals().await.unwrap();
+    assert!(!fixture.has_file(file).await && fixture.has_file(other_file).await);
+}
+
+#[tokio::test]
 async fn interrupted_visitor_erasure_is_resumed() {
     let fixture = VisitorDataFixture::new().await;
     let (sessions, visitor) = (&fixture.sessions, new_visitor_id());

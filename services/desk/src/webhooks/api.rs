@@ -16,10 +16,15 @@ use serde_json::{Value, json};
 const SECRET_PREFIX: &str = "whsec_";
 const DEFAULT_OVERLAP_SECONDS: u64 = 24 * 3_600;
 const MAX_OVERLAP_SECONDS: u64 = 30 * 24 * 3_600;
+const MAX_HEADERS: usize = 8;
+/// These would change how a request travels or how it is verified.
+const RESERVED_HEADERS: [&str; 6] = ["connection", "expect", "host", "te", "trailer", "upgrade"];
+const RESERVED_HEADER_PREFIXES: [&str; 4] = ["content-", "proxy-", "transfer-", "webhook-"];
 
 pub(crate) fn add_handlers(handlers: &mut Handlers) {
     handlers.add(list_webhooks);
     handlers.add(create_webhook_secret);
+    handlers.add(set_webhook_headers);
     handlers.add(test_webhook);
     handlers.add(retry_webhook);
     handlers.add(replay_webhook);
@@ -74,6 +79,39 @@ async fn create_webhook_secret(
     rotation.await?;
     let secret = format!("{SECRET_PREFIX}{}", STANDARD.encode(call.random_bytes));
     Ok(v1::CreateWebhookSecretResponse { secret })
+}
+
+fn is_allowed_header((name, value): (&String, &String)) -> bool {
+    let name = name.to_ascii_lowercase();
+    (1..=64).contains(&name.len())
+        && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
+        && !RESERVED_HEADERS.contains(&name.as_str())
+        && !RESERVED_HEADER_PREFIXES.iter().any(|prefix| name.starts_with(prefix))
+        && (1..=2_048).contains(&value.len())
+        && value.bytes().all(|byte| byte.is_ascii_graphic() || byte == b' ')
+}
+
+async fn set_webhook_headers(
+    call: Call,
+    request: v1::SetWebhookHeadersRequest,
+) -> Result<v1::SetWebhookHeadersResponse, DeskError> {
+    if request.headers.len() > MAX_HEADERS || !request.headers.iter().all(is_allowed_header) {
+        let reason = "must be at most 8 valid headers that Frontdesk does not set itself";
+        return Err(ApiError::invalid_field("headers", reason).into());
+    }
+    let id: WebhookId = request.name.parse()?;
+    let change = call.desk.change_site_outside_document(call.site(), |config| {
+        let webhook = config.webhooks.iter_mut().find(|webhook| webhook.id == id);
+        let webhook = webhook.ok_or(DeskError::NotFound("webhook"))?;
+        let context = webhook.header_encryption_context();
+        webhook.headers.clear();
+        for (name, value) in &request.headers {
+            let encrypted = call.desk.store.encrypt_secret(&context, value.as_bytes());
+            webhook.headers.insert(name.to_ascii_lowercase(), EncryptedWebhookKey(encrypted));
+        }
+        Ok(((), call.audit_entry(&id, json!({ "count": webhook.headers.len() }))?))
+    });
+    change.await.map(|()| v1::SetWebhookHeadersResponse {})
 }
 
 async fn test_webhook(
@@ -159,6 +197,7 @@ fn webhook_status(
     v1::WebhookStatus {
         name: config.id.to_string(),
         url: config.url.clone(),
+        header_names: config.headers.keys().cloned().collect(),
         state: state.into(),
         pending: count_to_proto(backlog.pending),
         failing: count_to_proto(backlog.failing),
@@ -218,6 +257,7 @@ mod tests {
             events: Vec::new(),
             only_from_rules: false,
             secrets: Default::default(),
+            headers: Default::default(),
         };
         assert_eq!(webhook_status(&config, None, now).state(), WebhookState::NoSecret);
         config.secrets.rotate(EncryptedWebhookKey(vec![0; 32]), now, now);

@@ -16,6 +16,8 @@ impl DeskService {
         let change = self.change_site_outside_document(site, |config| {
             let mut reset = Vec::new();
             for webhook in &mut config.webhooks {
+                let context = webhook.header_encryption_context();
+                webhook.headers.retain(|_, v| self.store.decrypt_secret(&context, &v.0).is_ok());
                 let context = webhook.encryption_context();
                 if let Some(key) = webhook.secrets.newest_key()
                     && self.store.decrypt_secret(&context, &key.0).is_err()

@@ -20,6 +20,7 @@ use frontdesk_core::audit::AuditAction;
 use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::limits::Requester;
+use frontdesk_core::messages::markdown_to_text;
 use frontdesk_core::principal::{Audience, Principal, UserRole};
 use frontdesk_core::site::opening_hours::NamedTimeZone;
 use frontdesk_proto::convert::{summary_to_conversation_state, timestamp_from_proto};
@@ -235,25 +236,28 @@ fn write_event_as_text(
     write!(out, "[{timestamp}] ")?;
     match &event.body {
         Some(EventBody::Message(m)) => {
-            write!(out, "{author}: {}", message_text(m))?;
+            write!(out, "{author}: {}", message_text(m, event.by.as_ref()))?;
             for file in &m.attachments {
                 write!(out, " [{}, {} bytes]", file.name, file.size)?;
             }
             writeln!(out)
         }
-        Some(EventBody::Note(n)) => writeln!(out, "{author} (note): {}", n.text),
-        Some(EventBody::Whisper(w)) => writeln!(out, "{author} (whisper): {}", w.text),
+        Some(EventBody::Note(n)) => writeln!(out, "{author} (note): {}", markdown_to_text(&n.text)),
+        Some(EventBody::Whisper(w)) => {
+            writeln!(out, "{author} (whisper): {}", markdown_to_text(&w.text))
+        }
         Some(body) => writeln!(out, "* {}", describe_event(body, author)),
         None => writeln!(out, "*"),
     }
 }
 
 /// The text of a message. An empty message can only be an erased one.
-fn message_text(message: &v1::Message) -> &str {
+fn message_text(message: &v1::Message, by: Option<&v1::Participant>) -> String {
     if message.text.is_empty() && message.attachments.is_empty() {
-        return "(erased)";
+        return "(erased)".into();
     }
-    &message.text
+    let is_plain = by.is_none_or(|by| by.kind() == v1::ParticipantKind::Visitor);
+    if is_plain { message.text.clone() } else { markdown_to_text(&message.text) }
 }
 
 fn participant_name(p: &v1::Participant) -> &str {
@@ -298,6 +302,7 @@ fn describe_event(body: &EventBody, author: &str) -> String {
         EventBody::CustomerIdentified(_) => "the visitor is signed in".to_owned(),
         EventBody::Activity(b) if b.text.is_empty() => format!("{} (erased)", b.kind),
         EventBody::Activity(b) => b.text.clone(),
+        EventBody::MessageRemoved(_) => "a message was removed".to_owned(),
         EventBody::Erased(_) => "the messages were erased".to_owned(),
         EventBody::Snoozed(b) if b.wakes_on() == v1::WakesOn::Reply => {
             "waiting for the visitor's answer".to_owned()

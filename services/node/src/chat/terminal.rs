@@ -98,6 +98,7 @@ pub(crate) fn format_event(event: &Event, own_id: &str) -> String {
         Body::CustomerIdentified(_) => "the visitor is signed in".to_owned(),
         Body::Activity(a) if a.text.is_empty() => format!("{} (erased)", a.kind),
         Body::Activity(a) => a.text.clone(),
+        Body::MessageRemoved(m) => format!("message {} was removed", m.seq),
         Body::Erased(_) => "the messages are erased".to_owned(),
         Body::Snoozed(p) => {
             let cause =

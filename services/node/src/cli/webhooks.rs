@@ -20,6 +20,11 @@ pub(crate) enum WebhooksCommand {
         )]
         expire_previous_in: Duration,
     },
+    /// Replace the secret headers with the lines `Name: value` of standard input.
+    SetHeaders {
+        /// Name of the webhook.
+        name: String,
+    },
     /// Send a signed request of the type `test`. Fails unless the receiver accepts it.
     Test {
         /// Name of the webhook.

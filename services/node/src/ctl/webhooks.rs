@@ -34,6 +34,16 @@ pub(super) async fn run_webhooks_command(
                 println!("{}", created.secret);
             })
         }
+        WebhooksCommand::SetHeaders { name } => {
+            let mut request = v1::SetWebhookHeadersRequest { name, ..Default::default() };
+            let input = std::io::read_to_string(std::io::stdin())
+                .map_err(|source| CtlError::File { file: "standard input".into(), source })?;
+            for line in input.trim().lines() {
+                let (name, value) = line.split_once(':').unwrap_or_default();
+                request.headers.insert(name.into(), value.trim().into());
+            }
+            print_answer(output, &api.call(request).await?, |_| println!("the headers are set"))
+        }
         WebhooksCommand::Test { name } => test_webhook(api, output, name).await,
         WebhooksCommand::Retry { name } => {
             let request = v1::RetryWebhookRequest { name };

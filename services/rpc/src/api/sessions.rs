@@ -392,6 +392,10 @@ role_calls! {
             after: Seq,
         ) -> Option<Seq> => any_sessions_node_route();
 
+        /// Replaces a stored message with its marker, after `Command::RemoveMessage`.
+        async fn erase_removed_message(conversation: ConversationId, seq: Seq) -> ()
+            => any_sessions_node_route();
+
         /// Removes all erased bytes from the journal's files, then removes these pending erasures.
         /// Returns where the bytes may still be: the files of a database server are out of reach.
         async fn finish_erasures(

@@ -108,7 +108,7 @@ impl Shard {
                 let trace = pending_command.end_mailbox_span();
                 let result = apply_command(
                     active,
-                    (&pending_command, trace),
+                    (&mut pending_command, trace),
                     &mut self.deps.site_rules,
                     now,
                     &mut self.spare_boxes,
@@ -202,26 +202,29 @@ fn is_durably_erased(active: &ActiveConversation) -> bool {
 
 fn apply_command(
     active: &mut ActiveConversation,
-    (pending_command, trace): (&PendingCommand, Option<TraceContext>),
+    (pending_command, trace): (&mut PendingCommand, Option<TraceContext>),
     site_rules: &mut SiteRulesReader,
     now: Timestamp,
     spare_boxes: &mut UncommittedPool,
     encoder: &mut EventEncoder,
 ) -> Result<CommandOutcome, CommandError> {
-    let envelope = &pending_command.envelope;
+    let envelope = &mut pending_command.envelope;
+    let rules = match (&active.conversation, &envelope.origin) {
+        (Some(conversation), _) => site_rules.engine_of_site(conversation.site()),
+        (None, Origin::Client(principal)) => site_rules.engine_of_site(&principal.site),
+        (None, Origin::System) => None,
+    };
+    if rules.is_none_or(|rules| !rules.ticket_policy().keep_card_numbers) {
+        envelope.command.mask_card_numbers();
+    }
     let list_fields =
         |c: &Conversation| (c.has_preview(), c.remembered_alarm_count(), c.is_flagged_by_rule());
     let before = active.conversation.as_ref().map(list_fields);
     let step = match &mut active.conversation {
         Some(conversation) => {
-            let rules = site_rules.engine_of_site(conversation.site());
             conversation.apply_with_rules(&envelope.origin, &envelope.command, rules, now)?
         }
         None => {
-            let rules = match &envelope.origin {
-                Origin::Client(principal) => site_rules.engine_of_site(&principal.site),
-                Origin::System => None,
-            };
             let (conversation, step) = Conversation::start_with_rules(
                 envelope.conversation,
                 ConversationReference::from_random_bits(rand::random()),

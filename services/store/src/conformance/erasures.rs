@@ -36,6 +36,7 @@ pub async fn erasure_replaces_payloads_and_keeps_seqs(subject: &mut dyn JournalS
     let mut expected = read_all_records(&*journal, id).await;
     drop(journal);
     let steps = [
+        (295..=295, None),
         (1..=70, None),
         (50..=71, Some(JournalShutdown::Abrupt)),
         (72..=290, Some(JournalShutdown::Orderly)),
@@ -64,7 +65,7 @@ pub async fn erasure_replaces_payloads_and_keeps_seqs(subject: &mut dyn JournalS
     assert_eq!(more, AppendOutcome::Ok);
 }
 
-/// A repeated request or step never moves the progress back.
+/// A repeated request or step never moves the progress back. A removed message skips nothing.
 pub async fn pending_erasures_are_kept_until_finished(subject: &mut dyn JournalSubject) {
     let journal = subject.journal();
     let [first, second] = [ErasedReason::Request, ErasedReason::Retention].map(|reason| {
@@ -79,7 +80,7 @@ pub async fn pending_erasures_are_kept_until_finished(subject: &mut dyn JournalS
     let id = first.conversation;
     append_first_records(&*journal, id, 9).await;
     journal.add_pending_erasures(vec![second.clone(), first.clone()]).await.expect("added");
-    for seqs in [1..=5, 1..=2] {
+    for seqs in [1..=5, 1..=2, 8..=8] {
         journal.replace_payloads(blank_records(id, seqs)).await.expect("replaced");
     }
     journal.add_pending_erasures(vec![first.clone()]).await.expect("added");

@@ -124,7 +124,8 @@ function lastMessageText(store: ConsoleStore, chat: StaffChat): string {
   const { lastMessage } = chat;
   if (!lastMessage) return "";
   const { message, note, whisper, by } = lastMessage;
-  const text = (message ?? note ?? whisper)?.text || t("file");
+  const text =
+    (message ?? note ?? whisper)?.text || (message?.attachments?.length ? t("file") : "…");
   if (isVisitorMessage(lastMessage)) return text;
   const writer = by?.id === store.me.id ? t("you") : by?.name || t("automatic");
   return t("previewBy", { name: note ? t("note") : whisper ? t("whisper") : writer, text });

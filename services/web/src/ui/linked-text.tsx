@@ -1,26 +1,27 @@
 // Shows user text as plain text with line breaks and clickable addresses.
 
+import type { ComponentChildren } from "preact";
 import { splitTextAtLinks } from "./links";
 
 export function LinkedText({ text }: { text: string }) {
   return (
     <span class="message-text" dir="auto">
-      {splitTextAtLinks(text).map((part, index) =>
-        part.href ? (
-          // Isolates the address from characters that change the direction of the text around it.
-          <a
-            key={index}
-            dir="ltr"
-            href={part.href}
-            target="_blank"
-            rel="noopener noreferrer nofollow"
-          >
-            {part.text}
-          </a>
-        ) : (
-          part.text
-        ),
-      )}
+      {linkAddresses(text)}
     </span>
+  );
+}
+
+export function linkAddresses(text: string) {
+  // `ltr` isolates the address from characters that change the direction of the text around it.
+  return splitTextAtLinks(text).map(({ href, text }) =>
+    href ? outerLink(href, text, "ltr") : text,
+  );
+}
+
+export function outerLink(href: string, label: ComponentChildren, dir: "ltr" | "auto") {
+  return (
+    <a dir={dir} href={href} target="_blank" rel="noopener noreferrer nofollow">
+      {label}
+    </a>
   );
 }

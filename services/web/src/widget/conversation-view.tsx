@@ -4,7 +4,7 @@ import type { Chat } from "@frontdesk/client";
 import { AttachmentView } from "../ui/attachment-view";
 import { formatDay, formatTimeOfDay } from "../ui/format";
 import { AlertIcon, CheckIcon, ClockIcon, DoubleCheckIcon } from "../ui/icons";
-import { LinkedText } from "../ui/linked-text";
+import { MessageText } from "../ui/markdown-text";
 import { useScrollToEnd } from "../ui/scroll-to-end";
 import type { DeliveryStatus, MessageLine, ThreadLine } from "../ui/thread-lines";
 import type { PanelStore } from "./panel-store";
@@ -79,7 +79,7 @@ function VisitorMessageBubble({ line, store }: { line: MessageLine; store: Panel
         data-delivery-status={line.deliveryStatus}
       >
         <span class="visually-hidden">{name}: </span>
-        {line.text && <LinkedText text={line.text} />}
+        {line.text && <MessageText text={line.text} by={line.by} />}
         {line.erased && <em>{texts.messageErased}</em>}
         {line.attachments.map((attachment) => (
           <AttachmentView

@@ -25,7 +25,7 @@ pub(super) fn request_about_nothing(method: &ApiMethod) -> Value {
 
 pub(super) fn missing_id(field: &str) -> Value {
     match field {
-        "version" | "key_id" | "sign_in_id" => json!("999"),
+        "seq" | "version" | "key_id" | "sign_in_id" => json!("999"),
         "name" => json!("missing"),
         "conversation_ids" => json!([new_uuid()]),
         _ => json!(new_uuid()),

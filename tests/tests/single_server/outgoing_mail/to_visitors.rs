@@ -25,7 +25,10 @@ async fn unread_answer_outlasts_an_outage_and_a_crash_and_arrives_once() {
     let read_seq = agent.send_message(&id, "Einen Moment.").await.seq;
     visitor.request_or_panic(MarkRead { conversation_id: id.clone(), seq: read_seq }).await;
     agent.request_or_panic(new_note(&id, "secret note")).await;
-    let seq = agent.send_message(&id, "Es kommt <i>übermorgen</i>.").await.seq;
+    let removed = agent.send_message(&id, "secret of another customer").await.seq;
+    let removal = json!({ "conversationId": id, "seq": removed });
+    server.supervisor().await.call_json("RemoveMessage", removal).await;
+    let seq = agent.send_message(&id, "Es **kommt** <i>übermorgen</i>.").await.seq;
     while wait_for_status(&mut agent, "answers", "delayed").await["seq"] != seq.to_string() {}
 
     server.kill();
@@ -35,6 +38,7 @@ async fn unread_answer_outlasts_an_outage_and_a_crash_and_arrives_once() {
     assert!(first.subject.starts_with("Ihr Gespräch mit Demo shop ["), "{}", first.subject);
     assert!(first.text.starts_with("##- ") && first.text.contains("<i>übermorgen</i>"));
     assert!(first.html.contains("&lt;i&gt;übermorgen") && !first.html.contains("<i>"));
+    assert!(first.html.contains("<strong>kommt</strong>") && first.text.contains("Es kommt <i>"));
     assert!(!first.text.contains("Moment") && !first.text.contains("secret"), "{}", first.text);
     assert!(first.header("Reply-To").contains(&format!("<support+{}", id.replace('-', ""))));
     assert_eq!(first.header("Auto-Submitted") + &first.header("List-Unsubscribe"), "");

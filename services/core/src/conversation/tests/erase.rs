@@ -149,3 +149,18 @@ fn clients_may_not_erase() {
         assert!(matches!(refused, Err(CommandError::Forbidden(_))), "{origin:?}: {refused:?}");
     }
 }
+
+#[test]
+fn removed_messages_leave_no_copy_in_the_state() {
+    let (mut conversation, events) = conversation_with_marker();
+    for event in events.iter().filter(|e| crate::search::searchable_text(&e.body).is_some()) {
+        let remove = Command::RemoveMessage { seq: event.seq, audience: event.body.audience() };
+        assert!(conversation.try_command(&visitor_origin(), &remove, 50).is_err());
+        for expected in [vec![event.body.audience()], vec![]] {
+            let added = conversation.try_command(&Origin::System, &remove, 50).unwrap().events;
+            assert_eq!(Vec::from_iter(added.iter().map(|e| e.body.audience())), expected);
+        }
+    }
+    let (rating, contact) = (conversation.rating.unwrap(), conversation.contact_details.unwrap());
+    assert_eq!([&*conversation.preview, &*rating.1, &*contact.text], [""; 3]);
+}

@@ -3,6 +3,7 @@
 mod commands;
 mod due_times;
 
+use super::erase::MessageRemovals;
 use super::event::{Event, EventBody, QueuedReason};
 use super::snooze::WakesOn;
 use super::state::{Conversation, ConversationPhase};
@@ -27,6 +28,7 @@ pub struct TicketState {
     /// No value is empty.
     #[serde(skip_serializing_if = "FieldValues::is_empty")]
     pub fields: FieldValues,
+    pub removals: MessageRemovals,
 }
 
 impl TicketState {
@@ -72,7 +74,12 @@ impl Conversation {
             }
             EventBody::Resolved { .. } => {
                 let fields = std::mem::take(&mut ticket.fields);
-                *ticket = TicketState { opened_at: ticket.opened_at, fields, ..Default::default() };
+                *ticket = TicketState {
+                    opened_at: ticket.opened_at,
+                    removals: std::mem::take(&mut ticket.removals),
+                    fields,
+                    ..Default::default()
+                };
             }
             EventBody::Reopened
             | EventBody::Queued {

@@ -181,6 +181,7 @@ impl ConversationMails<'_> {
     /// `None` unless the event is a public message. The time is shown only with a zone.
     fn show_message(&self, event: &Event, zone: Option<&NamedTimeZone>) -> Option<ShownMessage> {
         let (text, attachments) = match &event.body {
+            _ if self.summary.is_message_removed(event.seq) => return None,
             EventBody::Message { text, attachments, .. } => (text, attachments.as_slice()),
             EventBody::ContactProvided(contact) if !contact.text.is_empty() => {
                 (&contact.text, &[][..])

@@ -1,16 +1,18 @@
-//! Writes the content of a mail as plain text and as HTML. The HTML loads nothing, and text from
-//! people never becomes markup or a link.
+//! Writes the content of a mail as plain text and as HTML. The HTML loads nothing, and a
+//! customer's text never becomes markup or a link.
 
 use super::texts::MailTexts;
 use crate::mail::reply_marker_line;
+use frontdesk_core::messages::{markdown_to_html, markdown_to_text};
 use frontdesk_core::site::SiteConfig;
-use maud::{DOCTYPE, Markup, html};
+use maud::{DOCTYPE, Markup, PreEscaped, html};
 
 const DEFAULT_COLOR: &str = "#0b6b63";
 // Many mail programs ignore style sheets, so each element has its own style.
 const BODY_STYLE: &str = "margin:0;padding:16px 12px 32px;background:#f4f5f7;color:#1c2024;\
     font:15px/1.55 -apple-system,'Segoe UI',Roboto,Helvetica,Arial,sans-serif";
 const SMALL_STYLE: &str = "margin:6px 0;font-size:12px;color:#60646c";
+const PARAGRAPH_TAG: &str = r#"<p style="margin:6px 0">"#;
 const BUBBLE_STYLE: &str = "margin:4px 0 0;padding:10px 14px;border-radius:10px;\
     overflow-wrap:anywhere;word-break:break-word";
 
@@ -28,6 +30,7 @@ pub(super) struct ShownMessage {
     pub(super) author: String,
     /// May be empty.
     pub(super) time: String,
+    /// Markdown, unless the recipient has written it.
     pub(super) text: String,
     pub(super) file_names: Vec<String>,
     pub(super) is_by_recipient: bool,
@@ -63,7 +66,8 @@ impl MailLayout<'_> {
             let time = Some(&message.time).filter(|time| !time.is_empty());
             let time = time.map(|time| format!(" ({time})")).unwrap_or_default();
             let mut lines = vec![format!("{}{time}:", message.author)];
-            lines.extend(message.text.lines().map(str::to_owned));
+            let text = (!message.is_by_recipient).then(|| markdown_to_text(&message.text));
+            lines.extend(text.as_ref().unwrap_or(&message.text).lines().map(str::to_owned));
             lines.extend(message.file_names.iter().map(|name| format!("[{}: {name}]", texts.file)));
             blocks.push(lines.join("\n"));
         }
@@ -154,7 +158,11 @@ fn message_to_html(message: &ShownMessage, texts: &MailTexts) -> Markup {
             @if !message.time.is_empty() { " · " (message.time) }
         }
         div dir="auto" style={ (BUBBLE_STYLE) ";" (fill) } {
-            (lines_to_html(&message.text))
+            @if message.is_by_recipient {
+                (lines_to_html(&message.text))
+            } @else {
+                (PreEscaped(markdown_to_html(&message.text).replace("<p>", PARAGRAPH_TAG)))
+            }
             @for name in &message.file_names {
                 div style="font-size:14px;color:#60646c" { (texts.file) ": " strong { (name) } }
             }

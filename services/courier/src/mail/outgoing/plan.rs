@@ -125,6 +125,7 @@ fn unseen_messages<'e>(summary: &ConversationSummary, events: &'e [Event]) -> Ve
                 messages.clear();
             }
             EventBody::Message { origin: Some(_), .. } => {}
+            EventBody::Message { .. } if summary.is_message_removed(event.seq) => {}
             EventBody::Message { .. }
                 if event.seq > seen_seq && (is_by_staff || follow_up_time != Some(event.at)) =>
             {

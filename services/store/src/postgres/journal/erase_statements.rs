@@ -34,7 +34,7 @@ const REPLACE_ROWS: &str = "WITH replaced AS (
         RETURNING 1),
     result AS (SELECT count(*) = cardinality($4) AS is_complete FROM replaced),
     advanced AS (UPDATE pending_erasures SET erased_up_to = greatest(erased_up_to, $3)
-        WHERE conversation = $2 AND (SELECT is_complete FROM result))
+        WHERE conversation = $2 AND erased_up_to >= $7 AND (SELECT is_complete FROM result))
     SELECT is_complete FROM result";
 /// Attempts of one step while other steps change the same rows.
 const MAX_REPLACE_ATTEMPTS: usize = 4;
@@ -102,7 +102,7 @@ async fn try_replace_payloads(
         }
     }
     let result = pool
-        .query_row(REPLACE_ROWS, &[&shard, &id, &last, &first_seqs, &old_rows, &new_rows])
+        .query_row(REPLACE_ROWS, &[&shard, &id, &last, &first_seqs, &old_rows, &new_rows, &after])
         .await?;
     Ok(result.is_some_and(|row| row.get(0)))
 }

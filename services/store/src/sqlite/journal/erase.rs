@@ -21,8 +21,8 @@ const INSERT_PENDING_ERASURE: &str =
     VALUES (?1, ?2, ?3, ?4) ON CONFLICT (conversation) DO NOTHING";
 const SELECT_PENDING_ERASURES: &str = "SELECT conversation, site, reason, erased_up_to
     FROM pending_erasures WHERE conversation > ?1 ORDER BY conversation LIMIT ?2";
-const ADVANCE_PENDING_ERASURE: &str =
-    "UPDATE pending_erasures SET erased_up_to = max(erased_up_to, ?2) WHERE conversation = ?1";
+const ADVANCE_PENDING_ERASURE: &str = "UPDATE pending_erasures
+    SET erased_up_to = max(erased_up_to, ?2) WHERE conversation = ?1 AND erased_up_to >= ?3";
 const DELETE_PENDING_ERASURE: &str = "DELETE FROM pending_erasures WHERE conversation = ?1";
 /// The segments that contain records after `?2` and up to `?3`.
 const SELECT_SEGMENTS_IN_RANGE: &str = "SELECT id, first, last, fingerprints, records FROM segments
@@ -106,7 +106,7 @@ pub(super) fn replace_payloads(
         let segment = NewSegment { packed_records: &records, ..segment };
         segments::insert_segment(connection, conversation, &segment)?;
     }
-    let progress = params![conversation.as_bytes(), last_seq.get()];
+    let progress = params![conversation.as_bytes(), last_seq.get(), replacement.after.get()];
     connection.prepare_cached(ADVANCE_PENDING_ERASURE)?.execute(progress).map(drop)
 }
 

@@ -12,6 +12,7 @@ import {
   WhisperIcon,
 } from "../../ui/icons";
 import { LinkedText } from "../../ui/linked-text";
+import { MessageText } from "../../ui/markdown-text";
 import type { DeliveryStatus, MessageLine, ThreadLine } from "../../ui/thread-lines";
 import { AgentAvatar } from "../agents/agent-avatar";
 import { agentName } from "../agents/agent-name";
@@ -126,12 +127,12 @@ function StaffMessageBubble({ line, store, answerMails = [] }: StaffThreadLinePr
   );
 }
 
-function MessageContent({ line: { text, ask, answer } }: { line: MessageLine }) {
+function MessageContent({ line: { text, by, ask, answer } }: { line: MessageLine }) {
   if (ask?.prompt) {
     return (
       <>
         <span class="message-kind-label">{t("question")}</span>
-        <LinkedText text={ask.prompt} />
+        <MessageText text={ask.prompt} by={by} />
         {ask.choices && (
           <ul class="question-choices">
             {ask.choices.map(({ value, label }) => (
@@ -151,7 +152,7 @@ function MessageContent({ line: { text, ask, answer } }: { line: MessageLine }) 
       {result && <b class="survey-result">{result}</b>}
       {result
         ? answer.comment && <LinkedText text={answer.comment} />
-        : text && <LinkedText text={text} />}
+        : text && <MessageText text={text} by={by} />}
     </>
   );
 }

@@ -16,7 +16,7 @@ import type {
   SignedCustomer,
   TypingPush,
 } from "@frontdesk/client/staff";
-import { parseTimestampMs } from "@frontdesk/client/staff";
+import { dropRemovedContent, parseTimestampMs } from "@frontdesk/client/staff";
 import { countExcessCharacters, MAX_TEXT_BYTES } from "../../ui/text-limit";
 import { TypingIndicator, TypingSender } from "../../ui/typing";
 import { type FileRules, UploadList } from "../../ui/uploads";
@@ -268,6 +268,9 @@ export class StaffChat {
 
   applyEvent(event: ConversationEvent): void {
     if (event.seq <= (this.events.at(-1)?.seq ?? 0)) return;
+    dropRemovedContent(this.events, event);
+    if (event.messageRemoved)
+      this.contactDetails = this.events.findLast((old) => old.contactProvided)?.contactProvided;
     this.events.push(event);
     if (event.message && event.by?.id === this.typingParticipant?.id)
       this.typingIndicator.setTyping(false);

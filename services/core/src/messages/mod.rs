@@ -1,0 +1,7 @@
+//! The texts of messages: Markdown for each channel, and card numbers that must not be stored.
+
+mod cards;
+mod markdown;
+
+pub use cards::mask_card_numbers;
+pub use markdown::{escape_markdown, markdown_to_html, markdown_to_text};

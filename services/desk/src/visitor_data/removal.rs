@@ -1,0 +1,128 @@
+//! Removes one message or one conversation, with the steps of `pending_erasures`. The removal of a
+//! message is stored first, with the ids of its files, which its marker no longer has.
+
+use super::VisitorDataService;
+use crate::api::{Call, Handlers};
+use crate::error::DeskError;
+use frontdesk_core::conversation::{Command, ConversationSummary, ErasedReason};
+use frontdesk_core::ids::{AttachmentId, ConversationId, Seq, SiteId};
+use frontdesk_core::principal::{Audience, Origin};
+use frontdesk_core::site::privacy::PendingErasure;
+use frontdesk_proto::v1::{self, event::Body};
+use frontdesk_rpc::{ApiError, CommandEnvelope};
+use frontdesk_store::desk::{Row, as_json};
+use frontdesk_store::sql;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+#[derive(Serialize, Deserialize)]
+struct PendingRemoval {
+    site: SiteId,
+    conversation: ConversationId,
+    seq: Seq,
+    /// The rating that repeats the message, if that answers a survey.
+    copy_seq: Option<Seq>,
+    audience: Audience,
+    files: Vec<AttachmentId>,
+}
+
+pub(crate) fn add_handlers(handlers: &mut Handlers) {
+    handlers.add(remove_message);
+    handlers.add(remove_conversation);
+}
+
+async fn find_conversation(call: &Call, id: &str) -> Result<ConversationSummary, DeskError> {
+    Ok(call.sessions.read_conversation_summary(id.parse()?, Some(call.caller.clone())).await?)
+}
+
+async fn remove_message(
+    call: Call,
+    request: v1::RemoveMessageRequest,
+) -> Result<v1::RemoveMessageResponse, DeskError> {
+    let id = find_conversation(&call, &request.conversation_id).await?.id;
+    call.audit(id, json!({ "seq": request.seq })).await?;
+    call.visitor_data.remove_message(call.site(), id, Seq::new(request.seq)).await?;
+    Ok(v1::RemoveMessageResponse {})
+}
+
+async fn remove_conversation(
+    call: Call,
+    request: v1::RemoveConversationRequest,
+) -> Result<v1::RemoveConversationResponse, DeskError> {
+    let summary = find_conversation(&call, &request.conversation_id).await?;
+    call.audit(summary.id, json!({})).await?;
+    let erasures = [PendingErasure::of_conversation(&summary, ErasedReason::Request)];
+    call.visitor_data.remember_erasures(&erasures).await?;
+    call.visitor_data.run_erasures(&erasures).await?;
+    Ok(v1::RemoveConversationResponse {})
+}
+
+impl VisitorDataService {
+    pub(super) async fn remove_message(
+        &self,
+        site: &SiteId,
+        conversation: ConversationId,
+        seq: Seq,
+    ) -> Result<(), DeskError> {
+        let after = Seq::new(seq.get().saturating_sub(1));
+        let page = self.sessions.scan_event_page(conversation, Audience::Internal, after).await?;
+        let mut bodies = page.events.into_iter().filter_map(|event| event.body);
+        let (audience, message) = match bodies.next() {
+            Some(Body::Message(message)) => (Audience::Public, message),
+            Some(Body::Rated(_) | Body::ContactProvided(_)) => (Audience::Public, <_>::default()),
+            Some(Body::Note(_) | Body::Whisper(_)) => (Audience::Internal, <_>::default()),
+            _ => return Err(DeskError::NotFound("message")),
+        };
+        let has_copy = message.answer.is_some() && matches!(bodies.next(), Some(Body::Rated(_)));
+        let (site, copy_seq) = (site.clone(), has_copy.then(|| seq.next()));
+        let files = message.attachments.iter().filter_map(|file| file.id.parse().ok()).collect();
+        // A repeated call finds only the marker, so it continues with the first call's files.
+        let insert = sql!(
+            "INSERT INTO pending_removals (conversation, seq, removal) VALUES ($1, $2, $3)
+            ON CONFLICT (conversation, seq) DO UPDATE SET seq = $2 RETURNING removal",
+            conversation,
+            seq,
+            as_json(&PendingRemoval { site, conversation, seq, copy_seq, audience, files }),
+        );
+        self.finish_removal(self.desk.store.fetch_one(insert, Row::read_json).await?).await
+    }
+
+    /// The random order keeps removals that always fail from holding up the others.
+    pub(super) async fn resume_pending_removals(&self) -> Result<(), DeskError> {
+        let select = sql!("SELECT removal FROM pending_removals ORDER BY random() LIMIT 100");
+        for removal in self.desk.store.fetch_all(select, Row::read_json).await? {
+            if let Err(error) = self.finish_removal(removal).await {
+                tracing::warn!(
+                    event = "desk.removal_failed",
+                    %error,
+                    "failed to remove a message, retrying in a minute"
+                );
+            }
+        }
+        Ok(())
+    }
+
+    async fn finish_removal(&self, removal: PendingRemoval) -> Result<(), DeskError> {
+        let result = self.run_removal_steps(&removal).await;
+        if let Ok(()) | Err(ApiError::NotFound(_) | ApiError::InvalidState(_)) = result {
+            let delete = sql!(
+                "DELETE FROM pending_removals WHERE conversation = $1 AND seq = $2",
+                removal.conversation,
+                removal.seq,
+            );
+            self.desk.store.execute(delete).await?;
+        }
+        Ok(result?)
+    }
+
+    async fn run_removal_steps(&self, removal: &PendingRemoval) -> Result<(), ApiError> {
+        let PendingRemoval { conversation, audience, .. } = *removal;
+        for seq in [removal.seq].into_iter().chain(removal.copy_seq) {
+            let (origin, command) = (Origin::System, Command::RemoveMessage { seq, audience });
+            self.sessions.submit_command(CommandEnvelope { conversation, origin, command }).await?;
+            self.sessions.erase_removed_message(conversation, seq).await?;
+        }
+        let deleted = self.delete_files_and_records(&removal.site, removal.files.clone()).await;
+        self.sessions.finish_erasures(Vec::new()).await.and(deleted).map(drop)
+    }
+}

@@ -1,0 +1,81 @@
+// Shows a message: a visitor's as plain text, all others as Markdown. Elements come only from the
+// tokens below, never from HTML. `services/core/src/messages/markdown.rs` has the same subset.
+
+import type { Participant } from "@frontdesk/client";
+import type { Lexer, MarkedToken, Token } from "marked";
+import { type ComponentChildren, h } from "preact";
+import { useMemo, useState } from "preact/hooks";
+import { LinkedText, linkAddresses, outerLink } from "./linked-text";
+import { parseWebAddress } from "./links";
+
+const MAY_HAVE_MARKUP = /[*_`[\\>#]|&\w+;|^ *(?:[-+]|\d+[.)]) /m;
+const ENTITIES: Record<string, string> = { amp: "&", lt: "<", gt: ">", quot: '"', nbsp: "\u00a0" };
+const TAGS: Record<string, string> = { paragraph: "p", heading: "p", list_item: "li" };
+
+/** Loads with the first markup, because it would make the widget a third larger. */
+let lexer: typeof Lexer | undefined;
+
+export function MessageText({ text, by }: { text: string; by: Participant }) {
+  const isMarkdown = by.kind !== "PARTICIPANT_KIND_VISITOR" && MAY_HAVE_MARKUP.test(text);
+  return isMarkdown ? <MarkdownText text={text} /> : <LinkedText text={text} />;
+}
+
+/** Shows the source if the lexer is not there, or fails on a text that is nested too deeply. */
+function MarkdownText({ text }: { text: string }) {
+  const [isLoaded, setLoaded] = useState(lexer !== undefined);
+  const content = useMemo(() => {
+    const load = async () => {
+      lexer = (await import("marked")).Lexer;
+      setLoaded(true);
+    };
+    if (!isLoaded) load().catch(() => {});
+    try {
+      return lexer && showTokens(lexer.lex(text, { gfm: false }));
+    } catch {
+      return undefined;
+    }
+  }, [text, isLoaded]);
+  return (
+    <div class="message-text" dir="auto">
+      {content ?? linkAddresses(text)}
+    </div>
+  );
+}
+
+function showTokens(tokens: Token[], isInLink = false): ComponentChildren {
+  return (tokens as MarkedToken[]).map((token) => {
+    switch (token.type) {
+      case "space":
+      case "def":
+        return null;
+      case "br":
+      case "hr":
+        return h(token.type, null);
+      case "code":
+      case "codespan":
+        return h(token.type === "code" ? "pre" : "code", null, token.text);
+      case "list":
+        return h(token.ordered ? "ol" : "ul", { start: +token.start }, showTokens(token.items));
+      case "link":
+      case "image": {
+        const href = token.href.startsWith("mailto:") ? token.href : parseWebAddress(token.href);
+        const label = showTokens(token.tokens, true);
+        return href ? outerLink(href, label, "auto") : label;
+      }
+      case "paragraph":
+      case "heading":
+      case "list_item":
+      case "blockquote":
+      case "strong":
+      case "em":
+        return h(TAGS[token.type] ?? token.type, null, showTokens(token.tokens, isInLink));
+      case "text": {
+        if (token.tokens) return showTokens(token.tokens, isInLink);
+        const text = token.text.replace(/&(amp|lt|gt|quot|nbsp);/g, (_, n) => ENTITIES[n] ?? "");
+        return isInLink ? text : linkAddresses(text);
+      }
+      default:
+        return token.type === "escape" ? token.text : token.raw;
+    }
+  });
+}
