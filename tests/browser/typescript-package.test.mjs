@@ -15,6 +15,7 @@ import { startFrontdesk } from "./support/frontdesk.mjs";
 import { signJwt } from "./support/samples.mjs";
 
 const README = new URL("../../proto/clients/typescript/README.md", import.meta.url);
+const MAIN_README = new URL("../../README.md", import.meta.url);
 const BOUNDED = { timeout: 90_000 };
 let frontdesk;
 
@@ -36,19 +37,19 @@ function openAgent(t, role, url = frontdesk.listen) {
 }
 
 /** Runs the README's example that contains `marker`. */
-async function runExample(t, marker, key = "") {
-  const examples = [...(await readFile(README, "utf8")).matchAll(/```js\n(.*?)```/gs)];
+async function runExample(t, marker, key = "", page = README, type = "module") {
+  const examples = [...(await readFile(page, "utf8")).matchAll(/```js\n(.*?)```/gs)];
   const code = examples
     .find(([, example]) => example.includes(marker))[1]
     .replace("http://127.0.0.1:8080", frontdesk.listen)
     .replace("pk_…", frontdesk.siteKey)
     .replace("fdk_…", key);
-  const child = spawn(process.execPath, ["--input-type=module", "--eval", code], {
+  const child = spawn(process.execPath, [`--input-type=${type}`, "--eval", code], {
     cwd: import.meta.dirname,
     stdio: ["ignore", "pipe", "inherit"],
   });
   t.after(() => child.kill());
-  return { output: readText(child.stdout), exited: once(child, "exit") };
+  return { stdout: child.stdout, exited: once(child, "exit") };
 }
 
 const listTexts = (chat) => chat?.messages.map((message) => message.text);
@@ -83,6 +84,7 @@ test("the README's visitor is answered by its bot, and handed to a person", BOUN
   const key = (await frontdesk.ctl("bots", "create", "Helper", "--queue", "parcels")).trim();
   await runExample(t, "new Agent", key);
   const visitor = await runExample(t, "Where is my parcel?");
+  const output = readText(visitor.stdout);
   const supervisor = openAgent(t, "supervisor");
   await supervisor.watchBoard();
   const { conversationId } = await retryUntilPassing(
@@ -98,13 +100,27 @@ test("the README's visitor is answered by its bot, and handed to a person", BOUN
   await supervisor.request({ takeOver: { conversationId } });
   await watched.resolve().stored;
   assert.deepEqual(await visitor.exited, [0, null]);
-  const lines = (await visitor.output).trim().split("\n");
+  const lines = (await output).trim().split("\n");
   assert.deepEqual(lines.sort(), [
     "It arrives tomorrow.",
     "It was due on Monday",
     "Where is my parcel?",
   ]);
   await supervisor.setStatus("AGENT_STATUS_OFFLINE");
+});
+
+test("start rejects with the reason if the site key is wrong", { timeout: 15_000 }, async (t) => {
+  await assert.rejects(openDesk(t, { siteKey: "pk_wrong" }).start({ text: "Hello" }), /site key/);
+});
+
+test("the main README's example prints only answers, in a .js file", BOUNDED, async (t) => {
+  const agent = openAgent(t, "agent");
+  const visitor = await runExample(t, "desk.start", "", MAIN_README, "commonjs");
+  const { value: chat } = await agent.chats().next();
+  chat.send("It arrives tomorrow.");
+  await chat.resolve().stored;
+  await agent.setStatus("AGENT_STATUS_OFFLINE");
+  assert.equal(String(await once(visitor.stdout, "data")), "It arrives tomorrow.\n");
 });
 
 test("visitor and agent poll behind a proxy that holds responses back", BOUNDED, async (t) => {

@@ -45,6 +45,9 @@ class Frontdesk:
         environment = ENVIRONMENT | {"FRONTDESK_PASSWORD": self.passwords["administrator"]}
         return subprocess.check_output([*command, *arguments], env=environment, text=True).strip()
 
+    def create_key(self, scope):
+        return self.ctl("bots", "create", "Shop", "--scope", scope)
+
     def apply(self, document):
         (self.folder / "desk.yaml").write_text(document)
         self.ctl("apply", "--prune", "-f", self.folder / "desk.yaml")

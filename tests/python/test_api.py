@@ -1,5 +1,8 @@
 """Tests the methods of the API against the real server."""
 
+import json
+from urllib.request import Request, urlopen
+
 import pytest
 
 from frontdesk import Api, Refused, schema
@@ -25,3 +28,41 @@ async def test_refusal_has_its_code(frontdesk):
     with pytest.raises(Refused) as refusal:
         await Api(frontdesk.url).call(schema.ListQueuesRequest())
     assert refusal.value.code == schema.ErrorCode.UNAUTHENTICATED
+
+
+def test_new_server_lists_all_accounts(frontdesk):
+    agents = json.loads(frontdesk.ctl("agents", "--output", "json")).get("agents", [])
+    assert [one["email"] for one in agents] == ["agent@demo.example", "supervisor@demo.example"]
+
+
+async def test_stream_is_a_list(frontdesk):
+    api = Api(frontdesk.url, frontdesk.create_key("customers_write,privacy"))
+    ada = await api.call(schema.CreateCustomerRequest(name="Ada"))
+    [page] = await api.call(schema.ExportCustomerRequest(customer_id=ada.customer_id))
+    assert page.customer == ada
+
+
+async def test_only_a_site_wide_key_gets_the_file_of_a_live_chat(frontdesk):
+    def download(scope):
+        headers = {"Authorization": f"Bearer {frontdesk.create_key(scope)}"}
+        return urlopen(Request(f"{frontdesk.url}/v1/attachments/{file.id}", None, headers)).read()
+
+    async with frontdesk.visitor() as visitor:
+        file = await (await visitor.start("Hello")).upload("bill.txt", b"12 EUR")
+        assert download("conversations_read") == b"12 EUR"
+        with pytest.raises(OSError, match="404"):
+            download("read,reports")
+
+
+def test_ctl_changes_a_conversation(frontdesk):
+    form = {"kind": "FIRST_MESSAGE_KIND_FORM", "customer": {"externalId": "1"}, "text": "Hello"}
+    id = json.loads(frontdesk.ctl("call", "CreateConversation", json.dumps(form)))["conversationId"]
+    for line in ["assign", "reply Hi", "snooze 2h", "resolve", "note Done", "reopen"]:
+        command, *arguments = line.split()
+        frontdesk.ctl(command, id, *arguments)
+    (key := frontdesk.folder / "key").write_text(frontdesk.create_key("conversations_read"))
+    events = frontdesk.ctl(
+        "--api-key-file", key, "call", "ListEvents", json.dumps({"conversationId": id})
+    )
+    for word in ["assigneeChanged", "Hi", "snoozed", "resolved", "Done", "reopened"]:
+        assert f'"{word}"' in events

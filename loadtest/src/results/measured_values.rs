@@ -23,6 +23,14 @@ pub enum CountedEvent {
     ConversationRated,
     #[strum(to_string = "transferred", message = "conversations that were returned to the queue")]
     ConversationTransferred,
+    #[strum(to_string = "picked", message = "conversations that an agent picked")]
+    ConversationPicked,
+    #[strum(to_string = "reassigned", message = "conversations that an agent assigned to another")]
+    ConversationReassigned,
+    #[strum(to_string = "snoozed", message = "conversations that an agent snoozed")]
+    ConversationSnoozed,
+    #[strum(to_string = "reopened", message = "conversations that an agent reopened")]
+    ConversationReopened,
     #[strum(to_string = "attachments", message = "messages with a file")]
     AttachmentUploaded,
     #[strum(to_string = "typing", message = "typing signals")]

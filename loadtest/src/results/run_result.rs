@@ -21,6 +21,7 @@ pub const RESULT_SCHEMA: &str = "frontdesk-loadtest/result/v1";
 /// | `acknowledged` | messages that the server acknowledged, after it had stored them |
 /// | `delivered` | messages that arrived at the other person, each counted once |
 /// | `started`, `assigned`, `resolved`, `rated`, `transferred` | conversations |
+/// | `picked`, `reassigned`, `snoozed`, `reopened` | changes of conversations in the inbox |
 /// | `attachments`, `typing`, `read_receipts` | files, typing signals and read receipts |
 /// | `retried` | requests that the client sent again after a temporary error |
 /// | `refused` | requests that the server refused permanently |

@@ -59,6 +59,8 @@ pub struct AgentSettings {
     pub count: u32,
     /// How long an agent waits before accepting an offer, in seconds.
     pub accept_delay_seconds: ValueDistribution,
+    /// Pairs of agents also work on conversations that are not live.
+    pub work_in_inbox: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Serialize)]

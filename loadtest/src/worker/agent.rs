@@ -2,6 +2,7 @@
 //! others.
 
 use super::action_schedule::UserAction;
+use super::inbox_work::InboxAgent;
 use super::session_factory::{SessionFactory, VirtualUserId};
 use super::virtual_user::{UnansweredRequest, VirtualUser};
 use super::visitor::RUN_ATTRIBUTE;
@@ -61,6 +62,12 @@ impl VirtualAgent {
         user.user_id = welcome.participant.as_ref().map(|you| you.id.clone()).unwrap_or_default();
         let capacity = welcome.agent_state.as_ref().map_or(0, |state| state.capacity);
         Ok(Self { user, random, capacity, past_assignment_counts: HashMap::new() })
+    }
+
+    pub(super) fn to_inbox_agent(&self) -> InboxAgent {
+        let VirtualUser { context, user_number, user_id, session, .. } = &self.user;
+        let (id, token) = (user_id.clone(), session.token().to_owned());
+        InboxAgent { context: context.clone(), number: *user_number, id, token }
     }
 
     pub(super) async fn run_until_end(

@@ -5,6 +5,7 @@ mod action_schedule;
 mod agent;
 mod disconnect_times;
 mod idle_visitor;
+mod inbox_work;
 mod lag_probe;
 mod measurements;
 mod precise_timer;
@@ -57,6 +58,8 @@ pub enum WorkerError {
     Session(#[from] ClientSessionError),
     #[error(transparent)]
     Ask(#[from] RequestError),
+    #[error("a call failed: {0}")]
+    Call(#[from] tonic::Status),
     #[error("system error of the load generator: {0}")]
     Measure(#[from] std::io::Error),
     #[error("internal error of the load generator: {0}")]

@@ -3,6 +3,7 @@
 
 use super::agent::VirtualAgent;
 use super::idle_visitor::keep_idle_visitor_connected;
+use super::inbox_work::work_in_inbox;
 use super::session_factory::SessionFactory;
 use super::supervisor::VirtualSupervisor;
 use super::visitor::run_visit;
@@ -12,6 +13,7 @@ use crate::load_plan::RunTimeRange;
 use crate::results::CountedEvent;
 use crate::scenario::MessagePace;
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
+use std::collections::HashMap;
 use std::sync::Arc;
 use tokio::sync::{Mutex, mpsc, watch};
 use tokio::task::JoinSet;
@@ -72,7 +74,16 @@ impl VirtualUserGroup {
             VirtualAgent::sign_in(context.clone(), &session_factory, n, login)
         });
         let mut signing_in = signing_in.buffer_unordered(MAX_CONCURRENT_SIGN_INS);
+        let mut unpaired_by_system = HashMap::new();
         while let Some(agent) = signing_in.try_next().await? {
+            if load.agents.work_in_inbox {
+                let agent = agent.to_inbox_agent();
+                let system = agent.number as usize % system_count;
+                match unpaired_by_system.remove(&system) {
+                    Some(other) => _ = tasks.spawn(work_in_inbox([agent, other], stage.clone())),
+                    None => _ = unpaired_by_system.insert(system, agent),
+                }
+            }
             tasks.spawn(agent.run_until_end(stage.clone()));
         }
         drop(signing_in);

@@ -23,6 +23,7 @@ BUILT_IN_TYPES = {
     "google.protobuf.Timestamp": ("datetime", "None"),
     "google.protobuf.Duration": ("timedelta", "None"),
 }
+ENDLESS_METHODS = ("Chat", "FollowConversation")
 HEADER = '''"""The messages of the protocol, generated from its schema.
 
 At most one field of a `oneof` is set. An unknown enum value is read as `UNSPECIFIED`.
@@ -40,13 +41,14 @@ ResponseT = TypeVar("ResponseT")
 
 
 class ApiRequest(Generic[ResponseT]):
-    """The request of a method that has one answer. `Api.call` sends it."""
+    """The request of a method. `Api.call` sends it."""
 
     __slots__ = ()
     _verb: ClassVar[str]
     _path: ClassVar[str]
     _has_body: ClassVar[bool]
     _server_seconds: ClassVar[int]
+    _is_stream: ClassVar[bool]
     _response: ClassVar[str]
 '''
 
@@ -70,7 +72,7 @@ def generate_module(folder: Path) -> str:
         for service, _ in declarations
         if isinstance(service, ast.Service)
         for method in service.elements
-        if isinstance(method, ast.Method) and not method.output_type.stream
+        if isinstance(method, ast.Method) and method.name not in ENDLESS_METHODS
     }
     types = BUILT_IN_TYPES | {item.name: (item.name, "None") for item, _ in messages}
     types |= {item.name: (item.name, f"{item.name}.UNSPECIFIED") for item, _ in enums}
@@ -82,7 +84,8 @@ def generate_module(folder: Path) -> str:
     for message, comment in messages:
         lines += ["", "@dataclasses.dataclass(frozen=True, kw_only=True, slots=True)"]
         method = methods.get(message.name)
-        base = f'(ApiRequest["{method.output_type.type}"])' if method else ""
+        answer = "list[{}]" if method and method.output_type.stream else "{}"
+        base = f'(ApiRequest["{answer.format(method.output_type.type)}"])' if method else ""
         lines += [f"class {message.name}{base}:", *format_docstring(comment or message.name)]
         lines += generate_route(method) if method else []
         lines += generate_fields(message.elements, types, is_oneof=False)
@@ -123,6 +126,7 @@ def generate_route(method: ast.Method) -> Iterator[str]:
     yield f"    _verb, _path = {verb.upper()!r}, {path!r}"
     yield f"    _has_body = {'body' in options['(google.api.http)']}"
     yield f"    _server_seconds = {options['(rules)'].get('timeout_seconds', 0)}"
+    yield f"    _is_stream = {method.output_type.stream}"
     yield f"    _response = {method.output_type.type!r}"
 
 

@@ -149,5 +149,6 @@ pub fn agent_view_to_agent_state(view: &AgentView) -> v1::AgentState {
         connection_count: view.gateways.iter().map(|(_, n)| n).sum(),
         languages: view.profile.languages.iter().map(ToString::to_string).collect(),
         missed_offers: view.missed_offers,
+        ..Default::default()
     }
 }

@@ -112,11 +112,16 @@ impl Principal {
     pub fn to_participant(&self) -> Participant {
         let kind = match self.role {
             UserRole::Visitor => ParticipantKind::Visitor,
-            UserRole::Agent if self.is_bot => ParticipantKind::Bot,
+            _ if self.is_bot => ParticipantKind::Bot,
             UserRole::Agent => ParticipantKind::Agent,
             UserRole::Supervisor | UserRole::Administrator => ParticipantKind::Supervisor,
         };
         Participant { kind, id: self.id, name: self.name.clone() }
+    }
+
+    /// An API key in a call that a site-wide scope has opened. No bot's account has this role.
+    pub fn is_site_wide_key(&self) -> bool {
+        self.is_bot && self.role.may_supervise()
     }
 
     /// False for staff, even if the ids are equal.

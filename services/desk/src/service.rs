@@ -149,6 +149,10 @@ impl Desk for DeskService {
         Ok(self.store_password_link(site, email, purpose, token_hash, author).await?)
     }
 
+    async fn list_site_accounts(&self, site: &SiteId) -> Result<Vec<AgentAccount>, ApiError> {
+        Ok(self.list_accounts(site).await?)
+    }
+
     async fn list_accounts_with_email(&self, email: &str) -> Result<Vec<AgentAccount>, ApiError> {
         Ok(self.load_accounts_with_email(email).await?)
     }

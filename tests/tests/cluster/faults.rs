@@ -31,7 +31,7 @@ description = "Two of three voters freeze while conversations continue."
 purpose = "function"
 seed = 1
 new_connections_per_second = 50
-thresholds = ["refused.count == 0"]
+thresholds = ["refused.count == 0", "reopened.count >= 4"]
 
 [[phases]]
 kind = "steady"
@@ -40,6 +40,7 @@ conversations = 20
 
 [agents]
 count = 4
+work_in_inbox = true
 
 [conversation]
 messages_per_second = 2.0

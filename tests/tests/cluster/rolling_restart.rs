@@ -12,7 +12,8 @@ async fn every_process_may_be_replaced_under_load() {
     let load = LoadTest::start_scenario(
         cluster.ready_json(),
         &cluster.gateway_urls(),
-        &steady_scenario("rolling-restart", RUN_SECONDS),
+        &steady_scenario("rolling-restart", RUN_SECONDS)
+            .replace("[agents]", "[agents]\nwork_in_inbox = true"),
     );
     // By then the conversations have started.
     tokio::time::sleep(Duration::from_secs(8)).await;

@@ -87,6 +87,9 @@ async fn board_shows_queues_agents_and_conversations() {
     let mut board_agents: Vec<_> =
         assigned_board.agents.iter().map(|a| serde_json::json!(a.state)).collect();
     let mut listed_agents = list_entries(&agents, "agents");
+    // The list also has addresses, and accounts that have never connected.
+    listed_agents.retain(|agent| agent["statusSince"].is_string());
+    listed_agents.iter_mut().filter_map(|a| a.as_object_mut()).for_each(|a| _ = a.remove("email"));
     let by_id = |agent: &serde_json::Value| agent["agent"]["id"].to_string();
     board_agents.sort_by_key(by_id);
     listed_agents.sort_by_key(by_id);

@@ -70,6 +70,7 @@ struct RawScenario {
 struct RawAgents {
     count: Option<Spanned<f64>>,
     accept_seconds: Option<Spanned<RawDistribution>>,
+    work_in_inbox: Option<bool>,
 }
 
 #[derive(Deserialize, Default)]
@@ -196,6 +197,7 @@ fn convert_agent_settings(raw: RawAgents) -> ParseResult<AgentSettings> {
     Ok(AgentSettings {
         count: validate_number(raw.count, "count", 0.0..=10_000.0)?.unwrap_or(0.0) as u32,
         accept_delay_seconds: accept_delay,
+        work_in_inbox: raw.work_in_inbox.unwrap_or_default(),
     })
 }
 

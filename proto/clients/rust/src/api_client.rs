@@ -2,7 +2,9 @@
 
 use crate::connection::ConnectError;
 use crate::gateway_address::GatewayAddress;
+use bytes::Bytes;
 use frontdesk_schema::method::{StreamRequest, UnaryRequest};
+use frontdesk_schema::raw_codec::RawCodec;
 use http::uri::PathAndQuery;
 use std::time::Duration;
 use tonic::client::Grpc;
@@ -69,6 +71,18 @@ impl ApiClient {
         let (mut grpc, request) = self.prepare_call(message).await?;
         let path = PathAndQuery::from_static(R::PATH);
         Ok(grpc.server_streaming(request, path, ProstCodec::default()).await?.into_inner())
+    }
+
+    /// Like [`Self::stream`], for any method that is chosen at run time. `path` is its gRPC path.
+    /// The request and the answers are Protobuf.
+    pub async fn call_encoded(
+        &self,
+        path: &str,
+        message: Bytes,
+    ) -> Result<Streaming<Bytes>, Status> {
+        let path = PathAndQuery::try_from(path).map_err(|_| Status::unimplemented(path))?;
+        let (mut grpc, request) = self.prepare_call(message).await?;
+        Ok(grpc.server_streaming(request, path, RawCodec::default()).await?.into_inner())
     }
 
     async fn prepare_call<R>(&self, message: R) -> Result<(Grpc<Channel>, Request<R>), Status> {

@@ -31,6 +31,8 @@ const BUILT_IN_TYPES = {
   "google.protobuf.Struct": ["Record<string, unknown>", "wire.decodeObject"],
   "google.protobuf.Timestamp": ["string", "wire.decodeTimestamp"],
 };
+const ENDLESS_METHODS = ["Chat", "FollowConversation"];
+const STREAM_SECONDS = 600;
 /** Lets a bundler leave out the decoders that a page does not use. */
 const PURE = "/* @__PURE__ */";
 
@@ -110,14 +112,17 @@ function apiMethod(method) {
   const option = (name) => getOption(method, registry.getExtension(name));
   const { pattern, body } = option("google.api.http");
   const jsonName = (name) => method.input.fields.find((field) => field.name === name).jsonName;
+  const isStream = method.methodKind !== "unary";
+  const [input, output] = [method.input, method.output].map(typeName);
   const members = {
     verb: `"${pattern.case.toUpperCase()}"`,
     path: `"${pattern.value.replace(/(?<=\{)\w+/g, jsonName)}"`,
     hasBody: body === "*",
-    serverSeconds: option("frontdesk.v1.rules").timeoutSeconds,
-    decode: `decoders.decode${typeName(method.output)}`,
+    serverSeconds: isStream ? STREAM_SECONDS : option("frontdesk.v1.rules").timeoutSeconds,
+    decode: `decoders.decode${output}`,
+    ...(isStream && { isStream, decode: `${PURE} listDecoder(decoders.decode${output})` }),
   };
-  const type = `ApiMethod<schema.${typeName(method.input)}, schema.${typeName(method.output)}>`;
+  const type = `ApiMethod<schema.${input}, schema.${output}${isStream ? "[]" : ""}>`;
   const value = Object.entries(members).map(([name, code]) => `  ${name}: ${code},\n`);
   return `${docComment(method)}export const ${method.name}: ${type} = {\n${value.join("")}};`;
 }
@@ -134,9 +139,10 @@ const files = {
   ],
   "methods.ts": [
     'import type { ApiMethod } from "../http/http-api.js";',
+    'import { listDecoder } from "../wire/decoder.js";',
     'import * as decoders from "./decoders.js";',
     importSchema,
-    ...methods.filter((method) => method.methodKind === "unary").map(apiMethod),
+    ...methods.filter((method) => !ENDLESS_METHODS.includes(method.name)).map(apiMethod),
   ],
   // The tests make random messages from it.
   "descriptors.json": [toJsonString(FileDescriptorSetSchema, descriptors)],

@@ -38,3 +38,12 @@ it.each([
   vi.stubGlobal("fetch", async () => response);
   await expect(callApi(access, "ListQueues", {})).rejects.toMatchObject({ status });
 });
+
+it("returns all lines of a stream, or rejects with its last line's error", async () => {
+  let lines = '{"result":{"customer":{"name":"Ada"}}}\n{"result":{}}\n';
+  vi.stubGlobal("fetch", async () => new Response(lines));
+  const exportAda = () => callApi(access, "ExportCustomer", { customerId: "ada" });
+  expect(await exportAda()).toEqual([{ customer: { name: "Ada" } }, {}]);
+  lines += '{"error":{"message":"stopping"}}\n';
+  await expect(exportAda()).rejects.toThrow("stopping");
+});

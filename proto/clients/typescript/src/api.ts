@@ -11,7 +11,7 @@ export { HttpError } from "./errors.js";
 export type * from "./generated/schema.js";
 export { type ApiAccess, methods };
 
-/** The name of a method that has one answer, such as `ListQueues`. */
+/** The name of a method, such as `ListQueues`. */
 export type MethodName = keyof typeof methods;
 
 /** The request of a method, in ProtoJSON. */

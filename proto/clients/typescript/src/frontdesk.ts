@@ -163,7 +163,8 @@ export class Frontdesk extends Observable {
   /**
    * Starts a chat and makes it the current one. `state.chat` has it at once, also without a network.
    * Resolves when the server has stored it. Rejects with `Refused`; the first message has then
-   * failed, and `chat.retry` or `forgetChat` decides what happens next.
+   * failed, and `chat.retry` or `forgetChat` decides what happens next. It also rejects if the
+   * client stops, such as for a wrong site key. The first message then waits for `connect`.
    */
   async start(options: StartOptions = {}): Promise<Chat> {
     if (this.#openIdentifications > 0) await this.#whenReady();
@@ -180,7 +181,10 @@ export class Frontdesk extends Observable {
       { start: { ...details, conversationId, visitorName, firstMessage } },
       id,
     );
-    await stored;
+    await new Promise((resolve, reject) => {
+      const stopListening = this.on("error", reject);
+      stored.then(resolve, reject).finally(stopListening);
+    });
     return chat;
   }
 

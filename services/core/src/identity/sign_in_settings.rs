@@ -128,6 +128,26 @@ pub enum ApiKeyScope {
 }
 
 impl ApiKeyScope {
+    /// The scope that opens the same calls for the whole site, not only for the key's bot.
+    pub const fn site_wide_scope(self) -> Option<Self> {
+        match self {
+            Self::Read => Some(Self::ConversationsRead),
+            Self::Send => Some(Self::ConversationsWrite),
+            Self::Configure | Self::Mail => None,
+            _ => Some(self),
+        }
+    }
+
+    /// A change answers with what it has changed, so writing cannot exist without reading.
+    pub const fn included_scope(self) -> Option<Self> {
+        match self {
+            Self::Send => Some(Self::Read),
+            Self::ConversationsWrite => Some(Self::ConversationsRead),
+            Self::CustomersWrite => Some(Self::CustomersRead),
+            _ => None,
+        }
+    }
+
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Read => "read",

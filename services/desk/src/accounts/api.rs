@@ -1,5 +1,6 @@
 //! The calls about accounts and password links. The gateway answers those that issue a token.
 
+use super::NewAgent;
 use crate::api::{Call, Handlers};
 use crate::error::DeskError;
 use crate::validate;
@@ -7,20 +8,61 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use frontdesk_core::identity::oidc_identity::OidcIdentity;
 use frontdesk_core::identity::password_link::LinkPurpose;
-use frontdesk_core::principal::Participant;
+use frontdesk_core::presence::AgentProfile;
+use frontdesk_core::principal::{Participant, UserRole};
 use frontdesk_proto::convert::participant_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::convert::password_link_to_proto;
 use frontdesk_rpc::{AgentAccount, ApiError, PasswordLinkWithAccount, hash_secret};
 use serde_json::json;
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
+
+const DEFAULT_CAPACITY: u32 = 3;
+/// Accounts cannot be deleted, and each version of the site's document lists them all.
+const MAX_DISABLED_ACCOUNTS: usize = 1_000;
 
 pub(crate) fn add_handlers(handlers: &mut Handlers) {
+    handlers.add(create_agent);
     handlers.add(sign_out_account);
     handlers.add(unlink_provider);
     handlers.add(change_own_profile);
     handlers.add(create_password_link);
     handlers.add(list_password_links);
+}
+
+async fn create_agent(
+    call: Call,
+    request: v1::CreateAgentRequest,
+) -> Result<v1::CreateAgentResponse, DeskError> {
+    let describe = |account: &AgentAccount| {
+        let agent = Participant::from_agent_profile(account.id, &account.profile);
+        v1::CreateAgentResponse {
+            agent: Some(participant_to_proto(&agent)),
+            disabled: account.disabled,
+        }
+    };
+    let (site, email) = (call.site().clone(), validate::normalize_email(&request.email)?);
+    let accounts = call.desk.store.list_accounts(&site).await?;
+    if let Some(account) = accounts.iter().find(|account| account.email == email) {
+        return Ok(describe(account));
+    }
+    // With an enabled account at their own address, a key's holder could reset its password.
+    let disabled = call.caller.is_bot;
+    if disabled && accounts.iter().filter(|other| other.disabled).count() >= MAX_DISABLED_ACCOUNTS {
+        let reason = format!("a key cannot add to {MAX_DISABLED_ACCOUNTS} disabled accounts");
+        return Err(ApiError::InvalidState(reason).into());
+    }
+    let queues: BTreeSet<_> = request.queues.iter().collect();
+    let profile = AgentProfile {
+        name: request.name.into(),
+        capacity: if request.capacity == 0 { DEFAULT_CAPACITY } else { request.capacity },
+        queues: queues.iter().map(|queue| queue.parse()).collect::<Result<_, _>>()?,
+        ..AgentProfile::default()
+    };
+    let agent = NewAgent { site, email, role: UserRole::Agent, profile, password: None };
+    let account = call.desk.create_account(agent, disabled).await?.account;
+    call.desk.record_config_version(call.site(), (&call.author).into()).await;
+    Ok(describe(&account))
 }
 
 async fn sign_out_account(
@@ -107,7 +149,27 @@ mod tests {
     use super::*;
     use crate::test_api::TestApi;
     use crate::tests::{demo_site_id, operator_author, sample_new_agent};
-    use frontdesk_rpc::Desk as _;
+    use frontdesk_rpc::{Desk as _, SignInTimeAndAddress};
+
+    #[tokio::test]
+    async fn agent_that_a_key_creates_cannot_reset_the_password() {
+        let (api, site) = (TestApi::start().await, demo_site_id());
+        for (email, is_key) in [("kim@demo.example", false), ("thief@else.example", true)] {
+            let request = v1::CreateAgentRequest {
+                email: email.into(),
+                name: "Kim".into(),
+                ..Default::default()
+            };
+            let created =
+                api.call_with(request.clone(), |call| call.caller.is_bot = is_key).await.unwrap();
+            assert_eq!(api.call(request).await, Ok(created), "a repetition changes nothing");
+            let origin =
+                SignInTimeAndAddress { at: operator_author().at, client_address: String::new() };
+            let link =
+                api.desk.create_requested_password_link(&site, email, hash_secret(email), origin);
+            assert_eq!(link.await.is_err(), is_key);
+        }
+    }
 
     #[tokio::test]
     async fn sign_out_and_new_password_end_earlier_tokens() {

@@ -50,6 +50,14 @@ impl DeskService {
     /// `Invalid` if a value is invalid. `NotFound` if the site does not exist. `Taken` if the
     /// address already has an account.
     pub async fn create_agent(&self, new: NewAgent) -> Result<CreatedAgentWithPassword, DeskError> {
+        self.create_account(new, false).await
+    }
+
+    async fn create_account(
+        &self,
+        new: NewAgent,
+        disabled: bool,
+    ) -> Result<CreatedAgentWithPassword, DeskError> {
         let site = self.store.find_site(&new.site).await?.ok_or(DeskError::NotFound("site"))?;
         validate::check_queues_exist(&new.profile.queues, &site.value)?;
         validate::check_account_role(new.role)?;
@@ -68,7 +76,7 @@ impl DeskService {
             },
             site: new.site,
             role: new.role,
-            disabled: false,
+            disabled,
             token_generation: 0,
             sign_ins: Default::default(),
         };

@@ -110,11 +110,14 @@ fn parse_scopes(request: &v1::CreateApiKeyRequest) -> Result<BTreeSet<ApiKeyScop
     let scopes: Option<BTreeSet<_>> = request.scopes().map(scope_from_proto).collect();
     let mut scopes =
         scopes.ok_or_else(|| ApiError::invalid_field("scopes", "one is unspecified"))?;
-    // Accepting an offer delivers the conversation, so `send` cannot exist without `read`.
-    if scopes.is_empty() || scopes.contains(&ApiKeyScope::Send) {
-        scopes.extend([ApiKeyScope::Read, ApiKeyScope::Send]);
+    if scopes.is_empty() {
+        scopes.insert(ApiKeyScope::Send);
     }
-    Ok(scopes)
+    Ok(scopes
+        .into_iter()
+        .flat_map(|scope| [Some(scope), scope.included_scope()])
+        .flatten()
+        .collect())
 }
 
 async fn find_or_create_bot(

@@ -9,7 +9,7 @@ use crate::admission::limiter::LimitPermit;
 use crate::admission::peer_address::PeerAddress;
 use crate::deps::with_deadline;
 use crate::identity::audit;
-use crate::identity::http_callers::authenticate_request;
+use crate::identity::http_callers::{apply_key_scope, authenticate_request};
 use crate::identity::page_origins::{CallingPage, page_refused_error};
 use crate::identity::sign_in::ClientDevice;
 use crate::identity::tokens::VerifiedToken;
@@ -136,8 +136,8 @@ impl Call {
         peer: PeerAddress,
         headers: &HeaderMap,
     ) -> Result<Self, ApiError> {
-        let token = authenticate_request(gateway, peer, headers).await?;
-        check_access(&method.rules, &token)?;
+        let mut token = authenticate_request(gateway, peer, headers).await?;
+        check_access(&method.rules, &mut token)?;
         let author = audit::audit_author(gateway, &token.principal, peer);
         let author = author.ok_or_else(|| forbidden("only the staff may do this"))?;
         let (limiter, requester) = (&gateway.limiter, peer.signed_in_requester(&token.principal));
@@ -200,7 +200,11 @@ impl Call {
         });
         let answer = with_deadline(timeout + TIMEOUT_MARGIN, "desk", call).await?.into_result()?;
         // An audited call may have changed what this gateway remembers. Others notice in seconds.
-        if self.method.audit_action.is_some() && self.method.rules.scope() != ApiKeyScope::Read {
+        let may_change_access = matches!(
+            self.method.rules.scope(),
+            ApiKeyScope::Unspecified | ApiKeyScope::Configure | ApiKeyScope::Send
+        );
+        if self.method.audit_action.is_some() && may_change_access {
             self.images.remove_image(ImageKey::AgentPicture(self.author.id));
             close_revoked_connections_now(self, self.site()).await;
         }
@@ -209,10 +213,10 @@ impl Call {
 }
 
 /// A person passes by their role, and a key by its scopes. A method without a scope is for people.
-fn check_access(rules: &CallRules, token: &VerifiedToken) -> Result<(), ApiError> {
+fn check_access(rules: &CallRules, token: &mut VerifiedToken) -> Result<(), ApiError> {
     let has_key = token.basis.api_key_id().is_some();
     match scope_from_proto(rules.scope()) {
-        Some(scope) if has_key => return token.basis.check_scope(scope),
+        Some(scope) if has_key => return apply_key_scope(token, scope),
         None if has_key || token.principal.is_bot => return Err(forbidden("no bot may do this")),
         _ => {}
     }

@@ -88,7 +88,9 @@ fn describe_method(method: &ApiMethod) -> Value {
         "description": format!("{comment}\n\n{}", describe_rules(method)),
         "responses": {
             "200": { "description": "The call has succeeded.", "content": content },
-            "default": { "$ref": "#/components/responses/Error" },
+            // With `default`, a generated client that knows no streams reads each as an error.
+            "4XX": { "$ref": "#/components/responses/Error" },
+            "5XX": { "$ref": "#/components/responses/Error" },
         },
     });
     if method.rules.callers() != Callers::Anybody {
@@ -133,6 +135,9 @@ fn describe_rules(method: &ApiMethod) -> String {
     .to_owned();
     if let Some(scope) = scope_from_proto(method.rules.scope()) {
         text += &format!(" So may API keys with the scope `{}`.", scope.as_str());
+        if let Some(wider) = scope.site_wide_scope().filter(|wider| *wider != scope) {
+            text += &format!(" The scope `{}` opens it for the whole site.", wider.as_str());
+        }
     }
     if let Some(action) = &method.audit_action {
         text += &format!(" The audit log records the call as `{action}`.");

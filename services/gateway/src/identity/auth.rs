@@ -198,7 +198,7 @@ pub(crate) fn account_accepts_token(
     basis: &SessionBasis,
 ) -> bool {
     !account.disabled
-        && account.role == principal.role
+        && (account.role == principal.role || principal.is_site_wide_key())
         && account.token_generation <= generation
         && !basis.sign_in_id().is_some_and(|id| account.sign_ins.has_ended(id))
         && (account.profile.bot || !principal.is_bot)

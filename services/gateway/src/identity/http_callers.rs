@@ -8,7 +8,7 @@ use crate::admission::peer_address::PeerAddress;
 use crate::identity::IdentityState;
 use axum::http::{HeaderMap, header};
 use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
-use frontdesk_core::principal::Principal;
+use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_rpc::{ApiError, SentApiKey};
 
 /// The caller, and the conversations for which the token is valid. An API key needs `scope`.
@@ -18,9 +18,22 @@ pub(crate) async fn authenticate_participant(
     headers: &HeaderMap,
     scope: ApiKeyScope,
 ) -> Result<(Principal, ConversationScope), ApiError> {
-    let token = authenticate_request(shared, peer, headers).await?;
-    token.basis.check_scope(scope)?;
+    let mut token = authenticate_request(shared, peer, headers).await?;
+    apply_key_scope(&mut token, scope)?;
     Ok((token.principal, token.basis.conversation_scope()))
+}
+
+/// Checks a key's scope. A site-wide scope gives the key a supervisor's role for this one request.
+pub(crate) fn apply_key_scope(
+    token: &mut VerifiedToken,
+    needed: ApiKeyScope,
+) -> Result<(), ApiError> {
+    let has_scope = |scope| token.basis.check_scope(scope).is_ok();
+    if token.basis.api_key_id().is_some() && needed.site_wide_scope().is_some_and(has_scope) {
+        (token.principal.role, token.principal.is_bot) = (UserRole::Supervisor, true);
+        return Ok(());
+    }
+    token.basis.check_scope(needed)
 }
 
 /// Refuses web pages that may not call for the caller's site.

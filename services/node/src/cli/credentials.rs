@@ -39,6 +39,7 @@ pub(crate) enum BotsCommand {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+#[value(rename_all = "snake_case")]
 pub(crate) enum ApiKeyScopeArgument {
     /// Read the bot's conversations.
     Read,
@@ -48,6 +49,22 @@ pub(crate) enum ApiKeyScopeArgument {
     Configure,
     /// Hand incoming mail to POST /v1/mail.
     Mail,
+    /// Read all conversations.
+    ConversationsRead,
+    /// Create, answer and change all conversations.
+    ConversationsWrite,
+    /// Read customers.
+    CustomersRead,
+    /// Create, change and merge customers.
+    CustomersWrite,
+    /// Read reports.
+    Reports,
+    /// List and create agents.
+    Agents,
+    /// Export and erase personal data.
+    Privacy,
+    /// Import history.
+    Import,
 }
 
 #[derive(Debug, Subcommand)]

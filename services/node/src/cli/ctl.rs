@@ -13,6 +13,9 @@ use std::path::PathBuf;
 pub(crate) struct CtlArgs {
     #[command(flatten)]
     pub(crate) target: GatewaySignInArgs,
+    /// File with an API key, to use instead of signing in.
+    #[arg(long, global = true, value_name = "FILE")]
+    pub(crate) api_key_file: Option<PathBuf>,
     /// Settings file of the cluster. The commands marked with (--config) need it.
     #[arg(long, global = true, value_name = "FILE", env = "FRONTDESK_CONFIG")]
     pub(crate) config: Option<PathBuf>,
@@ -60,6 +63,8 @@ pub(crate) enum CtlCommand {
         #[arg(long, value_name = "NUMBER", default_value_t = 0)]
         after: u32,
     },
+    #[command(flatten)]
+    ApiCall(super::ApiCallCommand),
     /// Apply a site's configuration: queues, opening hours, rules and agents.
     Apply(ApplyArgs),
     /// Print the site's configuration or its history.

@@ -1,5 +1,6 @@
 //! Defines the command line. Contains no logic.
 
+mod api_calls;
 mod configuration;
 mod credentials;
 mod ctl;
@@ -11,6 +12,7 @@ mod staffing;
 mod stored_data;
 mod webhooks;
 
+pub(crate) use api_calls::ApiCallCommand;
 pub(crate) use configuration::{ApplyArgs, ConfigCommand};
 pub(crate) use credentials::{ApiKeyScopeArgument, BotsCommand, IdentityCommand};
 pub(crate) use ctl::{

@@ -3,12 +3,13 @@
 
 use super::table::print_table;
 use super::{ApiClient, CtlError, print_answer};
-use crate::chat::terminal::{enum_value_label, replace_control_characters};
+use crate::chat::terminal::replace_control_characters;
 use crate::cli::{ApiKeyScopeArgument, BotsCommand, IdentityCommand, OutputFormat};
 use frontdesk_core::time::Millis;
 use frontdesk_proto::convert::{duration_to_proto, timestamp_from_proto, timestamp_to_proto};
 use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_proto::v1::{self, ApiKeyScope};
+use frontdesk_rpc::convert::scope_from_proto;
 use frontdesk_rpc::{Clock as _, SystemClock};
 use std::time::{Duration, SystemTime};
 
@@ -85,6 +86,14 @@ fn scope_to_proto(scope: ApiKeyScopeArgument) -> ApiKeyScope {
         ApiKeyScopeArgument::Send => ApiKeyScope::Send,
         ApiKeyScopeArgument::Configure => ApiKeyScope::Configure,
         ApiKeyScopeArgument::Mail => ApiKeyScope::Mail,
+        ApiKeyScopeArgument::ConversationsRead => ApiKeyScope::ConversationsRead,
+        ApiKeyScopeArgument::ConversationsWrite => ApiKeyScope::ConversationsWrite,
+        ApiKeyScopeArgument::CustomersRead => ApiKeyScope::CustomersRead,
+        ApiKeyScopeArgument::CustomersWrite => ApiKeyScope::CustomersWrite,
+        ApiKeyScopeArgument::Reports => ApiKeyScope::Reports,
+        ApiKeyScopeArgument::Agents => ApiKeyScope::Agents,
+        ApiKeyScopeArgument::Privacy => ApiKeyScope::Privacy,
+        ApiKeyScopeArgument::Import => ApiKeyScope::Import,
     }
 }
 
@@ -93,8 +102,8 @@ fn describe_api_key(key: &v1::ApiKey) -> String {
 }
 
 fn api_key_row(key: &v1::ApiKey) -> Vec<String> {
-    let scopes: Vec<String> =
-        key.scopes().map(|scope| enum_value_label(scope.as_str_name())).collect();
+    let scopes: Vec<&str> =
+        key.scopes().filter_map(scope_from_proto).map(|scope| scope.as_str()).collect();
     vec![
         key.id.clone(),
         key.bot.as_ref().map(|bot| replace_control_characters(&bot.name)).unwrap_or_default(),

@@ -2,6 +2,7 @@
 //! cluster through the voters.
 
 mod accounts;
+mod api_calls;
 mod audit_log;
 mod backup;
 mod cluster;
@@ -97,7 +98,7 @@ impl CtlError {
 }
 
 pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
-    let CtlArgs { target, config, output, without_audit, command } = args;
+    let CtlArgs { target, api_key_file, config, output, without_audit, command } = args;
     let command = match command {
         CtlCommand::Cluster(command) => {
             return cluster::run_cluster_command(command, config, output, without_audit).await;
@@ -124,9 +125,13 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
     {
         return Ok(());
     }
-    let token = fetch_staff_token(&target).await?;
+    let token = match &api_key_file {
+        Some(file) => std::fs::read_to_string(file)
+            .map_err(|source| CtlError::File { file: file.display().to_string(), source })?,
+        None => fetch_staff_token(&target).await?,
+    };
     let gateway = target.gateway_address()?;
-    let api = &ApiClient::connect(&gateway, &token).await?;
+    let api = &ApiClient::connect(&gateway, token.trim()).await?;
     let result = match command {
         CtlCommand::Cluster(_)
         | CtlCommand::LogLevel(_)
@@ -161,6 +166,7 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
         CtlCommand::Follow { conversation, after } => {
             follow_conversation(api, output, conversation, after).await
         }
+        CtlCommand::ApiCall(command) => api_calls::run_api_call(api, output, command).await,
         CtlCommand::Apply(args) => configuration::apply_configuration_file(api, output, args).await,
         CtlCommand::Config(command) => {
             configuration::run_config_command(api, output, command).await
@@ -179,7 +185,9 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
             explain::explain_assignment(api, output, conversation).await
         }
     };
-    sign_out(&gateway, &token).await;
+    if api_key_file.is_none() {
+        sign_out(&gateway, &token).await;
+    }
     result
 }
 

@@ -34,7 +34,11 @@ pub(super) fn print_agents(agent_states: &[AgentState]) {
         let participant = a.agent.as_ref();
         vec![
             participant.map(terminal::participant_name).unwrap_or_default(),
-            terminal::enum_value_label(a.status().as_str_name()),
+            if a.disabled {
+                "disabled".into()
+            } else {
+                terminal::enum_value_label(a.status().as_str_name())
+            },
             format!("{}/{}", a.used_slots, a.capacity),
             a.connection_count.to_string(),
             participant.map(|p| p.id.clone()).unwrap_or_default(),

@@ -122,6 +122,9 @@ role_calls! {
             origin: SignInTimeAndAddress,
         ) -> PasswordLinkWithAccount => any_desk_route();
 
+        /// Sorted by address.
+        async fn list_site_accounts(&site: SiteId) -> Vec<AgentAccount> => any_desk_route();
+
         /// The oldest few accounts with this address, of all sites.
         async fn list_accounts_with_email(&email: str) -> Vec<AgentAccount> => any_desk_route();
 

@@ -162,9 +162,9 @@ export class PanelStore extends ObservableStore {
       });
       this.host.emit("start", { conversationId: chat.id });
     } catch (error) {
-      const { chat, consent } = this.desk.state;
-      // The visitor has given the chat up, or has logged out.
-      if (chat?.state.phase !== "starting") return;
+      const { chat, consent, connection } = this.desk.state;
+      // The visitor has given the chat up or logged out, or the panel shows why the client stopped.
+      if (chat?.state.phase !== "starting" || connection === "stopped") return;
       // A quick visitor can be ahead of the connection that brings the consent text.
       if (consent?.version !== consentVersion) return this.#returnToForm(text);
       this.host.reportProblem("start-refused", `The chat did not start (${error}).`);

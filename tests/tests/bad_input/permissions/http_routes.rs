@@ -77,8 +77,8 @@ async fn routes_need_a_token_or_a_key_with_their_scope() {
     for scope in all_key_scopes() {
         // A key that passes gets 404 for the invented id, or 415 for a body that is no mail.
         let statuses = match scope {
-            ApiKeyScope::Read => [404, 404, 403, 403],
-            ApiKeyScope::Send => [404, 404, 404, 403],
+            ApiKeyScope::Read | ApiKeyScope::ConversationsRead => [404, 404, 403, 403],
+            ApiKeyScope::Send | ApiKeyScope::ConversationsWrite => [404, 404, 404, 403],
             ApiKeyScope::Mail => [403, 403, 403, 415],
             _ => [403; 4],
         };

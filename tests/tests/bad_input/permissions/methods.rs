@@ -28,8 +28,14 @@ fn expected_refusal(method: &ApiMethod, caller: CallerKind) -> Option<ErrorCode>
         (CallerKind::Person(role), Callers::Supervisors) => role >= CallerRole::Supervisor,
         (CallerKind::Person(role), _) => role == CallerRole::Administrator,
         (CallerKind::Key(scope), _) => {
-            let needed = method.rules.scope();
-            scope == needed || (scope, needed) == (ApiKeyScope::Send, ApiKeyScope::Read)
+            use ApiKeyScope as Scope;
+            let also_opened: &[Scope] = match scope {
+                Scope::Send | Scope::ConversationsRead => &[Scope::Read],
+                Scope::ConversationsWrite => &[Scope::ConversationsRead, Scope::Read, Scope::Send],
+                Scope::CustomersWrite => &[Scope::CustomersRead],
+                _ => &[],
+            };
+            scope == method.rules.scope() || also_opened.contains(&method.rules.scope())
         }
     };
     (!is_allowed).then_some(ErrorCode::PermissionDenied)

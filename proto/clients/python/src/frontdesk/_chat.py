@@ -93,7 +93,9 @@ class Chat:
 
     def resolve(self) -> asyncio.Future[None]:
         """Ends the conversation for all participants."""
-        return self._enqueue(ClientFrame(resolve=schema.ResolveConversation(conversation_id=self.id)))
+        return self._enqueue(
+            ClientFrame(resolve=schema.ResolveConversation(conversation_id=self.id))
+        )
 
     def mail_transcript(self, email: str = "") -> asyncio.Future[None]:
         """Mails the public messages to `email`, by default to the visitor. At most 5 times."""

@@ -10,7 +10,7 @@ import urllib.request
 from collections.abc import Mapping
 from contextlib import suppress
 from ssl import SSLContext
-from typing import TypeVar
+from typing import TypeVar, cast
 from urllib.parse import quote, urlencode, urlsplit
 
 from . import schema
@@ -52,6 +52,8 @@ class Gateway:
         answer = await self.call(path, headers, body, request._verb, request._server_seconds)
         kind: type[T] = getattr(schema, request._response)
         try:
+            if request._is_stream:
+                return cast(T, [_decode_line(kind, line) for line in answer.splitlines()])
             return decode_message(kind, answer)
         except ValueError:
             raise self._report_unavailable("the answer is not from Frontdesk") from None
@@ -93,6 +95,15 @@ class Gateway:
     def _report_unavailable(self, reason: str) -> Refused:
         log.warning("failed to call %s: %s", self.url, reason)
         return Refused(Error(code=ErrorCode.UNAVAILABLE, message=reason, retryable=True))
+
+
+def _decode_line(kind: type[T], line: bytes) -> T:
+    match json.loads(line):
+        case {"result": result}:
+            return decode_message(kind, json.dumps(result))
+        case {"error": error}:
+            raise Refused(decode_message(Error, json.dumps(error)))
+    raise ValueError("not a line of a stream")
 
 
 class Api:

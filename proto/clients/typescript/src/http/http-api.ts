@@ -31,6 +31,8 @@ export interface ApiMethod<Request, Response> {
   hasBody: boolean;
   /** How long the server may work on the call; 0 for a short one. */
   serverSeconds: number;
+  /** The answer has a line for each element of the response. */
+  isStream?: boolean;
   decode: Decoder<Response>;
   /** Never set. It carries the type. */
   request?: Request;
@@ -140,9 +142,23 @@ export async function callMethod<Request extends object, Response>(
       for (const value of [values ?? []].flat()) url.searchParams.append(name, `${value}`);
   const body = method.hasBody ? JSON.stringify(members) : undefined;
   const timeoutMs = method.serverSeconds * 1000 + HTTP_TIMEOUT_MS;
+  const decode = method.isStream ? decodeLines : decodeBody;
+  const read = async (answer: Body) => decode(await answer.text(), method.decode);
   return withRetries(() =>
-    fetchJson(url.href, { method: method.verb, headers, body }, method.decode, timeoutMs),
+    fetchAndRead(url.href, { method: method.verb, headers, body }, read, timeoutMs),
   );
+}
+
+function decodeLines<T>(body: string, decoder: Decoder<T>): T {
+  const results = body
+    .split("\n")
+    .filter(Boolean)
+    .map((line) => {
+      const { result, error } = JSON.parse(line);
+      if (!result) throw new HttpError(0, 0, decodeServerError(error));
+      return result;
+    });
+  return decoder(results) as T;
 }
 
 /** Gets a visitor's token. It solves a proof of work if the site requires one. */

@@ -3,13 +3,15 @@
 use super::Handlers;
 use crate::api::calls::Call;
 use crate::deps::{CALL_DEADLINE, with_deadline};
+use frontdesk_core::principal::Participant;
 use frontdesk_core::queue::routes::{VisitContext, choose_route};
 use frontdesk_proto::convert::{
-    agent_view_to_agent_state, timestamp_from_proto, timestamp_to_proto,
+    agent_view_to_agent_state, participant_to_proto, timestamp_from_proto, timestamp_to_proto,
 };
 use frontdesk_proto::v1;
 use frontdesk_rpc::convert::{queue_view_to_proto, routing_explanation_to_proto};
 use frontdesk_rpc::{AgentAccount, ApiError};
+use std::collections::HashMap;
 use std::sync::Arc;
 
 pub(super) fn add_handlers(handlers: &mut Handlers) {
@@ -26,9 +28,21 @@ async fn list_agents(
 ) -> Result<v1::ListAgentsResponse, ApiError> {
     let agents = call.deps.presence.list_agents(Some(call.site()));
     let agents = with_deadline(CALL_DEADLINE, "presence", agents).await?;
-    Ok(v1::ListAgentsResponse {
-        agents: agents.iter().map(|agent| agent_view_to_agent_state(agent)).collect(),
-    })
+    let agents: HashMap<_, _> = agents.iter().map(|agent| (agent.id, agent)).collect();
+    let accounts = call.deps.desk.list_site_accounts(call.site());
+    let accounts = with_deadline(CALL_DEADLINE, "desk", accounts).await?;
+    // Presence knows only those who have connected, and their profile of that time.
+    let offline =
+        || v1::AgentState { status: v1::AgentStatus::Offline.into(), ..Default::default() };
+    let describe = |AgentAccount { id, email, profile, disabled, .. }| v1::AgentState {
+        agent: Some(participant_to_proto(&Participant::from_agent_profile(id, &profile))),
+        capacity: profile.capacity,
+        languages: profile.languages.iter().map(ToString::to_string).collect(),
+        email,
+        disabled,
+        ..agents.get(&id).map_or_else(offline, |agent| agent_view_to_agent_state(agent))
+    };
+    Ok(v1::ListAgentsResponse { agents: accounts.into_iter().map(describe).collect() })
 }
 
 async fn list_queues(
