@@ -47,7 +47,7 @@ pub struct AgentSettings {
     pub bot: bool,
 }
 
-const fn default_capacity() -> u32 {
+pub const fn default_capacity() -> u32 {
     4
 }
 

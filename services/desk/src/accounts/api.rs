@@ -10,6 +10,7 @@ use frontdesk_core::identity::oidc_identity::OidcIdentity;
 use frontdesk_core::identity::password_link::LinkPurpose;
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::{Participant, UserRole};
+use frontdesk_core::site::agents::default_capacity;
 use frontdesk_proto::convert::participant_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::convert::password_link_to_proto;
@@ -17,7 +18,6 @@ use frontdesk_rpc::{AgentAccount, ApiError, PasswordLinkWithAccount, hash_secret
 use serde_json::json;
 use std::collections::{BTreeSet, HashMap};
 
-const DEFAULT_CAPACITY: u32 = 3;
 /// Accounts cannot be deleted, and each version of the site's document lists them all.
 const MAX_DISABLED_ACCOUNTS: usize = 1_000;
 
@@ -55,7 +55,7 @@ async fn create_agent(
     let queues: BTreeSet<_> = request.queues.iter().collect();
     let profile = AgentProfile {
         name: request.name.into(),
-        capacity: if request.capacity == 0 { DEFAULT_CAPACITY } else { request.capacity },
+        capacity: if request.capacity == 0 { default_capacity() } else { request.capacity },
         queues: queues.iter().map(|queue| queue.parse()).collect::<Result<_, _>>()?,
         ..AgentProfile::default()
     };

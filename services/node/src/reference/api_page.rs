@@ -44,7 +44,9 @@ fn describe_operation<'a>(
     let name =
         operation["operationId"].as_str().map(|name| format!("`{name}`: ")).unwrap_or_default();
     let mut section = format!("{name}{meaning}\n\n{}\n", table(FIELD_COLUMNS, rows));
-    for (status, answer) in entries(&operation["responses"]).filter(|(key, _)| *key != "default") {
+    for (status, answer) in
+        entries(&operation["responses"]).filter(|(key, _)| key.parse::<u16>().is_ok())
+    {
         section.extend(["- ", status, ": ", &description(tables.resolve(answer))]);
         for (media_type, content) in entries(&answer["content"]) {
             let kind = tables.describe_type(&content["schema"], &format!("{route} answer"));

@@ -6,6 +6,13 @@ use frontdesk_proto::v1::{ApiKeyScope, Callers};
 use frontdesk_tests::caller::all_methods;
 use http::Method;
 
+const READ_CONVERSATIONS: &str = "GetConversation ListEvents ListConversations ListViews";
+const WRITE_CONVERSATIONS: &str = "CreateConversation CreateMessage CreateNote UpdateConversation \
+    PickConversation AssignConversation UnassignConversation SnoozeConversation \
+    ResolveConversation ReopenConversation BatchUpdateConversations CreateView UpdateView DeleteView";
+const READ_CUSTOMERS: &str = "GetCustomer ListCustomers";
+const WRITE_CUSTOMERS: &str = "CreateCustomer UpdateCustomer MergeCustomer";
+
 /// Fails if `is_selected` accepts a method that is not among the names, which spaces separate.
 #[track_caller]
 fn assert_only(names: &str, is_selected: impl Fn(&ApiMethod) -> bool) {
@@ -26,34 +33,57 @@ fn few_methods_are_open_to_strangers_and_visitors() {
 
 #[test]
 fn few_methods_are_open_to_agents_and_their_bots() {
-    let reading =
-        "SearchConversations ListCustomers GetCustomer GetWaitingCount GetCannedReplyUses";
+    let reading = "SearchConversations GetWaitingCount GetCannedReplyUses";
     let sending = "BlockVisitor CountCannedReplyUse";
     assert_only(reading, |method| method.rules.scope() == ApiKeyScope::Read);
     assert_only(sending, |method| method.rules.scope() == ApiKeyScope::Send);
     let own = "ChangeOwnProfile ChangeOwnPassword ListOwnSignIns EndOwnSignIn GetOwnSecondFactor \
                SetUpOwnSecondFactor RemoveOwnSecondFactor";
-    let all = format!("{reading} {sending} {own}");
+    let all = format!(
+        "{reading} {sending} {own} {READ_CONVERSATIONS} {WRITE_CONVERSATIONS} \
+         {READ_CUSTOMERS} {WRITE_CUSTOMERS}"
+    );
     assert_only(&all, |method| method.rules.callers() == Callers::Staff);
 }
 
 #[test]
 fn keys_for_configuration_and_mail_reach_no_conversations_or_secrets() {
-    assert_only(
-        "GetConfiguration ApplyConfiguration ExplainQueueChoice ListAgents ListQueues",
-        |method| method.rules.scope() == ApiKeyScope::Configure,
-    );
+    assert_only("GetConfiguration ApplyConfiguration ExplainQueueChoice ListQueues", |method| {
+        method.rules.scope() == ApiKeyScope::Configure
+    });
     assert_only("", |method| method.rules.scope() == ApiKeyScope::Mail);
 }
 
 #[test]
+fn site_wide_scopes_open_only_their_own_methods() {
+    for (scope, names) in [
+        (ApiKeyScope::ConversationsRead, &*format!("{READ_CONVERSATIONS} FollowConversation")),
+        (ApiKeyScope::ConversationsWrite, WRITE_CONVERSATIONS),
+        (ApiKeyScope::CustomersRead, READ_CUSTOMERS),
+        (ApiKeyScope::CustomersWrite, WRITE_CUSTOMERS),
+        (ApiKeyScope::Reports, "GetStatistics GetRuleCounts"),
+        (ApiKeyScope::Agents, "ListAgents CreateAgent"),
+        (ApiKeyScope::Privacy, "ExportCustomer EraseCustomer RemoveMessage RemoveConversation"),
+        (ApiKeyScope::Import, "ImportConversations"),
+    ] {
+        assert_only(names, |method| method.rules.scope() == scope);
+    }
+}
+
+#[test]
 fn changes_and_reads_of_messages_are_audited() {
-    let without_effect = "ExplainQueueChoice TryRules RebuildSearchIndex SendTestMail";
+    let without_effect = "ExplainQueueChoice TryRules RebuildIndexes SendTestMail";
     // An image counts once a document names it, a link has its own entry, and a count is anonymous.
     let harmless = "UploadImage MailPasswordLink CountCannedReplyUse";
     // Searched names could never be erased from the log. Opening a result is logged.
     let searches = "SearchConversations";
-    let shows_messages = ["GetConversation", "FollowConversation", "ListRecordedArrivals"];
+    let shows_messages = [
+        "GetConversation",
+        "ListEvents",
+        "ListConversations",
+        "FollowConversation",
+        "ListRecordedArrivals",
+    ];
     assert_only(&format!("{without_effect} {harmless} {searches}"), |method| {
         let needs_entry =
             method.verb != Method::GET || shows_messages.contains(&method.descriptor.name());
