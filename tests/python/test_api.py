@@ -54,6 +54,16 @@ async def test_only_a_site_wide_key_gets_the_file_of_a_live_chat(frontdesk):
             download("read,reports")
 
 
+async def test_site_wide_key_writes_into_a_live_chat_but_never_gets_it(frontdesk):
+    api = Api(frontdesk.url, frontdesk.create_key("conversations_write"))
+    async with frontdesk.visitor() as visitor:
+        chat = await visitor.start("Hello")
+        await api.call(schema.CreateMessageRequest(conversation_id=chat.id, text="Shipped"))
+        assert (await anext(chat.messages())).text == "Shipped"
+        with pytest.raises(Refused, match="scope `send`"):
+            await api.call(schema.PickConversationRequest(conversation_id=chat.id))
+
+
 def test_ctl_changes_a_conversation(frontdesk):
     form = {"kind": "FIRST_MESSAGE_KIND_FORM", "customer": {"externalId": "1"}, "text": "Hello"}
     id = json.loads(frontdesk.ctl("call", "CreateConversation", json.dumps(form)))["conversationId"]

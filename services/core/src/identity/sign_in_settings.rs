@@ -29,6 +29,12 @@ pub struct SignInSettings {
 }
 
 impl SignInSettings {
+    /// Whether the account exists only for keys that cannot answer as a bot.
+    pub fn is_integration_account(&self, account: AgentId) -> bool {
+        let mut keys = self.api_keys.iter().filter(|key| key.bot == account).peekable();
+        keys.peek().is_some() && keys.all(|key| !key.scopes.contains(&ApiKeyScope::Send))
+    }
+
     pub fn api_key_revocations(&self) -> ApiKeyRevocations {
         let expiries = self.api_keys.iter().map(|key| (key.id, key.expires_at)).collect();
         ApiKeyRevocations { last_id: self.last_api_key_id, expiries }

@@ -145,6 +145,11 @@ async fn assign(call: &Call, id: ConversationId, agent: Option<AgentId>) -> Resu
     if account.disabled {
         return Err(ApiError::InvalidState("the agent's account is disabled".into()));
     }
+    if account.profile.bot
+        && deps.load_site(call.site()).await?.sign_in.is_integration_account(account.id)
+    {
+        return Err(ApiError::InvalidState("the bot has no API key with the scope `send`".into()));
+    }
     audit_change(call, &summary).await?;
     let assignee = Participant::from_agent_profile(account.id, &account.profile);
     let assigned = deps.routing.assign_conversation(caller, id, &assignee, agent.is_none());
