@@ -13,6 +13,7 @@ import subprocess
 import tempfile
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from dataclasses import dataclass
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -24,6 +25,8 @@ CLUSTER = ("cluster", "up", "--base-port", "0")
 # The server returns freed memory every 5 s.
 IDLE_SECONDS = 8
 WEBHOOK_ANSWER_SECONDS = 0.05
+# With 10 messages each, they last for the 40 s of steady-1k at the default rate of `ctl import`.
+IMPORTED_CONVERSATIONS = 10_000
 EXIT_FAILED, EXIT_INVALID = 2, 5
 # The most that a site may have. No message contains their words.
 KEYWORD_RULES = [
@@ -46,7 +49,7 @@ class Server:
         supervisor = next(account for account in self.announcement["agents"] if account["role"] == "administrator")
         command = [self.binary, "ctl", "--target", self.targets()[0], "--email", supervisor["email"], *arguments]
         environment = os.environ | {"FRONTDESK_PASSWORD": supervisor["password"]}
-        subprocess.run(command, env=environment, stdout=subprocess.DEVNULL, check=True)
+        return subprocess.check_output(command, env=environment)
 
     def apply(self, document):
         (self.folder / "site.yaml").write_text(json.dumps(document))
@@ -61,9 +64,9 @@ def raised_limits(binary):
 
 
 @contextmanager
-def running_server(build, command, extra_agents=10):
+def running_server(build, command, extra_agents=10, default_limits=False):
     binary = build / "frontdesk"
-    environment = os.environ | raised_limits(binary) | {"FRONTDESK_LOG__LEVEL": "error"}
+    environment = os.environ | ({} if default_limits else raised_limits(binary)) | {"FRONTDESK_LOG__LEVEL": "error"}
     with tempfile.TemporaryDirectory() as folder:
         # As root, PostgreSQL runs as another user, who must be able to enter.
         os.chmod(folder, 0o711)
@@ -147,6 +150,46 @@ def measure_webhook(build, generator):
     return figures | {"webhooks/s": len(arrivals) / (arrivals[-1] - arrivals[0])}
 
 
+def import_history(server):
+    """Each conversation has a new customer, which costs the most. Returns the rate and the search's delay."""
+    kim, file = {"name": "Kim"}, server.folder / "history.jsonl"
+    with file.open("w") as lines:
+        for n in range(IMPORTED_CONVERSATIONS):
+            times = [time.strftime("%FT%TZ", time.gmtime(1_700_000_000 + n * 900 + m * 30)) for m in range(10)]
+            text = f"Order {n} has not arrived, although the tracking page says that it has left the depot."
+            messages = [{"at": at, "text": text, "agent": kim if m % 2 else None} for m, at in enumerate(times)]
+            line = {"externalId": str(n), "customer": {"email": f"{n}@customer.example"}, "assignee": kim}
+            print(json.dumps(line | {"messages": messages, "resolvedAt": times[-1]}), file=lines)
+    started = time.monotonic()
+    count = json.loads(server.ctl("import", "-f", file, "-o", "json"))["messages"]
+    ended = time.monotonic()
+    while not json.loads(server.ctl("conversations", "order", str(n), "-o", "json")).get("hits"):
+        if time.monotonic() > ended + 300:
+            raise SystemExit("the search does not find the last imported conversation")
+        time.sleep(5)
+    return count / (ended - started), time.monotonic() - ended
+
+
+def measure_import(command):
+    def measure(build, generator):
+        p99 = "acknowledgement p99, ms"
+        alone = measure_scenario(command, "steady-1k")(build, generator)[p99]
+        with running_server(build, command) as server, ThreadPoolExecutor() as threads:
+            running = threads.submit(import_history, server)
+            beside, (rate, lag) = run_scenario(server, generator, "steady-1k")[p99], running.result()
+        with running_server(build, command, default_limits=True) as server:
+            limited_rate, _ = import_history(server)
+        return {
+            "messages/s within the default limits": limited_rate,
+            "messages/s beside live chats": rate,
+            "search is complete after, s": lag,
+            "live p99 alone, ms": alone,
+            "live p99 beside the import, ms": beside,
+        }
+
+    return measure
+
+
 MEASUREMENTS = {
     "saturate": measure_scenario(ONE_PROCESS, "saturate"),
     "saturate-with-rules": measure_scenario(ONE_PROCESS, "saturate", {"rules": KEYWORD_RULES}),
@@ -160,6 +203,8 @@ MEASUREMENTS = {
     **{f"cluster-{n}-owners": measure_scenario((*CLUSTER, "--sessions", str(n)), "saturate") for n in (1, 2, 4)},
     "cluster-many-chats": measure_scenario(CLUSTER, "many-chats"),
     "cluster-hand-off": measure_scenario(CLUSTER, "hand-off"),
+    "import": measure_import(ONE_PROCESS),
+    "cluster-import": measure_import(CLUSTER),
 }
 
 

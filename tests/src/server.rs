@@ -35,6 +35,7 @@ pub(crate) fn with_lifted_limits(settings: &[(String, String)]) -> Vec<(String, 
 #[derive(Debug, Default)]
 pub struct ServerOptions {
     extra_agents: u32,
+    has_sample_week: bool,
     settings: Vec<(String, String)>,
     env_variables: Vec<(String, String)>,
     data_folder: Option<PathBuf>,
@@ -57,6 +58,10 @@ impl ServerOptions {
     pub fn with_extra_agents(mut self, count: u32) -> Self {
         self.extra_agents = count;
         self
+    }
+
+    pub fn with_sample_week(self) -> Self {
+        Self { has_sample_week: true, ..self }
     }
 
     /// A setting by its full name, such as `gateway.ping_interval_seconds`.
@@ -115,7 +120,7 @@ pub fn frontdesk_dev_command(
     let mut command = program_paths::frontdesk_command();
     command.envs(settings_as_env_variables(&with_lifted_limits(settings)));
     command
-        .args(["dev", "--empty", "--listen", listen_address, "--output", "json", "--data"])
+        .args(["dev", "--listen", listen_address, "--output", "json", "--data"])
         .arg(data_folder);
     command
 }
@@ -146,6 +151,7 @@ impl TestServer {
         let mut command =
             frontdesk_dev_command(&self.data_folder, listen_address, &self.options.settings);
         command.envs(self.options.env_variables.iter().cloned());
+        command.args((!self.options.has_sample_week).then_some("--empty"));
         if self.options.extra_agents > 0 {
             command.args(["--extra-agents", &self.options.extra_agents.to_string()]);
         }

@@ -62,7 +62,7 @@ pub fn summary_to_conversation_state(
         unread: is_staff && summary.is_unread(),
         head_seq: head.get(),
         started_at: Some(timestamp_to_proto(summary.started_at)),
-        last_event_at: Some(timestamp_to_proto(summary.last_event_at)),
+        last_event_at: Some(timestamp_to_proto(summary.last_activity_at())),
         visitor_read_seq: summary.visitor_read_seq.get(),
         agent_read_seq: summary.agent_read_seq.get(),
         tags: if is_staff { strings(&summary.tags) } else { Vec::new() },

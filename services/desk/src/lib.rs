@@ -16,6 +16,7 @@ mod error;
 mod expiring_cache;
 mod identity_secrets;
 mod images;
+mod import;
 mod mail_server;
 mod metrics;
 mod rule_results;
@@ -83,6 +84,7 @@ const FEATURES: &[fn(&mut api::Handlers)] = &[
     blocks::add_handlers,
     configuration::api::add_handlers,
     images::api::add_handlers,
+    import::add_handlers,
     mail_server::add_handlers,
     rule_results::add_handlers,
     search::add_handlers,

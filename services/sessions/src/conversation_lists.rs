@@ -99,7 +99,7 @@ impl SessionsService {
         let mut list: Vec<ConversationSummary> = refreshed.try_collect().await?;
         list.retain(|summary| still_matches_query(summary, &query));
         if !matches!(query, ConversationListQuery::InQueue(..)) {
-            list.sort_by_key(|summary| Reverse(summary.last_event_at));
+            list.sort_by_key(|summary| Reverse(summary.last_activity_at()));
         }
         Ok(list)
     }

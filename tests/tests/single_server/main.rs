@@ -13,6 +13,7 @@ mod file_transfers;
 mod files_and_pages;
 mod follow_ups;
 mod http_fallback;
+mod import;
 mod incoming_mail;
 mod loopholes;
 mod lost_keys;

@@ -46,6 +46,7 @@ impl Conversation {
             Command::ReceiveMessage(received) => {
                 (received.start.as_ref().ok_or(CommandError::NotFound)?, Some(&**received))
             }
+            Command::Import(history) => return history.to_conversation(id, reference, origin, now),
             _ => return Err(CommandError::NotFound),
         };
         let (by, mut event_bodies) = events_for_start(origin, start, reference, now)?;
@@ -117,7 +118,8 @@ impl Conversation {
         }
         RuleReaction::new(self, rules, now).react_to_command(command, &mut events);
         if let Some(clocks) = clocks {
-            events.extend(self.update_due_times(Some(&clocks), rules, now));
+            let before = (!self.directly_follows_import(&events)).then_some(&clocks);
+            events.extend(self.update_due_times(before, rules, now));
         }
         Ok(AppliedCommand { events, outcome })
     }

@@ -67,7 +67,7 @@ pub(super) struct ChannelState {
     /// The sender of the message that has started the conversation. Nobody else can read it.
     pub(super) opening_sender: Option<Arc<str>>,
     /// The channel of the visitor's last message. `None` after a message in the chat.
-    reply_channel: Option<Arc<str>>,
+    pub(super) reply_channel: Option<Arc<str>>,
     /// Received messages since the staff last wrote.
     unanswered_messages: u8,
 }

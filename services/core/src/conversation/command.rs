@@ -5,6 +5,7 @@ use super::alarm::DueQueueAlarm;
 use super::channels::ReceivedMessage;
 use super::customer::{CustomerSignIn, SignedCustomer};
 use super::event::{Attachment, ContactDetails, ErasedReason, OfferOutcome, UnservedReason};
+use super::import::ConversationHistory;
 use super::inbox::AssignRequest;
 use super::questions::AnswerInput;
 use super::snooze::SnoozeRequest;
@@ -233,6 +234,8 @@ pub enum Command {
     ProvideContact(ContactDetails),
     /// From another role, in its own name or in that of the staff. No frame of a client leads here.
     RecordActivity(Box<Activity>),
+    /// From desk, in the visitor's name. Starts the conversation with its whole history.
+    Import(Box<ConversationHistory>),
     /// From queueing, when the queue does not serve the conversation.
     HandleUnserved {
         /// The queue that does not serve it. Nothing happens if the conversation has left it.

@@ -217,6 +217,9 @@ impl Conversation {
                 self.events_for_returned_transfer(*transferred_at)
             }
             Command::ProvideContact(contact) => self.events_for_contact_details(contact)?,
+            Command::Import(history) => {
+                history.check_is_repetition(self.ticket.import.as_deref()).map(|()| vec![])?
+            }
             Command::RecordActivity(activity) => vec![EventBody::Activity(activity.clone())],
             Command::HandleUnserved { queue, reason: unserved_reason, action, opens_at } => {
                 self.events_for_unserved_conversation(queue, *unserved_reason, action, *opens_at)
@@ -303,7 +306,7 @@ impl Conversation {
         vec![EventBody::Reopened, EventBody::Queued { queue, reason: QueuedReason::Reopened }]
     }
 
-    fn events_for_rating(
+    pub(super) fn events_for_rating(
         &self,
         score: u8,
         comment: &Arc<str>,
@@ -323,7 +326,10 @@ impl Conversation {
         })
     }
 
-    fn events_for_tags(&self, mut tags: Vec<Arc<str>>) -> Result<Vec<EventBody>, CommandError> {
+    pub(super) fn events_for_tags(
+        &self,
+        mut tags: Vec<Arc<str>>,
+    ) -> Result<Vec<EventBody>, CommandError> {
         tags.sort();
         tags.dedup();
         if tags.len() > MAX_TAGS {

@@ -17,6 +17,7 @@ mod delayed_rules;
 mod erase;
 mod event;
 mod guests;
+mod import;
 mod inbox;
 mod input_checks;
 mod limits;
@@ -54,6 +55,7 @@ pub use event::{
     QueuedReason, ReleasedReason, ResolvedReason, UnservedReason,
 };
 pub use guests::{AttentionRequest, AttentionRequestKind};
+pub use import::*;
 pub use inbox::{AssignRequest, MessagePreview, UNSEEN_MESSAGE};
 pub use input_checks::is_valid_channel_name;
 pub use limits::*;

@@ -56,6 +56,7 @@ impl Conversation {
             | Command::ReceiveMessage(_)
             | Command::Rate { .. }
             | Command::Answer { .. }
+            | Command::Import(_)
             | Command::ProvideContact(_) => {
                 forbid_unless(is_visitor, "only the visitor may do this")
             }

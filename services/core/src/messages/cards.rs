@@ -95,6 +95,11 @@ impl Command {
             Self::Typing { text: Some(text), .. } => mask_unfinished_card_numbers(text),
             Self::Start(start) => mask_start_request(start),
             Self::ProvideContact(contact) => mask_card_numbers(&mut contact.text),
+            Self::Import(history) => {
+                mask_start_request(&mut history.start);
+                history.messages.iter_mut().for_each(|each| mask_card_numbers(&mut each.text));
+                history.rating.iter_mut().for_each(|(_, comment)| mask_card_numbers(comment));
+            }
             Self::Answer { answer, .. } => {
                 [&mut answer.value, &mut answer.comment].into_iter().for_each(mask_card_numbers);
             }

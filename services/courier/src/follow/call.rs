@@ -6,7 +6,7 @@ use super::metrics::count_batch;
 use super::pages::{ConversationPage, PageKey};
 use super::records::{CursorUpdate, SubscriberCursor, Subscription};
 use super::stoppable_task::with_jitter;
-use super::{BatchOutcome, EventBatch, NextCall};
+use super::{BatchOutcome, EventBatch, NextCall, SubscriberStart};
 use frontdesk_core::conversation::Event;
 use frontdesk_core::ids::Seq;
 use frontdesk_core::time::{Millis, Timestamp};
@@ -28,7 +28,7 @@ pub(super) async fn call_subscriber(
     cursor: SubscriberCursor,
 ) -> CursorUpdate {
     let (clock, kind) = (&site.context.clock, lane.profile.kind);
-    let (cursor, page) = match read_from_cursor(site, subscription, cursor.clone()).await {
+    let (cursor, page) = match read_from_cursor(site, lane, subscription, cursor.clone()).await {
         Ok(found) => found,
         Err(error) => {
             count_batch(kind, "unreadable");
@@ -82,6 +82,7 @@ fn pause_after_read_error(cursor: &SubscriberCursor, error: &ApiError) -> Durati
 /// A cursor of an earlier generation first goes back to the start of the subscription or replay.
 async fn read_from_cursor(
     site: &FollowedSite,
+    lane: &LaneHandle,
     subscription: &Subscription,
     cursor: SubscriberCursor,
 ) -> Result<(SubscriberCursor, Arc<ConversationPage>), ApiError> {
@@ -99,7 +100,12 @@ async fn read_from_cursor(
     let mut seq = Seq::ZERO;
     loop {
         let page = read(seq).await?;
-        let is_wanted = |event: &Event| event.at >= from || event.seq > last_handled;
+        let wants_history = lane.profile.start == SubscriberStart::Beginning;
+        let import = page.summary.ticket.import.as_ref().filter(|_| !wants_history);
+        let is_wanted = |event: &Event| {
+            import.is_none_or(|mark| event.seq > mark.seq)
+                && (event.at >= from || event.seq > last_handled)
+        };
         let left_out = page.events.iter().position(is_wanted).unwrap_or(page.events.len());
         seq = page.events[..left_out].last().map_or(seq, |event| event.seq);
         if left_out < page.events.len() || !page.has_more {

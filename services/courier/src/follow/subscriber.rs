@@ -56,6 +56,7 @@ pub(crate) enum Pace {
 /// The first events that a new subscriber gets.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum SubscriberStart {
+    /// Only such a subscriber gets imported events.
     Beginning,
     At(Timestamp),
     /// The last time at which a courier saw the site without this subscriber.

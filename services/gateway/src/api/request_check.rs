@@ -5,7 +5,7 @@ use frontdesk_proto::api_methods::ApiMethod;
 use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_rpc::ApiError;
 use prost::DecodeError;
-use prost::encoding::{DecodeContext, decode_key, skip_field};
+use prost::encoding::{DecodeContext, decode_key, decode_varint, skip_field};
 use prost_reflect::{DynamicMessage, FieldDescriptor, Kind, ReflectMessage as _, Value};
 
 /// The end of the year 9999.
@@ -15,6 +15,8 @@ const NANOS_PER_SECOND: i32 = 1_000_000_000;
 const MAX_REQUEST_BYTES: usize = 32 * 1024;
 /// Enough for a site's document.
 const MAX_LARGE_REQUEST_BYTES: usize = 4 * 1024 * 1024;
+/// Enough for an import of 5,000 messages, with 26 bytes for each.
+const MAX_BYTES_OUTSIDE_TEXTS: usize = 128 * 1024;
 
 pub(super) fn max_request_bytes(method: &ApiMethod) -> usize {
     if method.rules.large_request { MAX_LARGE_REQUEST_BYTES } else { MAX_REQUEST_BYTES }
@@ -22,21 +24,30 @@ pub(super) fn max_request_bytes(method: &ApiMethod) -> usize {
 
 /// Only texts may make a request large, because parsing multiplies the size of everything else.
 pub(super) fn check_bytes_outside_texts(bytes: usize) -> Result<(), ApiError> {
-    if bytes > MAX_REQUEST_BYTES {
+    if bytes > MAX_BYTES_OUTSIDE_TEXTS {
         return Err(ApiError::InvalidArgument("the request has too many values".into()));
     }
     Ok(())
 }
 
-fn count_bytes_outside_texts(method: &ApiMethod, mut rest: &[u8]) -> Result<usize, DecodeError> {
-    let (request, mut count) = (method.descriptor.input(), 0);
-    let is_text = |field: FieldDescriptor| matches!(field.kind(), Kind::String | Kind::Bytes);
-    while !rest.is_empty() && count <= MAX_REQUEST_BYTES {
-        let before = rest.len();
-        let (number, wire_type) = decode_key(&mut rest)?;
-        skip_field(wire_type, number, &mut rest, DecodeContext::default())?;
-        count +=
-            if request.get_field(number).is_some_and(is_text) { 1 } else { before - rest.len() };
+fn count_bytes_outside_texts(method: &ApiMethod, request: &[u8]) -> Result<usize, DecodeError> {
+    let (mut messages, mut count) = (vec![(method.descriptor.input(), request)], 0);
+    while let Some((message, mut rest)) = messages.pop() {
+        while !rest.is_empty() && count <= MAX_BYTES_OUTSIDE_TEXTS {
+            let (number, wire_type) = decode_key(&mut rest)?;
+            let start = rest;
+            skip_field(wire_type, number, &mut rest, DecodeContext::default())?;
+            let mut value = &start[..start.len() - rest.len()];
+            count += match message.get_field(number).map(|field| field.kind()) {
+                Some(Kind::String | Kind::Bytes) => 1,
+                Some(Kind::Message(nested)) => {
+                    decode_varint(&mut value)?;
+                    messages.push((nested, value));
+                    2
+                }
+                _ => 1 + value.len(),
+            };
+        }
     }
     Ok(count)
 }

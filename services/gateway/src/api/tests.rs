@@ -117,14 +117,14 @@ async fn only_texts_make_a_request_large() {
     let (token, route) = (fixture.supervisor_token(), "POST /v1/configuration:apply");
     let long_text = json!({ "document": "\"[0],".repeat(40_000) }).to_string();
     assert_eq!(call(&fixture, &token, route, &long_text).await.status, 200);
-    let tree = json!({ "document": vec![""; 40_000] }).to_string();
+    let tree = json!({ "document": vec![""; 140_000] }).to_string();
     let refusal = call(&fixture, &token, route, &tree).await.json();
     assert!(refusal["message"].as_str().unwrap().contains("too many values"));
     assert_eq!(call(&fixture, &token, "GET /v1/apiKeys", "{}").await.status, 400);
 
     let is_apply = |method: &&ApiMethod| method.grpc_path == v1::ApplyConfigurationRequest::PATH;
     let method = api_methods().unwrap().iter().find(is_apply).unwrap();
-    let refusal = check_request(method, &[9_u8 << 3, 1].repeat(40_000)).unwrap_err();
+    let refusal = check_request(method, &[9_u8 << 3, 1].repeat(70_000)).unwrap_err();
     assert!(refusal.to_string().contains("too many values"));
 }
 

@@ -47,6 +47,15 @@ pub(crate) enum CtlCommand {
     Queues,
     /// Search conversations, newest first. Without a filter, list those with the newest activity.
     Conversations(Box<ConversationsArgs>),
+    /// Import conversations from another system. After an interruption, run it again.
+    Import {
+        /// JSON Lines with one `ImportedConversation` in each line.
+        #[arg(short, long)]
+        file: PathBuf,
+        /// The most messages a second. A lower rate leaves more time for live chats.
+        #[arg(long, default_value = "2500")]
+        rate: std::num::NonZeroU32,
+    },
     /// Compute derived data again from the journal.
     #[command(subcommand)]
     Rebuild(RebuildCommand),

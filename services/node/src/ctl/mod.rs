@@ -12,6 +12,7 @@ mod credentials;
 mod debug_pages;
 mod explain;
 mod health_requests;
+mod import;
 mod new_agent_shifts;
 mod replay;
 mod rules;
@@ -167,6 +168,7 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
             follow_conversation(api, output, conversation, after).await
         }
         CtlCommand::ApiCall(command) => api_calls::run_api_call(api, output, command).await,
+        CtlCommand::Import { file, rate } => import::import_file(api, output, &file, rate).await,
         CtlCommand::Apply(args) => configuration::apply_configuration_file(api, output, args).await,
         CtlCommand::Config(command) => {
             configuration::run_config_command(api, output, command).await

@@ -1,5 +1,6 @@
 //! `frontdesk dev`: one process with a demo site, a mailbox and local origins, for trials only.
 
+use super::sample_week::import_sample_week;
 use super::{SingleServer, SingleServerError};
 use crate::announcement::DevAnnouncement;
 use crate::cli::{DemoAccountsArgs, DevArgs};
@@ -24,6 +25,10 @@ pub(crate) async fn run_dev(
         return Err(SingleServerError::FolderOfOtherCommand(data.into(), "serve"));
     }
     let site = desk.ensure_dev_site().await?;
+    let is_first_start = site.accounts.iter().all(|account| account.password.is_some());
+    if is_first_start && !args.empty {
+        import_sample_week(&server, &site.site.id).await?;
+    }
     let DemoAccountsArgs { output, reset_passwords, extra_agents } = args.accounts;
     let accounts =
         prepare_demo_accounts(desk, site.accounts, reset_passwords, extra_agents).await?;

@@ -5,6 +5,7 @@ mod due_times;
 
 use super::erase::MessageRemovals;
 use super::event::{Event, EventBody, QueuedReason};
+use super::import::ImportMark;
 use super::snooze::WakesOn;
 use super::state::{Conversation, ConversationPhase};
 use super::summary::ConversationSummary;
@@ -22,6 +23,8 @@ pub struct TicketState {
     pub due_times: Vec<DueTime>,
     /// The opening hours of the customer's finished turns since `opened_at`.
     pub paused_for: Millis,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub import: Option<Box<ImportMark>>,
     /// Each target is missed only once, also if its due time moves. An answer begins a new `Reply`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub missed_targets: Vec<Target>,
@@ -75,6 +78,7 @@ impl Conversation {
             EventBody::Resolved { .. } => {
                 let fields = std::mem::take(&mut ticket.fields);
                 *ticket = TicketState {
+                    import: ticket.import.take(),
                     opened_at: ticket.opened_at,
                     removals: std::mem::take(&mut ticket.removals),
                     fields,

@@ -1,0 +1,99 @@
+//! Reads an imported conversation: its times, its queue, and its agents with or without an account.
+
+use super::{Importer, derive_uuid};
+use crate::api::parse_optional;
+use crate::validate::normalize_name;
+use frontdesk_core::conversation::{ConversationHistory, HistoricMessage, StartRequest};
+use frontdesk_core::ids::AgentId;
+use frontdesk_core::principal::Participant;
+use frontdesk_proto::convert::timestamp_from_proto;
+use frontdesk_proto::v1;
+use frontdesk_rpc::{AgentAccount, ApiError};
+use std::sync::Arc;
+
+const MAX_EXTERNAL_ID_BYTES: usize = 255;
+
+impl Importer<'_> {
+    pub(super) fn read_history(
+        &self,
+        given: &v1::ImportedConversation,
+    ) -> Result<ConversationHistory, ApiError> {
+        if !(1..=MAX_EXTERNAL_ID_BYTES).contains(&given.external_id.len()) {
+            return Err(ApiError::invalid_field("external_id", "must have 1 to 255 bytes"));
+        }
+        let messages = given.messages.iter().enumerate().map(|(n, m)| self.read_message(n, m));
+        let messages = messages.collect::<Result<Vec<_>, _>>()?;
+        // Without the texts, because the fingerprint outlasts an erasure.
+        let outline = messages.iter().map(|m| format!("{} {},", m.at.as_millis(), m.text.len()));
+        let fingerprint = derive_uuid(&self.site.id, "messages", &String::from_iter(outline));
+        let assignee = given.assignee.as_ref().filter(|agent| {
+            given.resolved_at.is_some() || self.find_account(agent).is_some_and(|a| !a.disabled)
+        });
+        let (score, comment) = (given.rating.try_into().unwrap_or(u8::MAX), &given.rating_comment);
+        Ok(ConversationHistory {
+            external_id: given.external_id.clone(),
+            fingerprint: fingerprint.to_string().parse()?,
+            start: self.read_start(given)?,
+            reply_channel: None,
+            messages,
+            assignee: assignee.map(|agent| self.read_agent(agent)).transpose()?,
+            tags: given.tags.iter().map(|tag| tag.as_str().into()).collect(),
+            rating: (score != 0 || !comment.is_empty()).then(|| (score, comment.as_str().into())),
+            resolved_at: given.resolved_at.as_ref().and_then(timestamp_from_proto),
+            snoozed_until: given.snoozed_until.as_ref().and_then(timestamp_from_proto),
+        })
+    }
+
+    fn read_start(&self, given: &v1::ImportedConversation) -> Result<StartRequest, ApiError> {
+        let queue = parse_optional("queue", &given.queue)?;
+        let queue = self.site.find_queue(queue.as_ref().unwrap_or(&self.site.default_queue));
+        let queue = queue.ok_or_else(|| ApiError::invalid_field("queue", "does not exist"))?;
+        let unless_empty = |text: &str| (!text.is_empty()).then(|| Arc::<str>::from(text));
+        let subject = unless_empty(&given.subject).map(|subject| ("subject".into(), subject));
+        Ok(StartRequest {
+            queue: queue.id.clone(),
+            attributes: subject.into_iter().collect(),
+            page: "".into(),
+            language: "".into(),
+            channel: unless_empty(&given.channel),
+            time_zone: None,
+            extra_priority_minutes: 0,
+            consent_version: None,
+            first_message: None,
+            customer: None,
+            invitation: None,
+        })
+    }
+
+    fn read_message(
+        &self,
+        index: usize,
+        given: &v1::ImportedMessage,
+    ) -> Result<HistoricMessage, ApiError> {
+        let no_time = || ApiError::invalid_field(&format!("messages[{index}].at"), "is missing");
+        Ok(HistoricMessage {
+            id: format!("import-{index}").parse()?,
+            at: given.at.as_ref().and_then(timestamp_from_proto).ok_or_else(no_time)?,
+            agent: given.agent.as_ref().map(|agent| self.read_agent(agent)).transpose()?,
+            text: given.text.as_str().into(),
+            is_note: given.note,
+        })
+    }
+
+    fn find_account(&self, agent: &v1::ImportedAgent) -> Option<&AgentAccount> {
+        self.accounts.iter().find(|account| account.email.eq_ignore_ascii_case(&agent.email))
+    }
+
+    /// A former agent has the same id in all conversations, and so one row in a report.
+    fn read_agent(&self, agent: &v1::ImportedAgent) -> Result<Participant, ApiError> {
+        if let Some(account) = self.find_account(agent) {
+            return Ok(Participant::from_agent_profile(account.id, &account.profile));
+        }
+        let problem = "an agent without an account needs a name of 1 to 80 characters";
+        let name =
+            normalize_name(&agent.name).or(Err(ApiError::InvalidArgument(problem.into())))?;
+        let key = if agent.email.is_empty() { &name } else { &agent.email };
+        let id = derive_uuid(&self.site.id, "agent", &key.to_lowercase());
+        Ok(Participant::agent_participant(AgentId::from_uuid(id), name))
+    }
+}

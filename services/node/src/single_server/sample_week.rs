@@ -1,0 +1,50 @@
+//! Imports the sample conversations of `frontdesk dev`, moved into the last seven days.
+
+use super::{SingleServer, SingleServerError, build_gateway_deps};
+use crate::operator_identity::current_operator;
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::principal::Principal;
+use frontdesk_proto::api_methods::api_methods;
+use frontdesk_proto::convert::timestamp_to_proto;
+use frontdesk_proto::method::UnaryRequest as _;
+use frontdesk_proto::v1::{ImportConversationsRequest, ImportedConversation};
+use frontdesk_rpc::ForwardedCall;
+use prost_reflect::prost::Message as _;
+
+/// The present in the file: 2026-01-08T00:00:00Z.
+const FILE_END_SECONDS: i64 = 1_767_830_400;
+const DAY_SECONDS: i64 = 86_400;
+
+pub(super) async fn import_sample_week(
+    server: &SingleServer,
+    site: &SiteId,
+) -> Result<(), SingleServerError> {
+    let (author, mut conversations) = (current_operator(), Vec::new());
+    for line in include_str!("sample_week.jsonl").lines() {
+        let mut sample: ImportedConversation = serde_json::from_str(line)?;
+        let times = sample.messages.iter_mut().flat_map(|message| &mut message.at);
+        for time in times.chain(&mut sample.resolved_at).chain(&mut sample.snoozed_until) {
+            // The last hours lead up to now. Earlier days keep their hours, so the nights are quiet.
+            let is_recent = time.seconds > FILE_END_SECONDS - DAY_SECONDS / 4;
+            let shift = timestamp_to_proto(author.at).seconds - FILE_END_SECONDS;
+            time.seconds += if is_recent { shift } else { shift - shift.rem_euclid(DAY_SECONDS) };
+        }
+        conversations.push(sample);
+    }
+    let (id, role, name) = (author.id.as_uuid(), author.role, author.name.clone());
+    let path = ImportConversationsRequest::PATH;
+    let method = api_methods().into_iter().flatten().find(|method| method.grpc_path == path);
+    let call = ForwardedCall {
+        method: path.into(),
+        request: ImportConversationsRequest { conversations }.encode_to_vec(),
+        caller: Principal { site: site.clone(), role, id, name, is_bot: false },
+        sign_in: None,
+        author,
+        audit_action: method.and_then(|method| method.audit_action.clone()),
+        random_bytes: rand::random(),
+        timeout: std::time::Duration::from_secs(30),
+    };
+    let desk = build_gateway_deps(&server.storage, &server.roles, &server.node).desk_api;
+    desk.answer_forwarded_call(call).await?.into_result()?;
+    Ok(())
+}

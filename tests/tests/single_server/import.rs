@@ -1,0 +1,71 @@
+//! Tests `frontdesk ctl import` beside rules, mail and a webhook, and the sample week of `dev`.
+
+use frontdesk_proto::protobuf_time::ProtoTimestamp;
+use frontdesk_tests::deadline::wait_until;
+use frontdesk_tests::server::{ServerOptions, TestServer};
+use frontdesk_tests::test_connection::{message_text, new_uuid};
+use frontdesk_tests::webhook_receiver::{WebhookReceiver, add_webhook};
+use serde_json::{Value, json};
+use std::time::{Duration, UNIX_EPOCH};
+
+const DOCUMENT: &str = "rules: [{ name: seen, on: started, do: [{ tag: by-rule }] }]\n\
+                        queues: [{ name: sales, resolve_within: 1h }]";
+
+async fn wait_for_list(server: &TestServer, length: usize) -> Value {
+    let supervisor = server.supervisor().await;
+    let read_list = || async {
+        let mut page = supervisor.call_json("ListConversations", json!({})).await;
+        (page["totalSize"] == length).then(|| page["conversations"].take())
+    };
+    wait_until(format!("the list has {length} conversations"), read_list).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn import_is_silent_and_the_next_reply_is_not() {
+    let (server, receiver) =
+        (TestServer::start().await, WebhookReceiver::start(Duration::ZERO).await);
+    server.apply_document(DOCUMENT);
+    add_webhook(&server, "crm", &format!("url: '{}', audience: internal", receiver.url()));
+    // A webhook leaves out events from before its creation anyway.
+    let now = UNIX_EPOCH.elapsed().expect("the clock is before 1970").as_secs().cast_signed();
+    let (at, kim) = (ProtoTimestamp { seconds: now + 1, nanos: 0 }, json!({ "name": "Kim" }));
+    let open = json!({
+        "externalId": "open", "queue": "sales", "assignee": kim, "tags": ["billing"],
+        "customer": { "email": "ada@customer.test" },
+        "messages": [
+            { "at": at, "text": "My card is 4111111111111111" },
+            { "at": at, "text": "Old reply", "agent": kim },
+        ],
+    });
+    let old = json!({ "at": "2025-03-01T09:00:00Z", "text": "Hello ".repeat(9), "agent": kim });
+    let long = json!({ "externalId": "long", "messages": vec![old; 5_000] });
+    let file = server.data_folder().with_file_name("history.jsonl");
+    let lines = format!("{open}\n{{\"tgas\": []}}\n\n{open}\n{{}}\n{long}");
+    std::fs::write(&file, lines).expect("cannot write the file");
+    let arguments = ["import", "-f", &file.to_string_lossy()];
+    let errors = server.try_ctl(&server.supervisor_account(), &arguments).expect_err("no refusal");
+    assert_eq!(Vec::from_iter(errors.split(".jsonl:").skip(1).map(|rest| &rest[..1])), ["2", "5"]);
+
+    let (listed, supervisor) = (wait_for_list(&server, 2).await, server.supervisor().await);
+    assert_eq!((&listed[0]["tags"], &listed[0]["assignee"]), (&open["tags"], &Value::Null));
+    assert_eq!(listed[1]["lastEventAt"], "2025-03-01T09:00:00Z");
+    let id = listed[0]["conversationId"].as_str().expect("the row has no id");
+    let imported = supervisor.read_journal(id).await;
+    assert_eq!(message_text(&imported[1]), Some("My card is XXXXXXXXXXXX1111"));
+
+    let reply = json!({ "conversationId": id, "text": "New reply", "requestId": new_uuid() });
+    supervisor.call_json("CreateMessage", reply).await;
+    let is_mailed = || async {
+        let events = json!(receiver.accepted_events(id)).to_string();
+        events.contains("\"sent\"").then_some(events)
+    };
+    assert!(wait_until("the reply is mailed", is_mailed).await.contains("dueTimesChanged"));
+    assert_eq!(receiver.accepted_events(id)[0].seq as usize, imported.len() + 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn dev_imports_its_whole_sample_week() {
+    let samples = include_str!("../../../services/node/src/single_server/sample_week.jsonl");
+    let server = ServerOptions::default().with_sample_week().start_server().await;
+    wait_for_list(&server, samples.lines().count()).await;
+}
