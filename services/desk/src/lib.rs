@@ -12,6 +12,7 @@ mod blocks;
 mod config_history;
 mod configuration;
 mod conversation_links;
+mod conversations;
 mod error;
 mod expiring_cache;
 mod identity_secrets;
@@ -83,6 +84,7 @@ const FEATURES: &[fn(&mut api::Handlers)] = &[
     backups::add_handlers,
     blocks::add_handlers,
     configuration::api::add_handlers,
+    conversations::add_handlers,
     images::api::add_handlers,
     import::add_handlers,
     mail_server::add_handlers,

@@ -21,6 +21,7 @@ mod search;
 mod shift_change;
 mod traces;
 mod unreliable_surroundings;
+mod viewing;
 
 use frontdesk_loadtest::results::{RunResult, RunVerdict};
 use frontdesk_tests::cluster::TestCluster;

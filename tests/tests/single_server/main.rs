@@ -7,6 +7,7 @@ mod backup;
 mod bots;
 mod clock_jumps;
 mod closed_by_default;
+mod conversation_calls;
 mod conversation_guests;
 mod customers;
 mod file_transfers;

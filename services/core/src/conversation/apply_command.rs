@@ -42,6 +42,9 @@ impl Conversation {
         now: Timestamp,
     ) -> Result<(Self, AppliedCommand), CommandError> {
         let (start, received) = match command {
+            Command::WriteFirst(first) => {
+                return first.open_conversation(id, reference, origin, now);
+            }
             Command::Start(start) => (start, None),
             Command::ReceiveMessage(received) => {
                 (received.start.as_ref().ok_or(CommandError::NotFound)?, Some(&**received))
@@ -130,7 +133,7 @@ impl Conversation {
         mut body: EventBody,
         now: Timestamp,
     ) -> Event {
-        if let EventBody::Message { delivery, .. } = &mut body
+        if let EventBody::Message { delivery: delivery @ None, .. } = &mut body
             && by.id != self.visitor.id
         {
             *delivery = self.delivery_for_answer();

@@ -3,6 +3,7 @@
 use super::activity::Activity;
 use super::alarm::DueQueueAlarm;
 use super::channels::ReceivedMessage;
+use super::channels::write_first::StaffOpening;
 use super::customer::{CustomerSignIn, SignedCustomer};
 use super::event::{Attachment, ContactDetails, ErasedReason, OfferOutcome, UnservedReason};
 use super::import::ConversationHistory;
@@ -94,6 +95,8 @@ pub enum Command {
     },
     /// From the courier, in the visitor's name. Starts or reopens the conversation if necessary.
     ReceiveMessage(Box<ReceivedMessage>),
+    /// From the desk, in the visitor's name. No frame of a client leads here.
+    WriteFirst(Box<StaffOpening>),
     /// Visitors only. Answers the open question, also after the conversation has ended.
     Answer {
         client_msg_id: ClientMsgId,

@@ -140,7 +140,7 @@ impl Conversation {
     ) -> Result<Vec<EventBody>, CommandError> {
         Ok(match command {
             // A retried start: the conversation exists and belongs to the caller.
-            Command::Start(_) => vec![],
+            Command::Start(_) | Command::WriteFirst(_) => vec![],
             Command::Send { client_msg_id, text, attachments, previous_message, seen_seq } => {
                 self.check_message_order(by, previous_message.as_ref())?;
                 self.latest_messages.check_all_seen(by, *seen_seq)?;

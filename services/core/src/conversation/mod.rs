@@ -44,6 +44,7 @@ pub use alarm_tracker::{
     VisitorConnection,
 };
 pub use apply_command::AppliedCommand;
+pub use channels::write_first::{SUBJECT_ATTRIBUTE, StaffOpening};
 pub use channels::{MessageDelivery, MessageOrigin, ReceivedMessage, SenderCheck};
 pub use command::{
     AcceptedInvitation, Command, CommandEnvelope, CommandError, CommandOutcome, StartRequest,

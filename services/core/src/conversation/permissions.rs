@@ -54,6 +54,7 @@ impl Conversation {
         match command {
             Command::Start(_)
             | Command::ReceiveMessage(_)
+            | Command::WriteFirst(_)
             | Command::Rate { .. }
             | Command::Answer { .. }
             | Command::Import(_)

@@ -106,9 +106,8 @@ impl ConversationMails<'_> {
             }
             _ => {}
         }
-        if !is_first {
-            draft.content.heading = texts.answers_heading.into();
-        }
+        draft.content.heading =
+            if is_first { draft.subject.clone() } else { texts.answers_heading.into() };
         if let Some(last_mail) = last_mail {
             draft.references.push(last_mail.external_id.to_string());
             if let Some(subject) = last_mail.data.get("subject") {

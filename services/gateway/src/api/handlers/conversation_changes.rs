@@ -56,9 +56,12 @@ async fn change_one(
     change: Change,
 ) -> Result<v1::ConversationState, ApiError> {
     apply_change(&call, &id, change).await?;
-    // The change may have ended the caller's access.
-    let summary = load_summary_of_site(&call, id.parse()?).await?;
-    Ok(summary_to_conversation_state(&summary, Audience::Internal))
+    match load_readable_summary(&call.deps, call.caller(), id.parse()?).await {
+        Err(ApiError::NotFound(_)) => {
+            Ok(v1::ConversationState { conversation_id: id, ..Default::default() })
+        }
+        summary => Ok(summary_to_conversation_state(&summary?, Audience::Internal)),
+    }
 }
 
 async fn change_several(

@@ -71,7 +71,7 @@ pub(crate) fn submit_message(
         client_msg_id: client_msg_id.clone(),
         text: send.text.as_str().into(),
         attachments,
-        seen_seq: None,
+        seen_seq: (send.seen_seq != 0).then_some(Seq::new(send.seen_seq)),
         previous_message: previous_message.map(str::parse).transpose()?,
     };
     Ok(PendingMessage::submit_message_command(client, conversation, client_msg_id, command, trace))

@@ -1,6 +1,8 @@
 //! Messages that the courier brings from a channel outside Frontdesk, and the answers that go back
 //! there. Rules must never keep answering a robot.
 
+pub(super) mod write_first;
+
 use super::command::{CommandError, StartRequest};
 use super::event::{Attachment, ContactDetails, Event, EventBody};
 use super::input_checks::{check_contact_details, check_message_content};
@@ -32,7 +34,7 @@ pub struct MessageOrigin {
     pub channel: Arc<str>,
     /// The channel's own id of the message. May be empty.
     pub external_id: Arc<str>,
-    /// The sender's address on the channel.
+    /// The sender's address on the channel. Empty for a form, which proves no address.
     pub sender: Arc<str>,
     pub sender_check: SenderCheck,
     /// The sender has started several conversations in a row that no agent has taken.
@@ -130,6 +132,7 @@ impl Conversation {
 
     pub(super) fn update_channel_state(&mut self, event: &Event) {
         let EventBody::Message { origin, .. } = &event.body else { return };
+        self.remember_way_of_first_message(event);
         if let Some(origin) = origin {
             let state = self.channel_state.get_or_insert_default();
             if event.seq == OPENING_MESSAGE_SEQ {

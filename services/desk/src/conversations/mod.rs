@@ -1,0 +1,200 @@
+//! Creates a conversation for a customer: from a form, or with a first message of the staff. An
+//! address alone must never lead a form into the record of the address's proven owner.
+
+#[cfg(test)]
+mod tests;
+
+use crate::api::{Call, Handlers, parse_optional};
+use crate::customers::find_or_create_customer;
+use crate::error::DeskError;
+use frontdesk_core::conversation::{
+    Command, ContactDetails, EMAIL_ATTRIBUTE, MAX_TEXT_BYTES, MessageOrigin, ReceivedMessage,
+    SUBJECT_ATTRIBUTE, SenderCheck, SignedCustomer, StaffOpening, StartRequest,
+};
+use frontdesk_core::customers::mail_visitor_id;
+use frontdesk_core::ids::{ConversationId, VisitorId};
+use frontdesk_core::mail::MailAddress;
+use frontdesk_core::principal::{Audience, Origin, Principal, UserRole};
+use frontdesk_core::queue::routes::{VisitContext, choose_route};
+use frontdesk_proto::convert::summary_to_conversation_state;
+use frontdesk_proto::v1::{self, CreateConversationRequest, FirstMessageKind};
+use frontdesk_rpc::{ApiError, CommandEnvelope, Desk as _, SiteConfig};
+use serde_json::json;
+use sha2::{Digest as _, Sha256};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use uuid::Uuid;
+
+const MAX_SUBJECT_BYTES: usize = 200;
+
+pub(crate) fn add_handlers(handlers: &mut Handlers) {
+    handlers.add(create_conversation);
+}
+
+/// The customer, as the new conversation knows them.
+struct NewVisitor {
+    id: VisitorId,
+    name: String,
+    address: Option<Arc<str>>,
+    signed_in: Option<Arc<SignedCustomer>>,
+}
+
+async fn create_conversation(
+    call: Call,
+    request: CreateConversationRequest,
+) -> Result<v1::ConversationState, DeskError> {
+    let id = ConversationId::from_uuid(derive_id(&call, &request, "conversation"));
+    let read_summary = || call.sessions.read_conversation_summary(id, None);
+    let summary = match read_summary().await {
+        Err(ApiError::NotFound(_)) => {
+            start_conversation(&call, id, &request).await?;
+            read_summary().await?
+        }
+        repeated => repeated?,
+    };
+    // The courier would do this a moment later, but the caller may ask for the customer at once.
+    call.desk.store.link_customer(&summary, &[]).await?;
+    Ok(summary_to_conversation_state(&summary, Audience::Internal))
+}
+
+/// The same for each repetition of the call. No visitor can take it first, because it is no UUIDv7.
+fn derive_id(call: &Call, request: &CreateConversationRequest, purpose: &str) -> Uuid {
+    let key = request.request_id.as_bytes();
+    let key = if key.is_empty() { call.random_bytes.as_slice() } else { key };
+    let scope = format!("{purpose} {} {} ", call.site(), call.caller.id);
+    let hash = Sha256::digest([scope.as_bytes(), key].concat());
+    uuid::Builder::from_custom_bytes(std::array::from_fn(|index| hash[index])).into_uuid()
+}
+
+async fn start_conversation(
+    call: &Call,
+    conversation: ConversationId,
+    request: &CreateConversationRequest,
+) -> Result<(), DeskError> {
+    let site = call.desk.find_site_config(call.site()).await?.ok_or(DeskError::NotFound("site"))?;
+    let mut start = build_start_request(call, &site, request)?;
+    if request.kind() == FirstMessageKind::Mail {
+        if !site.mail.sends_mail() {
+            return Err(cannot_reach("the site sends no mail; set mail.sender_address"));
+        }
+        if !call.courier.outgoing_mail.has_mail_transport().await? {
+            return Err(cannot_reach("there is no mail server; set courier.smtp_url"));
+        }
+    }
+    call.audit(conversation, json!({ "channel": start.channel.as_deref() })).await?;
+    let NewVisitor { id, name, address, signed_in } = choose_visitor(call, request).await?;
+    let (client_msg_id, text) = ("first-message".parse()?, request.text.as_str().into());
+    start.customer = signed_in;
+    let command = if request.kind() == FirstMessageKind::Form {
+        let to_contact = |email| ContactDetails { email, phone: "".into(), text: "".into() };
+        Command::ReceiveMessage(Box::new(ReceivedMessage {
+            client_msg_id,
+            text,
+            attachments: Vec::new(),
+            origin: MessageOrigin {
+                channel: "form".into(),
+                external_id: "".into(),
+                sender: "".into(),
+                sender_check: SenderCheck::Unverified,
+                may_be_robot: false,
+                data: BTreeMap::new(),
+            },
+            start: Some(start),
+            contact: address.map(to_contact),
+        }))
+    } else {
+        start.first_message = Some((client_msg_id, text));
+        start.attributes.extend(address.map(|address| (EMAIL_ATTRIBUTE.into(), address)));
+        Command::WriteFirst(Box::new(StaffOpening { author: call.caller.to_participant(), start }))
+    };
+    let (site, role, id) = (site.id.clone(), UserRole::Visitor, id.as_uuid());
+    let origin = Origin::Client(Principal { site, role, id, name: name.into(), is_bot: false });
+    call.sessions.submit_command(CommandEnvelope { conversation, origin, command }).await?;
+    Ok(())
+}
+
+async fn choose_visitor(
+    call: &Call,
+    request: &CreateConversationRequest,
+) -> Result<NewVisitor, DeskError> {
+    use FirstMessageKind::{Form, Mail, Widget};
+    let (kind, mut reference) = (request.kind(), request.customer.clone().unwrap_or_default());
+    let address = parse_optional::<MailAddress>("customer.email", reference.email.trim())?;
+    if reference.customer_id.is_empty() && reference.external_id.is_empty() && kind != Widget {
+        let address = address
+            .ok_or_else(|| ApiError::invalid_field("customer", "needs an id or an address"))?;
+        let id = match kind {
+            Mail => mail_visitor_id(call.site(), address.as_str()),
+            _ => VisitorId::from_uuid(derive_id(call, request, "visitor")),
+        };
+        let address = Some(address.as_str().into());
+        return Ok(NewVisitor { id, name: reference.name, address, signed_in: None });
+    }
+    if kind == Form {
+        // The record would take it as proven.
+        reference.email.clear();
+    }
+    let found = find_or_create_customer(call, &reference).await?;
+    let given = address.map(|address| Arc::<str>::from(address.as_str()));
+    let (name, address) = (found.record.name, given.or(found.email.map(|e| e.address.into())));
+    match (kind, found.signed_in) {
+        // An unread message is mailed, so it must not get an address that is only claimed.
+        (Widget, Some((id, signed))) => {
+            Ok(NewVisitor { id, name, address: None, signed_in: Some(signed) })
+        }
+        (Widget, None) => Err(cannot_reach("the customer has no external id, so cannot sign in")),
+        (Form, Some((id, signed))) => Ok(NewVisitor { id, name, address, signed_in: Some(signed) }),
+        (Mail, _) if address.is_none() => Err(cannot_reach("the customer has no e-mail address")),
+        _ => Ok(NewVisitor { id: found.visitor, name, address, signed_in: None }),
+    }
+}
+
+fn cannot_reach(reason: &str) -> DeskError {
+    ApiError::InvalidState(reason.into()).into()
+}
+
+fn build_start_request(
+    call: &Call,
+    site: &SiteConfig,
+    request: &CreateConversationRequest,
+) -> Result<StartRequest, ApiError> {
+    let CreateConversationRequest { subject, text, language, .. } = request;
+    let channel = match request.kind() {
+        FirstMessageKind::Form => "form",
+        FirstMessageKind::Mail => "email",
+        FirstMessageKind::Widget => "web",
+        FirstMessageKind::Unspecified => return Err(ApiError::invalid_field("kind", "is missing")),
+    };
+    if text.trim().is_empty() || text.len() > MAX_TEXT_BYTES {
+        return Err(ApiError::invalid_field("text", "must have 1 byte to 32 KiB"));
+    }
+    if subject.len() > MAX_SUBJECT_BYTES || subject.contains(char::is_control) {
+        return Err(ApiError::invalid_field("subject", "must be one line of at most 200 bytes"));
+    }
+    let given = request.attributes.iter().map(|(key, value)| (key.as_str(), value));
+    let all = given.chain((!subject.is_empty()).then_some((SUBJECT_ATTRIBUTE, subject)));
+    let attributes: BTreeMap<Arc<str>, Arc<str>> =
+        all.map(|(key, value)| (key.into(), value.as_str().into())).collect();
+    let (text, now, calendars) = (&format!("{subject}\n{text}"), call.author.at, &site.calendars);
+    let visit =
+        VisitContext { page: "", language, attributes: &attributes, text, channel, now, calendars };
+    let named = site.queues.iter().map(|queue| &queue.id).find(|id| id.as_str() == request.queue);
+    if named.is_none() && !request.queue.is_empty() {
+        return Err(ApiError::invalid_field("queue", "does not exist"));
+    }
+    let route = choose_route(&site.routes, &visit).route.filter(|_| named.is_none());
+    let minutes = route.map_or(0, |route| route.priority_minutes);
+    Ok(StartRequest {
+        queue: named.or(route.map(|route| &route.queue)).unwrap_or(&site.default_queue).clone(),
+        attributes,
+        page: "".into(),
+        language: language.as_str().into(),
+        channel: Some(channel.into()),
+        time_zone: None,
+        extra_priority_minutes: i32::try_from(minutes).unwrap_or(i32::MAX),
+        consent_version: None,
+        first_message: None,
+        customer: None,
+        invitation: None,
+    })
+}

@@ -1,0 +1,36 @@
+//! Tests whose conversation a form becomes, and when the staff cannot write first.
+
+use super::*;
+use crate::test_api::TestApi;
+
+fn first_message(kind: FirstMessageKind) -> CreateConversationRequest {
+    let customer = v1::CustomerReference { email: "ada@x.example".into(), ..Default::default() };
+    let (customer, kind) = (Some(customer), kind.into());
+    CreateConversationRequest { customer, kind, text: "Hello".into(), ..Default::default() }
+}
+
+#[tokio::test]
+async fn address_of_a_form_is_only_claimed() {
+    let (api, site) = (TestApi::start().await, "demo".parse().unwrap());
+    for external_id in ["", "4711"] {
+        let mut form = first_message(FirstMessageKind::Form);
+        form.customer.as_mut().unwrap().external_id = external_id.into();
+        let visitor = api.call(form).await.unwrap().visitor.unwrap().id.parse().unwrap();
+        let record = api.desk.store.find_customer(&site, visitor).await.unwrap().unwrap();
+        assert!(!record.addresses[0].is_proven);
+        assert!(!record.visitors.contains(&mail_visitor_id(&site, "ada@x.example")));
+    }
+}
+
+#[tokio::test]
+async fn writing_first_names_what_is_missing() {
+    let api = TestApi::start().await;
+    let document = "mail: {}".into();
+    api.call(v1::ApplyConfigurationRequest { document, ..Default::default() }).await.unwrap();
+    for (kind, missing) in
+        [(FirstMessageKind::Mail, "mail."), (FirstMessageKind::Widget, "external id")]
+    {
+        let error = api.call(first_message(kind)).await.unwrap_err().to_string();
+        assert!(error.contains(missing), "{error}");
+    }
+}
