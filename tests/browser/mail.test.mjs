@@ -12,9 +12,9 @@ import {
 } from "./support/browser.mjs";
 import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 import {
-  acceptOffer,
   click,
   openWidget,
+  pickConversation,
   sendAgentMessage,
   signInAndGoOnline,
   submitStartForm,
@@ -66,7 +66,7 @@ test("the visitor leaves an address at night and closes the browser", async () =
 
 test("the agent's answer arrives as a mail", async () => {
   await signInAndGoOnline(agent, frontdesk, "agent");
-  await acceptOffer(agent, "My invoice is wrong");
+  await pickConversation(agent, "My invoice is wrong");
   await sendAgentMessage(agent, "Good morning, Emmy. Which order is it?");
   await openMail("Which order is it?");
   await saveScreenshot(reader.page, "mailbox-answer");
@@ -81,7 +81,7 @@ test("the reply by mail continues in a linked conversation", async () => {
   const log = agent.page.getByRole("log");
   await log.getByText(/reply by mail is in the conversation \w{5}-\w{5}/).waitFor();
   assert.equal(await log.getByText("It is order 4711.").count(), 0);
-  await acceptOffer(agent, "It is order 4711.");
+  await pickConversation(agent, "It is order 4711.");
   await log.getByText("It is order 4711.", { exact: true }).waitFor();
   await log.getByText(/continues the conversation \w{5}-\w{5}/).waitFor();
   await sendAgentMessage(agent, "I have corrected it.");
@@ -105,7 +105,34 @@ test("a new mail starts a conversation", async () => {
   await reader.page.getByLabel("Text").fill("Do you have the coat in M?");
   await saveScreenshot(reader.page, "mailbox-new-mail");
   await click(reader, "Send");
-  await agent.page.locator(".offer", { hasText: "Do you have the coat in M?" }).waitFor();
+  await pickConversation(agent, "Do you have the coat in M?");
+});
+
+test("a mail that the agent has written first comes back unread", async () => {
+  const { page } = agent;
+  const customer = { name: "Ida", email: "ida@customer.example" };
+  const first = { customer, kind: "FIRST_MESSAGE_KIND_MAIL", subject: "Your order", text: "Is blue fine?" };
+  const { conversationId } = await frontdesk.callAs("agent", "CreateConversation", first);
+  await openMail("Is blue fine?");
+  await saveScreenshot(reader.page, "mailbox-written-first");
+  await reader.page.getByLabel("Reply as ida@customer.example").fill("Green, please.");
+  await click(reader, "Reply");
+  await page.locator(".chat-row[data-unread=true]", { hasText: /Ida.*Green, please/ }).click();
+  await page.getByRole("log").getByText("Is blue fine?").waitFor();
+
+  await page.getByRole("textbox", { name: "Reply", exact: true }).fill("Green it");
+  await frontdesk.callAs("supervisor", "CreateNote", { conversationId, text: "One is left." });
+  await sendAgentMessage(agent, "Green it is.");
+  await page.getByText("Your reply was held back").waitFor();
+  await saveScreenshot(page, "console-held-back");
+  await click(agent, "Try again");
+  await openMail("Green it is.");
+  await reader.page.getByRole("heading", { name: "Re: Your order" }).waitFor();
+  await page.reload();
+  await page.locator(".chat-row", { hasText: "Ida" }).click();
+  await page.locator("[data-dialog=end]").click();
+  await click(agent, "End chat");
+  await page.locator(".finished-chat").waitFor();
 });
 
 test("a forgotten password is replaced through a mail", async () => {

@@ -11,6 +11,7 @@ import {
 } from "./support/console-fixture.mjs";
 import {
   acceptOffer,
+  click,
   sendAgentMessage,
   setStatusOnline,
   signInOnPage,
@@ -88,7 +89,8 @@ test("a chat that is snoozed until tomorrow survives a reload, and can be woken"
   await showView(page, "Snoozed");
   await findChatRow(page, "Cleo").getByText("09:00").click();
   await page.getByRole("button", { name: "Wake now" }).click();
-  await acceptOffer(agent, "Cleo");
+  await showView(page, "Mine");
+  await findChatRow(page, "Cleo").click();
   await findNotice(page, "Woken by the team").waitFor();
 });
 
@@ -158,7 +160,11 @@ test("a mail is answered by mail, and the console shows what became of it", asyn
     "",
     "The chair has only three legs.",
   ]);
-  await acceptOffer(agent, "three legs");
+  await showView(page, "Queue");
+  await findChatRow(page, "three legs").click();
+  await expectAccessibleAtAllSizes(agent, "unassigned-mail");
+  assert.equal(await page.locator(".offer").count(), 0);
+  await click(page.getByRole("main"), "Pick");
   const message = page.locator(".message-bubble", { hasText: "three legs" });
   await message.getByText("Order A-77").waitFor();
   await message.getByText("The sender grace@customer.example is not verified").waitFor();

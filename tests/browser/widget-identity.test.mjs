@@ -3,9 +3,9 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { expectMessages, retryUntilPassing } from "./support/browser.mjs";
+import { expectMessages, retryUntilPassing, saveScreenshot } from "./support/browser.mjs";
 import { signJwt } from "./support/samples.mjs";
-import { sendVisitorMessage } from "./support/user-actions.mjs";
+import { acceptOffer, sendVisitorMessage } from "./support/user-actions.mjs";
 import {
   callWidget,
   expectConsoleMessage,
@@ -68,6 +68,22 @@ test("a customer finds the chat on another device, while short JWTs are renewed"
   for (const { page } of [laptop, telephone])
     await expectMessages(page, ["From the laptop", "From the telephone"]);
   await expectOnPage(laptop.page, readIdentityEvents, ["Grace"]);
+});
+
+test("a customer sees what the staff has written first, and the reply rings", async (t) => {
+  const first = { customer: { externalId: "id-Lise" }, kind: "FIRST_MESSAGE_KIND_WIDGET" };
+  const writeFirst = (text) => fixture.frontdesk.callAs("agent", "CreateConversation", { ...first, text });
+  await writeFirst("Your lamp is ready");
+  const visitor = await fixture.visit(t, addPageWithSession({ name: "Lise" }));
+  await openPanel(visitor.page);
+  await expectMessages(visitor.page, ["Your lamp is ready"]);
+  await callWidget(visitor.page, "close");
+  await writeFirst("Your chair too");
+  await callWidget(visitor.page, "open");
+  await expectMessages(visitor.page, ["Your chair too"]);
+  await saveScreenshot(visitor.page, "widget-written-first");
+  await sendVisitorMessage(visitor, "I will fetch both");
+  await acceptOffer(fixture.agent, "I will fetch both");
 });
 
 test("an anonymous chat stays with the customer who signs in", async (t) => {

@@ -58,6 +58,12 @@ export async function acceptOffer(agent, preview) {
   await agent.page.getByRole("log").waitFor();
 }
 
+export async function pickConversation({ page }, preview) {
+  await page.locator(".view-tabs").getByRole("button", { name: "Queue" }).click();
+  await click(page.locator(".pickable", { hasText: preview }), "Pick");
+  await page.getByRole("log").getByText(preview).first().waitFor();
+}
+
 export async function sendAgentMessage(agent, text) {
   const field = agent.page.getByRole("textbox", { name: "Reply", exact: true });
   await field.fill(text);

@@ -313,16 +313,24 @@ export class Frontdesk extends Observable {
     this.#welcome = welcome;
     this.#update();
     this.#current.correctUnsentIds();
-    if (this.state.identified && this.#looksForOpenChat) void this.#findOpenChat();
+    void this.findOpenChat();
   }
 
-  async #findOpenChat(): Promise<void> {
+  /**
+   * Opens a signed-in customer's chat from another device, or an unread one that the staff has
+   * started. It never leaves a chat that is still going on. Each new connection calls it.
+   */
+  async findOpenChat(): Promise<void> {
+    if (!this.state.identified) return;
     // After a failure, the next Welcome tries again.
     const reply = await this.#client
       .sendRequest({ listConversations: { limit: 1 } })
       .catch(() => {});
-    const id = reply?.conversationList?.conversations?.[0]?.conversationId;
-    if (id && this.#looksForOpenChat) this.#current.open(id);
+    const newest = reply?.conversationList?.conversations?.[0];
+    const isIdle = ["resolved", "snoozed", undefined].includes(this.#current.chat?.state.phase);
+    const isUnseen = newest?.snoozed && !newest.visitorReadSeq;
+    if (newest && (this.#looksForOpenChat || (isIdle && isUnseen)))
+      this.#current.open(newest.conversationId);
   }
 
   #handleSummary({ conversationId, warnings = [] }: ConversationState): void {

@@ -78,21 +78,22 @@ function OwnChatButtons({ chat, openDialog }: ChatPaneProps) {
   const isSnoozed = chat.role === "snoozed-assignee";
   return (
     <>
-      {DIALOG_BUTTONS.filter(({ needsAssignment }) => !(isSnoozed && needsAssignment)).map(
-        ({ dialog, Icon, key }) => {
-          const label = t(isSnoozed && dialog === "snooze" ? "changeSnooze" : dialog);
-          return (
-            <Button
-              key={dialog}
-              data-dialog={dialog}
-              title={`${label} (${shortcutLabel(key)})`}
-              onClick={() => openDialog(dialog)}
-            >
-              <Icon /> {label}
-            </Button>
-          );
-        },
-      )}
+      {DIALOG_BUTTONS.filter(
+        ({ dialog, needsAssignment }) =>
+          !(isSnoozed && needsAssignment) && !(chat.isInInbox && dialog === "invite"),
+      ).map(({ dialog, Icon, key }) => {
+        const label = t(isSnoozed && dialog === "snooze" ? "changeSnooze" : dialog);
+        return (
+          <Button
+            key={dialog}
+            data-dialog={dialog}
+            title={`${label} (${shortcutLabel(key)})`}
+            onClick={() => openDialog(dialog)}
+          >
+            <Icon /> {label}
+          </Button>
+        );
+      })}
     </>
   );
 }
@@ -117,6 +118,13 @@ function SupervisorButtons({ store, chat }: ChatProps<ConsoleStore>) {
 function ChatActionButtons({ store, chat, openDialog }: ChatPaneProps) {
   if (!chat.isOpen) return null;
   if (chat.isOwn) return <OwnChatButtons store={store} chat={chat} openDialog={openDialog} />;
+  if (!chat.ticket.assignee && (chat.isInInbox || chat.ticket.snooze)) {
+    return (
+      <Button class="primary" onClick={() => void store.pickChat(chat.id)}>
+        <TakeOverIcon /> {t("pick")}
+      </Button>
+    );
+  }
   if (chat.isUnlisted) return <SupervisorButtons store={store} chat={chat} />;
   if (chat.role === "guest") {
     return (
@@ -127,7 +135,7 @@ function ChatActionButtons({ store, chat, openDialog }: ChatPaneProps) {
   }
   return (
     <>
-      {!chat.isTransferring && !chat.ticket.snooze && (
+      {!chat.isTransferring && !chat.ticket.snooze && !chat.isInInbox && (
         <Button class="primary" onClick={() => void store.joinChat(chat.id)}>
           <JoinIcon /> {t("join")}
         </Button>
@@ -156,7 +164,7 @@ function FinishedChatFooter({ store, chat }: ChatProps<ConsoleStore>) {
 function participantsText(store: ConsoleStore, chat: StaffChat): string {
   if (chat.isResolved) return t("stateEnded");
   if (chat.isTransferring) return t("stateTransferring");
-  const agent = chat.ticket.snooze?.assignee ?? chat.agent;
+  const agent = chat.agent ?? chat.ticket.assignee;
   const names = [...(agent ? [agent] : []), ...chat.guests]
     .filter((participant) => participant.id !== store.me.id)
     .map((participant) => agentName(participant));

@@ -2,7 +2,14 @@
 // joined. Snoozed chats and those that the agent only looks at are followed but not listed.
 
 import { decodeId, listDecoder } from "@frontdesk/client/decode";
-import { createRandomId, type OfferPush, type TransferTarget } from "@frontdesk/client/staff";
+import {
+  createRandomId,
+  type OfferPush,
+  Refused,
+  type ServerFrame,
+  type TransferTarget,
+} from "@frontdesk/client/staff";
+import { requestErrorText } from "../staff/store/request-error-texts";
 import type { StaffChat } from "../staff/store/staff-chat";
 import type { StaffRequest } from "../staff/store/staff-requests";
 import type { StaffSession } from "../staff/store/staff-session";
@@ -14,6 +21,7 @@ import {
   writeStoredJson,
   writeStoredText,
 } from "../ui/browser-storage";
+import { t } from "./texts";
 
 const CLIENT_VERSION = "frontdesk-console/0.1.0";
 const STORAGE_PREFIX = "frontdesk:console:";
@@ -122,6 +130,18 @@ export class ConsoleStore extends StaffStore {
     this.notifyChange();
   }
 
+  async pickChat(conversationId: string): Promise<void> {
+    try {
+      this.followChatFromState(await this.session.call("PickConversation", { conversationId }));
+      this.view = "mine";
+      this.selectChat(conversationId);
+    } catch (error) {
+      if (error instanceof Refused && error.code === "ERROR_CODE_FAILED_PRECONDITION")
+        this.showToast(t("pickFailed"));
+      else this.showToast(requestErrorText(error));
+    }
+  }
+
   /** Snoozes a chat and goes on to the next one; false when it failed. */
   async snoozeChat(chat: StaffChat, untilMs: number | undefined): Promise<boolean> {
     const wasAssigned = chat.role === "assignee";
@@ -174,6 +194,16 @@ export class ConsoleStore extends StaffStore {
     void this.#loadChats();
   }
 
+  protected override handlePush(frame: ServerFrame): void {
+    const id = frame.assignment?.conversationId;
+    if (id && !this.chats.get(id)?.isOwn) {
+      // The server may have ended an earlier subscription.
+      this.client.unfollowConversation(id);
+      this.client.follower.followConversation(id, this.chats.get(id)?.events.at(-1)?.seq ?? 0);
+    }
+    super.handlePush(frame);
+  }
+
   async #loadChats(): Promise<void> {
     const reply = await this.actions.sendUntilAnswered({ listConversations: { limit: 100 } });
     if (!reply) return;
@@ -186,7 +216,8 @@ export class ConsoleStore extends StaffStore {
     // The server lists the newest chat first; the page numbers chats from the oldest.
     for (const state of states.toReversed()) {
       if (state.offer) this.offerList.addOffer(state.offer);
-      const isParticipant = [state.agent, ...(state.guests ?? [])].some(
+      const agent = state.phase === "CONVERSATION_PHASE_INBOX" ? state.assignee : state.agent;
+      const isParticipant = [agent, ...(state.guests ?? [])].some(
         (participant) => participant?.id === this.me.id,
       );
       if (isParticipant) this.followChatFromState(state);

@@ -52,6 +52,7 @@ export function ConsoleView({ store }: { store: ConsoleStore }) {
       else if (command === "snooze" || command === "end") {
         if (store.selectedChat?.isOwn) setDialog(command);
       } else if (command === "transfer" || command === "invite") {
+        if (command === "invite" && store.selectedChat?.isInInbox) return;
         if (store.selectedChat?.role === "assignee") setDialog(command);
       } else runShortcutCommand(store, command);
     };

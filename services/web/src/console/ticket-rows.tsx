@@ -89,18 +89,20 @@ function TicketRow({ store, state }: { store: ConsoleStore; state: ConversationS
       </span>
     </>
   );
-  // An agent may read a waiting chat only once it is offered.
-  if (!snoozed && !store.isSupervisor) return <li class="chat-row">{content}</li>;
+  // An agent may read a live chat only after picking it.
+  const isReadable = snoozed || store.isSupervisor || state.phase === "CONVERSATION_PHASE_INBOX";
   return (
-    <li>
+    <li class={snoozed ? undefined : "pickable"}>
       <button
         type="button"
         class="chat-row"
+        disabled={!isReadable}
         aria-current={conversationId === store.selectedChatId}
         onClick={() => store.openConversation(conversationId, state.headSeq ?? 0)}
       >
         {content}
       </button>
+      {!snoozed && <Button onClick={() => void store.pickChat(conversationId)}>{t("pick")}</Button>}
     </li>
   );
 }

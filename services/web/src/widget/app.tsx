@@ -27,7 +27,10 @@ export function mountApp(host: WidgetHost): WidgetApp {
   host.addStyles(STYLE_SHEETS.join("\n"));
   const store = new PanelStore(host);
   const announcer = new ChatAnnouncer(store);
+  let wasOpen = host.isOpen;
   const update = () => {
+    if (host.isOpen && !wasOpen) void store.desk.findOpenChat();
+    wasOpen = host.isOpen;
     store.followInvitation();
     store.markSeenEventsRead();
     render(host.isOpen && <ChatPanel key={store.personNumber} store={store} />, host.container);

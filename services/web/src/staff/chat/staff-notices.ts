@@ -91,7 +91,8 @@ function lifecycleEventText(event: ConversationEvent): string | undefined {
   if (event.customerIdentified)
     return t("isSignedIn", { name: event.customerIdentified.customer?.name || t("theVisitor") });
   if (event.erased) return t("messagesErased");
-  if (event.reopened) return t("reopened");
+  if (event.reopened && event.by?.kind === "PARTICIPANT_KIND_VISITOR") return t("reopened");
+  if (event.reopened) return t("reopenedBy", { name: event.by?.name || t("anAgent") });
   if (event.rated) {
     const { score = 0, comment } = event.rated;
     const rating = t("rated", { stars: filledStars(score) + emptyStars(score) });
@@ -105,9 +106,15 @@ function assignmentEventText(
   event: ConversationEvent,
   queueTitle: QueueTitles,
 ): string | undefined {
-  if (event.queued) {
-    const values = { queue: queueTitle(event.queued.queue ?? "") };
-    const text = t.optional(`queued.${event.queued.reason}`, values);
+  if (event.assigneeChanged) {
+    const { assignee } = event.assigneeChanged;
+    return assignee ? t("assignedTo", { name: assignee.name || t("anAgent") }) : t("unassigned");
+  }
+  const queued: ConversationEvent["queued"] =
+    event.queued ?? event.movedToInbox ?? event.queueChanged;
+  if (queued) {
+    const values = { queue: queueTitle(queued.queue ?? "") };
+    const text = t.optional(`queued.${queued.reason ?? "QUEUED_REASON_MOVED"}`, values);
     return text ?? t("queued.QUEUED_REASON_STARTED", values);
   }
   if (event.assigned) return t("tookChat", { name: event.assigned.agent?.name || t("anAgent") });

@@ -98,7 +98,7 @@ function StaffMessageBubble({ line, store, answerMails = [] }: StaffThreadLinePr
         {line.attachments.map((attachment) => (
           <StaffAttachment key={attachment.id} store={store} attachment={attachment} />
         ))}
-        {origin && <OriginWarnings origin={origin} />}
+        {origin?.sender && <OriginWarnings origin={origin} />}
       </div>
       {(line.lastInGroup ||
         line.deliveryStatus === "failed" ||

@@ -81,12 +81,14 @@ export function takeDraft(chat: StaffChat): { id: string; request: OutboxRequest
   const message = { conversationId: chat.id, clientMsgId: createRandomId(), text };
   const attachmentIds = uploads.uploadedAttachments.map((file) => file.id);
   const mentionAgentIds = findMentionedColleagueIds(text, chat.mentionedColleagues);
+  // In a live chat, messages cross all the time.
+  const seen = chat.phase !== "CONVERSATION_PHASE_ASSIGNED" && { seenSeq: chat.draftStartSeq };
   chat.draft = "";
   chat.mentionedColleagues = [];
   if (activeMode === "reply") uploads.removeAllUploads();
   chat.typingSender.stopTyping();
   const requests: Record<ComposerMode, OutboxRequest> = {
-    reply: { send: { ...message, ...(attachmentIds.length > 0 && { attachmentIds }) } },
+    reply: { send: { ...message, ...seen, ...(attachmentIds.length > 0 && { attachmentIds }) } },
     note: { addNote: { ...message, ...(mentionAgentIds.length > 0 && { mentionAgentIds }) } },
     whisper: { whisper: message },
   };

@@ -92,6 +92,8 @@ export class StaffChat {
   isInaccessible = false;
   /** The unsent text. It is kept while the reader looks at other chats. */
   draft = "";
+  /** The last event when the reader began the draft; 0 if unknown. */
+  draftStartSeq = 0;
   chosenMode: ComposerMode = "reply";
   /** Colleagues mentioned in the unsent note. */
   mentionedColleagues: Colleague[] = [];
@@ -135,11 +137,17 @@ export class StaffChat {
     return this.phase === "CONVERSATION_PHASE_RESOLVED";
   }
 
+  /** Open, but the customer is not waiting in the widget. */
+  get isInInbox(): boolean {
+    return this.phase === "CONVERSATION_PHASE_INBOX";
+  }
+
   get role(): ChatRole {
     const { id } = this.#me();
     if (this.isInaccessible || id === undefined) return "none";
     if (this.phase === "CONVERSATION_PHASE_ASSIGNED" && this.agent?.id === id) return "assignee";
-    if (this.ticket.snooze?.assignee?.id === id) return "snoozed-assignee";
+    if (this.ticket.assignee?.id === id && this.isInInbox) return "assignee";
+    if (this.ticket.assignee?.id === id && this.ticket.snooze) return "snoozed-assignee";
     if (this.guests.some((guest) => guest.id === id)) return "guest";
     return this.isObserving || this.isWatching ? "observer" : "none";
   }
@@ -149,7 +157,7 @@ export class StaffChat {
     return this.role === "assignee" || this.role === "snoozed-assignee";
   }
 
-  /** Agents may read a resolved or snoozed chat of a colleague, but change nothing in it. */
+  /** In the console, agents only read a chat that they have not picked. */
   get isReadOnly(): boolean {
     const { id, kind } = this.#me();
     if (!this.isUnlisted || this.isOwn || kind === "PARTICIPANT_KIND_SUPERVISOR") return false;
@@ -212,6 +220,14 @@ export class StaffChat {
   /** Time of the latest event, in milliseconds since 1970. */
   get lastEventAt(): number {
     return parseTimestampMs(this.events.at(-1)?.at, this.startedAt);
+  }
+
+  setDraft(text: string): void {
+    if (!this.draft) this.draftStartSeq = this.events.at(-1)?.seq ?? 0;
+    this.draft = text;
+    // A text that began as a note stays a note, even if its writer may now write to the visitor.
+    this.chosenMode = this.activeMode;
+    if (this.chosenMode === "reply") this.typingSender.handleTextInput(text);
   }
 
   findEvent(seq: number): ConversationEvent | undefined {
@@ -315,14 +331,16 @@ export class StaffChat {
   /** Applies information that the server's state also contains. */
   #applyStateChange(event: ConversationEvent): void {
     this.ticket.applyEvent(event);
-    if (event.snoozed) {
-      this.phase = "CONVERSATION_PHASE_SNOOZED";
+    this.queue = (event.queued ?? event.movedToInbox ?? event.queueChanged)?.queue ?? this.queue;
+    if (event.snoozed || event.movedToInbox) {
+      this.phase = event.snoozed ? "CONVERSATION_PHASE_SNOOZED" : "CONVERSATION_PHASE_INBOX";
       this.agent = undefined;
       this.guests = [];
       this.alarms = [];
     } else if (event.queued) {
+      // It has turned live, and returns to the agent's list with its offer.
+      if (this.isInInbox && this.isOwn) this.isUnlisted = this.isObserving = true;
       this.phase = "CONVERSATION_PHASE_WAITING";
-      this.queue = event.queued.queue ?? this.queue;
     } else if (event.offered) this.phase = "CONVERSATION_PHASE_OFFERED";
     else if (event.offerEnded) this.phase = "CONVERSATION_PHASE_WAITING";
     else if (event.assigned) {
@@ -367,6 +385,7 @@ export class StaffChat {
   markAsLeft(isTransferring: boolean): void {
     const { id } = this.#me();
     if (this.agent?.id === id) this.agent = undefined;
+    if (this.ticket.assignee?.id === id) this.ticket.assignee = undefined;
     this.removeGuest(id);
     this.isObserving = this.isTransferring = isTransferring;
   }

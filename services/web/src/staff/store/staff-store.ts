@@ -204,8 +204,7 @@ export abstract class StaffStore extends ObservableStore {
     this.offerList.removeOffer(offerId);
   }
 
-  async declineOffer(offer: OfferPush): Promise<void> {
-    const { conversationId, offerId } = offer;
+  async declineOffer({ conversationId, offerId }: OfferPush): Promise<void> {
     this.offerList.removeOffer(offerId);
     await this.actions.sendOrShowError({ declineOffer: { conversationId, offerId } });
   }
@@ -290,11 +289,7 @@ export abstract class StaffStore extends ObservableStore {
   }
 
   handleDraftInput(chat: StaffChat, text: string): void {
-    chat.draft = text;
-    // A text that was started as a note stays a note, even if its writer may now write to the
-    // visitor.
-    chat.chosenMode = chat.activeMode;
-    if (chat.chosenMode === "reply") chat.typingSender.handleTextInput(text);
+    chat.setDraft(text);
     this.#drafts?.saveDraft(chat);
     this.notifyChange();
   }
@@ -482,6 +477,10 @@ export abstract class StaffStore extends ObservableStore {
   }
 
   #handleRefusedRequest(entry: OutboxEntry, error: Refused): void {
+    if ("send" in entry.request && error.reason === "unseen_messages") {
+      entry.request.send.seenSeq = 0;
+      this.showToast(t("heldBack"));
+    }
     // Failed messages stay visible and can be sent again.
     if (isMessageRequest(entry.request)) return;
     this.client.outbox.removeEntry(entry.id);

@@ -54,7 +54,7 @@ export function replyByMailText(store: StaffStore, chat: StaffChat): string | un
   if (!address || !store.welcome?.sendsMail) return undefined;
   const { wroteByMail } = chat;
   const hasLeft = chat.hasVisitorLeft(store.serverTimeMs());
-  if (!wroteByMail && !hasLeft && !chat.ticket.snooze) return undefined;
+  if (!wroteByMail && !hasLeft && !chat.ticket.snooze && !chat.isInInbox) return undefined;
   const values = { name: chat.visitorName, address };
   if (listAnswerMails(chat.events).at(-1)?.outcome === "failed") return t("lastMailFailed", values);
   if (wroteByMail) return t("replyGoesByMail", values);

@@ -4,6 +4,7 @@ import type {
   ConversationEvent,
   ConversationState,
   DueTime,
+  Participant,
   SnoozedEvent,
 } from "@frontdesk/client/staff";
 
@@ -12,6 +13,7 @@ const MAILABLE_ADDRESS = /^[!-?A-~]+@[\w-]+(\.[\w-]+)+$/;
 
 export class TicketState {
   reference = "";
+  assignee: Participant | undefined;
   /** Present while the conversation is snoozed. */
   snooze: SnoozedEvent | undefined;
   /** The earliest comes first. */
@@ -28,6 +30,7 @@ export class TicketState {
   applyConversationState(state: ConversationState): void {
     this.reference = state.reference ?? this.reference;
     this.snooze = state.snoozed;
+    this.assignee = state.assignee;
     this.dueTimes = state.dueTimes ?? [];
     this.mailAddress = state.mailAddress ?? "";
     this.fields = state.fields ?? {};
@@ -35,8 +38,13 @@ export class TicketState {
 
   /** For events that are newer than the server's state. */
   applyEvent(event: ConversationEvent): void {
-    if (event.snoozed) this.snooze = event.snoozed;
-    if (event.queued || event.assigned || event.resolved) this.snooze = undefined;
+    if (event.snoozed) [this.snooze, this.assignee] = [event.snoozed, event.snoozed.assignee];
+    if (event.queued || event.movedToInbox || event.assigned || event.resolved)
+      this.snooze = undefined;
+    if (event.assigned) this.assignee = event.assigned.agent;
+    if (event.assigneeChanged) this.assignee = event.assigneeChanged.assignee;
+    if (event.released && event.released.reason !== "RELEASED_REASON_AGENT_LOST")
+      this.assignee = undefined;
     if (event.dueTimesChanged) this.dueTimes = event.dueTimesChanged.dueTimes ?? [];
     if (event.resolved) this.dueTimes = [];
     if (event.fieldsChanged) this.#changeFields(event.fieldsChanged.values ?? {});

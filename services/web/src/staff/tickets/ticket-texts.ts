@@ -95,7 +95,13 @@ export function ticketNoticeText(
   settings: TicketSettings | undefined,
   now: number,
 ): string | undefined {
-  const { snoozed, fieldsChanged, priorityChanged, targetMissed, queued } = event;
+  const {
+    snoozed,
+    fieldsChanged,
+    priorityChanged,
+    targetMissed,
+    queued = event.movedToInbox,
+  } = event;
   if (snoozed) return snoozedText(snoozed, now);
   if (targetMissed) return t("targetMissed", { target: targetName(targetMissed.target) });
   if (priorityChanged) {
