@@ -147,7 +147,9 @@ pub fn principal_from_proto(principal: &internal::Principal) -> Result<Principal
         role: match principal.role() {
             internal::UserRole::Visitor => UserRole::Visitor,
             internal::UserRole::Agent | internal::UserRole::Bot => UserRole::Agent,
-            internal::UserRole::Supervisor => UserRole::Supervisor,
+            internal::UserRole::Supervisor | internal::UserRole::SiteWideKey => {
+                UserRole::Supervisor
+            }
             internal::UserRole::Administrator => UserRole::Administrator,
             internal::UserRole::Unspecified => {
                 return Err(ConvertError::InvalidField("principal.role"));
@@ -155,13 +157,17 @@ pub fn principal_from_proto(principal: &internal::Principal) -> Result<Principal
         },
         id: id_from_proto(&principal.id, |id| id, "principal.id")?,
         name: parse_utf8(&principal.name, "principal.name")?.into(),
-        is_bot: principal.role() == internal::UserRole::Bot,
+        is_bot: matches!(
+            principal.role(),
+            internal::UserRole::Bot | internal::UserRole::SiteWideKey
+        ),
     })
 }
 
 fn role_to_proto(principal: &Principal) -> internal::UserRole {
     match principal.role {
         UserRole::Agent if principal.is_bot => internal::UserRole::Bot,
+        UserRole::Supervisor if principal.is_bot => internal::UserRole::SiteWideKey,
         UserRole::Visitor => internal::UserRole::Visitor,
         UserRole::Agent => internal::UserRole::Agent,
         UserRole::Supervisor => internal::UserRole::Supervisor,

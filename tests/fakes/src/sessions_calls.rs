@@ -26,10 +26,6 @@ fn audience_of(reader: Option<&Principal>) -> Audience {
     }
 }
 
-fn is_resolved(summary: &ConversationSummary) -> bool {
-    matches!(summary.phase, ConversationPhase::Resolved { .. })
-}
-
 fn is_selected(summary: &ConversationSummary, filter: &ConversationFilter) -> bool {
     let is_queued =
         matches!(summary.phase, ConversationPhase::Waiting | ConversationPhase::Offered(_));
@@ -237,7 +233,7 @@ impl Sessions for FakeSessions {
         opening: &ConversationOpening,
     ) -> Result<(), ApiError> {
         self.admit("begin_conversation_opening").await?;
-        let open = self.list(|s| s.visitor.id == opening.visitor.as_uuid() && !is_resolved(s));
+        let open = self.list(|s| s.visitor.id == opening.visitor.as_uuid() && s.phase.is_live());
         match has_room_to_open(opening.conversation, open.iter().map(|summary| summary.id)) {
             true => Ok(()),
             false => Err(ApiError::InvalidState("too many open conversations".into())),

@@ -1,5 +1,6 @@
 // A chat as an agent, a supervisor or a bot sees it.
 
+import { workingAgentId } from "./chat-facts.js";
 import type { Delivery, Message } from "./chat-types.js";
 import { Conversation } from "./conversation.js";
 import { createRandomId } from "./ids.js";
@@ -16,9 +17,8 @@ export class AgentChat extends Conversation {
   async *questions(): AsyncGenerator<Message, void> {
     let seq: number | undefined;
     for (;;) {
-      const { phase, loaded, agent } = this.state;
-      if (phase === "gone" || (loaded && (phase !== "assigned" || agent?.id !== this.host.me.id)))
-        return;
+      const { phase, loaded } = this.state;
+      if (phase === "gone" || (loaded && workingAgentId(this.state) !== this.host.me.id)) return;
       const stored = loaded ? this.messages.filter((one) => one.seq && one.kind === "message") : [];
       if (loaded) seq ??= lastAnsweredSeq(stored);
       const question = stored.find((one) => isVisitor(one.by) && (one.seq ?? 0) > (seq ?? 0));
@@ -74,7 +74,7 @@ export class AgentChat extends Conversation {
     });
   }
 
-  /** Returns a snoozed chat to its queue, where its assignee gets the first offer. Rejects with `Refused`. */
+  /** Returns a snoozed chat to the inbox. It keeps its assignee. Rejects with `Refused`. */
   async wake(): Promise<void> {
     await this.host.request({ wake: { conversationId: this.id } });
   }

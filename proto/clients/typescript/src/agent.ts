@@ -1,6 +1,7 @@
 // The client of an agent, a supervisor or a bot: sign-in, status, offers and chats.
 
 import { AgentChat } from "./agent-chat.js";
+import { workingAgentId } from "./chat-facts.js";
 import type { TokenSource } from "./connection/chat-client-types.js";
 import type { ConnectionOptions, ConnectionState } from "./connection/connection-types.js";
 import { OutboxStore } from "./connection/outbox-store.js";
@@ -109,8 +110,7 @@ export class Agent extends Observable {
       // An offer may end before the answer arrives. The next one is then accepted instead.
       for (const offer of offers)
         if (!seen.has(offer) && seen.add(offer)) this.accept(offer).catch(() => {});
-      const isOwn = ({ state }: AgentChat) =>
-        state.phase === "assigned" && state.agent?.id === me?.id;
+      const isOwn = ({ state }: AgentChat) => me && workingAgentId(state) === me.id;
       const chat = chats.find((one) => !seen.has(one) && isOwn(one));
       if (chat && seen.add(chat)) yield chat;
       else await this.nextChange();
@@ -198,10 +198,11 @@ export class Agent extends Observable {
     );
   }
 
-  #handlePush({ offer, offerRemoved, agentState, board }: ServerFrame): void {
+  #handlePush({ offer, offerRemoved, assignment, agentState, board }: ServerFrame): void {
     const { offers, me } = this.#state;
     if (offer && !offers.some((one) => one.offerId === offer.offerId))
       this.#update({ offers: [...offers, offer] });
+    if (assignment?.conversationId) this.#addChat(assignment.conversationId);
     if (offerRemoved) this.#removeOffer(offerRemoved.offerId);
     if (agentState && agentState.agent?.id === me?.id) this.#update({ presence: agentState });
     if (board) this.#update({ board });
@@ -216,7 +217,8 @@ export class Agent extends Observable {
       const asGuest = state.events.findLast(
         (one) => (one.guestJoined ?? one.guestLeft)?.agent?.id === myId,
       );
-      const takesPart = state.agent?.id === myId || asGuest?.guestJoined;
+      const takesPart =
+        workingAgentId(state) === myId || (state.phase !== "inbox" && asGuest?.guestJoined);
       if (state.phase === "resolved" || state.phase === "snoozed" || !takesPart)
         this.#set.drop(id, true);
     }

@@ -13,6 +13,7 @@ export type ChatFacts = Partial<Omit<ChatState, "events" | "unread" | "loaded">>
 
 const PHASES: Partial<Record<ConversationPhase, ChatState["phase"]>> = {
   CONVERSATION_PHASE_ASSIGNED: "assigned",
+  CONVERSATION_PHASE_INBOX: "inbox",
   CONVERSATION_PHASE_SNOOZED: "snoozed",
   CONVERSATION_PHASE_RESOLVED: "resolved",
 };
@@ -28,6 +29,7 @@ export function factsOfSummary(summary: ConversationState): ChatFacts {
   return {
     phase,
     queue,
+    assignee: summary.assignee,
     customerState: phase === "resolved" ? "resolved" : "in-progress",
     // A summary can lack the position that a push has already brought.
     ...((queuePosition || phase !== "waiting") && { queuePosition }),
@@ -41,8 +43,16 @@ export function factsOfSummary(summary: ConversationState): ChatFacts {
 export function summaryFactsOfEvent({ queued, assigned, ...event }: ConversationEvent): ChatFacts {
   const open = { customerState: "in-progress", agent: undefined } as const;
   if (queued) return { ...open, phase: "waiting", queue: queued.queue };
-  if (assigned)
-    return { ...open, phase: "assigned", agent: assigned.agent, queuePosition: undefined };
+  if (assigned) {
+    const { agent } = assigned;
+    return { ...open, phase: "assigned", agent, assignee: agent, queuePosition: undefined };
+  }
+  if (event.movedToInbox)
+    return { ...open, phase: "inbox", queue: event.movedToInbox.queue, queuePosition: undefined };
+  if (event.assigneeChanged) return { assignee: event.assigneeChanged.assignee };
+  if (event.queueChanged) return { queue: event.queueChanged.queue };
+  if (event.released && event.released.reason !== "RELEASED_REASON_AGENT_LOST")
+    return { ...open, phase: "waiting", assignee: undefined };
   if (event.snoozed) return snoozedFacts(event.snoozed);
   if (event.resolved)
     return { phase: "resolved", customerState: "resolved", queuePosition: undefined };
@@ -56,7 +66,7 @@ export function otherFactsOfEvent(event: ConversationEvent): ChatFacts {
   if (event.assigned) return { contactRequest: undefined };
   if (event.rated) return { rating: event.rated.score };
   if (event.resolved) return { resolvedReason: event.resolved.reason };
-  if (event.queued) return { resolvedReason: undefined };
+  if (event.queued || event.movedToInbox) return { resolvedReason: undefined };
   return event.reopened ? { contactRequest: undefined, rating: undefined } : {};
 }
 
@@ -73,9 +83,17 @@ export function questionFactsOfEvent(
     };
   if (answer || (open && event.messageRemoved?.seq === open.seq)) return { question: undefined };
   if (event.resolved || event.reopened) return { question: undefined, inQuickReplies: false };
-  if (!event.assigned && event.queued?.reason !== "QUEUED_REASON_QUICK_REPLIES") return {};
+  const hasLeft = event.movedToInbox?.reason === "QUEUED_REASON_VISITOR_LEFT";
+  if (!event.assigned && !hasLeft && event.queued?.reason !== "QUEUED_REASON_QUICK_REPLIES")
+    return {};
   return {
     question: open?.kind === "QUESTION_KIND_CHOICE" ? undefined : open,
     inQuickReplies: false,
   };
+}
+
+/** The id of the agent who must answer now. */
+export function workingAgentId({ phase, agent, assignee }: ChatState): string | undefined {
+  if (phase === "inbox") return assignee?.id;
+  return phase === "assigned" ? agent?.id : undefined;
 }

@@ -46,8 +46,19 @@ export interface ChatState {
    * `starting`: the server has not stored the start yet. `loading`: an existing chat is being
    * fetched. `gone`: this client no longer follows the chat, for example after a logout. `snoozed`: the
    * staff has put the open chat aside, and the visitor's next message wakes it.
+   * `inbox`: the chat is open but not live, until the visitor writes.
    */
-  readonly phase: "starting" | "loading" | "waiting" | "assigned" | "snoozed" | "resolved" | "gone";
+  readonly phase:
+    | "starting"
+    | "loading"
+    | "waiting"
+    | "assigned"
+    | "inbox"
+    | "snoozed"
+    | "resolved"
+    | "gone";
+  /** For staff: the responsible agent, in any phase. */
+  readonly assignee?: Participant | undefined;
   /** The state in the customer's words. Absent until the server has answered. */
   readonly customerState?: "in-progress" | "your-turn" | "resolved" | undefined;
   /** A short name for people, such as `7K3M9-QTX2B`. Absent until the server has answered. */

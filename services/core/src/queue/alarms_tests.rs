@@ -48,7 +48,7 @@ fn assess_at(
         DueAction::EndQuickReplies => "end quick replies".to_owned(),
         DueAction::AskOwner => "ask owner".to_owned(),
         DueAction::CheckTimers => "check timers".to_owned(),
-        DueAction::SnoozeForAbsentVisitor { .. } => "snooze".to_owned(),
+        DueAction::HandleAbsentVisitor { .. } => "absent".to_owned(),
     };
     (due_actions.into_iter().map(name).collect(), next_check_at.map(|at| at.as_millis() / 1_000))
 }

@@ -25,7 +25,7 @@ async fn snoozed_conversation_leaves_its_queue_and_wakes_on_time() {
     sleep_secs(2).await;
     assert_eq!(waiting_in(&queueing, "sales").await, []);
     sleep_secs(2).await;
-    assert_eq!(fixture.latest_summary(1).phase, ConversationPhase::Waiting);
+    assert_eq!(fixture.latest_summary(1).phase, ConversationPhase::Inbox);
 }
 
 #[tokio::test(start_paused = true)]
@@ -40,9 +40,9 @@ async fn new_owner_finds_distant_timers_in_the_journal() {
     assert!((1..=5).all(|n| fixture.latest_summary(n).phase.snooze().is_some()));
     assert_eq!(fixture.summary_request_count(), 0, "snoozed conversations cause no work");
     sleep_secs(2).await;
-    assert!((1..=5).all(|n| fixture.latest_summary(n).phase == ConversationPhase::Waiting));
+    assert!((1..=5).all(|n| fixture.latest_summary(n).phase == ConversationPhase::Inbox));
     sleep_secs(10).await;
-    assert_eq!(waiting_in(&queueing, "sales").await.len(), 5);
+    assert_eq!(waiting_in(&queueing, "sales").await, []);
 }
 
 #[tokio::test(start_paused = true)]
@@ -54,11 +54,10 @@ async fn answered_chat_of_a_reachable_visitor_is_snoozed_instead_of_resolved() {
     fixture.open_conversation(1, 0);
     let contact = ContactDetails { email: "a@b.test".into(), phone: "".into(), text: "".into() };
     fixture.apply_command(1, &Command::ProvideContact(contact), at_second(0));
-    let (queueing, _running) = fixture.start_queueing();
-    sleep_secs(600).await;
-    fixture.offer_conversation(1, 600);
-    notify(&queueing, [fixture.accept_conversation(1, 600)]).await;
-    sleep_secs(205).await;
+    let (queueing, _running) = fixture.start_ready_queueing().await;
+    fixture.offer_conversation(1, 0);
+    notify(&queueing, [fixture.accept_conversation(1, 0)]).await;
+    sleep_secs(25).await;
     fixture.send_message(1, false);
     sleep_secs(58).await;
     assert!(matches!(fixture.latest_summary(1).phase, ConversationPhase::Assigned { .. }));

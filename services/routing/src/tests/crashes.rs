@@ -27,9 +27,11 @@ enum CrashTestEvent {
     AgentResolves(u128),
     AgentTransfers(u128),
     AgentSnoozes(u128),
-    Wake(u128),
+    Reopen(u128),
     /// The agent takes a conversation over as a supervisor.
     TakeOver(u128, usize),
+    Pick(u128, usize),
+    VisitorWrites(u128),
     ReturnToQueue(u128),
     AgentDisconnects(usize),
     AgentReconnects(usize),
@@ -49,8 +51,10 @@ fn any_event() -> impl Strategy<Value = CrashTestEvent> {
         1 => any_conversation().prop_map(AgentResolves),
         1 => any_conversation().prop_map(AgentTransfers),
         2 => any_conversation().prop_map(AgentSnoozes),
-        2 => any_conversation().prop_map(Wake),
+        2 => any_conversation().prop_map(Reopen),
         2 => (any_conversation(), 0..2usize).prop_map(|(id, by)| TakeOver(id, by)),
+        2 => (any_conversation(), 0..2usize).prop_map(|(id, by)| Pick(id, by)),
+        3 => any_conversation().prop_map(VisitorWrites),
         1 => any_conversation().prop_map(ReturnToQueue),
         1 => (0..2usize).prop_map(AgentDisconnects),
         1 => (0..2usize).prop_map(AgentReconnects),
@@ -81,22 +85,22 @@ async fn answer_offer(fixture: &RoutingFixture, id: u128, accepts: bool) {
     let _ = timeout(Duration::from_secs(1), call).await;
 }
 
-async fn take_over(fixture: &RoutingFixture, id: u128, by: u128) {
-    let (routing, caller) = (fixture.routing(), principal(UserRole::Supervisor, by));
-    let call = routing.take_over_conversation(&caller, conversation_id(id));
+async fn assign(fixture: &RoutingFixture, id: u128, role: UserRole, by: usize) {
+    let caller = principal(role, AGENTS[by]);
+    let call = fixture.assign_to_caller(id, &caller);
     let _ = timeout(Duration::from_secs(1), call).await;
 }
 
 fn return_to_queue(fixture: &RoutingFixture, id: u128) {
     if find_phase(fixture, id).is_some_and(|p| !matches!(p, ConversationPhase::Resolved { .. })) {
-        let command = Command::ForceRelease { agent: None };
+        let command = Command::Unassign { agent: None };
         fixture.send_client_command(UserRole::Supervisor, SUE, id, command);
     }
 }
 
-fn wake_if_snoozed(fixture: &RoutingFixture, id: u128) {
-    if find_phase(fixture, id).is_some_and(|phase| phase.snooze().is_some()) {
-        fixture.send_client_command(UserRole::Supervisor, SUE, id, Command::Wake);
+fn reopen_as_staff(fixture: &RoutingFixture, id: u128) {
+    if find_phase(fixture, id).is_some() {
+        fixture.send_client_command(UserRole::Supervisor, SUE, id, Command::Reopen);
     }
 }
 
@@ -138,8 +142,15 @@ async fn run_events_and_check(events: &[CrashTestEvent]) {
                     SnoozeRequest { wakes_on: WakesOn::Reply, until: None, seen_seq: None };
                 send_as_assigned_agent(&fixture, *id, Command::Snooze(request));
             }
-            Wake(id) => wake_if_snoozed(&fixture, *id),
-            TakeOver(id, by) => take_over(&fixture, *id, AGENTS[*by]).await,
+            Reopen(id) => reopen_as_staff(&fixture, *id),
+            TakeOver(id, by) => assign(&fixture, *id, UserRole::Supervisor, *by).await,
+            Pick(id, by) => assign(&fixture, *id, UserRole::Agent, *by).await,
+            VisitorWrites(id) => {
+                if find_phase(&fixture, *id).is_some_and(|phase| phase.is_open_and_not_live()) {
+                    let message = frontdesk_fakes::new_message("Hello?");
+                    fixture.send_client_command(UserRole::Visitor, *id, *id, message);
+                }
+            }
             ReturnToQueue(id) => return_to_queue(&fixture, *id),
             AgentDisconnects(agent) => fixture.disconnect_agent(AGENTS[*agent]),
             AgentReconnects(agent) => fixture.connect_agent(AGENTS[*agent], CAPACITY),
@@ -235,7 +246,8 @@ fn crash_after_any_step_is_repaired() {
             vec![Accept(1), AgentResolves(1)],
             vec![Accept(1), VisitorResolves(1)],
             vec![Accept(1), AgentSnoozes(1)],
-            vec![Accept(1), AgentSnoozes(1), Wake(1)],
+            vec![Accept(1), AgentSnoozes(1), Reopen(1), TakeOver(1, 1), VisitorWrites(1)],
+            vec![Pick(1, 1), Pick(1, 0)],
             vec![Decline(1), Accept(1)],
             vec![AdvanceSeconds(25), Accept(1)],
             vec![Accept(1), TakeOver(1, 0), TakeOver(1, 1)],

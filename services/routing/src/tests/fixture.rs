@@ -187,6 +187,12 @@ impl RoutingFixture {
         self.routing().accept_offer(&agent, conversation_id(n), offer).await
     }
 
+    /// A supervisor takes the conversation over, and an agent picks it.
+    pub(super) async fn assign_to_caller(&self, n: u128, by: &Principal) -> Result<(), ApiError> {
+        let (assignee, is_pick) = (by.to_participant(), by.role == UserRole::Agent);
+        self.routing().assign_conversation(by, conversation_id(n), &assignee, is_pick).await
+    }
+
     pub(super) async fn decline_offer(&self, n: u128, by: u128) -> Result<(), ApiError> {
         let (offer, agent) = (self.expect_offer(n, by), principal(UserRole::Agent, by));
         self.routing().decline_offer(&agent, conversation_id(n), offer, "lunch").await

@@ -3,8 +3,8 @@
 use super::fixture::*;
 use frontdesk_core::conversation::{Command, SnoozeRequest, WakesOn};
 use frontdesk_core::ids::AgentId;
-use frontdesk_core::presence::AgentStatus;
 use frontdesk_core::principal::UserRole;
+use frontdesk_proto::v1::server_frame::Frame;
 
 /// Ann has one slot, and has snoozed conversation 1.
 async fn fixture_with_snoozed_conversation() -> RoutingFixture {
@@ -17,7 +17,7 @@ async fn fixture_with_snoozed_conversation() -> RoutingFixture {
 }
 
 async fn wake_and_find_offered_agent(fixture: &RoutingFixture) -> Option<AgentId> {
-    fixture.send_client_command(UserRole::Agent, ANN, 1, Command::Wake);
+    fixture.send_client_command(UserRole::Visitor, 1, 1, frontdesk_fakes::new_message("Hello?"));
     fixture.advance_seconds(2).await;
     fixture.summary_of(1).assigned_or_offered_agent()
 }
@@ -32,7 +32,9 @@ async fn snoozed_conversation_has_no_slot_and_outlasts_its_assignee_going_offlin
     fixture.disconnect_agent(ANN);
     fixture.advance_seconds(300).await;
     assert_eq!(fixture.summary_of(1), snoozed);
-    assert_eq!(wake_and_find_offered_agent(&fixture).await, Some(agent_id(BOB)));
+    assert_eq!(wake_and_find_offered_agent(&fixture).await, None);
+    fixture.advance_seconds(33).await;
+    fixture.expect_offer(1, BOB);
 }
 
 #[tokio::test(start_paused = true)]
@@ -43,21 +45,25 @@ async fn assignee_gets_the_first_offer() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn woken_conversation_does_not_wait_for_an_assignee_who_is_away() {
+async fn conversation_in_the_inbox_takes_no_slot_and_tells_its_assignee() {
     let fixture = fixture_with_snoozed_conversation().await;
-    fixture.connect_agent(BOB, 1);
-    fixture.set_agent_status(ANN, AgentStatus::Away);
-    assert_eq!(wake_and_find_offered_agent(&fixture).await, Some(agent_id(BOB)));
+    fixture.take_notices();
+    fixture.send_client_command(UserRole::Agent, ANN, 1, Command::Wake);
+    fixture.advance_seconds(60).await;
+    assert!(matches!(fixture.take_notices()[..], [(Some(Frame::Assignment(_)), _)]));
+    assert_eq!(fixture.agent_view(ANN).used_slots, 0);
+    fixture.assign_to_caller(1, &principal(UserRole::Supervisor, SUE)).await.unwrap();
+    assert_eq!(fixture.summary_of(1).assignee_id(), Some(agent_id(SUE)), "although she is offline");
 }
 
 #[tokio::test(start_paused = true)]
-async fn woken_conversation_waits_a_minute_for_a_busy_assignee() {
+async fn woken_conversation_waits_for_a_full_assignee() {
     let fixture = fixture_with_snoozed_conversation().await;
     fixture.open_conversation(2);
     fixture.let_tasks_run().await;
     fixture.accept_offer(2, ANN).await.unwrap();
     fixture.connect_agent(BOB, 1);
     assert_eq!(wake_and_find_offered_agent(&fixture).await, None);
-    fixture.advance_seconds(66).await;
+    fixture.advance_seconds(33).await;
     assert_eq!(fixture.summary_of(1).assigned_or_offered_agent(), Some(agent_id(BOB)));
 }

@@ -9,8 +9,7 @@ use frontdesk_rpc::{ApiError, Routing};
 use prost::Message as _;
 
 async fn take_over(fixture: &RoutingFixture, role: UserRole, id: u128) -> Result<(), ApiError> {
-    let result =
-        fixture.routing().take_over_conversation(&principal(role, SUE), conversation_id(id)).await;
+    let result = fixture.assign_to_caller(id, &principal(role, SUE)).await;
     fixture.let_tasks_run().await;
     result
 }
@@ -97,11 +96,10 @@ async fn takeover_withdraws_offers_and_takes_waiting_conversations() {
 async fn takeover_without_capacity_or_permission_changes_nothing() {
     let fixture = fixture_with_assigned_conversation().await;
     let by_agent = take_over(&fixture, UserRole::Agent, 1).await;
-    assert!(matches!(by_agent, Err(ApiError::Forbidden(_))));
+    assert!(matches!(by_agent, Err(ApiError::InvalidState(_))));
     let mut other_site_supervisor = principal(UserRole::Supervisor, SUE);
     other_site_supervisor.site = "other".parse().unwrap();
-    let refused =
-        fixture.routing().take_over_conversation(&other_site_supervisor, conversation_id(1)).await;
+    let refused = fixture.assign_to_caller(1, &other_site_supervisor).await;
     assert!(matches!(refused, Err(ApiError::NotFound(_))));
     fixture.set_agent_status(SUE, AgentStatus::Away);
     let away = take_over(&fixture, UserRole::Supervisor, 1).await.unwrap_err();
@@ -120,20 +118,12 @@ async fn takeover_without_capacity_or_permission_changes_nothing() {
     );
     assert!(fixture.is_assigned(1, ANN));
     assert_eq!(fixture.agent_view(ANN).reservations[0].state, ReservationState::Active);
-    fixture.send_client_command(UserRole::Visitor, 1, 1, Command::Resolve);
-    let resolved = take_over(&fixture, UserRole::Supervisor, 1).await;
-    assert!(matches!(resolved, Err(ApiError::InvalidState(_))));
 }
 
 #[tokio::test(start_paused = true)]
 async fn released_conversation_is_offered_to_another_agent() {
     let fixture = fixture_with_assigned_conversation().await;
-    fixture.send_client_command(
-        UserRole::Supervisor,
-        SUE,
-        1,
-        Command::ForceRelease { agent: None },
-    );
+    fixture.send_client_command(UserRole::Supervisor, SUE, 1, Command::Unassign { agent: None });
     fixture.let_tasks_run().await;
     let summary = fixture.summary_of(1);
     assert_eq!(summary.arrival.reason, QueuedReason::Released);

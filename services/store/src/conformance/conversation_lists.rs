@@ -141,6 +141,10 @@ pub async fn agent_list_has_current_and_optionally_resolved(subject: &mut dyn Jo
     append_with_summary(&*journal, 1, summary_with(held, 6, resolved_phase(), &me)).await;
     assert_eq!(list_conversation_ids(&*journal, mine(false)).await, [offer]);
     assert_eq!(list_conversation_ids(&*journal, mine(true)).await, [held, ended, offer]);
+    let mail = summary_with(ended, 7, ConversationPhase::Inbox, &me);
+    let assignee = Some(me.clone());
+    append_with_summary(&*journal, 1, ConversationSummary { assignee, ..mail }).await;
+    assert_eq!(list_conversation_ids(&*journal, mine(false)).await, [offer, ended], "live first");
 }
 
 /// Conversations that wait in the queue or are offered from it, longest wait first.

@@ -10,12 +10,7 @@ use frontdesk_core::time::Timestamp;
 
 fn snoozed_phase(until_ms: Option<u64>) -> ConversationPhase {
     let (since, until) = (Timestamp::ZERO, until_ms.map(Timestamp::from_millis));
-    ConversationPhase::Snoozed(Box::new(Snooze {
-        assignee: None,
-        since,
-        until,
-        wakes_on: WakesOn::Reply,
-    }))
+    ConversationPhase::Snoozed(Box::new(Snooze { since, until, wakes_on: WakesOn::Reply }))
 }
 
 /// The remainders of `n` mix sites, queues, agents, phases and equal times.

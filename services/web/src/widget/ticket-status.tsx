@@ -12,7 +12,8 @@ const STATE_TEXT_KEYS = {
 export function TicketStatus({ store, chat }: ChatViewProps) {
   const { texts, host } = store;
   const { phase, customerState, reference } = chat.state;
-  if (!customerState || !reference || !(host.portal || phase === "snoozed")) return null;
+  if (!customerState || !reference || !(host.portal || phase === "snoozed" || phase === "inbox"))
+    return null;
   return (
     <p class="ticket-status">
       <strong role="status" data-state={customerState}>

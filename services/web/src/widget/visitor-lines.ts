@@ -83,9 +83,12 @@ export function writeTranscript(chat: ChatSnapshot, texts: WidgetTexts, language
   return entries.join("");
 }
 
-/** Whether an agent had the chat, and the visitor may rate and continue it. */
+/** Whether the team had the chat, and the visitor may rate and continue it. */
 export function wasServed({ events, resolvedReason }: ChatState): boolean {
-  return resolvedReason !== "RESOLVED_REASON_BLOCKED" && events.some((event) => event.assigned);
+  return (
+    resolvedReason !== "RESOLVED_REASON_BLOCKED" &&
+    events.some((event) => event.assigned || event.movedToInbox)
+  );
 }
 
 /** Whether the chat has ended without a rating, and the site has asked nothing since. */

@@ -11,6 +11,7 @@ mod simulated_desk;
 mod simulated_journal;
 mod simulated_network;
 mod simulated_processes;
+mod simulated_staff;
 mod simulated_time_and_randomness;
 mod simulation_plan;
 mod simulation_run;

@@ -5,7 +5,7 @@ use super::client_records::{ClientRecords, ReceivedEvent};
 use super::simulated_journal::{AppliedAppend, MAX_PENDING_APPENDS};
 use super::simulation_run::ClusterSimulationResult;
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::conversation::{Event, EventBody, QueuedReason, WakeReason};
+use frontdesk_core::conversation::{Conversation, Event, EventBody, QueuedReason, WakeReason};
 use frontdesk_core::ids::{AgentId, ConversationId, Epoch, Seq};
 use frontdesk_core::principal::Audience;
 use frontdesk_proto::convert::decode_event;
@@ -30,6 +30,13 @@ pub(crate) fn find_broken_promises(result: &ClusterSimulationResult) -> Vec<Stri
     broken.extend(check_agents_and_capacity(&journal.applied_appends, result.plan.capacity));
     broken.extend(check_every_visitor_is_assigned(&records, &journal.content));
     broken.extend(check_no_visitor_sees_errors(&records));
+    broken.extend(check_lists_match_events(&journal.content));
+    // The staff resolves chats while visitors write, and takes chats from agents who reconnect.
+    let is_expected = |error: &String| {
+        error.contains("conversation is resolved")
+            || error.starts_with("P7: agent") && error.contains("cannot follow")
+    };
+    broken.retain(|error| !(result.plan.has_busy_staff && is_expected(error)));
     if journal.max_pending_appends > MAX_PENDING_APPENDS {
         broken.push(format!("P8: {} appends waited at the same time", journal.max_pending_appends));
     }
@@ -198,6 +205,7 @@ fn check_agents_and_capacity(appends: &[AppliedAppend], capacity: u32) -> Vec<St
                 }
                 EventBody::Released { .. }
                 | EventBody::Transferred { .. }
+                | EventBody::MovedToInbox { .. }
                 | EventBody::Snoozed { .. }
                 | EventBody::Resolved { .. } => {
                     assigned_agents.remove(&append.conversation);
@@ -209,7 +217,7 @@ fn check_agents_and_capacity(appends: &[AppliedAppend], capacity: u32) -> Vec<St
     broken
 }
 
-/// P6: every visitor has an agent in the end, because there are enough slots.
+/// P6: in the end, every open conversation has an agent or is in the inbox. There are enough slots.
 fn check_every_visitor_is_assigned(
     client_records: &ClientRecords,
     journal: &JournalModel,
@@ -219,7 +227,9 @@ fn check_every_visitor_is_assigned(
         let is_assigned =
             records_of_conversation(journal, conversation).iter().rev().find_map(|r| {
                 match decode_recorded_event(r).body {
-                    EventBody::Assigned { .. } => Some(true),
+                    EventBody::Assigned { .. }
+                    | EventBody::MovedToInbox { .. }
+                    | EventBody::Resolved { .. } => Some(true),
                     EventBody::Queued { .. }
                     | EventBody::Released { .. }
                     | EventBody::Snoozed { .. } => Some(false),
@@ -230,6 +240,24 @@ fn check_every_visitor_is_assigned(
             broken.push(format!(
                 "P6: {visitor}, who arrived at {started_at_ms} ms, was not assigned to an agent"
             ));
+        }
+    }
+    broken
+}
+
+/// P6: lists are made from stored summaries, so an outdated one would hide a conversation.
+fn check_lists_match_events(journal: &JournalModel) -> Vec<String> {
+    let mut broken = Vec::new();
+    for (id, records) in &journal.records {
+        let mut events = records.iter().map(decode_recorded_event);
+        let Some(mut state) = events.next().as_ref().and_then(Conversation::from_started_event)
+        else {
+            continue;
+        };
+        events.for_each(|event| state.apply_event(&event));
+        let listed = journal.summaries.get(id).map(|row| (&row.phase, row.assignee.as_ref()));
+        if listed != Some((state.phase(), state.assignee())) {
+            broken.push(format!("P6: {id} is in the wrong list: {listed:?}"));
         }
     }
     broken
@@ -251,12 +279,21 @@ fn check_no_visitor_sees_errors(client_records: &ClientRecords) -> Vec<String> {
 }
 
 impl ClusterSimulationResult {
+    pub(crate) fn has_changed_an_assignee(&self) -> bool {
+        let journal = self.journal.lock_data();
+        let mut events = journal.content.records.values().flatten().map(decode_recorded_event);
+        events.any(|event| {
+            matches!(event.body, EventBody::AssigneeChanged { .. } | EventBody::Released { .. })
+        })
+    }
+
     pub(crate) fn has_woken_a_chat_by_time(&self) -> bool {
         let journal = self.journal.lock_data();
         let mut bodies =
             journal.content.records.values().flatten().map(|r| decode_recorded_event(r).body);
         let by_time = QueuedReason::Woken(WakeReason::Time);
-        bodies.any(|body| matches!(body, EventBody::Queued { reason, .. } if reason == by_time))
+        bodies
+            .any(|body| matches!(body, EventBody::MovedToInbox { reason, .. } if reason == by_time))
     }
 
     /// The longest wait for an acknowledgement, in milliseconds, among messages sent in the period.

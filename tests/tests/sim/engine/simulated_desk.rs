@@ -12,6 +12,7 @@ const OFFER_TIMEOUT: Millis = Millis::from_secs(5);
 pub(crate) fn build_desk(agents: usize, capacity: u32) -> Arc<FakeDesk> {
     let mut site = TestSite::default();
     site.queue("sales").offer_timeout = OFFER_TIMEOUT;
+    Arc::make_mut(&mut site.queue("sales").rules).wait_for_assignee = Millis::from_secs(2);
     for n in 0..agents {
         let account =
             site.add_account(agent_id(0xa000 + n as u128), &format!("agent {n}"), UserRole::Agent);

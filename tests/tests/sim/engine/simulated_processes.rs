@@ -5,6 +5,7 @@ use super::endless_reservations::EndlessReservations;
 use super::simulated_broker::SimulatedBroker;
 use super::simulated_journal::SimulatedJournal;
 use super::simulated_network;
+use super::simulated_staff::change_conversations;
 use super::simulation_plan::{SimulatedBug, VOTER_PROCESSES};
 use async_trait::async_trait;
 use axum::Router;
@@ -56,6 +57,7 @@ pub(crate) struct SimulatedServices {
     /// Number of the last leader.
     pub(crate) last_leader: Arc<AtomicUsize>,
     pub(crate) bug: Option<SimulatedBug>,
+    pub(crate) has_busy_staff: bool,
 }
 
 fn internal_address(host: &str) -> String {
@@ -293,6 +295,10 @@ pub(crate) async fn run_gateway(
         check_readiness: Arc::new(|| std::future::ready(Ok(())).boxed()),
         clock: Arc::new(SystemClock),
     };
+    if services.has_busy_staff {
+        let (sessions, routing) = (deps.sessions.clone(), deps.routing.clone());
+        tokio::spawn(change_conversations(services.journal.clone(), sessions, routing));
+    }
     let key = TokenKey {
         kid: "sim".into(),
         algorithm: Default::default(),

@@ -87,6 +87,8 @@ pub(crate) struct SimulationPlan {
     pub(crate) arrivals_ms: Range<u64>,
     /// Whether agents snooze a chat for a moment after each message, instead of answering.
     pub(crate) agents_snooze: bool,
+    /// See `simulated_staff`.
+    pub(crate) has_busy_staff: bool,
     pub(crate) scheduled_faults: Vec<ScheduledFault>,
     pub(crate) bug: Option<SimulatedBug>,
 }
@@ -102,6 +104,7 @@ impl SimulationPlan {
             message_interval_ms: 400,
             arrivals_ms: CLUSTER_READY_MS..CLUSTER_READY_MS + 3_000,
             agents_snooze: false,
+            has_busy_staff: false,
             scheduled_faults: Vec::new(),
             bug: None,
         }

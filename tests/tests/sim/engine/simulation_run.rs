@@ -128,6 +128,7 @@ impl SimulatedCluster {
             presence_groups: Arc::new(Mutex::new(vec![None; VOTER_PROCESSES.len()])),
             last_leader: Arc::new(AtomicUsize::new(0)),
             bug: plan.bug,
+            has_busy_staff: plan.has_busy_staff,
         };
         let stop_senders = all_processes().map(|name| (name, watch::Sender::new(false))).collect();
         let client_records = SharedClientRecords::default();

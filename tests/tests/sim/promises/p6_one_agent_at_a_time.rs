@@ -3,7 +3,7 @@
 
 use crate::engine::{
     CLUSTER_READY_MS, FAULTS_END_MS, QUEUEING_PROCESSES, ROUTING_PROCESSES, SimulatedFault,
-    SimulationPlan, assert_all_seeds_pass,
+    SimulationPlan, all_possible_faults, assert_all_seeds_pass, assert_all_seeds_pass_with,
 };
 
 #[test]
@@ -18,5 +18,22 @@ fn conversations_have_one_agent_at_a_time() {
         capacity: 2,
         arrivals_ms: CLUSTER_READY_MS..FAULTS_END_MS - 2_000,
         ..SimulationPlan::with_random_faults(seed, &faults)
+    });
+}
+
+#[test]
+fn staff_who_pick_and_assign_pass_no_capacity_and_lose_no_conversation() {
+    let faults = all_possible_faults();
+    let plan = |seed: u64| SimulationPlan {
+        agents: 2,
+        capacity: 2,
+        has_busy_staff: true,
+        message_interval_ms: 2_000,
+        ..SimulationPlan::with_random_faults(6_000 + seed, &faults)
+    };
+    assert_all_seeds_pass_with(plan, |result| {
+        Vec::from_iter(
+            (!result.has_changed_an_assignee()).then(|| "the staff did nothing".to_owned()),
+        )
     });
 }

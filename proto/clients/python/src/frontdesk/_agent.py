@@ -51,7 +51,7 @@ class AgentChat(Chat):
     def snooze(
         self, wakes_on: schema.WakesOn = schema.WakesOn.REPLY, *, until: datetime | None = None
     ) -> asyncio.Future[None]:
-        """Frees the slot. The chat returns to its queue when the visitor writes, or at `until`.
+        """Frees the slot. The chat returns to its assignee when the visitor writes, or at `until`.
 
         `WakesOn.TIME` requires `until`, which must be within 365 days. `Agent.chats` yields the
         chat again when it comes back.
@@ -60,7 +60,7 @@ class AgentChat(Chat):
         return self._enqueue(ClientFrame(snooze=request))
 
     def wake(self) -> asyncio.Future[None]:
-        """Returns a snoozed chat to its queue now. For its assignee and for supervisors."""
+        """Returns a snoozed chat to the inbox now. It keeps its assignee."""
         return self._enqueue(ClientFrame(wake=schema.WakeConversation(conversation_id=self.id)))
 
     def set_fields(self, values: Mapping[str, str]) -> asyncio.Future[None]:
@@ -174,6 +174,8 @@ class Agent(Client[AgentChat]):
             return
         if frame.offer:
             self._session.spawn(self._accept_offer(frame.offer))
+        if frame.assignment:
+            self._serve_chat(frame.assignment.conversation_id, None)
         # Another connection of this agent may have accepted an offer.
         event = frame.event.event if frame.event else None
         if event and event.assigned and is_assigned_to(event.assigned, self._session.participant):
@@ -241,4 +243,6 @@ class Agent(Client[AgentChat]):
 def is_assigned_to(
     state: schema.ConversationState | schema.Assigned, agent: schema.Participant
 ) -> bool:
+    if isinstance(state, schema.ConversationState) and state.phase == ConversationPhase.INBOX:
+        return state.assignee is not None and state.assignee.id == agent.id
     return state.agent is not None and state.agent.id == agent.id

@@ -336,6 +336,12 @@ def apply_event(state: ConversationState, event: schema.Event) -> ConversationSt
     if state.phase == ConversationPhase.UNSPECIFIED:
         return state
     state = apply_ticket_event(replace(state, head_seq=event.seq, last_event_at=event.at), event)
+    state = replace(state, assignee=find_assignee(state, event))
+    if event.moved_to_inbox:
+        phase, queue = ConversationPhase.INBOX, event.moved_to_inbox.queue
+        return replace(state, phase=phase, queue=queue, agent=None, queue_position=None)
+    if event.queue_changed:
+        return replace(state, queue=event.queue_changed.queue)
     if event.snoozed:
         return replace(state, phase=ConversationPhase.SNOOZED, agent=None, queue_position=None)
     if event.assigned:
@@ -354,13 +360,21 @@ def apply_event(state: ConversationState, event: schema.Event) -> ConversationSt
     return state
 
 
+def find_assignee(state: ConversationState, event: schema.Event) -> schema.Participant | None:
+    if event.assignee_changed:
+        return event.assignee_changed.assignee
+    if event.released and event.released.reason != schema.ReleasedReason.AGENT_LOST:
+        return None
+    return event.assigned.agent if event.assigned else state.assignee
+
+
 def apply_ticket_event(state: ConversationState, event: schema.Event) -> ConversationState:
     turn = schema.CustomerState
     if event.snoozed:
         awaits_reply = event.snoozed.wakes_on == schema.WakesOn.REPLY
         customer_state = turn.YOUR_TURN if awaits_reply else turn.IN_PROGRESS
         return replace(state, snoozed=event.snoozed, customer_state=customer_state)
-    if event.queued or event.assigned or event.reopened:
+    if event.queued or event.moved_to_inbox or event.assigned or event.reopened:
         return replace(state, snoozed=None, customer_state=turn.IN_PROGRESS)
     if event.resolved:
         return replace(state, snoozed=None, customer_state=turn.RESOLVED, due_times=())

@@ -69,11 +69,19 @@ impl AssignedChats {
             ClientNotice::Connected(_) | ClientNotice::Missed(_) => {
                 self.steps.extend([AssignmentStep::SetChosenStatus, AssignmentStep::ListChats]);
             }
-            ClientNotice::Push(frame) => {
-                if let Frame::Offer(offer) = *frame {
-                    self.steps.push_back(AssignmentStep::accept(offer));
+            ClientNotice::Push(frame) => match *frame {
+                Frame::Offer(offer) => self.steps.push_back(AssignmentStep::accept(offer)),
+                // The push may be outdated, so the list decides.
+                Frame::Assignment(push)
+                    if self
+                        .served
+                        .get(&push.conversation_id)
+                        .is_none_or(|c| c.strong_count() == 0) =>
+                {
+                    self.steps.push_back(AssignmentStep::ListChats);
                 }
-            }
+                _ => {}
+            },
             _ => {}
         }
     }
@@ -103,8 +111,9 @@ impl AssignedChats {
 
     async fn plan_listed_chats(&mut self) -> Result<(), ClientError> {
         for state in self.client.list_chats().await?.into_iter().rev() {
-            let is_assigned = state.phase() == ConversationPhase::Assigned;
-            if is_assigned && self.client.is_own_participant(state.agent.as_ref()) {
+            let is_assigned =
+                matches!(state.phase(), ConversationPhase::Assigned | ConversationPhase::Inbox);
+            if is_assigned && self.client.is_own_participant(state.assignee.as_ref()) {
                 self.steps.push_back(AssignmentStep::Follow(state.conversation_id));
             } else if let Some(offer) = state.offer {
                 self.steps.push_back(AssignmentStep::accept(offer));

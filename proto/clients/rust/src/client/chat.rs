@@ -103,11 +103,18 @@ impl Chat {
             Some(Body::Snoozed(snoozed)) => {
                 self.client.is_own_participant(snoozed.assignee.as_ref())
             }
+            Some(Body::AssigneeChanged(changed)) => self.is_taken_by(changed.assignee.as_ref()),
+            Some(Body::Assigned(assigned)) => self.is_taken_by(assigned.agent.as_ref()),
             _ => false,
         };
         if is_end && event.seq > self.history_end_seq {
             self.final_seq = Some(event.seq);
         }
+    }
+
+    fn is_taken_by(&self, assignee: Option<&crate::v1::Participant>) -> bool {
+        self.client.is_own_participant(self.state.assignee.as_ref())
+            && !self.client.is_own_participant(assignee)
     }
 
     /// Prepares a message of at most 32 KiB. Await it to send it and to get the acknowledgement.

@@ -26,7 +26,7 @@ fn received_mail(id: &str) -> ReceivedMessage {
     }
 }
 
-fn mail_command(id: &str) -> Command {
+pub(super) fn mail_command(id: &str) -> Command {
     Command::ReceiveMessage(Box::new(received_mail(id)))
 }
 
@@ -46,6 +46,7 @@ fn first_mail_starts_a_conversation_once() {
     let (mut conversation, applied) = try_start(&visitor, &command, 1).unwrap();
     let described: Vec<_> = applied.events.iter().map(describe_event).collect();
     assert_eq!(described[..3], ["Started", "Where is my parcel?", "ContactProvided"]);
+    assert_eq!(conversation.phase(), &ConversationPhase::Inbox);
     assert!(conversation.summary().is_address_proven);
     assert_eq!(conversation.run_command(&visitor, &command, 2), []);
     conversation.run_command(&visitor, &contact_command("bob@customer.example"), 3);

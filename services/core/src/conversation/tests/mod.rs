@@ -17,6 +17,7 @@ mod customers;
 mod delayed_rules;
 mod erase;
 mod guests;
+mod inbox;
 mod lifecycle;
 mod proptests;
 mod questions;
@@ -136,7 +137,17 @@ fn sue_participant() -> Participant {
 }
 
 fn take_over_command() -> Command {
-    Command::TakeOver { supervisor: sue_participant() }
+    let by = principal_with_id(SITE, UserRole::Supervisor, SUE);
+    let request = AssignRequest { by, assignee: sue_participant(), only_if_unassigned: false };
+    Command::Assign { request: Box::new(request), has_reservation: true }
+}
+
+/// It is a pick if both agents are the same.
+fn assign_command(by: u128, to: u128, has_reservation: bool) -> Command {
+    let (assignee, only_if_unassigned) = (agent_participant(to), by == to);
+    let by = principal_with_id(SITE, UserRole::Agent, by);
+    let request = Box::new(AssignRequest { by, assignee, only_if_unassigned });
+    Command::Assign { request, has_reservation }
 }
 
 fn offer_command(id: u128, agent: u128, expires_at: Timestamp) -> Command {

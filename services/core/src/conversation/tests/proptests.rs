@@ -138,13 +138,13 @@ proptest! {
                 Command::Offer { .. }
                     | Command::Accept { .. }
                     | Command::EndOffer { .. }
-                    | Command::TakeOver { .. }
+                    | Command::Assign { .. }
+                    | Command::AssignInTurn { .. }
                     | Command::AgentLost { .. }
             );
             let is_supervisor_command = matches!(
                 command,
                 Command::Whisper { .. }
-                    | Command::ForceRelease { .. }
                     | Command::SetPriority { extra_priority_minutes: ..=-1 | 1.. }
             );
             let is_internal_command = is_routing_command
@@ -157,6 +157,9 @@ proptest! {
                         | Command::SetPriority { .. }
                         | Command::Snooze(_)
                         | Command::Wake
+                        | Command::Unassign { .. }
+                        | Command::MoveToQueue { .. }
+                        | Command::ChangeTags { .. }
                         | Command::CheckTimers
                         | Command::Invite { .. }
                         | Command::Join
@@ -165,7 +168,7 @@ proptest! {
             let is_repeated_message =
                 matches!(result, Ok(AppliedCommand { outcome: CommandOutcome::Sent { duplicate: true, .. }, .. }));
             let is_stranger = !is_same_site || principal.id == Uuid::from_u128(STRANGER);
-            if is_stranger && !before.takes_part(principal) && !is_repeated_message {
+            if is_stranger && !before.may_read_conversation(principal) && !is_repeated_message {
                 assert_eq!(result, &Err(CommandError::NotFound), "{principal:?} {command:?}");
             }
             if principal.role == UserRole::Visitor && is_internal_command && !is_repeated_message {
@@ -192,8 +195,8 @@ proptest! {
             if assigned_agent(after).is_none() || assigned_agent(before) == assigned_agent(after) {
                 return;
             }
-            if let Command::TakeOver { supervisor } = command {
-                assert_eq!(Some(supervisor.id), assigned_agent(after));
+            if let Command::Assign { request, has_reservation: true } = command {
+                assert_eq!(Some(request.assignee.id), assigned_agent(after));
                 return;
             }
             let ConversationPhase::Offered(open_offer) = before.phase() else { panic!("assigned without offer") };
@@ -223,14 +226,40 @@ proptest! {
                 reason: QueuedReason::ContactProvided,
             };
             let restarts_wait = |event: &Event| match command {
-                Command::Reopen => true,
                 Command::ProvideContact(_) => event.body == queued_after_contact,
-                _ => matches!(event.body, EventBody::Queued { reason: QueuedReason::Woken(_), .. }),
+                _ => matches!(
+                    event.body,
+                    EventBody::Reopened
+                        | EventBody::Queued { reason: QueuedReason::Woken(_), .. }
+                        | EventBody::MovedToInbox { reason: QueuedReason::Woken(_), .. }
+                ),
             };
             if result.as_ref().is_ok_and(|step| step.events.iter().any(restarts_wait)) {
                 assert_eq!(after.summary().waiting_since, after.summary().last_event_at);
             } else {
                 assert_eq!(after.summary().waiting_since, before.summary().waiting_since);
+            }
+        });
+    }
+
+    /// Each open conversation is in its queue, in its assignee's list or in Unassigned, or is snoozed.
+    #[test]
+    fn somebody_can_work_on_each_open_conversation(commands in any_command_sequence()) {
+        run_commands(&commands, |before, (origin, command, _), _, after| {
+            let summary = after.summary();
+            if !before.phase().is_live() && after.phase().is_live() {
+                let is_staff = matches!(origin, Origin::Client(p) if p.role != UserRole::Visitor);
+                assert!(!is_staff && !matches!(command, Command::ReceiveMessage(_) | Command::CheckTimers));
+            }
+            if let Command::AgentLost { .. } | Command::Snooze(_) | Command::Resolve | Command::Reopen = command {
+                assert_eq!(before.assignee(), after.assignee());
+            }
+            if let ConversationPhase::Assigned { .. } | ConversationPhase::Inbox = summary.phase {
+                assert_eq!(summary.working_agent(), summary.assignee_id());
+                let agent = summary.assignee.map_or(STRANGER, |assignee| assignee.id.as_u128());
+                let mut answered = after.clone();
+                answered.run_command(&agent_origin(agent), &send_command("new", "Hello"), 1_100);
+                assert_eq!(answered.summary().working_agent(), Some(agent_id(agent)));
             }
         });
     }
@@ -241,7 +270,6 @@ proptest! {
             let Some(snooze) = after.phase().snooze() else { return };
             let summary = after.summary();
             assert!(summary.assigned_or_offered_agent().is_none() && summary.guests.is_empty());
-            assert_eq!(snooze.assignee, summary.last_agent);
             assert_eq!(summary.next_timer_at(), snooze.until);
             assert!(snooze.until.is_some() || snooze.wakes_on == WakesOn::Reply);
             let mut events = result.iter().flat_map(|step| &step.events);
@@ -250,7 +278,7 @@ proptest! {
             if let Some(until) = snooze.until {
                 let mut later = after.clone();
                 later.apply_command(&Origin::System, &Command::CheckTimers, until).unwrap();
-                assert_eq!(later.phase(), &ConversationPhase::Waiting);
+                assert_eq!(later.phase(), &ConversationPhase::Inbox);
             }
         });
     }
@@ -320,6 +348,7 @@ proptest! {
                     }
                     EventBody::AgentInvited { agent, .. }
                     | EventBody::GuestJoined { agent }
+                    | EventBody::AssigneeChanged { assignee: Some(agent) }
                     | EventBody::Offered { agent, .. } => {
                         permitted.insert(agent.id.as_u128());
                     }
@@ -376,7 +405,7 @@ proptest! {
             assert!(summary.tags.len() <= MAX_TAGS && summary.tags.is_sorted());
             assert!(summary.extra_priority_minutes.abs() <= MAX_EXTRA_PRIORITY_MINUTES);
             let waits = matches!(summary.phase, ConversationPhase::Waiting | ConversationPhase::Offered(_));
-            let waits_later = summary.phase.snooze().is_some();
+            let waits_later = summary.phase.is_open_and_not_live();
             assert!(waits || waits_later || summary.transfer_skills.is_empty());
         });
     }

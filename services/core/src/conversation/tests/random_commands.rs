@@ -58,6 +58,7 @@ fn any_command() -> impl Strategy<Value = Command> {
         2 => any_colleague_id().prop_map(|id| Command::AgentLost { agent: agent_id(id) }),
         3 => any_unserved_command(),
         6 => any_snooze_command(),
+        12 => any_inbox_command(),
         8 => any_guest_command(),
         6 => any_supervisor_command(),
         4 => alarm_proptests::any_alarm_command(),
@@ -80,6 +81,23 @@ fn any_guest_command() -> impl Strategy<Value = Command> {
     ]
 }
 
+fn any_inbox_command() -> impl Strategy<Value = Command> {
+    let agent = || prop_oneof![Just(ANN), Just(BOB)];
+    prop_oneof![
+        (agent(), agent(), any::<bool>()).prop_map(|(by, to, has_reservation)| assign_command(
+            by,
+            to,
+            has_reservation
+        )),
+        agent().prop_map(|id| Command::AssignInTurn { assignee: agent_participant(id) }),
+        (0..60u8).prop_map(|id| channels::mail_command(&format!("m{id}"))),
+        Just(Command::HandleAbsentVisitor { quiet_since: at_secs(1_030) }),
+        "sales|deleted".prop_map(|name| Command::MoveToQueue { queue: queue_id(&name) }),
+        ("[a-c]", "[a-c]")
+            .prop_map(|(a, b)| Command::ChangeTags { add: vec![a.into()], remove: vec![b.into()] }),
+    ]
+}
+
 fn any_snooze_command() -> impl Strategy<Value = Command> {
     let wakes_on = prop_oneof![Just(WakesOn::Time), Just(WakesOn::Reply)];
     prop_oneof![
@@ -95,7 +113,7 @@ fn any_supervisor_command() -> impl Strategy<Value = Command> {
         (0..60u8).prop_map(|id| whisper_command(&format!("m{id}"))),
         Just(take_over_command()),
         prop::option::of(any_colleague_id())
-            .prop_map(|from| Command::ForceRelease { agent: from.map(agent_id) }),
+            .prop_map(|from| Command::Unassign { agent: from.map(agent_id) }),
         (-1_500..1_500i32)
             .prop_map(|minutes| Command::SetPriority { extra_priority_minutes: minutes }),
     ]

@@ -86,6 +86,7 @@ pub(super) fn describe_event(event: &Event) -> String {
         EventBody::Message { text, .. } => text.to_string(),
         EventBody::RuleFired(fired) => format!("rule {}", fired.rule),
         EventBody::Queued { queue, reason } => format!("{queue}: {reason:?}"),
+        EventBody::MovedToInbox { queue, reason } => format!("inbox {queue}: {reason:?}"),
         EventBody::TagsChanged { tags } => format!("tags {}", tags.join(" ")),
         EventBody::Resolved { reason } => format!("resolved {reason:?}"),
         other => format!("{other:?}").chars().take_while(char::is_ascii_alphabetic).collect(),

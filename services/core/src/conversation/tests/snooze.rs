@@ -31,10 +31,13 @@ fn time_wakes_the_conversation_for_its_assignee() {
     chat.now_secs = 499;
     assert!(chat.run_command(&Origin::System, &Command::CheckTimers).is_empty());
     chat.now_secs = 500;
-    assert_eq!(chat.run_command(&Origin::System, &Command::CheckTimers), ["sales: Woken(Time)"]);
+    assert_eq!(
+        chat.run_command(&Origin::System, &Command::CheckTimers),
+        ["inbox sales: Woken(Time)"]
+    );
     let summary = chat.conversation.summary();
     assert_eq!(summary.waiting_since, at_secs(500));
-    assert_eq!(summary.reserved_for, Some((agent_participant(ANN), at_secs(560))));
+    assert_eq!(summary.assignee, Some(agent_participant(ANN)));
 }
 
 #[test]
@@ -74,15 +77,19 @@ fn assignee_works_on_a_snoozed_conversation_without_waking_it() {
 }
 
 #[test]
-fn only_assignee_and_supervisors_snooze_and_wake() {
+fn visitors_and_other_bots_neither_snooze_nor_wake() {
     let mut chat = snoozed_chat(WakesOn::Reply, None);
     chat.run_command(&agent_origin(ANN), &mention_command("n", &[BOB]));
-    for origin in [agent_origin(BOB), visitor_origin()] {
+    let bot = Principal { is_bot: true, ..principal_with_id(SITE, UserRole::Agent, BOB) };
+    for origin in [Origin::Client(bot), visitor_origin()] {
         for command in [Command::Wake, snooze_command(WakesOn::Time, Some(900))] {
             assert_refused!(chat.try_command(&origin, &command), Forbidden);
         }
     }
-    assert_eq!(chat.run_command(&supervisor_origin(), &Command::Wake), ["sales: Woken(Staff)"]);
+    assert_eq!(
+        chat.run_command(&supervisor_origin(), &Command::Wake),
+        ["inbox sales: Woken(Staff)"]
+    );
 }
 
 #[test]
@@ -147,20 +154,21 @@ fn absent_visitor_with_an_address_is_snoozed_after_the_answer() {
     start.attributes.insert("email".into(), "ada@customer.test".into());
     start.first_message = Some(("first".parse().unwrap(), "Hello?".into()));
     let mut chat = ChatWithRules::start_with_request(vec![], start);
-    assert_eq!(actions_for_absence(&chat, true, 9_000), [], "it keeps its place");
+    let has_left = [DueAction::HandleAbsentVisitor { quiet_since: at_secs(100) }];
+    assert_eq!(actions_for_absence(&chat, true, 9_000), has_left);
     let without_mail = actions_for_absence(&chat, false, 9_000);
     assert!(matches!(without_mail[..], [DueAction::RaiseAlarm(_)]), "{without_mail:?}");
     chat.now_secs = 9_000;
     chat.assign_to_agent(ANN);
-    assert_eq!(actions_for_absence(&chat, true, 10_000), [], "it keeps its agent");
+    assert_eq!(actions_for_absence(&chat, true, 10_000), has_left);
     chat.now_secs = 10_000;
     chat.run_command(&agent_origin(ANN), &send_command("a", "Good morning"));
     assert_eq!(actions_for_absence(&chat, true, 10_299), []);
-    let answered_at = at_secs(10_000);
+    let quiet_since = at_secs(10_000);
     let due = actions_for_absence(&chat, true, 10_300);
-    assert_eq!(due, [DueAction::SnoozeForAbsentVisitor { answered_at }]);
+    assert_eq!(due, [DueAction::HandleAbsentVisitor { quiet_since }]);
 
-    let snooze = Command::SnoozeForAbsentVisitor { answered_at };
+    let snooze = Command::HandleAbsentVisitor { quiet_since };
     let mut continued = chat.conversation.clone();
     continued.run_command(&visitor_origin(), &send_command("b", "Thanks"), 10_300);
     assert_eq!(continued.run_command(&Origin::System, &snooze, 10_300), []);

@@ -23,7 +23,7 @@ fn macro_snoozes_for_a_time_or_until_the_visitor_answers() {
         let events = chat.run_command(&agent_origin(ANN), &macro_command("m", "wait"));
         assert_eq!(events, ["rule wait", "Soon.", "Snoozed"]);
         assert_eq!(snooze_terms(&chat), Some(terms));
-        let assignee = chat.conversation.phase().snooze().unwrap().assignee.clone();
+        let assignee = chat.conversation.summary().assignee;
         assert_eq!(assignee, Some(agent_participant(ANN)));
         chat.send_as_visitor("any news?");
         assert_eq!(chat.conversation.phase(), &ConversationPhase::Waiting);

@@ -76,23 +76,18 @@ fn clients_cannot_send_takeover_command() {
         conversation.try_command(&supervisor_origin(), &take_over_command(), 120),
         Forbidden
     );
-    conversation.run_command(&agent_origin(ANN), &Command::Resolve, 130);
-    assert_refused!(
-        conversation.try_command(&Origin::System, &take_over_command(), 131),
-        InvalidState
-    );
 }
 
 #[test]
 fn forced_release_keeps_place_and_excludes_agent() {
     let mut conversation = conversation_with_ann();
-    let from_bob = Command::ForceRelease { agent: Some(agent_id(BOB)) };
+    let from_bob = Command::Unassign { agent: Some(agent_id(BOB)) };
     assert_eq!(
         conversation.run_command(&supervisor_origin(), &from_bob, 119),
         [],
         "another agent has the conversation"
     );
-    let put_back = Command::ForceRelease { agent: None };
+    let put_back = Command::Unassign { agent: None };
     let released = EventBody::Released {
         agent: agent_participant(ANN),
         reason: ReleasedReason::Forced,
@@ -104,7 +99,7 @@ fn forced_release_keeps_place_and_excludes_agent() {
     let summary = conversation.summary();
     assert_eq!((summary.phase, summary.waiting_since), (ConversationPhase::Waiting, at_secs(100)));
     assert_eq!(summary.excluded_agents, [agent_id(ANN)]);
-    assert_refused!(conversation.try_command(&agent_origin(ANN), &put_back, 122), Forbidden);
+    assert_refused!(conversation.try_command(&visitor_origin(), &put_back, 122), Forbidden);
 }
 
 #[test]
