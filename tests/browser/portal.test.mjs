@@ -54,7 +54,7 @@ test("the visitor asks for the transcript by mail", async () => {
   await form.getByText("We will send the transcript to emmy@customer.example.").waitFor();
   await click(visitor, "Done");
   await waitForMail("My invoice is wrong");
-  await visitor.context.close();
+  await visitor.page.goto("about:blank");
 });
 
 test("the link opens the conversation, also after a reload", async () => {
@@ -83,6 +83,17 @@ test("the customer sees when the conversation is resolved, and can continue it",
   await click(customer, "Continue chat");
   await waitForState("We are on it");
   assert.deepEqual(customer.problems, []);
+});
+
+test("only the browser that has started the chat proves the address", async () => {
+  for (const { page } of [customer, visitor]) {
+    // The link's page has another origin than the shop.
+    await page.goto(link.replace("127.0.0.1", "localhost"));
+    const button = page.getByRole("button", { name: "It was me" });
+    await Promise.all([page.waitForEvent("load"), button.click()]);
+    await page.getByRole("log").waitFor();
+    assert.equal(await button.count(), page === visitor.page ? 0 : 1);
+  }
 });
 
 test("an unknown link explains what to do", async () => {

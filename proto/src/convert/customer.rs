@@ -1,8 +1,9 @@
-//! Signed-in customers, in both directions.
+//! Signed-in customers in both directions, and the records of customers.
 
-use super::{string_map_from_proto, string_map_to_proto};
-use crate::v1;
+use super::{string_map_from_proto, string_map_to_proto, timestamp_to_proto};
+use crate::v1::{self, customer_attribute::Value};
 use frontdesk_core::conversation::SignedCustomer;
+use frontdesk_core::customers::{CustomerAddress, CustomerAttribute, CustomerRecord};
 use std::sync::Arc;
 
 /// To the wire.
@@ -22,4 +23,35 @@ pub(super) fn customer_from_proto(customer: v1::SignedCustomer) -> Arc<SignedCus
         email: customer.email.into(),
         attributes: string_map_from_proto(customer.attributes),
     })
+}
+
+/// To the wire, for the staff.
+pub fn customer_record_to_proto(record: &CustomerRecord) -> v1::Customer {
+    let attributes = record.attributes.iter().map(|(key, attribute)| {
+        let value = match attribute {
+            CustomerAttribute::Text(text) => Value::Text(text.clone()),
+            CustomerAttribute::Number(number) => Value::Number(*number),
+            CustomerAttribute::Flag(flag) => Value::Flag(*flag),
+            CustomerAttribute::Time(time) => Value::Time(timestamp_to_proto(*time)),
+        };
+        (key.clone(), v1::CustomerAttribute { value: Some(value) })
+    });
+    v1::Customer {
+        customer_id: record.id.to_string(),
+        display_name: record.display_name().to_owned(),
+        name: record.name.clone(),
+        external_id: record.external_id.clone(),
+        addresses: record.addresses.iter().map(customer_address_to_proto).collect(),
+        phone: record.phone.clone(),
+        attributes: attributes.collect(),
+        note: record.note.clone(),
+        visitor_ids: record.visitors.iter().map(ToString::to_string).collect(),
+        created_at: Some(timestamp_to_proto(record.created_at)),
+    }
+}
+
+/// To the wire.
+pub fn customer_address_to_proto(address: &CustomerAddress) -> v1::CustomerAddress {
+    let CustomerAddress { channel, address, is_proven } = address.clone();
+    v1::CustomerAddress { channel, address, proven: is_proven }
 }

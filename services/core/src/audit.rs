@@ -37,7 +37,7 @@ impl AuditAction {
     pub const FORCE_RELEASE: Self = Self::new("force_release");
     pub const SET_PRIORITY: Self = Self::new("set_priority");
     pub const SET_UP_SITE: Self = Self::new("set_up_site");
-    pub const ERASE_VISITOR: Self = Self::new("erase_visitor");
+    pub const ERASE_CUSTOMER: Self = Self::new("erase_customer");
     /// Created an account for a person verified by an OpenID provider.
     pub const CREATE_ACCOUNT: Self = Self::new("create_account");
     /// Changed an account's role because the OpenID provider reports another one.

@@ -70,6 +70,11 @@ uuid_id!(
     "visitor id"
 );
 uuid_id!(
+    /// The record of a customer.
+    CustomerId,
+    "customer id"
+);
+uuid_id!(
     /// An agent or supervisor.
     AgentId,
     "agent id"

@@ -6,6 +6,7 @@
 pub mod audit;
 pub mod cluster;
 pub mod conversation;
+pub mod customers;
 pub mod files;
 pub mod identity;
 pub mod ids;

@@ -13,6 +13,7 @@ mod config_history;
 mod configuration;
 mod conversation_links;
 mod conversations;
+mod customers;
 mod error;
 mod expiring_cache;
 mod identity_secrets;
@@ -85,6 +86,7 @@ const FEATURES: &[fn(&mut api::Handlers)] = &[
     blocks::add_handlers,
     configuration::api::add_handlers,
     conversations::add_handlers,
+    customers::api::add_handlers,
     images::api::add_handlers,
     import::add_handlers,
     mail_server::add_handlers,

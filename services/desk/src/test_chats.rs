@@ -1,6 +1,6 @@
 //! Chats of visitors in the fake `sessions`, at times that a test sets.
 
-use frontdesk_core::conversation::{Command, ContactDetails, StartRequest};
+use frontdesk_core::conversation::{Command, StartRequest};
 use frontdesk_core::ids::{ConversationId, VisitorId};
 use frontdesk_core::principal::{Origin, UserRole};
 use frontdesk_core::time::Timestamp;
@@ -34,18 +34,6 @@ impl TestChats {
         adapt(&mut start);
         self.apply_visitor_command(id, visitor, &Command::Start(start));
         id
-    }
-
-    /// The visitor leaves a contact address.
-    pub(crate) fn provide_contact_email(
-        &self,
-        id: ConversationId,
-        visitor: VisitorId,
-        email: &str,
-    ) {
-        let contact =
-            ContactDetails { email: email.into(), phone: "".into(), text: "call me".into() };
-        self.apply_visitor_command(id, visitor, &Command::ProvideContact(contact));
     }
 
     pub(crate) fn resolve_conversation(&self, id: ConversationId, visitor: VisitorId) {

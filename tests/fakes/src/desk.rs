@@ -3,10 +3,9 @@
 use crate::{Calls, PASSWORD, TestSite};
 use async_trait::async_trait;
 use frontdesk_core::audit::AuditEntry;
-use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::identity::open_sign_ins::SignInId;
 use frontdesk_core::identity::sign_in_settings::ApiKeyRevocations;
-use frontdesk_core::ids::{AgentId, AttachmentId, SiteId, VisitorId};
+use frontdesk_core::ids::{AgentId, AttachmentId, ConversationId, SiteId};
 use frontdesk_rpc::{
     AgentAccount, ApiError, ApiKeyWithAccount, AttachmentFilter, AttachmentRecord, AttachmentState,
     Desk, DeskApi, ForwardedAnswer, ForwardedCall, NewSignIn, PasswordOutcome, PasswordSignIn,
@@ -25,8 +24,8 @@ pub struct FakeDesk {
     /// The attempts to sign in that a provider has verified.
     pub provider_sign_ins: Mutex<Vec<ProviderSignIn>>,
     pub attachments: Mutex<BTreeMap<AttachmentId, AttachmentRecord>>,
-    /// The result of every search for a visitor.
-    pub visitor_conversations: Mutex<BTreeMap<VisitorId, Vec<ConversationSummary>>>,
+    /// The conversations of every export.
+    pub exported_conversations: Mutex<Vec<ConversationId>>,
     /// Each of these calls of the public API has got an empty answer.
     pub forwarded_calls: Mutex<Vec<ForwardedCall>>,
     audit_log: Mutex<Vec<AuditEntry>>,
@@ -221,12 +220,12 @@ impl Statistics for FakeDesk {}
 
 #[async_trait]
 impl VisitorData for FakeDesk {
-    async fn find_visitor_conversations(
+    async fn begin_customer_export(
         &self,
         _: &SiteId,
         _: &str,
-    ) -> Result<BTreeMap<VisitorId, Vec<ConversationSummary>>, ApiError> {
-        self.answer("find_visitor_conversations", || self.visitor_conversations.lock().clone())
-            .await
+    ) -> Result<(frontdesk_proto::v1::ExportCustomerPage, Vec<ConversationId>), ApiError> {
+        let export = || (Default::default(), self.exported_conversations.lock().clone());
+        self.answer("begin_customer_export", export).await
     }
 }

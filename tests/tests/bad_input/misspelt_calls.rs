@@ -15,7 +15,7 @@ async fn refused_call_names_its_field_and_changes_nothing() {
     let configuration = supervisor.call_json("GetConfiguration", json!({})).await;
     let invalid_document = "title: New\nqueues: [{ name: a, slots_per_chat: 500 }]";
     for (method, request, field) in [
-        ("EraseVisitor", json!({ "visitor": visitor_id, "dryrun": true }), "dryrun"),
+        ("EraseCustomer", json!({ "customerId": visitor_id, "dryrun": true }), "dryrun"),
         ("ApplyConfiguration", json!({ "document": "title: New", "dry-run": true }), "dry-run"),
         ("ApplyConfiguration", json!({ "document": invalid_document }), "queues"),
         ("TryRules", json!({ "document": invalid_document }), "queues"),

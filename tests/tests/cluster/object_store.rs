@@ -132,7 +132,7 @@ async fn only_file_requests_fail_without_object_store() {
     assert!(metrics.lines().any(|line| line == failure_metric), "{metrics}");
 
     let visitor_id = conversation.visitor.expect("the conversation has no visitor").id;
-    gateway.run_ctl(&["visitor", "erase", &visitor_id]);
+    gateway.run_ctl(&["customer", "erase", &visitor_id]);
     assert_eq!(read_objects(&object_store), []);
     assert_eq!(agent_files.download_file(&file.id).await.status, 404);
     cluster.stop();

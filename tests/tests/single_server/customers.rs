@@ -231,25 +231,26 @@ async fn customer_is_exported_and_erased_by_subject() {
     let (mut customer, _) = connect_visitor(&server, &jwt, &anonymous_token).await;
     customer.start_conversation("after the sign-in").await;
 
-    let (selector, email) = (format!("customer:{SUB}"), format!("{SUB}@shop.example"));
+    let (selector, email) = (format!("external_id={SUB}"), format!("{SUB}@shop.example"));
     let folder = tempfile::tempdir().expect("cannot create a temporary folder");
     let export = folder.path().join("export");
     server.run_ctl(&[
-        "visitor",
+        "customer",
         "export",
         &selector,
         "--output-folder",
         &export.display().to_string(),
     ]);
     let exported =
-        std::fs::read_to_string(export.join("visitor.json")).expect("there is no export");
+        std::fs::read_to_string(export.join("customer.json")).expect("there is no export");
     for expected in ["before the sign-in", "after the sign-in", &email] {
         assert!(exported.contains(expected), "{expected}: {exported}");
     }
-    let by_email = server.run_ctl_json(&["visitor", "erase", &email, "--dry-run"]);
+    let by_email =
+        server.run_ctl_json(&["customer", "erase", &format!("email={email}"), "--dry-run"]);
     assert_eq!(by_email["conversationCount"], 2);
     assert!(crate::is_in_data_folder(&server, SUB));
-    assert_eq!(server.run_ctl_json(&["visitor", "erase", &selector])["conversationCount"], 2);
+    assert_eq!(server.run_ctl_json(&["customer", "erase", &selector])["conversationCount"], 2);
     assert!(!crate::is_in_data_folder(&server, SUB), "the erasure left the customer's data");
 }
 

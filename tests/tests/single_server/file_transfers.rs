@@ -53,7 +53,7 @@ impl<'a> ChattingVisitor<'a> {
     }
 
     fn erase(&self) {
-        self.server.run_ctl(&["visitor", "erase", &self.id]);
+        self.server.run_ctl(&["customer", "erase", &self.id]);
     }
 }
 

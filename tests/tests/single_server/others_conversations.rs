@@ -27,10 +27,11 @@ async fn agents_reads_are_logged_and_can_be_limited_to_own_queues() {
 
     let agent = server.caller(&server.sign_in(&server.agent_account(0)).await.token);
     let finds = async |method: &str, request: Value| {
-        agent.call_json(method, request).await.to_string().contains("Zora")
+        agent.call_over_http(method, request).await.body_text().contains("Zora")
     };
     wait_until("the index has the chat", || async {
-        finds("SearchConversations", json!({})).await.then_some(())
+        let is_indexed = finds("SearchConversations", json!({})).await;
+        (is_indexed && finds("ListCustomers", json!({})).await).then_some(())
     })
     .await;
     let mut connection = server.connect_with_token(Transport::Grpc, &agent.token).await;
@@ -44,8 +45,8 @@ async fn agents_reads_are_logged_and_can_be_limited_to_own_queues() {
         let transcript = format!("/v1/conversations/{id}/transcript");
         [
             finds("SearchConversations", json!({ "text": "Zora" })).await,
-            finds("ListCustomers", json!({ "name": "Zora" })).await,
-            finds("GetCustomer", json!({ "visitorId": visitor_id, "conversationId": id })).await,
+            finds("ListCustomers", json!({ "query": "Zora" })).await,
+            finds("GetCustomer", json!({ "customerId": visitor_id })).await,
             format!("{:?}", resumed.request_reply(hello).await).contains("Zora"),
             connection.request_reply(Request::Subscribe(subscribe)).await.is_ok(),
             connection.request_reply(Request::GetHistory(history)).await.is_ok(),

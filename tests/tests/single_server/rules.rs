@@ -121,7 +121,8 @@ async fn chat_goes_from_invitation_to_survey_and_is_erased() {
     assert!(!bodies.any(|body| matches!(body, Body::RuleFired(_))));
 
     assert!(is_in_data_folder(&server, "survey-comment"));
-    server.run_ctl(&["visitor", "erase", "ada@survey.example"]);
+    let starter = history[0].event.clone().and_then(|event| event.by).expect("nobody started");
+    server.run_ctl(&["customer", "erase", &starter.id]);
     for text in ["survey-comment", "ada@survey.example", "Refunded, Ada"] {
         assert!(!is_in_data_folder(&server, text), "{text}");
     }

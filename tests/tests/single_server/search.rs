@@ -13,21 +13,12 @@ use frontdesk_tests::test_connection::{TestConnection, message_texts, new_messag
 use serde_json::{Value, json};
 
 /// Waits for a complete answer with exactly these conversations.
-async fn expect_hits(
-    caller: &TestCaller,
-    method: &str,
-    request: Value,
-    expected: &[&str],
-) -> Value {
-    wait_until(format!("{method} {request} finds {expected:?}"), || async {
-        let answer = caller.call_json(method, request.clone()).await;
+async fn expect_found(caller: &TestCaller, request: Value, expected: &[&str]) -> Value {
+    wait_until(format!("{request} finds {expected:?}"), || async {
+        let answer = caller.call_json("SearchConversations", request.clone()).await;
         (answer["incomplete"] != true && hit_ids(&answer) == expected).then_some(answer)
     })
     .await
-}
-
-async fn expect_found(caller: &TestCaller, request: Value, expected: &[&str]) -> Value {
-    expect_hits(caller, "SearchConversations", request, expected).await
 }
 
 fn hit_ids(answer: &Value) -> Vec<&str> {
@@ -140,25 +131,19 @@ async fn agent_finds_and_reads_resolved_chats_of_others_but_no_live_ones() {
     let live: &str = &eve_state.conversation_id;
 
     let supervisor = server.supervisor().await;
-    let of_ada = json!({ "visitorId": visitor_id(&own[0]) });
-    let page =
-        expect_hits(&supervisor, "GetCustomer", of_ada.clone(), &[live, second, first]).await;
+    let edit = json!({ "customerId": "external_id=ada", "name": "Ada King" });
+    supervisor.call_json("UpdateCustomer", edit).await;
+    let of_ada = json!({ "customerId": visitor_id(&own[0]) });
+    let page = expect_found(&supervisor, of_ada.clone(), &[live, second, first]).await;
     let marks: Vec<bool> = (0..3).map(|n| page["hits"][n]["unverified"] == true).collect();
     assert_eq!(marks, [true, false, false]);
-    assert_eq!(page["customer"]["customerId"], "ada");
-    let verified = json!([{ "address": "ada@shop.example", "verified": true }]);
-    assert_eq!(page["customer"]["addresses"], verified);
-    let list = supervisor.call_json("ListCustomers", json!({})).await;
-    let names: Vec<_> = (0..3).map(|n| list["customers"][n]["name"].as_str()).collect();
-    assert_eq!(names, [Some("Eve"), Some("Name of ada"), None]);
+    assert_eq!(page["hits"][1]["conversation"]["visitor"]["name"], "Ada King");
 
     let token = server.sign_in(&server.agent_account(0)).await.token;
     let mut agent = server.connect_with_token(Transport::Grpc, &token).await;
     let searcher = server.caller(&token);
     expect_found(&searcher, json!({}), &[second, first]).await;
-    expect_hits(&searcher, "GetCustomer", of_ada, &[second, first]).await;
-    let of_eve = json!({ "visitorId": visitor_id(&eve_state), "conversationId": live });
-    assert_eq!(expect_hits(&searcher, "GetCustomer", of_eve, &[]).await["customer"], Value::Null);
+    expect_found(&searcher, of_ada, &[second, first]).await;
     agent.subscribe_to_conversation(first).await;
     assert_eq!(message_texts(&agent.read_history(first).await), ["first", "Hello?"]);
     for request in [
@@ -184,7 +169,7 @@ async fn lost_index_is_rebuilt_without_erased_chats() {
     let searcher = server.supervisor().await;
     let request = json!({ "text": "parcel", "state": "SEARCHED_STATE_RESOLVED" });
     expect_found(&searcher, request.clone(), &[erased, kept]).await;
-    searcher.call_json("EraseVisitor", json!({ "visitor": visitor_id(&states[1]) })).await;
+    searcher.call_json("EraseCustomer", json!({ "customerId": visitor_id(&states[1]) })).await;
     // An entry that remained would take the only place on this page.
     expect_found(&searcher, json!({ "pageSize": 1 }), &[kept]).await;
 

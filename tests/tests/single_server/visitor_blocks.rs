@@ -60,6 +60,6 @@ async fn blocked_visitor_cannot_chat_until_the_block_is_lifted_or_erased() {
     visitor.start_conversation("sorry").await;
     server.run_ctl(&["blocks", "add", &id, "--reason", REASON, "--for", "1d"]);
     assert!(is_in_data_folder(&server, REASON));
-    server.run_ctl(&["visitor", "erase", visitor_id]);
+    server.run_ctl(&["customer", "erase", visitor_id]);
     assert!(!is_in_data_folder(&server, REASON));
 }

@@ -9,7 +9,7 @@ use frontdesk_proto::v1::{
 };
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{TestConnection, new_message, new_note, new_uuid};
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -110,7 +110,7 @@ fn event_seqs(events: &[EventPush]) -> Vec<u32> {
 
 fn check_exported_files(folder: &Path) {
     let read_file = |path: PathBuf| std::fs::read_to_string(path).expect("cannot read the file");
-    let text = read_file(folder.join("visitor.json"));
+    let text = read_file(folder.join("customer.json"));
     for marker in ALL_DATA_MARKERS
         .into_iter()
         .filter(|m| ![NOTE_MARKER, TAG_MARKER, FILE_CONTENT_MARKER].contains(m))
@@ -121,7 +121,9 @@ fn check_exported_files(folder: &Path) {
         !text.contains(NOTE_MARKER) && !text.contains(TAG_MARKER),
         "the export must not contain notes or tags"
     );
-    let conversations: Value = serde_json::from_str(&text).expect("visitor.json is not JSON");
+    let export: Value = serde_json::from_str(&text).expect("customer.json is not JSON");
+    let conversations = &export["conversations"];
+    assert_eq!(export["customer"]["name"], NAME_MARKER);
     assert_eq!(conversations.as_array().map(Vec::len), Some(2));
     let file = &conversations[0]["files"][0];
     let file = if file.is_null() { &conversations[1]["files"][0] } else { file };
@@ -133,7 +135,8 @@ fn check_exported_files(folder: &Path) {
 async fn visitor_data_is_exported_and_erased_completely() {
     let options = ServerOptions::default().with_setting("sessions.snapshot_events", 3);
     let mut server = options.start_server().await;
-    let token = server.request_visitor_token().await.token;
+    let issued = server.request_visitor_token().await;
+    let token = issued.token;
     let mut visitor = server.connect_with_token(Transport::WebSocketProtobuf, &token).await;
     let mut agent = server.connect_staff(Transport::Grpc, &server.agent_account(0)).await;
     let resolved_id = create_resolved_conversation(&server, &mut visitor, &token, &mut agent).await;
@@ -154,17 +157,21 @@ async fn visitor_data_is_exported_and_erased_completely() {
         );
     }
 
+    let note = json!({ "customerId": issued.subject.expect("no subject").id, "note": NOTE_MARKER });
+    server.supervisor().await.call_json("UpdateCustomer", note).await;
+    let found = server.run_ctl_json(&["customer", "list", NAME_MARKER]);
+    let visitor_id = found["customers"][0]["customerId"].as_str().expect("nobody was found");
     let folder = tempfile::tempdir().expect("cannot create a temporary folder");
     let export_folder = folder.path().join("export");
     server.run_ctl(&[
-        "visitor",
+        "customer",
         "export",
-        EMAIL_MARKER,
+        visitor_id,
         "--output-folder",
         &export_folder.display().to_string(),
     ]);
     check_exported_files(&export_folder);
-    let dry_run = server.run_ctl_json(&["visitor", "erase", EMAIL_MARKER, "--dry-run"]);
+    let dry_run = server.run_ctl_json(&["customer", "erase", visitor_id, "--dry-run"]);
     assert_eq!(
         (&dry_run["conversationCount"], &dry_run["attachmentCount"]),
         (&2.into(), &1.into())
@@ -174,10 +181,10 @@ async fn visitor_data_is_exported_and_erased_completely() {
         history_before,
         "a dry run must change nothing"
     );
-    let refused = server.try_ctl(&server.agent_account(0), &["visitor", "erase", EMAIL_MARKER]);
+    let refused = server.try_ctl(&server.agent_account(0), &["customer", "erase", visitor_id]);
     refused.expect_err("an agent must not erase data");
 
-    let erasure = server.run_ctl_json(&["visitor", "erase", EMAIL_MARKER]);
+    let erasure = server.run_ctl_json(&["customer", "erase", visitor_id]);
     assert_eq!(
         (&erasure["conversationCount"], &erasure["attachmentCount"]),
         (&2.into(), &1.into())
@@ -199,14 +206,13 @@ async fn visitor_data_is_exported_and_erased_completely() {
     let late_message = new_message(&open_id, "still there?");
     assert_eq!(visitor.request_refusal(late_message).await, ErrorCode::FailedPrecondition);
 
-    let visitor_id = erasure["visitorIds"][0].as_str().expect("the id is missing");
-    let repeated_erasure = server.run_ctl_json(&["visitor", "erase", visitor_id]);
+    let repeated_erasure = server.run_ctl_json(&["customer", "erase", visitor_id]);
     assert!(
         repeated_erasure["conversationCount"].is_null()
             && repeated_erasure["attachmentCount"].is_null(),
         "{repeated_erasure}"
     );
-    let audit_log = server.run_ctl(&["-o", "json", "audit", "--action", "erase_visitor"]);
+    let audit_log = server.run_ctl(&["-o", "json", "audit", "--action", "erase_customer"]);
     assert!(audit_log.contains(visitor_id) && !audit_log.contains(EMAIL_MARKER));
     server.terminate();
     assert_eq!(

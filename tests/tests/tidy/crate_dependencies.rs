@@ -13,7 +13,7 @@ const ROLE_CRATES: [&str; 7] =
 /// Dependencies that `core` may have. They only process data, without waiting, clocks, random
 /// numbers or input and output. `jiff` is built with its own time zones and without access to those
 /// of the machine.
-const PURE_DEPENDENCIES: [&str; 13] = [
+const PURE_DEPENDENCIES: [&str; 14] = [
     "base64",
     "derive_more",
     "hashlink",
@@ -22,6 +22,7 @@ const PURE_DEPENDENCIES: [&str; 13] = [
     "schemars",
     "serde",
     "serde_json",
+    "sha2",
     "strum",
     "thiserror",
     "unicode-normalization",

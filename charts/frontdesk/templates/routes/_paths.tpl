@@ -30,6 +30,7 @@ demo shop is not unless it is asked for.
 - frontdesk.v1.ConfigurationService
 - frontdesk.v1.ConversationLinkService
 - frontdesk.v1.ConversationService
+- frontdesk.v1.CustomerService
 - frontdesk.v1.IdentitySecretService
 - frontdesk.v1.ImageService
 - frontdesk.v1.ImportService
@@ -41,7 +42,6 @@ demo shop is not unless it is asked for.
 - frontdesk.v1.SetupService
 - frontdesk.v1.SignInService
 - frontdesk.v1.StatisticsService
-- frontdesk.v1.VisitorDataService
 - frontdesk.v1.WebhookService
 {{- end }}
 

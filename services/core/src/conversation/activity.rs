@@ -1,7 +1,7 @@
 //! Things that happened and change no state. The conversation stores an activity without looking at
 //! its kind, so a new kind needs no code here.
 
-use crate::ids::ClientMsgId;
+use crate::ids::{ClientMsgId, ConversationId};
 use crate::principal::Audience;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -25,6 +25,12 @@ impl Activity {
         let data = data.iter().filter(|(_, value)| !value.is_empty());
         let data = data.map(|&(key, value)| (key.into(), value.into())).collect();
         Self { id, kind: kind.into(), audience: Audience::Internal, data, text: text.into() }
+    }
+
+    /// The other conversation, if a mail continues one whose address is only claimed. It comes from
+    /// the id, which outlasts an erasure.
+    pub fn linked_conversation(&self) -> Option<ConversationId> {
+        self.id.as_str().strip_prefix("link:")?.parse().ok()
     }
 
     /// Empty if the key is absent.

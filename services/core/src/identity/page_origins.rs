@@ -17,6 +17,11 @@ const MAX_ORIGIN_BYTES: usize = 300;
 pub struct PageOrigin(String);
 
 impl PageOrigin {
+    /// The origin that a browser would send from this address.
+    pub fn of_page(page: &str) -> Option<Self> {
+        Some(Self::from_header(&url::Url::parse(page).ok()?.origin().ascii_serialization()))
+    }
+
     /// Parses an `Origin` header. An invalid value counts as `null`.
     pub fn from_header(header: &str) -> Self {
         let origin =

@@ -100,7 +100,6 @@ impl<'s> EntryTerms<'s> {
             self.add_address(address);
         }
         if let Some(customer) = &summary.customer {
-            self.terms.insert(Term::of_mark(self.site, Mark::KnownVisitor));
             self.add_text(&customer.id);
             customer.attributes.values().for_each(|value| self.add_text(value));
         }
@@ -148,7 +147,6 @@ impl<'s> EntryTerms<'s> {
 
     pub fn add_name(&mut self, name: &str) {
         if !name.is_empty() {
-            self.terms.insert(Term::of_mark(self.site, Mark::KnownVisitor));
             for kind in [TermKind::Name, TermKind::Word] {
                 self.add_words(kind, name, MinPrefixChars::OF_NAMES, MAX_PERMANENT_TERMS);
             }
@@ -159,7 +157,6 @@ impl<'s> EntryTerms<'s> {
     pub fn add_address(&mut self, address: &str) {
         if !address.is_empty() && self.terms.len() < MAX_PERMANENT_TERMS {
             self.terms.insert(Term::of_address(self.site, address));
-            self.terms.insert(Term::of_mark(self.site, Mark::KnownVisitor));
             for kind in [TermKind::Name, TermKind::Word] {
                 self.add_words(kind, address, MinPrefixChars::OF_TEXTS, MAX_PERMANENT_TERMS);
             }

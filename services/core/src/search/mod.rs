@@ -2,6 +2,7 @@
 //! compares numbers (`Term`), so all databases find the same conversations, and no text of a visitor
 //! or of a search reaches the syntax of a search engine.
 
+mod customers;
 mod entry;
 mod excerpt;
 mod query;
@@ -10,6 +11,7 @@ mod term;
 mod tests;
 mod tokenizer;
 
+pub use customers::{terms_of_customer, terms_of_customer_query};
 pub use entry::{EntryTerms, IndexEntry, IndexPosition, MAX_WORD_TERMS};
 pub use entry::{VisitorAddress, searchable_text, visitor_addresses};
 pub use excerpt::{Excerpt, ExcerptFinder, ExcerptPart};

@@ -57,6 +57,8 @@ pub struct SearchFilter {
     pub state: Option<SearchedState>,
     pub started_from: Option<Timestamp>,
     pub started_before: Option<Timestamp>,
+    /// The visitors and the addresses of a customer, for `IndexQuery::of_person`.
+    pub customer: Option<(Vec<VisitorId>, Vec<String>)>,
 }
 
 /// How many entries a query may match. A database chooses its plan by this, never its result.
@@ -130,20 +132,14 @@ impl IndexQuery {
         self
     }
 
-    /// Keeps conversations of this visitor, and those of others with one of these addresses.
+    /// Keeps conversations of these visitors, and those of others with one of these addresses.
     #[must_use]
-    pub fn of_person(mut self, visitor: VisitorId, addresses: &[&str]) -> Self {
-        let by_address = addresses.iter().map(|address| Term::of_address(&self.site, address));
-        let by_id = Term::of_value(&self.site, TermKind::Visitor, visitor.as_bytes());
-        self.person_terms = by_address.chain([by_id]).collect();
+    pub fn of_person(mut self, visitors: &[VisitorId], addresses: &[impl AsRef<str>]) -> Self {
+        let site = &self.site;
+        let by_address = addresses.iter().map(|address| Term::of_address(site, address.as_ref()));
+        let by_id = visitors.iter().map(|v| Term::of_value(site, TermKind::Visitor, v.as_bytes()));
+        self.person_terms = by_address.chain(by_id).collect();
         self.frequency = MatchFrequency::Rare;
-        self
-    }
-
-    /// Keeps conversations whose visitor has a name or an address, or is signed in.
-    #[must_use]
-    pub fn of_known_visitors(mut self) -> Self {
-        self.required_terms.push(Term::of_mark(&self.site, Mark::KnownVisitor));
         self
     }
 
@@ -173,7 +169,7 @@ impl IndexQuery {
     }
 }
 
-fn word_terms(site: &SiteId, kind: TermKind, text: &str) -> Vec<Term> {
+pub(super) fn word_terms(site: &SiteId, kind: TermKind, text: &str) -> Vec<Term> {
     let mut words = searched_words(text);
     if words.is_empty() && !text.trim().is_empty() {
         // No entry has the empty word, so `???` finds nothing rather than everything.

@@ -38,8 +38,6 @@ pub(super) enum Mark {
     /// Every conversation of the site has this mark.
     Any = 1,
     ReadableByAllAgents = 2,
-    /// The visitor has a name or an address, or is signed in.
-    KnownVisitor = 3,
 }
 
 impl Term {

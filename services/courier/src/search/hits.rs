@@ -3,15 +3,16 @@
 use crate::CourierContext;
 use crate::context::store_error_to_api_error;
 use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::customers::CustomerFacts;
 use frontdesk_core::ids::{AgentId, ConversationId, Seq};
 use frontdesk_core::principal::{Audience, Principal};
 use frontdesk_core::search::{
-    ExcerptFinder, ExcerptPart, IndexPosition, IndexQuery, VisitorAddress, searchable_text,
-    visitor_addresses,
+    ExcerptFinder, ExcerptPart, IndexPosition, IndexQuery, searchable_text,
 };
 use frontdesk_core::site::queue_limit::ReadableQueues;
 use frontdesk_proto::convert::{
-    event_from_proto, participant_to_proto, summary_to_conversation_state,
+    customer_address_to_proto, event_from_proto, participant_to_proto,
+    summary_to_conversation_state,
 };
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, SearchPageRequest};
@@ -19,7 +20,7 @@ use frontdesk_store::search_index::IndexMatch;
 use futures::future::try_join_all;
 
 /// More would fill the journal's queue for long queries.
-pub(super) const READS_AT_ONCE: usize = 8;
+const READS_AT_ONCE: usize = 8;
 /// An excerpt comes from the first 400 events.
 const MAX_EXCERPT_PAGES: usize = 2;
 
@@ -37,8 +38,8 @@ impl FoundPage {
 
 /// Reads with the rights of `reader`.
 pub(super) struct HitReader<'r> {
-    pub(super) context: &'r CourierContext,
-    pub(super) reader: &'r Principal,
+    context: &'r CourierContext,
+    reader: &'r Principal,
     queues: ReadableQueues,
 }
 
@@ -54,7 +55,7 @@ impl<'r> HitReader<'r> {
         Ok(Self { context, reader, queues: ReadableQueues::of_account(&site, &account) })
     }
 
-    pub(super) async fn find_matches(
+    async fn find_matches(
         &self,
         query: IndexQuery,
         limit: u32,
@@ -86,7 +87,7 @@ impl<'r> HitReader<'r> {
     }
 
     /// `None` if the conversation is erased, or if the reader may not read it.
-    pub(super) async fn read_summary(
+    async fn read_summary(
         &self,
         conversation: ConversationId,
     ) -> Result<Option<ConversationSummary>, ApiError> {
@@ -120,6 +121,7 @@ impl<'r> HitReader<'r> {
         let mut finder = ExcerptFinder::new(searched_text);
         self.find_excerpt(summary.id, &mut finder).await?;
         let excerpt = finder.into_excerpt(&summary.preview).into_iter();
+        let addresses = CustomerFacts::of_conversation(summary, &[]).addresses;
         let brief_summary = summary.clone().without_attributes();
         Ok(v1::SearchHit {
             conversation: Some(summary_to_conversation_state(&brief_summary, Audience::Internal)),
@@ -127,7 +129,7 @@ impl<'r> HitReader<'r> {
             excerpt: excerpt
                 .map(|ExcerptPart { text, is_match }| v1::ExcerptPart { text, is_match })
                 .collect(),
-            addresses: visitor_addresses(summary).into_iter().map(address_to_proto).collect(),
+            addresses: addresses.iter().map(customer_address_to_proto).collect(),
             unverified: false,
         })
     }
@@ -153,8 +155,4 @@ impl<'r> HitReader<'r> {
         }
         Ok(())
     }
-}
-
-pub(super) fn address_to_proto(address: VisitorAddress<'_>) -> v1::CustomerAddress {
-    v1::CustomerAddress { address: address.address.to_owned(), verified: address.is_verified }
 }

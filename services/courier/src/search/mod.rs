@@ -2,7 +2,6 @@
 //! an answer shows is read from `sessions` with the rights of the caller, so an outdated entry can
 //! never show erased or forbidden content.
 
-mod customers;
 mod hits;
 mod indexer;
 
@@ -10,7 +9,7 @@ use crate::context::store_error_to_api_error;
 use crate::follow::{Subject, Subscriber};
 use crate::{CourierContext, CourierStartError};
 use async_trait::async_trait;
-use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
+use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::principal::Principal;
 use frontdesk_core::search::{IndexQuery, SearchFilter};
 use frontdesk_core::site::SiteConfig;
@@ -51,39 +50,24 @@ impl Search for SearchService {
     ) -> Result<v1::SearchConversationsResponse, ApiError> {
         let incomplete = self.indexer.is_index_incomplete(&reader.site).await?;
         let hit_reader = HitReader::for_reader(&self.context, reader).await?;
-        let query = IndexQuery::from_filter(&reader.site, &filter);
-        let found = hit_reader.find_page(query, page).await?;
-        let hits = hit_reader.build_hits(&found.summaries, &filter.text).await?;
+        let mut query = IndexQuery::from_filter(&reader.site, &filter);
+        if let Some((visitors, addresses)) = &filter.customer {
+            query = query.of_person(visitors, addresses);
+        }
+        let mut found = hit_reader.find_page(query, page).await?;
+        let naming = self.context.store.apply_customer_names(&reader.site, &mut found.summaries);
+        naming.await.map_err(store_error_to_api_error)?;
+        let mut hits = hit_reader.build_hits(&found.summaries, &filter.text).await?;
+        if let Some((visitors, _)) = &filter.customer {
+            for (hit, summary) in hits.iter_mut().zip(&found.summaries) {
+                hit.unverified = visitors.iter().all(|id| id.as_uuid() != summary.visitor.id);
+            }
+        }
         Ok(v1::SearchConversationsResponse {
             hits,
             next_page_token: found.page_token(),
             incomplete,
         })
-    }
-
-    async fn list_customers(
-        &self,
-        reader: &Principal,
-        name: String,
-        page: SearchPageRequest,
-    ) -> Result<v1::ListCustomersResponse, ApiError> {
-        let incomplete = self.indexer.is_index_incomplete(&reader.site).await?;
-        let hit_reader = HitReader::for_reader(&self.context, reader).await?;
-        let list = customers::list_customers(&hit_reader, name, page).await?;
-        Ok(v1::ListCustomersResponse { incomplete, ..list })
-    }
-
-    async fn read_customer(
-        &self,
-        reader: &Principal,
-        visitor: VisitorId,
-        conversation: Option<ConversationId>,
-        page: SearchPageRequest,
-    ) -> Result<v1::GetCustomerResponse, ApiError> {
-        let incomplete = self.indexer.is_index_incomplete(&reader.site).await?;
-        let hit_reader = HitReader::for_reader(&self.context, reader).await?;
-        let customer = customers::read_customer(&hit_reader, visitor, conversation, page).await?;
-        Ok(v1::GetCustomerResponse { incomplete, ..customer })
     }
 
     async fn rebuild_search_index(&self, site: &SiteId) -> Result<(), ApiError> {

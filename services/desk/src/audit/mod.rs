@@ -15,7 +15,7 @@ use frontdesk_core::audit::{
 };
 use frontdesk_core::identity::oidc_identity::OidcIdentity;
 use frontdesk_core::identity::sign_in_settings::ApiKeyId;
-use frontdesk_core::ids::{AgentId, AuditId, SiteId, VisitorId};
+use frontdesk_core::ids::{AgentId, AuditId, CustomerId, SiteId};
 use frontdesk_core::principal::UserRole;
 use frontdesk_rpc::{AgentAccount, ProviderSignIn, SignInTimeAndAddress};
 use serde_json::{Value, json};
@@ -98,16 +98,16 @@ pub(crate) fn account_change_audit_entry(
     AuditEntry { subject: account.id.to_string(), ..entry }
 }
 
-/// The entry for erasing a visitor's conversations, with their number.
-pub(crate) fn visitor_erasure_audit_entry(
+/// The entry for erasing a customer, with the number of their conversations.
+pub(crate) fn customer_erasure_audit_entry(
     site: &SiteId,
-    visitor: VisitorId,
+    customer: CustomerId,
     author: AuditAuthor,
     conversations: usize,
 ) -> AuditEntry {
     let details = json!({ "conversations": conversations });
-    let entry = site_change_audit_entry(site, AuditAction::ERASE_VISITOR, author, &details);
-    AuditEntry { subject: visitor.to_string(), ..entry }
+    let entry = site_change_audit_entry(site, AuditAction::ERASE_CUSTOMER, author, &details);
+    AuditEntry { subject: customer.to_string(), ..entry }
 }
 
 /// The method of a sign-in.

@@ -1,8 +1,9 @@
-//! Checks searches for conversations and customers. The courier's index answers them. The audit log
+//! Checks searches for conversations. The courier's index answers them. The audit log
 //! gets the ids of the results. It must never get the searched words, which may be personal data.
 
 use crate::api::parse_optional;
 use crate::api::{Call, Handlers};
+use crate::customers::load_visible_customer;
 use crate::error::DeskError;
 use frontdesk_core::search::{IndexPosition, MAX_FILTER_BYTES, SearchFilter, SearchedState};
 use frontdesk_core::tickets::ConversationReference;
@@ -11,13 +12,11 @@ use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, SearchPageRequest, resolve_page_limit};
 use serde_json::{Value, json};
 
-const DEFAULT_PAGE_LIMIT: u32 = 25;
-const MAX_PAGE_LIMIT: u32 = 100;
+pub(crate) const DEFAULT_PAGE_LIMIT: u32 = 25;
+pub(crate) const MAX_PAGE_LIMIT: u32 = 100;
 
 pub(crate) fn add_handlers(handlers: &mut Handlers) {
     handlers.add(search_conversations);
-    handlers.add(list_customers);
-    handlers.add(get_customer);
     handlers.add(rebuild_search_index);
 }
 
@@ -26,39 +25,20 @@ async fn search_conversations(
     request: v1::SearchConversationsRequest,
 ) -> Result<v1::SearchConversationsResponse, DeskError> {
     let page = parse_page(request.page_size, &request.page_token)?;
-    let filter = parse_filter(request)?;
+    let customer_id = request.customer_id.clone();
+    let mut filter = parse_filter(request)?;
+    if !customer_id.is_empty() {
+        let record = load_visible_customer(&call, &customer_id).await?;
+        let addresses = record.addresses.into_iter().map(|known| known.address).collect();
+        filter.customer = Some((record.visitors.into_iter().collect(), addresses));
+    }
     let found = call.courier.search.search_conversations(&call.caller, filter, page).await?;
-    call.audit(call.site(), audit_details_of_hits(&found.hits)).await?;
-    Ok(found)
-}
-
-async fn list_customers(
-    call: Call,
-    request: v1::ListCustomersRequest,
-) -> Result<v1::ListCustomersResponse, DeskError> {
-    let page = parse_page(request.page_size, &request.page_token)?;
-    let name = check_text("name", request.name)?;
-    let found = call.courier.search.list_customers(&call.caller, name, page).await?;
-    let visitors: Vec<_> = found.customers.iter().map(|customer| &customer.visitor_id).collect();
-    call.audit(call.site(), json!({ "visitors": visitors })).await?;
-    Ok(found)
-}
-
-async fn get_customer(
-    call: Call,
-    request: v1::GetCustomerRequest,
-) -> Result<v1::GetCustomerResponse, DeskError> {
-    let page = parse_page(request.page_size, &request.page_token)?;
-    let visitor = request.visitor_id.parse()?;
-    let conversation = parse_optional("conversation_id", &request.conversation_id)?;
-    let found =
-        call.courier.search.read_customer(&call.caller, visitor, conversation, page).await?;
-    // The console asks this for each chat that an agent accepts.
+    // The console asks for the customer of each chat that an agent accepts.
     let caller = call.caller.id.to_string();
     let is_own =
         |hit: &v1::SearchHit| hit.last_agent.as_ref().is_some_and(|agent| agent.id == caller);
-    if found.customer.is_none() || page.after.is_some() || !found.hits.iter().all(is_own) {
-        call.audit(visitor, audit_details_of_hits(&found.hits)).await?;
+    if customer_id.is_empty() || !found.hits.iter().all(is_own) {
+        call.audit(call.site(), audit_details_of_hits(&found.hits)).await?;
     }
     Ok(found)
 }
@@ -103,12 +83,13 @@ fn parse_filter(request: v1::SearchConversationsRequest) -> Result<SearchFilter,
         agent: parse_optional("agent_id", &request.agent_id)?,
         queue: parse_optional("queue", &request.queue)?,
         state,
+        customer: None,
         started_from: request.started_from.as_ref().and_then(timestamp_from_proto),
         started_before: request.started_before.as_ref().and_then(timestamp_from_proto),
     })
 }
 
-fn check_text(field: &str, text: String) -> Result<String, ApiError> {
+pub(crate) fn check_text(field: &str, text: String) -> Result<String, ApiError> {
     if text.len() > MAX_FILTER_BYTES {
         return Err(ApiError::invalid_field(
             field,

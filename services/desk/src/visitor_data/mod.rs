@@ -6,17 +6,19 @@ mod erasure;
 mod pending_erasures;
 pub(crate) mod removal;
 mod retention;
+mod selection;
 #[cfg(test)]
 mod tests;
-mod visitor_search;
 
+use crate::error::DeskError;
 use crate::service::DeskService;
 use async_trait::async_trait;
-use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_core::ids::{SiteId, VisitorId};
+use frontdesk_core::customers::{CustomerFacts, CustomerRecord};
+use frontdesk_core::ids::{ConversationId, SiteId};
+use frontdesk_proto::convert::customer_record_to_proto;
+use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, Clock, Sessions, VisitorData};
 use frontdesk_store::attachments::AttachmentStore;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// Failures after which a list of deletions ends early, because the store may be unavailable.
@@ -50,11 +52,28 @@ impl VisitorDataService {
 
 #[async_trait]
 impl VisitorData for VisitorDataService {
-    async fn find_visitor_conversations(
+    async fn begin_customer_export(
         &self,
         site: &SiteId,
-        visitor: &str,
-    ) -> Result<BTreeMap<VisitorId, Vec<ConversationSummary>>, ApiError> {
-        self.find_visitors_with_conversations(site, visitor).await
+        customer_id: &str,
+    ) -> Result<(v1::ExportCustomerPage, Vec<ConversationId>), ApiError> {
+        let mut record = self.load_complete_customer(site, customer_id).await?;
+        record.note.clear();
+        let found = self.select_conversations(site, &record).await?;
+        let first_page = v1::ExportCustomerPage {
+            customer: Some(customer_record_to_proto(&record)),
+            withheld_conversation_ids: found.unreadable.iter().map(ToString::to_string).collect(),
+            ..Default::default()
+        };
+        let readable = found.all.into_keys().filter(|id| !found.unreadable.contains(id));
+        Ok((first_page, readable.collect()))
+    }
+
+    async fn learn_customer_facts(
+        &self,
+        site: &SiteId,
+        facts: CustomerFacts,
+    ) -> Result<Option<CustomerRecord>, ApiError> {
+        Ok(self.desk.store.learn_customer_facts(site, &facts).await.map_err(DeskError::from)?)
     }
 }

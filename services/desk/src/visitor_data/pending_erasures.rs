@@ -38,6 +38,12 @@ impl VisitorDataService {
 
     /// Tries every pending erasure once. Fails only if they cannot be listed.
     pub(super) async fn resume_pending_erasures(&self) -> Result<(), ApiError> {
+        let marked = self.desk.store.list_customers_being_erased().await;
+        for (site, record) in marked.map_err(DeskError::from)? {
+            if let Err(error) = self.finish_customer_erasure(&site, &record).await {
+                log_failed_erasure(&error.into());
+            }
+        }
         let mut after = None;
         loop {
             let batch =
@@ -60,11 +66,7 @@ impl VisitorDataService {
 
     pub(super) async fn run_erasures_and_log_failure(&self, erasures: &[PendingErasure]) {
         if let Err(error) = self.run_erasures(erasures).await {
-            tracing::warn!(
-                event = "desk.erasure_failed",
-                %error,
-                "failed to finish an erasure, retrying in a minute"
-            );
+            log_failed_erasure(&error);
         }
     }
 
@@ -123,4 +125,12 @@ impl VisitorDataService {
         }
         Ok(())
     }
+}
+
+fn log_failed_erasure(error: &ApiError) {
+    tracing::warn!(
+        event = "desk.erasure_failed",
+        %error,
+        "failed to finish an erasure, retrying in a minute"
+    );
 }

@@ -3,6 +3,7 @@
 
 use super::VisitorDataService;
 use crate::blocks::store::VisitorBlockRemoval;
+use crate::error::DeskError;
 use crate::metrics;
 use frontdesk_core::conversation::ErasedReason;
 use frontdesk_core::ids::SiteId;
@@ -65,7 +66,9 @@ impl VisitorDataService {
             let created_until = retention.conversation_retention_cutoff(now);
             let expired = VisitorBlockRemoval::Expired { now, created_until };
             let blocks = self.desk.remove_blocks(&site.id, expired).await.map_err(ApiError::from);
+            let customers = self.erase_idle_customers(&site.id, created_until).await;
             result = result.and(conversations).and(files).and(blocks);
+            result = result.and(customers.map_err(ApiError::from));
         }
         result
     }
@@ -126,6 +129,26 @@ impl VisitorDataService {
             erased += erasures.len();
             if page.next_page.is_none() || old_count < page.summaries.len() {
                 break;
+            }
+        }
+        Ok(())
+    }
+
+    /// A record expires when it was not changed since `cutoff`, and all its conversations are erased.
+    async fn erase_idle_customers(
+        &self,
+        site: &SiteId,
+        cutoff: Option<Timestamp>,
+    ) -> Result<(), DeskError> {
+        let (store, Some(cutoff)) = (&self.desk.store, cutoff) else { return Ok(()) };
+        for record in store.list_idle_customers(site, cutoff).await? {
+            // Moves it to the end of the list first, so that a failure holds up no other record.
+            store.mark_customer_active(site, record.id, cutoff + Millis::from_mins(1)).await?;
+            let own = self.list_own_conversations(site, &record).await?;
+            let last_event = own.values().filter(|s| !s.erased).map(|s| s.last_event_at).max();
+            match last_event {
+                Some(at) => store.mark_customer_active(site, record.id, at).await?,
+                None => store.erase_customer(site, &record).await?,
             }
         }
         Ok(())

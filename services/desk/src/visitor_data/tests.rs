@@ -10,13 +10,14 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditQuery};
 use frontdesk_core::conversation::{Activity, Command, EventBody, SignedCustomer};
+use frontdesk_core::customers::{customer_visitor_id, mail_visitor_id};
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::limits::visitor_block::VisitorBlockRecord;
 use frontdesk_core::principal::Origin;
 use frontdesk_core::time::Timestamp;
 use frontdesk_fakes::at_minute;
 use frontdesk_rpc::Clock as _;
-use frontdesk_rpc::{ApiError, AttachmentRecord, Desk as _, VisitorData as _};
+use frontdesk_rpc::{AttachmentRecord, Desk as _, Sessions as _, VisitorData as _};
 use frontdesk_store::attachments::{
     AttachmentBody, AttachmentError, AttachmentStore, IncomingFile, LocalAttachments,
 };
@@ -260,100 +261,74 @@ async fn interrupted_visitor_erasure_is_resumed() {
     let file = fixture.upload_file(chats[2]).await;
     let (site, id) = (demo_site_id(), visitor.to_string());
     let mut erasure =
-        Box::pin(fixture.service.erase_or_count_visitor_data(&site, &id, Some(operator_author())));
+        Box::pin(fixture.service.erase_or_count_customer(&site, &id, Some(operator_author())));
     while fixture.count_erasures(chats[0]) == 0 {
         assert!(futures::poll!(&mut erasure).is_pending());
         tokio::task::yield_now().await;
     }
     drop(erasure);
     assert_eq!(fixture.count_erasures(chats[2]), 0);
+    let find_record = async || fixture.desk.store.find_customer(&site, visitor).await.unwrap();
+    assert!(find_record().await.unwrap().is_being_erased);
     fixture.service.resume_pending_erasures().await.unwrap();
+    assert_eq!(find_record().await, None);
     assert_eq!(chats.map(|chat| fixture.count_erasures(chat)), [1, 1, 1]);
     assert!(!fixture.has_file(file).await && sessions.role.pending_erasures.lock().is_empty());
 }
 
 #[tokio::test]
-async fn visitors_are_found_by_id_and_email() {
-    let fixture = VisitorDataFixture::new().await;
-    let (sessions, visitors) =
-        (&fixture.sessions, [new_visitor_id(), new_visitor_id(), new_visitor_id()]);
-    let attribute = sessions.start_conversation(visitors[0], "Ada@shop.example");
-    let contact = sessions.start_conversation(visitors[1], "");
-    sessions.provide_contact_email(contact, visitors[1], "ada@shop.example");
-    let other = sessions.start_conversation(visitors[2], "bob@shop.example");
-    let find_ids = async |id_or_email: &str| {
-        let find_ids =
-            fixture.service.find_visitor_conversations(&demo_site_id(), id_or_email).await?;
-        let ids: Vec<ConversationId> =
-            find_ids.into_values().flatten().map(|summary| summary.id).collect();
-        Ok::<_, ApiError>(ids)
-    };
-    assert_eq!(find_ids(" ada@shop.example ").await, Ok(vec![attribute, contact]));
-    assert_eq!(find_ids(&visitors[2].to_string()).await, Ok(vec![other]));
-    sessions.provide_contact_email(other, visitors[2], "jürgen@shop.example");
-    assert_eq!(find_ids("jürgen@shop.example").await, Ok(vec![other]));
-    let nobody = Err(ApiError::NotFound("visitor".into()));
-    assert_eq!(find_ids("eve@shop.example").await, nobody);
-    assert_eq!(find_ids(&new_visitor_id().to_string()).await, nobody);
-    assert!(matches!(find_ids("ada").await, Err(ApiError::InvalidArgument(_))));
-}
-
-#[tokio::test]
-async fn only_a_visitors_own_address_selects_conversations() {
+async fn record_selects_conversations_without_the_courier_and_stays_erased() {
     const ADA: &str = "ada@shop.example";
-    let fixture = VisitorDataFixture::new().await;
-    let (sessions, [at_home, ada, ben, shared]) =
-        (&fixture.sessions, [(); 4].map(|()| new_visitor_id()));
-    let signed_in = |visitor, email: &str| {
-        let customer =
-            Some(Arc::new(SignedCustomer { email: email.into(), ..SignedCustomer::default() }));
-        sessions.start_conversation_with(visitor, |start| start.customer = customer)
-    };
-    sessions.start_conversation_with(ben, |start| {
-        start.attributes.insert("referred_by".into(), ADA.into());
+    let VisitorDataFixture { sessions, service, desk, _folder, .. } =
+        VisitorDataFixture::new().await;
+    let (site, ada, [eve, ben]) =
+        (demo_site_id(), format!("email={ADA}"), [(); 2].map(|()| new_visitor_id()));
+    let signed = SignedCustomer { id: "7".into(), email: ADA.into(), ..Default::default() };
+    let signed_in = sessions.start_conversation_with(customer_visitor_id(&site, "7"), |start| {
+        start.customer = Some(Arc::new(signed));
     });
-    let corrected = sessions.start_conversation(ben, ADA);
-    sessions.provide_contact_email(corrected, ben, ADA);
-    sessions.provide_contact_email(corrected, ben, "ben@shop.example");
-    let with_transcript = sessions.start_conversation(ben, "");
-    let id = "transcript:0".parse().unwrap();
-    let request = Activity::for_staff(id, "transcript_requested", &[("email", ADA)], "requested");
-    let request = Command::RecordActivity(Box::new(request));
-    sessions.role.apply_command(with_transcript, &Origin::System, &request).unwrap();
-    let [with_contact, _] = [(); 2].map(|()| signed_in(at_home, "ada@home.example"));
-    sessions.provide_contact_email(with_contact, at_home, ADA);
-    sessions.start_conversation(shared, "dora@shop.example");
-    let expected = [
-        with_contact,
-        signed_in(ada, "ada@former.example"),
-        signed_in(ada, ADA),
-        sessions.start_conversation(shared, ADA),
-        sessions.start_conversation(shared, ""),
-    ];
-    let found = fixture.service.find_visitor_conversations(&demo_site_id(), ADA).await.unwrap();
-    assert_eq!(Vec::from_iter(found.values().flatten().map(|summary| summary.id)), expected);
+    let [claimed, _, reply] =
+        [eve, ben, mail_visitor_id(&site, ADA)].map(|id| sessions.start_conversation(id, ADA));
+    for (from, to) in [(claimed, reply), (reply, claimed)] {
+        let link = Activity::for_staff(format!("link:{to}").parse().unwrap(), "link", &[], "link");
+        let link = Command::RecordActivity(Box::new(link));
+        sessions.role.apply_command(from, &Origin::System, &link).unwrap();
+    }
+    let (page, exported) = service.begin_customer_export(&site, &eve.to_string()).await.unwrap();
+    assert_eq!(
+        (exported, page.withheld_conversation_ids),
+        (vec![claimed], vec![reply.to_string()])
+    );
+    let counted = service.erase_or_count_customer(&site, &eve.to_string(), None).await.unwrap();
+    assert_eq!(counted.conversation_count, 2);
+    let (_, exported) = service.begin_customer_export(&site, &ada).await.unwrap();
+    assert_eq!(exported, [signed_in, claimed, reply]);
+
+    let block = VisitorBlockRecord { site: site.clone(), visitor: eve, ..sample_block(0, 0, 1) };
+    desk.store.put_visitor_block(block).await.unwrap();
+    let late = sessions.role.read_conversation_summary(signed_in, None).await.unwrap();
+    let erased = service.erase_or_count_customer(&site, &ada, Some(operator_author())).await;
+    assert_eq!(erased.unwrap().conversation_count, 3);
+    assert_eq!(desk.store.link_customer(&late, &[]).await, Ok(None));
+    assert_eq!(desk.store.list_customers(&site, "", None, 9).await, Ok(vec![]));
+    let block = desk.store.find_visitor_block(&site, eve, Timestamp::ZERO).await.unwrap();
+    assert!(block.is_some(), "typing another person's address must lift no block");
 }
 
 #[tokio::test]
-async fn erasure_by_a_claimed_address_lifts_no_block() {
-    const ADA: &str = "ada@shop.example";
+async fn record_expires_with_its_last_conversation() {
     let fixture = VisitorDataFixture::new().await;
-    let (store, site) = (&fixture.desk.store, demo_site_id());
-    let [ada, ben] = [(); 2].map(|()| new_visitor_id());
-    let customer =
-        Some(Arc::new(SignedCustomer { email: ADA.into(), ..SignedCustomer::default() }));
-    fixture.sessions.start_conversation_with(ada, |start| start.customer = customer);
-    fixture.sessions.start_conversation(ben, ADA);
-    for visitor in [ada, ben] {
-        let block = VisitorBlockRecord { site: site.clone(), visitor, ..sample_block(0, 0, 1) };
-        store.put_visitor_block(block).await.unwrap();
-    }
-    let is_blocked =
-        async |id| store.find_visitor_block(&site, id, Timestamp::ZERO).await.unwrap().is_some();
-    for (selector, expected) in [(ADA, [false, true]), (&*ben.to_string(), [false, false])] {
-        let author = Some(operator_author());
-        fixture.service.erase_or_count_visitor_data(&site, selector, author).await.unwrap();
-        assert_eq!([is_blocked(ada).await, is_blocked(ben).await], expected);
+    let (sessions, site, visitor) = (&fixture.sessions, demo_site_id(), new_visitor_id());
+    fixture.configure_retention("{ resolved: 10d }").await;
+    let id = sessions.start_conversation(visitor, "ada@shop.example");
+    fixture.service.load_complete_customer(&site, &visitor.to_string()).await.unwrap();
+    sessions.clock.set(at_day(20));
+    sessions.resolve_conversation(id, visitor);
+    for (day, is_kept) in [(29, true), (30, false)] {
+        sessions.clock.set(at_day(day));
+        fixture.service.erase_expired_data(&mut RetentionProgress::new()).await.unwrap();
+        let record = fixture.desk.store.find_customer(&site, visitor).await.unwrap();
+        assert_eq!(record.is_some(), is_kept, "day {day}");
     }
 }
 
@@ -367,7 +342,7 @@ async fn failed_visitor_erasure_still_erases_other_conversations() {
     let file = fixture.upload_file(chats[1]).await;
     let erased = fixture
         .service
-        .erase_or_count_visitor_data(&demo_site_id(), &visitor.to_string(), Some(operator_author()))
+        .erase_or_count_customer(&demo_site_id(), &visitor.to_string(), Some(operator_author()))
         .await;
     assert!(erased.is_err());
     assert_eq!(chats.map(|chat| fixture.count_erasures(chat)), [1, 1]);
@@ -386,7 +361,7 @@ async fn visitor_erasure_fails_unless_it_is_logged() {
     let (file, other_file) =
         (fixture.upload_file(ada_chat).await, fixture.upload_file(bob_chat).await);
     let erase = async |author| {
-        fixture.service.erase_or_count_visitor_data(&demo_site_id(), &ada.to_string(), author).await
+        fixture.service.erase_or_count_customer(&demo_site_id(), &ada.to_string(), author).await
     };
     let read_audit_log = async || {
         fixture
@@ -418,7 +393,7 @@ async fn visitor_erasure_fails_unless_it_is_logged() {
     assert_eq!((fixture.has_file(file).await, fixture.has_file(other_file).await), (false, true));
     let entries = read_audit_log().await;
     let [entry] = &entries[..] else { panic!("one entry, not {entries:?}") };
-    assert_eq!((&entry.action, &entry.subject), (&AuditAction::ERASE_VISITOR, &ada.to_string()));
+    assert_eq!((&entry.action, &entry.subject), (&AuditAction::ERASE_CUSTOMER, &ada.to_string()));
     let again = erase(Some(operator_author())).await.unwrap();
     assert_eq!((again.conversation_count, again.attachment_count), (0, 0));
 }

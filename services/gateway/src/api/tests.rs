@@ -10,7 +10,6 @@ use axum::body::{Body, BodyDataStream};
 use axum::http::{Method, Request, StatusCode};
 use frontdesk_core::conversation::Command;
 use frontdesk_core::identity::sign_in_settings::{ApiKeyId, ApiKeyRecord, ApiKeyScope};
-use frontdesk_core::ids::VisitorId;
 use frontdesk_core::limits::Resource;
 use frontdesk_core::principal::{Origin, UserRole};
 use frontdesk_core::time::{Millis, Timestamp};
@@ -19,7 +18,7 @@ use frontdesk_proto::api_methods::{ApiMethod, api_methods};
 use frontdesk_proto::grpc_error::error_of_status;
 use frontdesk_proto::method::UnaryRequest;
 use frontdesk_proto::v1::{self, Budget, Callers};
-use frontdesk_rpc::{Sessions as _, hash_secret};
+use frontdesk_rpc::hash_secret;
 use futures::StreamExt as _;
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -153,10 +152,10 @@ async fn path_query_and_body_become_the_forwarded_request() {
 async fn faulty_field_is_refused_by_name() {
     let fixture = GatewayFixture::start().await;
     for (route, body, field) in [
-        ("POST /v1/visitorData:erase", r#"{"dryrun": true}"#, "dryrun"),
-        ("POST /v1/visitorData:erase?dryRun=true", "{}", "dryRun"),
-        ("POST /v1/visitorData:erase", r#"{"dryRun": true, "dry_run": false}"#, "dry_run"),
-        ("POST /v1/visitorData:erase", r#"{"dryRun": true, "dryRun": false}"#, "dryRun"),
+        ("POST /v1/customers/1:erase", r#"{"dryrun": true}"#, "dryrun"),
+        ("POST /v1/customers/1:erase?dryRun=true", "{}", "dryRun"),
+        ("POST /v1/customers/1:erase", r#"{"dryRun": true, "dry_run": false}"#, "dry_run"),
+        ("POST /v1/customers/1:erase", r#"{"dryRun": true, "dryRun": false}"#, "dryRun"),
         ("POST /v1/apiKeys", r#"{"scopes": ["API_KEY_SCOPE_ALL"]}"#, "scopes"),
         ("POST /v1/apiKeys", r#"{"scopes": [77]}"#, "scopes"),
         ("POST /v1/auth:issueVisitorToken", r#"{"proof": {"nonse": 1}}"#, "proof"),
@@ -178,9 +177,9 @@ async fn faulty_field_is_refused_by_name() {
 #[tokio::test]
 async fn grpc_refuses_unknown_fields_and_other_media_types() {
     let fixture = GatewayFixture::start().await;
-    let (path, dry_run, ninth_field) = (v1::EraseVisitorRequest::PATH, [2 << 3, 1], [9 << 3, 1]);
+    let (path, dry_run, ninth_field) = (v1::EraseCustomerRequest::PATH, [2 << 3, 1], [9 << 3, 1]);
     assert!(refusal_over_grpc(&fixture, path, &dry_run).await.is_none());
-    assert!(last_forwarded_request::<v1::EraseVisitorRequest>(&fixture).dry_run);
+    assert!(last_forwarded_request::<v1::EraseCustomerRequest>(&fixture).dry_run);
     let status = refusal_over_grpc(&fixture, path, &ninth_field).await.unwrap();
     assert_eq!(status.code(), Code::InvalidArgument);
     assert_eq!(error_of_status(&status).unwrap().problems[0].field, "9");
@@ -337,11 +336,9 @@ async fn slow_caller_learns_that_an_export_is_incomplete() {
         let fixture = GatewayFixture::start().await;
         let visitor = test_principal(UserRole::Visitor, Uuid::now_v7());
         let id = fixture.sessions.start_conversation(&visitor);
-        let summary = fixture.sessions.read_conversation_summary(id, None).await.unwrap();
-        let found = [(VisitorId::from_uuid(visitor.id), vec![summary; 10])].into();
-        *fixture.desk.visitor_conversations.lock() = found;
+        *fixture.desk.exported_conversations.lock() = vec![id; 10];
         let token = fixture.supervisor_token();
-        let stream = open_stream(&fixture, &token, Method::POST, "/v1/visitorData:export").await;
+        let stream = open_stream(&fixture, &token, Method::POST, "/v1/customers/1:export").await;
         match expected {
             "ERROR_CODE_UNAVAILABLE" => fixture.gateway.shared.stopping.cancel(),
             _ => fixture.desk.change_accounts(|account| account.token_generation += 1),

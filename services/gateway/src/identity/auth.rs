@@ -25,7 +25,7 @@ use std::sync::Arc;
 use uuid::Uuid;
 
 /// An expired token can still identify its visitor for this long.
-const EXPIRED_VISITOR_TOKEN_GRACE: Millis = Millis::from_mins(30 * 24 * 60);
+pub(crate) const EXPIRED_VISITOR_TOKEN_GRACE: Millis = Millis::from_mins(30 * 24 * 60);
 pub(crate) const MAX_SITE_KEY_BYTES: usize = 200;
 
 /// The site of a widget's key, if the calling page may use the widget.

@@ -11,13 +11,12 @@ use crate::identity::identity_token::{IdentityKeys, verify_identity_token};
 use crate::identity::session_basis::SessionBasis;
 use crate::identity::tokens::TokenContent;
 use frontdesk_core::conversation::{Command, ConversationPhase, CustomerSignIn};
+use frontdesk_core::customers::customer_visitor_id;
 use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::limits::Resource;
 use frontdesk_core::principal::{Origin, Principal, UserRole};
 use frontdesk_proto::v1;
-use frontdesk_rpc::{
-    ApiError, CommandEnvelope, ConversationFilter, SiteConfig, customer_visitor_id,
-};
+use frontdesk_rpc::{ApiError, CommandEnvelope, ConversationFilter, SiteConfig};
 use std::sync::Arc;
 
 /// The open conversations of an anonymous visitor are searched among this many newest ones.

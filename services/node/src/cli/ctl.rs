@@ -2,8 +2,8 @@
 
 use super::{
     AgentsCommand, ApplyArgs, BackupArgs, BlocksCommand, BotsCommand, ConfigCommand,
-    ConversationsArgs, GatewaySignInArgs, IdentityCommand, OutputFormat, RebuildCommand,
-    ReplayArgs, RestoreArgs, RulesCommand, StaffingArgs, VisitorDataCommand, WebhooksCommand,
+    ConversationsArgs, CustomerCommand, GatewaySignInArgs, IdentityCommand, OutputFormat,
+    RebuildCommand, ReplayArgs, RestoreArgs, RulesCommand, StaffingArgs, WebhooksCommand,
 };
 
 use clap::{Args, Subcommand, ValueEnum};
@@ -104,9 +104,9 @@ pub(crate) enum CtlCommand {
     /// Block visitors, and list or lift their blocks.
     #[command(subcommand)]
     Blocks(BlocksCommand),
-    /// Export or erase all data of a visitor.
+    /// Find, merge, export or erase customers.
     #[command(subcommand)]
-    Visitor(VisitorDataCommand),
+    Customer(CustomerCommand),
     /// Show the log level of processes, or change it for a limited time.
     LogLevel(LogLevelArgs),
     /// Show the debug pages of processes: tasks, mailboxes, connections, queues and more.

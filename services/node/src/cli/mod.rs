@@ -25,7 +25,7 @@ pub(crate) use replay::ReplayArgs;
 pub(crate) use rules::RulesCommand;
 pub(crate) use search::{ConversationsArgs, RebuildCommand, StateArgument};
 pub(crate) use staffing::StaffingArgs;
-pub(crate) use stored_data::{BackupArgs, RecoverCommand, RestoreArgs, VisitorDataCommand};
+pub(crate) use stored_data::{BackupArgs, CustomerCommand, RecoverCommand, RestoreArgs};
 pub(crate) use webhooks::WebhooksCommand;
 
 use crate::cluster::ProcessRole;

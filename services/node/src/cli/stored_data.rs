@@ -52,22 +52,34 @@ pub(crate) enum RecoverCommand {
     },
 }
 
-/// Commands for all stored data of a visitor.
+/// Commands for customers.
 #[derive(Debug, Subcommand)]
-pub(crate) enum VisitorDataCommand {
-    /// Write all data of a visitor to a new folder: conversations and files.
+pub(crate) enum CustomerCommand {
+    /// List the newest 100 customers that match.
+    List {
+        /// Words of a name, an address, a telephone number or the shop's own id.
+        query: Option<String>,
+    },
+    /// Make one customer of two. This cannot be undone.
+    Merge {
+        /// The customer who stays, as for `export`.
+        customer: String,
+        /// The duplicate.
+        other: String,
+    },
+    /// Write all data of a customer to a new folder: the record, conversations and files.
     Export {
-        /// Id of the visitor, their e-mail address, or `customer:` and the `sub` of their JWT.
-        visitor: String,
+        /// Id of a customer or a visitor, external_id=ID, or email=ADDRESS for a proven address.
+        customer: String,
         /// New folder for the data. Only its owner can read it.
         #[arg(long, value_name = "DIR")]
         output_folder: PathBuf,
     },
-    /// Erase a visitor's data permanently: end the conversations, and delete their texts and
+    /// Erase a customer permanently: end the conversations, and delete their texts and
     /// files.
     Erase {
-        /// Id of the visitor, their e-mail address, or `customer:` and the `sub` of their JWT.
-        visitor: String,
+        /// Id of a customer or a visitor, external_id=ID, or email=ADDRESS for a proven address.
+        customer: String,
         /// Only print what would be erased.
         #[arg(long)]
         dry_run: bool,

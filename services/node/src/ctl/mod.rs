@@ -9,6 +9,7 @@ mod cluster;
 mod configuration;
 mod conversation_status;
 mod credentials;
+mod customers;
 mod debug_pages;
 mod explain;
 mod health_requests;
@@ -22,7 +23,6 @@ mod statistics;
 pub(crate) mod table;
 mod top;
 mod visitor_blocks;
-mod visitor_data;
 mod webhooks;
 
 pub(crate) use cluster::{ClusterLink, join_as_voter, now};
@@ -141,8 +141,8 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
         | CtlCommand::Conversation(_)
         | CtlCommand::Backup(_)
         | CtlCommand::Restore(_) => Ok(()),
-        CtlCommand::Visitor(command) => {
-            visitor_data::run_visitor_command(api, output, command).await
+        CtlCommand::Customer(command) => {
+            customers::run_customer_command(api, output, command).await
         }
         CtlCommand::Agents(AgentsArgs { command: None }) => list_agents(api, output).await,
         CtlCommand::Agents(AgentsArgs { command: Some(command) }) => {

@@ -69,7 +69,7 @@ pub use sign_in::{
     SecondFactorStep, SignInTimeAndAddress, TokenRevocations,
 };
 pub use statistics::{QueueDayCounts, RecordedConversationsPage, Statistics};
-pub use visitor_data::{VisitorData, customer_visitor_id, resolve_visitor_selector};
+pub use visitor_data::VisitorData;
 pub use voter::{
     ClusterUpdate, MembershipChange, PresenceGroupStatus, Voter, VoterId, VoterStatus,
 };

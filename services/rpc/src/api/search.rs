@@ -3,7 +3,7 @@
 use super::courier::courier_owner_route;
 use crate::calls::{CallRoute, role_calls};
 use crate::cluster::ClusterClient;
-use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
+use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::Principal;
 use frontdesk_core::search::{IndexPosition, SearchFilter};
 use frontdesk_proto::v1;
@@ -32,20 +32,6 @@ role_calls! {
             filter: SearchFilter,
             page: SearchPageRequest,
         ) -> v1::SearchConversationsResponse => search_route(&reader.site);
-
-        async fn list_customers(
-            &reader: Principal,
-            name: String,
-            page: SearchPageRequest,
-        ) -> v1::ListCustomersResponse => search_route(&reader.site);
-
-        /// The addresses in `conversation` count even if it is not indexed yet.
-        async fn read_customer(
-            &reader: Principal,
-            visitor: VisitorId,
-            conversation: Option<ConversationId>,
-            page: SearchPageRequest,
-        ) -> v1::GetCustomerResponse => search_route(&reader.site);
 
         /// Indexes all conversations of the site again, in the background.
         async fn rebuild_search_index(&site: SiteId) -> () => search_route(site);

@@ -5,6 +5,7 @@
 //! The store does not validate values. Text with NUL must be stored as JSON, because PostgreSQL
 //! refuses it. A search for such text finds nothing.
 
+mod customers;
 mod dialect;
 mod encryption;
 mod schema;
@@ -15,6 +16,7 @@ mod statement;
 mod tests;
 mod value;
 
+pub use customers::{MAX_CUSTOMER_ATTEMPTS, empty_customer_record};
 pub use dialect::SqlText;
 pub use encryption::UnreadableSecret;
 pub use schema::{Schema, SchemaError};

@@ -4,8 +4,12 @@ use super::Dialect;
 use sha2::{Digest as _, Sha256};
 
 /// The tables that both roles use. All other schemas come after them.
-const SHARED_SCHEMAS: [Schema; 3] =
-    [crate::schema!("encryption"), crate::schema!("sites"), crate::schema!("sent_mails")];
+const SHARED_SCHEMAS: [Schema; 4] = [
+    crate::schema!("encryption"),
+    crate::schema!("sites"),
+    crate::schema!("customers"),
+    crate::schema!("sent_mails"),
+];
 
 pub(crate) const SELECT_APPLIED_SCHEMAS: &str = "SELECT name, checksum FROM desk_schemas";
 

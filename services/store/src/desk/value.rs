@@ -9,7 +9,9 @@
 //! | `text` | strings and `SiteId`; other types with `as_name` or `as_json` |
 
 use super::{DeskStoreError, StoreResult};
-use frontdesk_core::ids::{AgentId, AttachmentId, AuditId, ConversationId, Seq, SiteId, VisitorId};
+use frontdesk_core::ids::{
+    AgentId, AttachmentId, AuditId, ConversationId, CustomerId, Seq, SiteId, VisitorId,
+};
 use frontdesk_core::time::Timestamp;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -135,6 +137,7 @@ stored_as!(AgentId, Uuid, |id| id.as_uuid(), |id| Ok(AgentId::from_uuid(id)));
 stored_as!(AttachmentId, Uuid, |id| id.as_uuid(), |id| Ok(AttachmentId::from_uuid(id)));
 stored_as!(AuditId, Uuid, |id| id.as_uuid(), |id| Ok(AuditId::from_uuid(id)));
 stored_as!(ConversationId, Uuid, |id| id.as_uuid(), |id| Ok(ConversationId::from_uuid(id)));
+stored_as!(CustomerId, Uuid, |id| id.as_uuid(), |id| Ok(CustomerId::from_uuid(id)));
 stored_as!(VisitorId, Uuid, |id| id.as_uuid(), |id| Ok(VisitorId::from_uuid(id)));
 
 impl ToValue for Value {

@@ -25,12 +25,27 @@ class PortalController extends WidgetController {
   override close(): void {}
 }
 
+/** Only a page of the shop can read the widget's token, so that page opens for a moment. */
+function proveAddress(secret: string, widgetPage: string): void {
+  const shop = open(`${widgetPage}#frontdesk-confirm`);
+  onmessage = async ({ source, origin, data }) => {
+    if (source !== shop || origin !== new URL(widgetPage).origin) return;
+    if (typeof data?.frontdeskVisitor !== "string") return;
+    shop?.close();
+    const stored = JSON.parse(data.frontdeskVisitor || "{}");
+    await openConversationLink(baseUrl, secret, stored.token?.token);
+    location.reload();
+  };
+}
+
 function showConversation(secret: string, link: OpenConversationLinkResponse): void {
   const { conversationId, siteKey, siteTitle = "", language, isAddressClaimed = false } = link;
   document.title = siteTitle || document.title;
   document.documentElement.lang = language || navigator.language;
   const widget = new PortalController(baseUrl, siteKey, undefined);
-  widget.portal = { secret, conversationId, siteTitle, isAddressClaimed };
+  const { widgetPage } = link;
+  const confirmAddress = widgetPage ? () => proveAddress(secret, widgetPage) : undefined;
+  widget.portal = { secret, conversationId, siteTitle, isAddressClaimed, confirmAddress };
   widget.set({ launcher: false });
   widget.addStyles(panelStyles);
   widget.loadFirstDocument();

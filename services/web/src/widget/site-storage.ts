@@ -6,6 +6,7 @@ import { readStoredText, writeStoredText } from "../ui/browser-storage";
 const TAB_VALUES = ["panel-open", "tracked"] as const;
 type ValueName =
   | (typeof TAB_VALUES)[number]
+  | "token"
   | "draft"
   | "muted"
   | "seen"

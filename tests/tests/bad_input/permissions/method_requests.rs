@@ -41,7 +41,8 @@ pub(super) async fn create_subjects(
     for field in method.descriptor.input().fields() {
         let id = match field.name() {
             "conversation_id" => json!(fixture.start_assigned_conversation().await),
-            "visitor" | "visitor_id" => {
+            "customer_id" if !method.http_path.contains("{customer_id}") => continue,
+            "customer_id" | "other_customer_id" | "visitor_id" => {
                 let id = fixture.start_assigned_conversation().await;
                 let block = json!({ "conversationId": id, "reason": "rude", "duration": "60s" });
                 auditor.call_json("BlockVisitor", block).await["visitor"]["id"].take()

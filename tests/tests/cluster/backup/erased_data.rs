@@ -31,7 +31,7 @@ pub(super) async fn check_erased_visitor_is_nowhere(
         conversation["conversation"]["visitor"]["id"].as_str().expect("the id is missing");
     assert_eq!(files_with_mark(&dump_tables("before.sql")).len(), 1);
     run_in_shell("psql \"$URL\" --command ANALYZE", folder, &[("URL", url)]);
-    let erased = access.run_ctl(&["visitor", "erase", visitor]);
+    let erased = access.run_ctl(&["customer", "erase", visitor]);
     assert!(erased.contains("1 conversation and 1 file"), "{erased}");
     assert!(erased.contains("VACUUM FULL"), "the output does not mention VACUUM FULL: {erased}");
     assert_eq!(

@@ -104,7 +104,7 @@ async fn only_its_sender_continues_a_conversation() {
     server.run_ctl(&["blocks", "add", &id, "--reason", "rude", "--for", "1d"]);
     poster.expect_outcome("422", &reply_to_first(ADA, "5@x", "", "Blocked")).await;
     poster.expect_outcome("422", &compose_mail(ADA, "6@x", &failed, "Blocked")).await;
-    server.run_ctl(&["visitor", "erase", ADA]);
+    server.run_ctl(&["customer", "erase", &format!("email={ADA}")]);
     poster.expect_outcome("duplicate", &first).await;
     assert!(!is_in_data_folder(&server, "Order 7"));
     poster.expect_outcome("started", &reply_to_first(ADA, "7@x", "", "After the erasure")).await;

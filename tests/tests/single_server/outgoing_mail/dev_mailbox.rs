@@ -44,6 +44,6 @@ async fn mailbox_needs_its_key_takes_replies_and_forgets_erased_mails() {
     assert_ne!(agent.wait_for_message("Thank you!").await.conversation_id, id);
 
     let visitor = agent.subscribe_to_conversation(&id).await.visitor.expect("there is no visitor");
-    server.run_ctl(&["visitor", "erase", &visitor.id]);
+    server.run_ctl(&["customer", "erase", &visitor.id]);
     assert!(!read_page(key).await.expect_ok().body_text().contains("Tomorrow"));
 }

@@ -78,8 +78,15 @@ async fn link_opens_only_its_conversation_and_ends_with_an_erasure() {
     agent.send_message(&id, "It arrives today.").await;
     let received = ReadMail::parse(&mail.wait_for_mails("bob", 1).await[0]);
     let secret = received.word_after("/portal/#");
-    assert_eq!(open_link(&server, secret).await.0, 200);
-    server.run_ctl(&["visitor", "erase", "bob@customer.test"]);
+    let (_, opened) = open_link(&server, secret).await;
+    let stranger = json!(server.request_visitor_token().await.token);
+    for token in [&opened["token"]["token"], &stranger] {
+        let request = json!({ "secret": secret, "visitorToken": token });
+        let (_, answer) = call(&server, "", "OpenConversationLink", request).await;
+        assert_eq!(answer["isAddressClaimed"], true, "only the claimant's own token is a proof");
+    }
+    let claimant = opened["token"]["subject"]["id"].as_str().expect("the token has no subject");
+    server.run_ctl(&["customer", "erase", claimant]);
     assert_eq!(open_link(&server, secret).await.0, 404);
 }
 

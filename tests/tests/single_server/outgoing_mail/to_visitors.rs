@@ -84,7 +84,7 @@ async fn refused_answer_fails_and_a_stranger_gets_few_transcripts() {
     assert!(!transcript.text.contains("/portal/"), "a stranger must not open the conversation");
     assert_eq!(transcript.header("Reply-To"), "");
     assert_eq!(transcript.header("Auto-Submitted"), "auto-generated");
-    let erase = ["visitor", "erase", "eve+5@customer.test", "--dry-run"];
+    let erase = ["customer", "erase", "email=eve+5@customer.test", "--dry-run"];
     let found = server.try_ctl(&server.supervisor_account(), &erase);
     found.expect_err("the recipient of a transcript is not the visitor");
 }

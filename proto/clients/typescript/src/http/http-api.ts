@@ -184,11 +184,13 @@ export async function requestVisitorToken(
 
 /**
  * Looks up the link in a mail by its part after `#`. Rejects with `HttpError`: the status is 404 if
- * the link is unknown or has expired, and 403 on a page that Frontdesk does not serve.
+ * the link is unknown or has expired, and 403 on a page that Frontdesk does not serve. The token of
+ * the visitor who has claimed the address proves it.
  */
 export function openConversationLink(
   baseUrl: string | URL,
   secret: string,
+  visitorToken?: string,
 ): Promise<OpenConversationLinkResponse> {
-  return callMethod({ baseUrl }, methods.OpenConversationLink, { secret });
+  return callMethod({ baseUrl }, methods.OpenConversationLink, { secret, ...(visitorToken && { visitorToken }) });
 }

@@ -3,6 +3,7 @@
 
 use super::parsed_mail::ParsedMail;
 use frontdesk_core::conversation::SenderCheck;
+use frontdesk_core::customers::{derive_visitor_id, mail_visitor_id};
 use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::mail::MailAddress;
 use sha2::{Digest as _, Sha256};
@@ -19,9 +20,10 @@ pub(super) fn sender_visitor_id(
     from: &MailAddress,
     check: SenderCheck,
 ) -> VisitorId {
-    let kind = if check == SenderCheck::Failed { "forged-mail" } else { "mail" };
-    let hash = hash_fields(&[kind, site.as_str(), from.as_str()].map(str::as_bytes));
-    VisitorId::from_uuid(uuid::Builder::from_custom_bytes(hash).into_uuid())
+    match check {
+        SenderCheck::Failed => derive_visitor_id(&format!("forged-mail\n{site}\n{from}")),
+        SenderCheck::Verified | SenderCheck::Unverified => mail_visitor_id(site, from.as_str()),
+    }
 }
 
 /// Includes the sender, so that nobody can suppress a mail by using its Message-ID first.

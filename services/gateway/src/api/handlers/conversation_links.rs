@@ -4,14 +4,20 @@
 use super::Handlers;
 use crate::api::calls::PublicCall;
 use crate::deps::{CALL_DEADLINE, with_deadline};
-use crate::identity::auth::issue_token_with_lifetime;
+use crate::identity::auth::{EXPIRED_VISITOR_TOKEN_GRACE, issue_token_with_lifetime};
 use crate::identity::conversation_links::current_link_basis;
+use crate::identity::page_origins::is_origin_allowed;
+use crate::identity::session_basis::ConversationScope;
 use crate::identity::tokens::TokenContent;
+use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::customers::{CustomerAddress, CustomerFacts};
+use frontdesk_core::identity::page_origins::PageOrigin;
+use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::limits::Resource;
-use frontdesk_core::principal::{Principal, UserRole};
+use frontdesk_core::principal::{Audience, Principal, UserRole};
 use frontdesk_core::time::Millis;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, is_link_for_address};
+use frontdesk_rpc::{ApiError, SiteConfig, is_link_for_address};
 
 /// An open page loses its access at most this long after its link has expired.
 const LINK_TOKEN_LIFETIME: Millis = Millis::from_mins(60);
@@ -32,9 +38,15 @@ async fn open_conversation_link(
     let asked = call.deps.sessions.read_conversation_summary(link.conversation, None);
     let summary = with_deadline(CALL_DEADLINE, "sessions", asked).await?;
     let basis = current_link_basis(&summary);
-    let is_valid = summary.mail_address.is_some_and(|to| is_link_for_address(secret, &to));
+    let is_valid = summary.mail_address.as_ref().is_some_and(|to| is_link_for_address(secret, to));
     let found = site.zip(basis).filter(|_| is_valid);
     let (site, basis) = found.ok_or_else(|| ApiError::NotFound("link".into()))?;
+    let is_address_claimed = !summary.is_address_proven
+        && !try_proving_address(&call, &summary, &request.visitor_token).await?;
+    let widget_page = match is_address_claimed {
+        true => find_widget_page(&call, &site, summary.id).await?,
+        false => None,
+    };
     let principal = Principal {
         site: link.site,
         role: UserRole::Visitor,
@@ -49,6 +61,43 @@ async fn open_conversation_link(
         site_key: site.widget_key.clone(),
         site_title: site.title.clone(),
         language: summary.language.to_string(),
-        is_address_claimed: !summary.is_address_proven,
+        is_address_claimed,
+        widget_page: widget_page.unwrap_or_default(),
     })
+}
+
+/// A browser with both the link and the claimant's own token proves the address. Returns whether
+/// the claimant's record has it as proven.
+async fn try_proving_address(
+    call: &PublicCall,
+    summary: &ConversationSummary,
+    visitor_token: &str,
+) -> Result<bool, ApiError> {
+    let token =
+        call.token_issuer.verify_with_grace(visitor_token, call.now(), EXPIRED_VISITOR_TOKEN_GRACE);
+    // A link's token names the claimant too, but only shows that somebody has the link.
+    let is_claimant = token.is_ok_and(|token| {
+        (&token.principal.site, token.principal.id) == (&summary.site, summary.visitor.id)
+            && token.basis.conversation_scope() == ConversationScope::Any
+    });
+    let proven = CustomerAddress::email(summary.mail_address.as_deref().unwrap_or_default(), true);
+    let mut facts = CustomerFacts::of_conversation(summary, &[]);
+    facts.addresses.extend(is_claimant.then(|| proven.clone()));
+    let learning = call.deps.visitor_data.learn_customer_facts(&summary.site, facts);
+    let record = with_deadline(CALL_DEADLINE, "desk", learning).await?;
+    Ok(record.is_some_and(|record| record.addresses.contains(&proven)))
+}
+
+/// The claimant chooses the page, and a page of their own could hand their token to any browser.
+async fn find_widget_page(
+    call: &PublicCall,
+    site: &SiteConfig,
+    conversation: ConversationId,
+) -> Result<Option<String>, ApiError> {
+    let asked = call.deps.sessions.scan_event_page(conversation, Audience::Public, Seq::ZERO);
+    let events = with_deadline(CALL_DEADLINE, "sessions", asked).await?.events;
+    let first = events.into_iter().next().and_then(|event| event.body);
+    let Some(v1::event::Body::Started(started)) = first else { return Ok(None) };
+    let origin = PageOrigin::of_page(&started.page).filter(|origin| !origin.is_opaque());
+    Ok(origin.filter(|origin| is_origin_allowed(call, site, origin)).map(|_| started.page))
 }

@@ -1,4 +1,4 @@
-//! Streams all stored data of a visitor.
+//! Streams all stored data of a customer.
 
 use super::Handlers;
 use crate::admission::file_transfers::{DownloadPlace, attachment_to_proto, open_attachment};
@@ -6,12 +6,11 @@ use crate::api::ApiState;
 use crate::api::calls::Call;
 use crate::api::streams::{AnswerStream, stopping_error};
 use crate::deps::{CALL_DEADLINE, with_deadline};
-use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_core::ids::Seq;
+use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
 use frontdesk_proto::convert::summary_to_conversation_state;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, AttachmentFilter, AttachmentRecord, resolve_visitor_selector};
+use frontdesk_rpc::{ApiError, AttachmentFilter, AttachmentRecord};
 use frontdesk_telemetry::tasks;
 use futures::TryStreamExt as _;
 use serde_json::json;
@@ -22,28 +21,28 @@ const EVENTS_PER_PAGE: usize = 20;
 /// Pages that may wait for the caller.
 const MAX_QUEUED_PAGES: usize = 4;
 
-type ExportPageSender = mpsc::Sender<Result<v1::ExportVisitorPage, ApiError>>;
+type ExportPageSender = mpsc::Sender<Result<v1::ExportCustomerPage, ApiError>>;
 
 pub(super) fn add_handlers(handlers: &mut Handlers) {
-    handlers.add_stream(export_visitor);
+    handlers.add_stream(export_customer);
 }
 
-async fn export_visitor(
+async fn export_customer(
     call: Call,
-    request: v1::ExportVisitorRequest,
-) -> Result<AnswerStream<v1::ExportVisitorPage>, ApiError> {
+    request: v1::ExportCustomerRequest,
+) -> Result<AnswerStream<v1::ExportCustomerPage>, ApiError> {
     let download = DownloadPlace::reserve(&call, &call.peer.signed_in_requester(call.caller()))?;
-    let visitor = resolve_visitor_selector(call.site(), &request.visitor);
-    let found = call.deps.visitor_data.find_visitor_conversations(call.site(), &visitor).await?;
-    for (visitor, conversations) in &found {
-        call.audit(visitor.to_string(), json!({ "conversations": conversations.len() })).await?;
-    }
+    let (first_page, conversations) =
+        call.deps.visitor_data.begin_customer_export(call.site(), &request.customer_id).await?;
+    let id: String = first_page.customer.iter().map(|record| record.customer_id.as_str()).collect();
+    call.audit(id, json!({ "conversations": conversations.len() })).await?;
     let (pages, stream) = mpsc::channel(MAX_QUEUED_PAGES);
     // The task ends when everything is sent, the caller disconnects or the gateway stops.
     tasks::spawn_tracked(&call.tasks.clone(), "gateway.export", async move {
         let send_all = async {
-            for summary in found.into_values().flatten() {
-                send_conversation_pages(&call, &summary, &pages).await?;
+            pages.send(Ok(first_page)).await.map_err(|_| caller_disconnected_error())?;
+            for conversation in conversations {
+                send_conversation_pages(&call, conversation, &pages).await?;
             }
             Ok(())
         };
@@ -62,12 +61,11 @@ async fn export_visitor(
 
 async fn send_conversation_pages(
     shared: &ApiState,
-    summary: &ConversationSummary,
+    conversation: ConversationId,
     pages: &ExportPageSender,
 ) -> Result<(), ApiError> {
     let send = async |page| pages.send(Ok(page)).await.map_err(|_| caller_disconnected_error());
-    // Lists leave the attributes out.
-    let complete_summary = shared.deps.sessions.read_conversation_summary(summary.id, None);
+    let complete_summary = shared.deps.sessions.read_conversation_summary(conversation, None);
     let summary = &with_deadline(CALL_DEADLINE, "sessions", complete_summary).await?;
     // The staff's own notes about a visitor are not part of the visitor's data.
     let state = v1::ConversationState {
@@ -77,13 +75,13 @@ async fn send_conversation_pages(
         extra_priority_minutes: 0,
         ..summary_to_conversation_state(summary, Audience::Internal)
     };
-    send(v1::ExportVisitorPage { conversation: Some(state), ..Default::default() }).await?;
+    send(v1::ExportCustomerPage { conversation: Some(state), ..Default::default() }).await?;
     let mut next_page = Some(Seq::ZERO);
     while let Some(after) = next_page {
         let call = shared.deps.sessions.scan_event_page(summary.id, Audience::Public, after);
         let page = with_deadline(CALL_DEADLINE, "sessions", call).await?;
         for events in page.events.chunks(EVENTS_PER_PAGE) {
-            send(v1::ExportVisitorPage { events: events.to_vec(), ..Default::default() }).await?;
+            send(v1::ExportCustomerPage { events: events.to_vec(), ..Default::default() }).await?;
         }
         next_page = page.next_page;
     }
@@ -106,12 +104,12 @@ async fn send_file_pages(
     let send = async |page| pages.send(Ok(page)).await.map_err(|_| caller_disconnected_error());
     let chunks = open_attachment(shared, &file).await?;
     let attachment = Some(attachment_to_proto(file));
-    send(v1::ExportVisitorPage { attachment, ..Default::default() }).await?;
+    send(v1::ExportCustomerPage { attachment, ..Default::default() }).await?;
     let Some(mut chunks) = chunks else { return Ok(()) };
     let unreadable = |_| ApiError::unavailable("the attachment store is unavailable");
     while let Some(chunk) = chunks.try_next().await.map_err(unreadable)? {
         let attachment_content = chunk.to_vec();
-        send(v1::ExportVisitorPage { attachment_content, ..Default::default() }).await?;
+        send(v1::ExportCustomerPage { attachment_content, ..Default::default() }).await?;
     }
     Ok(())
 }

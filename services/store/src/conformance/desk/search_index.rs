@@ -75,7 +75,7 @@ async fn index_pages_contain_exactly_the_matches(desk: &mut TestDatabase<DeskDat
     queries.push(text_query(&site, "b2").readable_by(&agent, &Default::default()));
     queries.push(
         text_query(&site, "")
-            .of_person(VisitorId::from_uuid(id), &addresses)
+            .of_person(&[VisitorId::from_uuid(id)], &addresses)
             .readable_by(&agent, &Default::default()),
     );
     let mut counts = Vec::new();

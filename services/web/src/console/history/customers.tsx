@@ -1,6 +1,7 @@
 // The list of customers, and the page of one customer.
 
 import type { ApiResponse } from "@frontdesk/client/api";
+import { useEffect, useState } from "preact/hooks";
 import { Avatar } from "../../ui/avatar";
 import type { ConsoleStore } from "../console-store";
 import type { ChatFilter } from "./chat-filter";
@@ -11,14 +12,10 @@ import { ResultList } from "./result-list";
 import { SearchField } from "./search-field";
 import { t } from "./texts";
 
-type CustomerProfile = NonNullable<ApiResponse<"GetCustomer">["customer"]>;
-
-function customerName({ name, addresses, customerId }: CustomerProfile): string {
-  return name || addresses?.[0]?.address || customerId || t("visitor");
-}
+type Customer = ApiResponse<"GetCustomer">;
 
 export function CustomerList({ store, filter }: { store: ConsoleStore; filter: ChatFilter }) {
-  const answer = usePagedAnswer(store.session, "ListCustomers", { name: filter.q ?? "" });
+  const answer = usePagedAnswer(store.session, "ListCustomers", { query: filter.q ?? "" });
   const customers = answer.pages.flatMap((page) => page.customers ?? []);
   return (
     <>
@@ -34,26 +31,26 @@ export function CustomerList({ store, filter }: { store: ConsoleStore; filter: C
         label={t("foundCustomers")}
         emptyText={filter.q ? t("noCustomersFound") : t("noCustomersYet")}
         rows={customers.map((customer) => (
-          <CustomerRow key={customer.visitorId} store={store} customer={customer} />
+          <CustomerRow key={customer.customerId} store={store} customer={customer} />
         ))}
       />
     </>
   );
 }
 
-function CustomerRow({ store, customer }: { store: ConsoleStore; customer: CustomerProfile }) {
-  const { visitorId = "", name, addresses = [], customerId, lastStartedAt } = customer;
+function CustomerRow({ store, customer }: { store: ConsoleStore; customer: Customer }) {
+  const { customerId: visitorId = "", name, addresses = [], externalId, createdAt } = customer;
   return (
     <li>
       <a class="history-row" href={placeLink({ page: "customer", visitorId })}>
         <Avatar name={name} />
         <span class="history-row-text">
           <span class="history-row-title">
-            <strong dir="auto">{customerName(customer)}</strong>
-            <StartTime store={store} startedAt={lastStartedAt} />
+            <strong dir="auto">{customer.displayName || t("visitor")}</strong>
+            <StartTime store={store} startedAt={createdAt} />
           </span>
           <span class="history-row-facts muted">
-            {customerId && (
+            {externalId && (
               <span class="history-badge" data-kind="assigned">
                 {t("signedIn")}
               </span>
@@ -67,8 +64,12 @@ function CustomerRow({ store, customer }: { store: ConsoleStore; customer: Custo
 }
 
 export function CustomerPage({ store, visitorId }: { store: ConsoleStore; visitorId: string }) {
-  const answer = usePagedAnswer(store.session, "GetCustomer", { visitorId });
-  const customer = answer.pages[0]?.customer;
+  const answer = usePagedAnswer(store.session, "SearchConversations", { customerId: visitorId });
+  const [customer, setCustomer] = useState<Customer>();
+  useEffect(() => {
+    // The list below reports a failure.
+    store.session.call("GetCustomer", { customerId: visitorId }).then(setCustomer, () => {});
+  }, [visitorId]);
   const hits = answer.pages.flatMap((page) => page.hits ?? []);
   return (
     <>
@@ -88,19 +89,19 @@ export function CustomerPage({ store, visitorId }: { store: ConsoleStore; visito
   );
 }
 
-function CustomerCard({ customer }: { customer: CustomerProfile }) {
-  const { name, addresses = [], customerId } = customer;
+function CustomerCard({ customer }: { customer: Customer }) {
+  const { name, addresses = [], externalId } = customer;
   return (
     <div class="customer-card">
       <Avatar name={name} />
       <div>
-        <h2 dir="auto">{customerName(customer)}</h2>
-        <p class="muted">{customerId ? t("signedInAs", { id: customerId }) : t("notSignedIn")}</p>
-        {addresses.map(({ address, verified }) => (
+        <h2 dir="auto">{customer.displayName || t("visitor")}</h2>
+        <p class="muted">{externalId ? t("signedInAs", { id: externalId }) : t("notSignedIn")}</p>
+        {addresses.map(({ address, proven }) => (
           <p key={address}>
             {address}{" "}
-            <span class="history-badge" data-kind={verified ? "assigned" : "unverified"}>
-              {verified ? t("verified") : t("notVerified")}
+            <span class="history-badge" data-kind={proven ? "assigned" : "unverified"}>
+              {proven ? t("verified") : t("notVerified")}
             </span>
           </p>
         ))}

@@ -4,7 +4,7 @@ import type { ApiRequest, ApiResponse } from "@frontdesk/client/api";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { StaffSession } from "../../staff/store/staff-session";
 
-type SearchMethod = "SearchConversations" | "ListCustomers" | "GetCustomer";
+type SearchMethod = "SearchConversations" | "ListCustomers";
 
 const TYPING_PAUSE_MS = 200;
 const INCOMPLETE_RELOAD_MS = 3_000;
@@ -61,7 +61,7 @@ export function usePagedAnswer<Method extends SearchMethod>(
     };
   }, [JSON.stringify(request)]);
 
-  const isIncomplete = pages.some((page) => page.incomplete);
+  const isIncomplete = pages.some((page) => "incomplete" in page && page.incomplete);
   useEffect(() => {
     if (!isIncomplete || pages.length > 1 || status !== "loaded") return;
     const timer = setTimeout(load, INCOMPLETE_RELOAD_MS, []);

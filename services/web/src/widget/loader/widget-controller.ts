@@ -97,6 +97,9 @@ export class WidgetController implements WidgetHost, InviterHost {
     this.#loadAppIfNeeded();
     this.#refresh();
     this.emit("ready", {});
+    // The page of a mail's link asks who has chatted here. No other origin gets the answer.
+    if (location.hash === "#frontdesk-confirm")
+      window.opener?.postMessage({ frontdeskVisitor: this.#storage.read("token") }, this.baseUrl);
   }
 
   // ---- Calls of the page ---------------------------------------------------

@@ -1,11 +1,13 @@
-//! `frontdesk ctl visitor`: exports or erases all stored data of a visitor.
+//! `frontdesk ctl customer`: finds, merges, exports or erases customers.
 
+use super::table::print_table;
 use super::{ApiClient, CtlError, print_answer, print_json};
-use crate::cli::{OutputFormat, VisitorDataCommand};
+use crate::chat::terminal;
+use crate::cli::{CustomerCommand, OutputFormat};
 use crate::plural::format_count;
 use frontdesk_proto::v1::{
-    Attachment, ConversationState, EraseVisitorRequest, Event, ExportVisitorPage,
-    ExportVisitorRequest,
+    Attachment, ConversationState, Customer, EraseCustomerRequest, Event, ExportCustomerPage,
+    ExportCustomerRequest, ListCustomersRequest, MergeCustomerRequest,
 };
 use serde::Serialize;
 use std::fs::{DirBuilder, File, OpenOptions};
@@ -34,38 +36,61 @@ struct ExportedConversation {
     files: Vec<Attachment>,
 }
 
-pub(super) async fn run_visitor_command(
+pub(super) async fn run_customer_command(
     api: &ApiClient,
     output: OutputFormat,
-    command: VisitorDataCommand,
+    command: CustomerCommand,
 ) -> Result<(), CtlError> {
     match command {
-        VisitorDataCommand::Export { visitor, output_folder } => {
-            export_visitor_data(api, output, visitor, output_folder).await
+        CustomerCommand::List { query } => {
+            let (query, page_token) = (query.unwrap_or_default(), String::new());
+            let page = api.call(ListCustomersRequest { query, page_size: 100, page_token }).await?;
+            print_answer(output, &page, |page| print_customers(&page.customers))
         }
-        VisitorDataCommand::Erase { visitor, dry_run } => {
-            erase_visitor_data(api, output, visitor, dry_run).await
+        CustomerCommand::Merge { customer: customer_id, other: other_customer_id } => {
+            let merged = api.call(MergeCustomerRequest { customer_id, other_customer_id }).await?;
+            print_answer(output, &merged, |merged| print_customers(std::slice::from_ref(merged)))
+        }
+        CustomerCommand::Export { customer, output_folder } => {
+            export_customer_data(api, output, customer, output_folder).await
+        }
+        CustomerCommand::Erase { customer, dry_run } => {
+            erase_customer_data(api, output, customer, dry_run).await
         }
     }
 }
 
-async fn erase_visitor_data(
+fn print_customers(customers: &[Customer]) {
+    let to_row = |customer: &Customer| {
+        let [proven, claimed] = [true, false].map(|proven| {
+            let addresses = customer.addresses.iter().filter(|known| known.proven == proven);
+            Vec::from_iter(addresses.map(|known| known.address.as_str())).join(" ")
+        });
+        let cells =
+            [&customer.customer_id, &customer.name, &customer.external_id, &proven, &claimed];
+        cells.map(|cell| terminal::replace_control_characters(cell)).to_vec()
+    };
+    let heading = ["ID", "NAME", "EXTERNAL ID", "PROVEN", "CLAIMED"];
+    print_table(&heading, customers.iter().map(to_row).collect());
+}
+
+async fn erase_customer_data(
     api: &ApiClient,
     output: OutputFormat,
-    visitor: String,
+    customer: String,
     dry_run: bool,
 ) -> Result<(), CtlError> {
-    let request = EraseVisitorRequest { visitor, dry_run };
+    let request = EraseCustomerRequest { customer_id: customer, dry_run };
     let erased = api.with_deadline(ERASE_TIMEOUT).call(request).await?;
     if output == OutputFormat::Json {
         return Ok(print_json(&erased)?);
     }
     let verb = if dry_run { "Would erase" } else { "Erased" };
     println!(
-        "{verb} {} and {} of visitor {}.",
+        "{verb} {} and {} of customer {}.",
         format_count(erased.conversation_count, "conversation"),
         format_count(erased.attachment_count, "file"),
-        erased.visitor_ids.join(", ")
+        erased.customer_id
     );
     if erased.remains_until_vacuum {
         println!("{VACUUM_NOTICE}");
@@ -73,23 +98,27 @@ async fn erase_visitor_data(
     Ok(())
 }
 
-async fn export_visitor_data(
+async fn export_customer_data(
     api: &ApiClient,
     output: OutputFormat,
-    visitor: String,
+    customer: String,
     output_folder: PathBuf,
 ) -> Result<(), CtlError> {
-    // Requested before the folder is created, so that an unknown visitor leaves no empty folder.
-    let mut pages = api.stream(ExportVisitorRequest { visitor }).await?;
+    // Requested before the folder is created, so that an unknown customer leaves no empty folder.
+    let mut pages = api.stream(ExportCustomerRequest { customer_id: customer }).await?;
     let files_folder = output_folder.join("files");
     let created = DirBuilder::new().mode(0o700).create(&output_folder);
     created
         .and_then(|()| DirBuilder::new().mode(0o700).create(&files_folder))
         .map_err(file_error_for_path(&output_folder))?;
+    let first_page = pages.message().await?.unwrap_or_default();
+    for id in &first_page.withheld_conversation_ids {
+        eprintln!("Left out the linked conversation {id}: its address is not proven.");
+    }
     let mut exported: Vec<ExportedConversation> = Vec::new();
     let mut current_file: Option<(PathBuf, File)> = None;
     while let Some(page) = pages.message().await? {
-        let ExportVisitorPage { conversation, events, attachment, attachment_content } = page;
+        let ExportCustomerPage { conversation, events, attachment, attachment_content, .. } = page;
         if let Some(conversation) = conversation {
             exported.push(ExportedConversation {
                 conversation,
@@ -109,12 +138,13 @@ async fn export_visitor_data(
             file.write_all(&attachment_content).map_err(file_error_for_path(path))?;
         }
     }
-    let path = output_folder.join("visitor.json");
-    let json = serde_json::to_vec_pretty(&exported)?;
+    let path = output_folder.join("customer.json");
+    let whole = serde_json::json!({ "customer": first_page.customer, "conversations": exported });
+    let json = serde_json::to_vec_pretty(&whole)?;
     create_private_file(&path)
         .and_then(|mut file| file.write_all(&json))
         .map_err(file_error_for_path(&path))?;
-    print_answer(output, &exported, |exported| {
+    print_answer(output, &whole, |_| {
         let conversations = format_count(exported.len(), "conversation");
         let files = format_count(exported.iter().map(|e| e.files.len()).sum::<usize>(), "file");
         println!("Exported {conversations} and {files} to {}.", output_folder.display());

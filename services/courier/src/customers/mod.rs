@@ -1,0 +1,61 @@
+//! Fills the records of customers from their conversations.
+
+use crate::CourierContext;
+use crate::context::store_error_to_api_error;
+use crate::follow::EventBatch;
+use frontdesk_core::conversation::EventBody;
+use frontdesk_core::customers::CustomerRecord;
+use frontdesk_core::ids::{Seq, VisitorId};
+use frontdesk_core::principal::Audience;
+use frontdesk_rpc::{ApiError, ConversationFilter};
+
+/// Safe to repeat.
+pub(crate) async fn link_conversation(
+    context: &CourierContext,
+    batch: &EventBatch,
+) -> Result<(), ApiError> {
+    let bodies = || batch.events.iter().map(|event| &event.body);
+    let has_signed_in = bodies().any(|body| matches!(body, EventBody::CustomerIdentified(_)));
+    let has_contact = bodies().any(|body| matches!(body, EventBody::ContactProvided(_)));
+    let is_start = batch.cursor == Seq::ZERO;
+    if !(is_start || has_signed_in || has_contact) {
+        return Ok(());
+    }
+    let linked = context.store.link_customer(&batch.summary, &batch.events).await;
+    match linked.map_err(store_error_to_api_error)? {
+        Some(record) if has_signed_in && !is_start => {
+            take_over_anonymous_record(context, batch, record).await
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Removes the duplicate that a sign-in leaves if it moves a visitor's only conversations. The
+/// customer does not get the anonymous id, because the computer may be a shared one.
+async fn take_over_anonymous_record(
+    context: &CourierContext,
+    batch: &EventBatch,
+    record: CustomerRecord,
+) -> Result<(), ApiError> {
+    let (sessions, site) = (&context.sessions, &batch.summary.site);
+    let page = sessions.scan_event_page(batch.summary.id, Audience::Public, Seq::ZERO).await?;
+    let starter = page.events.first().and_then(|e| e.by.as_ref()?.id.parse::<VisitorId>().ok());
+    let Some(starter) = starter else { return Ok(()) };
+    let found = context.store.find_customer(site, starter).await;
+    let found = found.map_err(store_error_to_api_error)?;
+    let Some(anonymous) = found.filter(|r| r.visitors.len() == 1 && !r.is_being_erased) else {
+        return Ok(());
+    };
+    let filter = ConversationFilter::OfVisitor(starter);
+    if !sessions.list_conversation_summaries(Some(site.clone()), filter, 1).await?.is_empty() {
+        return Ok(());
+    }
+    let (mut merged, old) = (record.clone(), [record, anonymous.clone()]);
+    merged.merge_with(site, CustomerRecord { visitors: Default::default(), ..anonymous });
+    if merged.find_exceeded_limit().is_some() {
+        return Ok(());
+    }
+    let is_stored = context.store.replace_customers(site, &old, &mut merged, batch.now).await;
+    let is_stored = is_stored.map_err(store_error_to_api_error)?;
+    is_stored.then_some(()).ok_or_else(|| ApiError::unavailable("the customer has changed"))
+}

@@ -1,0 +1,199 @@
+//! The calls that read and change customers. A change that loses a race reads the records again.
+
+use super::edits::{apply_edits, check_limits};
+use super::{
+    EXTERNAL_ID_PREFIX, NO_CUSTOMER, list_latest_conversations, load_visible_customer,
+    may_see_customer, parse_customer_id,
+};
+use crate::api::{Call, Handlers};
+use crate::error::DeskError;
+use crate::search::{DEFAULT_PAGE_LIMIT, MAX_PAGE_LIMIT, check_text};
+use frontdesk_core::customers::{CustomerRecord, derive_visitor_id};
+use frontdesk_core::ids::CustomerId;
+use frontdesk_core::messages::mask_card_numbers;
+use frontdesk_proto::convert::customer_record_to_proto;
+use frontdesk_proto::v1;
+use frontdesk_rpc::{ApiError, Desk as _, resolve_page_limit};
+use frontdesk_store::desk::{MAX_CUSTOMER_ATTEMPTS, empty_customer_record};
+use serde_json::json;
+use std::sync::Arc;
+
+pub(crate) fn add_handlers(handlers: &mut Handlers) {
+    handlers.add(create_customer);
+    handlers.add(get_customer);
+    handlers.add(list_customers);
+    handlers.add(update_customer);
+    handlers.add(merge_customer);
+}
+
+async fn get_customer(
+    call: Call,
+    request: v1::GetCustomerRequest,
+) -> Result<v1::Customer, DeskError> {
+    let record = load_visible_customer(&call, &request.customer_id).await?;
+    call.audit(record.id, json!({})).await?;
+    Ok(customer_record_to_proto(&record))
+}
+
+async fn list_customers(
+    call: Call,
+    request: v1::ListCustomersRequest,
+) -> Result<v1::ListCustomersResponse, DeskError> {
+    let limit = resolve_page_limit(request.page_size, DEFAULT_PAGE_LIMIT, MAX_PAGE_LIMIT)?;
+    let query = check_text("query", request.query)?;
+    let query_hash = format!("{:08x}", derive_visitor_id(&query).as_uuid().as_fields().0);
+    let before = request.page_token.strip_prefix(&query_hash);
+    let before = before.and_then(|id| id.parse::<CustomerId>().ok());
+    if before.is_none() && !request.page_token.is_empty() {
+        return Err(ApiError::invalid_field("page_token", "does not belong to this query").into());
+    }
+    let mut records =
+        call.desk.store.list_customers(call.site(), &query, before, limit + 1).await?;
+    let mut page = v1::ListCustomersResponse::default();
+    if records.len() > limit as usize {
+        records.pop();
+        page.next_page_token.extend(records.last().map(|last| format!("{query_hash}{}", last.id)));
+    }
+    for record in &records {
+        if may_see_customer(&call, record).await? {
+            page.customers.push(customer_record_to_proto(record));
+        }
+    }
+    let ids = Vec::from_iter(page.customers.iter().map(|customer| &customer.customer_id));
+    call.audit(call.site(), json!({ "customers": ids })).await?;
+    Ok(page)
+}
+
+async fn create_customer(
+    call: Call,
+    request: v1::CreateCustomerRequest,
+) -> Result<v1::Customer, DeskError> {
+    // A repetition finds the record by this visitor, who never writes.
+    let visitor = derive_visitor_id(&match request.request_id.as_str() {
+        "" => format!("call/{:?}", call.random_bytes),
+        id => format!("request/{}/{id}", call.caller.id),
+    });
+    let [name, external_id, phone, note] =
+        [request.name, request.external_id, request.phone, request.note]
+            .map(|text| Some(text).filter(|text| !text.is_empty()));
+    let mut edits =
+        v1::UpdateCustomerRequest { name, external_id, phone, note, ..Default::default() };
+    (edits.add_addresses, edits.attributes) = (request.addresses, request.attributes);
+    for _ in 0..MAX_CUSTOMER_ATTEMPTS {
+        if let Some(created) = call.desk.store.find_customer(call.site(), visitor).await? {
+            return Ok(customer_record_to_proto(&created));
+        }
+        let empty = empty_customer_record(visitor, call.author.at);
+        if let Some(created) = try_edits(&call, empty, &edits).await? {
+            return Ok(created);
+        }
+    }
+    Err(contention_error())
+}
+
+async fn update_customer(
+    call: Call,
+    mut request: v1::UpdateCustomerRequest,
+) -> Result<v1::Customer, DeskError> {
+    let visitor = parse_customer_id(call.site(), &request.customer_id)?;
+    if request.allow_missing {
+        let unsuitable = ApiError::invalid_field("allow_missing", "needs external_id=ID");
+        let id = request.customer_id.strip_prefix(EXTERNAL_ID_PREFIX).ok_or(unsuitable)?;
+        request.external_id.get_or_insert(id.to_owned());
+    }
+    for _ in 0..MAX_CUSTOMER_ATTEMPTS {
+        let old = match load_visible_customer(&call, &request.customer_id).await {
+            Err(error) if error == NO_CUSTOMER && request.allow_missing => {
+                empty_customer_record(visitor, call.author.at)
+            }
+            found => found?,
+        };
+        if let Some(updated) = try_edits(&call, old, &request).await? {
+            return Ok(updated);
+        }
+    }
+    Err(contention_error())
+}
+
+async fn merge_customer(
+    call: Call,
+    request: v1::MergeCustomerRequest,
+) -> Result<v1::Customer, DeskError> {
+    for _ in 0..MAX_CUSTOMER_ATTEMPTS {
+        let kept = load_visible_customer(&call, &request.customer_id).await?;
+        let other = load_visible_customer(&call, &request.other_customer_id).await?;
+        if !kept.visitors.is_disjoint(&other.visitors) {
+            return Ok(customer_record_to_proto(&other));
+        }
+        let mut merged = kept.clone();
+        merged.merge_with(call.site(), other.clone());
+        if let Some(merged) = try_replacing(&call, &[kept, other], merged).await? {
+            return Ok(merged);
+        }
+    }
+    Err(contention_error())
+}
+
+fn contention_error() -> DeskError {
+    DeskError::Unavailable("others keep changing the customer".into())
+}
+
+/// `None` if it has lost a race.
+async fn try_edits(
+    call: &Call,
+    old: CustomerRecord,
+    request: &v1::UpdateCustomerRequest,
+) -> Result<Option<v1::Customer>, DeskError> {
+    let (site, mut record) = (call.site(), old.clone());
+    apply_edits(site, &mut record, request)?;
+    if call.desk.find_site_config(site).await?.is_some_and(|s| !s.privacy.keep_card_numbers) {
+        let mut note = Arc::<str>::from(record.note);
+        mask_card_numbers(&mut note);
+        record.note = note.to_string();
+    }
+    // A mistyped address or id must become free for its real owner.
+    for removed in &old.proven_visitors(site) - &record.proven_visitors(site) {
+        if list_latest_conversations(&*call.sessions, site, removed, 1).await?.is_empty() {
+            record.visitors.remove(&removed);
+        }
+    }
+    let visitors = Vec::from_iter(record.visitors.iter().copied());
+    let mut replaced = vec![old];
+    for holder in call.desk.store.find_customers_of_visitors(site, &visitors).await?.into_values() {
+        if replaced.iter().any(|known| known.id == holder.id) {
+            continue;
+        } else if !may_see_customer(call, &holder).await? {
+            return Err(DeskError::Taken("the external id or a proven address"));
+        } else if !holder.visitors.is_disjoint(&replaced[0].visitors) {
+            return Ok(None);
+        } else if !(request.allow_missing && holder.external_id.is_empty()) {
+            let id = holder.id;
+            let reason =
+                format!("customer {id} has this external id or proven address; merge them");
+            return Err(ApiError::InvalidState(reason).into());
+        }
+        record.merge_with(site, holder.clone());
+        replaced.push(holder);
+    }
+    try_replacing(call, &replaced, record).await
+}
+
+async fn try_replacing(
+    call: &Call,
+    old: &[CustomerRecord],
+    mut new: CustomerRecord,
+) -> Result<Option<v1::Customer>, DeskError> {
+    if old.iter().any(|record| record.is_being_erased) {
+        return Err(ApiError::InvalidState("the customer is being erased".into()).into());
+    }
+    // A CRM that sends all its customers every night must not fill the audit log.
+    if new.version != 0 && old.contains(&new) {
+        return Ok(Some(customer_record_to_proto(&new)));
+    }
+    check_limits(&new)?;
+    let merged = Vec::from_iter(old.iter().skip(1).map(|record| record.id));
+    call.audit(new.id, json!({ "merged": merged })).await?;
+    let is_stored =
+        call.desk.store.replace_customers(call.site(), old, &mut new, call.author.at).await?;
+    Ok(is_stored.then(|| customer_record_to_proto(&new)))
+}

@@ -1,0 +1,86 @@
+//! Checks the changes that a request asks for, and applies them to a record.
+
+use frontdesk_core::conversation::MAX_CHANNEL_BYTES;
+use frontdesk_core::customers::{CustomerAddress, CustomerAttribute, CustomerEdit, CustomerRecord};
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::mail::MailAddress;
+use frontdesk_proto::convert::timestamp_from_proto;
+use frontdesk_proto::v1::{self, customer_attribute::Value};
+use frontdesk_rpc::ApiError;
+
+pub(super) fn check_limits(record: &CustomerRecord) -> Result<(), ApiError> {
+    let exceeded = record.find_exceeded_limit();
+    exceeded.map_or(Ok(()), |(field, limit)| Err(ApiError::invalid_field(field, limit)))
+}
+
+pub(super) fn apply_edits(
+    site: &SiteId,
+    record: &mut CustomerRecord,
+    request: &v1::UpdateCustomerRequest,
+) -> Result<(), ApiError> {
+    for (field, edit, stored, wanted) in [
+        ("name", CustomerEdit::Name, &mut record.name, &request.name),
+        ("external_id", CustomerEdit::ExternalId, &mut record.external_id, &request.external_id),
+        ("phone", CustomerEdit::Phone, &mut record.phone, &request.phone),
+        ("note", CustomerEdit::Note, &mut record.note, &request.note),
+    ] {
+        let Some(wanted) = wanted else { continue };
+        if edit != CustomerEdit::Note && wanted.contains(char::is_control) {
+            return Err(ApiError::invalid_field(field, "must be one line of text"));
+        }
+        wanted.trim().clone_into(stored);
+        record.edits.insert(edit);
+    }
+    for removed in &request.remove_addresses {
+        record.remove_address(site, &address_from_proto(removed));
+    }
+    for added in request.add_addresses.iter().map(address_from_proto) {
+        check_address(&added)?;
+        record.add_address(site, added);
+        check_limits(record)?;
+    }
+    for (key, attribute) in &request.attributes {
+        let Some(value) = &attribute.value else {
+            record.attributes.remove(key);
+            continue;
+        };
+        let value = attribute_from_proto(value).filter(|_| !key.is_empty()).ok_or_else(|| {
+            ApiError::invalid_field("attributes", "needs keys, finite numbers and times since 1970")
+        })?;
+        record.attributes.insert(key.clone(), value);
+    }
+    record.visitors.extend(record.proven_visitors(site));
+    Ok(())
+}
+
+fn address_from_proto(given: &v1::CustomerAddress) -> CustomerAddress {
+    let email = CustomerAddress::email(&given.address, given.proven);
+    if given.channel.is_empty() || given.channel == email.channel {
+        return email;
+    }
+    CustomerAddress { channel: given.channel.clone(), address: given.address.clone(), ..email }
+}
+
+fn check_address(added: &CustomerAddress) -> Result<(), ApiError> {
+    let CustomerAddress { channel, address, .. } = added;
+    let is_of_name = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-';
+    let problem = if channel.len() > MAX_CHANNEL_BYTES || !channel.bytes().all(is_of_name) {
+        "needs channels of 1 to 32 characters of a-z, 0-9 and -"
+    } else if added.is_email() && address.parse::<MailAddress>().is_err() {
+        "needs e-mail addresses such as name@example.com"
+    } else if address.is_empty() || address.contains(char::is_control) {
+        "needs one line of text for each address"
+    } else {
+        return Ok(());
+    };
+    Err(ApiError::invalid_field("addresses", problem))
+}
+
+fn attribute_from_proto(value: &Value) -> Option<CustomerAttribute> {
+    match value {
+        Value::Text(text) => Some(CustomerAttribute::Text(text.clone())),
+        Value::Number(number) => number.is_finite().then_some(CustomerAttribute::Number(*number)),
+        Value::Flag(flag) => Some(CustomerAttribute::Flag(*flag)),
+        Value::Time(time) => timestamp_from_proto(time).map(CustomerAttribute::Time),
+    }
+}

@@ -1,0 +1,159 @@
+//! Finds the records of customers, for the API and for other features. `visitor_data` exports and
+//! erases them. The audit log must get only their ids.
+
+pub(crate) mod api;
+mod edits;
+#[cfg(test)]
+mod tests;
+
+use crate::api::Call;
+use crate::error::DeskError;
+use frontdesk_core::conversation::{ConversationSummary, SignedCustomer};
+use frontdesk_core::customers::{
+    CustomerAddress, CustomerFacts, CustomerRecord, customer_visitor_id, mail_visitor_id,
+};
+use frontdesk_core::ids::{AgentId, SiteId, VisitorId};
+use frontdesk_core::mail::MailAddress;
+use frontdesk_core::site::queue_limit::ReadableQueues;
+use frontdesk_proto::v1;
+use frontdesk_rpc::{ApiError, ConversationFilter, Desk as _, Sessions};
+use frontdesk_store::desk::{DeskDatabase, empty_customer_record};
+use std::sync::Arc;
+
+const EXTERNAL_ID_PREFIX: &str = "external_id=";
+const NO_CUSTOMER: DeskError = DeskError::NotFound("customer");
+/// An agent's right to see a customer is searched in this many conversations of each visitor.
+const MAX_CHECKED_CONVERSATIONS: u32 = 50;
+
+/// The customer of a new conversation.
+pub(crate) struct ReferencedCustomer {
+    pub(crate) record: CustomerRecord,
+    /// For a conversation outside the widget.
+    pub(crate) visitor: VisitorId,
+    pub(crate) email: Option<CustomerAddress>,
+    /// For a conversation in the widget.
+    pub(crate) signed_in: Option<(VisitorId, Arc<SignedCustomer>)>,
+}
+
+/// Each way to name a customer leads to one of their visitors.
+pub(crate) fn parse_customer_id(site: &SiteId, text: &str) -> Result<VisitorId, ApiError> {
+    let value_of = |prefix| text.strip_prefix(prefix).filter(|value: &&str| !value.is_empty());
+    let signed_in = value_of(EXTERNAL_ID_PREFIX).map(|id| customer_visitor_id(site, id));
+    let sender = value_of("email=").map(|address| mail_visitor_id(site, address));
+    signed_in.or(sender).or(text.parse().ok()).ok_or_else(|| {
+        ApiError::invalid_field("customer_id", "must be a UUID, external_id=ID or email=ADDRESS")
+    })
+}
+
+async fn list_latest_conversations(
+    sessions: &dyn Sessions,
+    site: &SiteId,
+    visitor: VisitorId,
+    limit: u32,
+) -> Result<Vec<ConversationSummary>, ApiError> {
+    let filter = ConversationFilter::OfVisitor(visitor);
+    sessions.list_conversation_summaries(Some(site.clone()), filter, limit).await
+}
+
+/// Does not wait for the courier. A visitor with conversations has at least an empty record.
+pub(crate) async fn load_customer(
+    store: &DeskDatabase,
+    sessions: &dyn Sessions,
+    site: &SiteId,
+    visitor: VisitorId,
+) -> Result<Option<CustomerRecord>, DeskError> {
+    let latest = list_latest_conversations(sessions, site, visitor, 1).await?.pop();
+    if let Some(latest) = &latest {
+        // Lists leave the attributes out. A damaged conversation must not prevent an erasure.
+        let complete = sessions.read_conversation_summary(latest.id, None).await;
+        store.link_customer(complete.as_ref().unwrap_or(latest), &[]).await?;
+    }
+    let empty = latest.map(|latest| empty_customer_record(visitor, latest.started_at));
+    Ok(store.find_customer(site, visitor).await?.or(empty))
+}
+
+pub(crate) async fn load_visible_customer(
+    call: &Call,
+    customer_id: &str,
+) -> Result<CustomerRecord, DeskError> {
+    let visitor = parse_customer_id(call.site(), customer_id)?;
+    match load_customer(&call.desk.store, &*call.sessions, call.site(), visitor).await? {
+        Some(record) if may_see_customer(call, &record).await? => Ok(record),
+        _ => Err(NO_CUSTOMER),
+    }
+}
+
+async fn may_see_customer(call: &Call, record: &CustomerRecord) -> Result<bool, DeskError> {
+    if call.caller.role.may_supervise() {
+        return Ok(true);
+    }
+    let (site, agent) = (call.site(), AgentId::from_uuid(call.caller.id));
+    let config = call.desk.find_site_config(site).await?;
+    let account = call.desk.find_agent_account(site, agent).await?;
+    let (config, account) = config.zip(account).ok_or(DeskError::NotFound("account"))?;
+    let queues = ReadableQueues::of_account(&config, &account);
+    if queues == ReadableQueues::default() {
+        return Ok(true);
+    }
+    for visitor in &record.visitors {
+        let latest =
+            list_latest_conversations(&*call.sessions, site, *visitor, MAX_CHECKED_CONVERSATIONS);
+        if latest.await?.iter().any(|summary| queues.allow_assigning(&call.caller, summary)) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// Checks no rights.
+pub(crate) async fn visitors_of_customer(
+    call: &Call,
+    customer_id: &str,
+) -> Result<Vec<VisitorId>, DeskError> {
+    let visitor = parse_customer_id(call.site(), customer_id)?;
+    let record = call.desk.store.find_customer(call.site(), visitor).await?;
+    Ok(record.map_or(vec![visitor], |record| record.visitors.into_iter().collect()))
+}
+
+pub(crate) async fn find_or_create_customer(
+    call: &Call,
+    reference: &v1::CustomerReference,
+) -> Result<ReferencedCustomer, DeskError> {
+    let (site, at) = (call.site(), call.author.at);
+    let address: Option<MailAddress> =
+        crate::api::parse_optional("customer.email", reference.email.trim())?;
+    let (visitor, external_id) = if !reference.customer_id.is_empty() {
+        load_visible_customer(call, &reference.customer_id).await?;
+        (parse_customer_id(site, &reference.customer_id)?, String::new())
+    } else if !reference.external_id.is_empty() {
+        (customer_visitor_id(site, &reference.external_id), reference.external_id.clone())
+    } else {
+        let missing =
+            ApiError::invalid_field("customer", "needs an id, an external id or an email");
+        (mail_visitor_id(site, address.as_ref().ok_or(missing)?.as_str()), String::new())
+    };
+    let given = address.map(|address| CustomerAddress::email(address.as_str(), true));
+    let (name, addresses) = (reference.name.trim().to_owned(), Vec::from_iter(given.clone()));
+    let facts =
+        CustomerFacts { name, external_id, addresses, ..CustomerFacts::nothing_about(visitor, at) };
+    let mut alone = empty_customer_record(visitor, at);
+    alone.learn_facts(site, &facts, &[]);
+    edits::check_limits(&alone)?;
+    let record = call.desk.store.learn_customer_facts(site, &facts).await?.ok_or_else(|| {
+        ApiError::InvalidState("the customer is anonymous or is being erased".into())
+    })?;
+
+    let mut email = given.or_else(|| record.addresses.iter().find(|a| a.is_email()).cloned());
+    if let Some(email) = &mut email {
+        email.is_proven &= record.visitors.contains(&email.visitor_id(site));
+    }
+    let proven = email.as_ref().filter(|email| email.is_proven);
+    let signed_in = Some(record.external_id.as_str()).filter(|id| !id.is_empty()).map(|id| {
+        let (name, email) = (record.name.as_str().into(), proven.map_or("", |p| &p.address).into());
+        let signed = SignedCustomer { id: id.into(), name, email, ..SignedCustomer::default() };
+        (customer_visitor_id(site, id), Arc::new(signed))
+    });
+    let sender = proven.map(|email| email.visitor_id(site));
+    let visitor = sender.or(signed_in.as_ref().map(|(id, _)| *id)).unwrap_or(visitor);
+    Ok(ReferencedCustomer { record, visitor, email, signed_in })
+}

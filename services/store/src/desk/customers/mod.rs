@@ -1,0 +1,245 @@
+//! The records of customers, which the desk edits and the courier fills from conversations. A change
+//! replaces whole records, and only if nobody has changed them since they were read.
+
+mod lists;
+
+use super::{DeskDatabase, DeskStoreError, Statement, StoreResult, as_json, as_list};
+use crate::sql;
+use frontdesk_core::conversation::{ConversationSummary, Event};
+use frontdesk_core::customers::{CustomerFacts, CustomerRecord};
+use frontdesk_core::ids::{ConversationId, CustomerId, SiteId, VisitorId};
+use frontdesk_core::search::terms_of_customer;
+use frontdesk_core::time::Timestamp;
+use std::collections::BTreeMap;
+use std::slice;
+
+/// Each failed attempt means that another change of the same customer has succeeded.
+pub const MAX_CUSTOMER_ATTEMPTS: usize = 16;
+const CUSTOMER: &str = "customer";
+const UNERASED_CONVERSATION: &str = "conversation";
+
+/// The empty record of a visitor who has none. Ids sort by time, so a derived one cannot serve.
+pub fn empty_customer_record(visitor: VisitorId, at: Timestamp) -> CustomerRecord {
+    let id = match visitor.as_uuid() {
+        id if id.get_version_num() == 7 => id,
+        _ => uuid::Builder::from_unix_timestamp_millis(at.as_millis(), &rand::random()).into_uuid(),
+    };
+    let mut record = CustomerRecord::new(CustomerId::from_uuid(id), at);
+    record.visitors.insert(visitor);
+    record
+}
+
+impl DeskDatabase {
+    pub async fn find_customer(
+        &self,
+        site: &SiteId,
+        visitor: VisitorId,
+    ) -> StoreResult<Option<CustomerRecord>> {
+        Ok(self.find_customers_of_visitors(site, &[visitor]).await?.remove(&visitor))
+    }
+
+    pub async fn find_customers_of_visitors(
+        &self,
+        site: &SiteId,
+        visitors: &[VisitorId],
+    ) -> StoreResult<BTreeMap<VisitorId, CustomerRecord>> {
+        let select = sql!(
+            "SELECT visitor, (SELECT details FROM customers WHERE site = $1 AND id = customer)
+            FROM customer_visitors WHERE site = $1 AND visitor = ANY($2)",
+            site,
+            as_list(visitors),
+        );
+        let found = self.fetch_all(select, |row| Ok((row.read()?, row.read_json()?))).await?;
+        Ok(found.into_iter().collect())
+    }
+
+    /// Gives each visitor the name of their record. Only the staff may see the result.
+    pub async fn apply_customer_names(
+        &self,
+        site: &SiteId,
+        summaries: &mut [ConversationSummary],
+    ) -> StoreResult<()> {
+        let ids = Vec::from_iter(summaries.iter().map(|s| VisitorId::from_uuid(s.visitor.id)));
+        let records = self.find_customers_of_visitors(site, &ids).await?;
+        for (summary, visitor) in summaries.iter_mut().zip(&ids) {
+            if let Some(record) = records.get(visitor).filter(|_| !summary.erased) {
+                summary.visitor.name = record.display_name().into();
+            }
+        }
+        Ok(())
+    }
+
+    /// Calls `learn_customer_facts` for a summary with attributes.
+    pub async fn link_customer(
+        &self,
+        summary: &ConversationSummary,
+        events: &[Event],
+    ) -> StoreResult<Option<CustomerRecord>> {
+        if summary.erased {
+            return Ok(None);
+        }
+        let facts = CustomerFacts::of_conversation(summary, events);
+        self.learn_customer_facts(&summary.site, &facts).await
+    }
+
+    /// Creates, completes or merges records. Returns the visitor's record, or `None` if nothing is
+    /// known or the customer is erased.
+    pub async fn learn_customer_facts(
+        &self,
+        site: &SiteId,
+        facts: &CustomerFacts,
+    ) -> StoreResult<Option<CustomerRecord>> {
+        let visitors = facts.named_visitors(site);
+        for _ in 0..MAX_CUSTOMER_ATTEMPTS {
+            let known = self.find_customers_of_visitors(site, &visitors).await?;
+            let own = known.get(&facts.visitor).cloned();
+            let mut known = Vec::from_iter(known.into_values());
+            if known.iter().any(|record| record.is_being_erased) {
+                return Ok(None);
+            }
+            let old = own.clone().unwrap_or_else(|| empty_customer_record(facts.visitor, facts.at));
+            let mut record = old.clone();
+            record.learn_facts(site, facts, &known);
+            if record == old || record.find_exceeded_limit().is_some() {
+                return Ok(own);
+            }
+            known.retain(|other| !other.visitors.is_disjoint(&record.visitors));
+            let mut statements = replace_records(site, &known, &mut record, facts.at);
+            // Last, because an erasure holds the visitors until it has listed its conversations.
+            statements.extend(facts.conversation.map(check_not_erased));
+            match self.try_customer_change(statements).await {
+                Ok(true) => return Ok(Some(record)),
+                Ok(false) => {}
+                Err(DeskStoreError::Missing(UNERASED_CONVERSATION)) => return Ok(None),
+                Err(error) => return Err(error),
+            }
+        }
+        Err(DeskStoreError::Unavailable("others keep changing the customer".into()))
+    }
+
+    /// False if one of `old` has changed, or another record has one of the visitors.
+    pub async fn replace_customers(
+        &self,
+        site: &SiteId,
+        old: &[CustomerRecord],
+        new: &mut CustomerRecord,
+        now: Timestamp,
+    ) -> StoreResult<bool> {
+        self.try_customer_change(replace_records(site, old, new, now)).await
+    }
+
+    async fn try_customer_change(&self, statements: Vec<Statement>) -> StoreResult<bool> {
+        match self.transaction(statements).await {
+            Err(DeskStoreError::Missing(CUSTOMER) | DeskStoreError::Taken(_)) => Ok(false),
+            result => result.map(|_| true),
+        }
+    }
+
+    /// Fills the tables for a benchmark.
+    pub async fn insert_customers(&self, site: &SiteId, new: &[CustomerRecord]) -> StoreResult<()> {
+        self.transaction(insert_records(site, new).into()).await.map(drop)
+    }
+
+    /// Keeps a late courier from bringing an erased customer back.
+    pub async fn forbid_learning_from(
+        &self,
+        site: &SiteId,
+        conversations: &[ConversationId],
+    ) -> StoreResult<()> {
+        let insert = sql!(
+            "INSERT INTO conversations_of_erased_customers (site, conversation)
+            SELECT $1::text, unnest($2::uuid[]) ON CONFLICT DO NOTHING",
+            site,
+            as_list(conversations),
+        );
+        self.execute(insert).await
+    }
+
+    /// Removes a record from all files, unless it has changed. SQLite's log is also emptied before,
+    /// so that the record stays for another attempt if a backup prevents that.
+    pub async fn erase_customer(&self, site: &SiteId, record: &CustomerRecord) -> StoreResult<()> {
+        self.driver.forget_overwritten_data().await?;
+        self.try_customer_change(delete_record(site, record).into()).await?;
+        self.driver.forget_overwritten_data().await
+    }
+}
+
+fn check_not_erased(conversation: ConversationId) -> Statement {
+    let select = sql!(
+        "SELECT true WHERE NOT EXISTS
+            (SELECT 1 FROM conversations_of_erased_customers WHERE conversation = $1)",
+        conversation,
+    );
+    select.or_missing(UNERASED_CONVERSATION)
+}
+
+fn replace_records(
+    site: &SiteId,
+    old: &[CustomerRecord],
+    new: &mut CustomerRecord,
+    now: Timestamp,
+) -> Vec<Statement> {
+    // Random, because an id may return after an erasure.
+    new.version = rand::random_range(1..1 << 53);
+    new.changed_at = old.iter().map(|record| record.changed_at).fold(now, Timestamp::max);
+    // In the order of the ids, so that two merges never wait for each other.
+    let stored = BTreeMap::from_iter(old.iter().filter(|r| r.version != 0).map(|r| (r.id, r)));
+    let deletions = stored.into_values().flat_map(|record| delete_record(site, record));
+    deletions.chain(insert_records(site, slice::from_ref(new))).collect()
+}
+
+fn delete_record(site: &SiteId, record: &CustomerRecord) -> [Statement; 3] {
+    let (id, version, visitors) = (record.id, record.version, as_list(&record.visitors));
+    let terms = as_list(terms_of_customer(site, record).into_iter().map(|term| term.0));
+    [
+        sql!(
+            "DELETE FROM customers WHERE site = $1 AND id = $2 AND version = $3",
+            site,
+            id,
+            version
+        )
+        .or_missing(CUSTOMER),
+        sql!("DELETE FROM customer_visitors WHERE site = $1 AND visitor = ANY($2)", site, visitors),
+        sql!(
+            "DELETE FROM customer_terms WHERE site = $1 AND term = ANY($2) AND customer = $3",
+            site,
+            terms,
+            id,
+        ),
+    ]
+}
+
+fn insert_records(site: &SiteId, records: &[CustomerRecord]) -> [Statement; 3] {
+    let (mut visitors, mut terms) = (Vec::new(), Vec::new());
+    for record in records {
+        visitors.extend(record.visitors.iter().map(|visitor| (*visitor, record.id)));
+        terms.extend(terms_of_customer(site, record).iter().map(|term| (term.0, record.id)));
+    }
+    [
+        sql!(
+            "INSERT INTO customers (site, active_at, id, version, is_being_erased, details)
+            SELECT $1::text, unnest($2::bigint[]), unnest($3::uuid[]), unnest($4::bigint[]),
+                unnest($5::boolean[]), unnest($6::text[])",
+            site,
+            as_list(records.iter().map(|record| record.changed_at)),
+            as_list(records.iter().map(|record| record.id)),
+            as_list(records.iter().map(|record| record.version)),
+            as_list(records.iter().map(|record| record.is_being_erased)),
+            as_list(records.iter().map(as_json)),
+        ),
+        sql!(
+            "INSERT INTO customer_visitors (site, visitor, customer)
+            SELECT $1::text, unnest($2::uuid[]), unnest($3::uuid[])",
+            site,
+            as_list(visitors.iter().map(|(visitor, _)| visitor)),
+            as_list(visitors.iter().map(|(_, customer)| customer)),
+        ),
+        sql!(
+            "INSERT INTO customer_terms (site, term, customer)
+            SELECT $1::text, unnest($2::bigint[]), unnest($3::uuid[])",
+            site,
+            as_list(terms.iter().map(|(term, _)| term)),
+            as_list(terms.iter().map(|(_, customer)| customer)),
+        ),
+    ]
+}

@@ -1,0 +1,40 @@
+-- `details` is a CustomerRecord. The padding lets SQLite erase it without a trace: see
+-- DeskDatabase::erase_rows. Retention counts from `active_at`.
+CREATE TABLE customers (
+    site text NOT NULL REFERENCES sites (id),
+    id uuid NOT NULL,
+    version bigint NOT NULL,
+    active_at bigint NOT NULL,
+    is_being_erased boolean NOT NULL,
+    /*sqlite padding blob NOT NULL DEFAULT (zeroblob(4096)),*/
+    details text NOT NULL,
+    PRIMARY KEY (site, id)
+);
+
+CREATE INDEX customers_by_activity ON customers (active_at, site);
+CREATE INDEX customers_being_erased ON customers (id) WHERE is_being_erased;
+
+-- ANALYZE would copy details into the planner's statistics, where they outlast an erasure.
+/*postgres ALTER TABLE customers ALTER COLUMN details SET STATISTICS 0;*/
+
+-- The primary key gives each visitor, external id and proven address at most one customer.
+CREATE TABLE customer_visitors (
+    site text NOT NULL,
+    visitor uuid NOT NULL,
+    customer uuid NOT NULL,
+    PRIMARY KEY (site, visitor)
+) /*sqlite WITHOUT ROWID*/;
+
+-- Hashes of the words that find a customer.
+CREATE TABLE customer_terms (
+    site text NOT NULL,
+    term bigint NOT NULL,
+    customer uuid NOT NULL,
+    PRIMARY KEY (site, term, customer)
+) /*sqlite WITHOUT ROWID*/;
+
+-- A courier may still hold an earlier summary of these. No record may learn from it.
+CREATE TABLE conversations_of_erased_customers (
+    site text NOT NULL,
+    conversation uuid PRIMARY KEY
+) /*sqlite WITHOUT ROWID*/;
