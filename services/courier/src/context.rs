@@ -3,13 +3,14 @@
 use crate::follow::Cursors;
 use crate::settings::CourierSettings;
 use crate::store::CourierStore;
-use frontdesk_rpc::{ApiError, Clock, Desk, Sessions, ShardOwnership};
+use frontdesk_rpc::{ApiError, Clock, Desk, Presence, Sessions, ShardOwnership};
 use frontdesk_store::attachments::AttachmentStore;
 use frontdesk_store::desk::{DeskDatabase, DeskStoreError};
 use std::sync::Arc;
 
 pub struct CourierDeps {
     pub sessions: Arc<dyn Sessions>,
+    pub presence: Arc<dyn Presence>,
     pub desk: Arc<dyn Desk>,
     /// The desk's database, which also has the courier's tables.
     pub store: DeskDatabase,
@@ -21,6 +22,7 @@ pub struct CourierDeps {
 #[derive(Clone)]
 pub(crate) struct CourierContext {
     pub(crate) sessions: Arc<dyn Sessions>,
+    pub(crate) presence: Arc<dyn Presence>,
     pub(crate) desk: Arc<dyn Desk>,
     pub(crate) store: CourierStore,
     pub(crate) files: Arc<dyn AttachmentStore>,
@@ -31,10 +33,19 @@ pub(crate) struct CourierContext {
 
 impl CourierContext {
     pub(crate) fn new(deps: CourierDeps, settings: CourierSettings) -> Self {
-        let CourierDeps { sessions, desk, store, files, clock, .. } = deps;
+        let CourierDeps { sessions, presence, desk, store, files, clock, .. } = deps;
         let store = CourierStore::from(store);
         let cursors = Cursors::new(store.clone(), clock.clone());
-        Self { sessions, desk, store, files, clock, settings: Arc::new(settings), cursors }
+        Self {
+            sessions,
+            presence,
+            desk,
+            store,
+            files,
+            clock,
+            settings: Arc::new(settings),
+            cursors,
+        }
     }
 }
 

@@ -5,6 +5,7 @@
 
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tasks of tests need no names"))]
 
+mod assignment;
 mod context;
 mod customers;
 mod delayed_rules;

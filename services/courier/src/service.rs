@@ -1,5 +1,6 @@
 //! Builds the subjects and starts to follow conversations for them.
 
+use crate::assignment::AssignmentSubject;
 use crate::delayed_rules::DelayedRuleService;
 use crate::follow::{Follower, Subject};
 use crate::mail::incoming::IncomingMailService;
@@ -33,6 +34,7 @@ pub fn start_courier(
     let delayed_rules = Arc::new(DelayedRuleService::new(&context)?);
 
     let subjects: Vec<Arc<dyn Subject>> = vec![
+        Arc::new(AssignmentSubject(context.clone())),
         webhooks.clone(),
         search.clone(),
         outgoing_mail.clone(),

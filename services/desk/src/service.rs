@@ -26,7 +26,7 @@ use frontdesk_rpc::{
 use frontdesk_rpc::{
     NewSignIn, PasswordLinkUse, PasswordLinkWithAccount, PasswordOutcome, TokenRevocations,
 };
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// Maximum number of attachments in one list of old ones.
@@ -111,6 +111,11 @@ impl Desk for DeskService {
             self.accounts_by_id.put(key, account.clone());
             account
         }))
+    }
+
+    async fn list_enabled_account_ids(&self, site: &SiteId) -> Result<BTreeSet<AgentId>, ApiError> {
+        let accounts = self.list_accounts(site).await?.into_iter();
+        Ok(accounts.filter(|account| !account.disabled).map(|account| account.id).collect())
     }
 
     async fn find_image(&self, key: ImageKey) -> Result<Option<Vec<u8>>, ApiError> {

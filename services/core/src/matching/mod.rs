@@ -6,6 +6,7 @@
 
 mod candidate_state;
 mod eligibility;
+mod inbox_round;
 #[cfg(test)]
 mod proptests;
 mod request_classes;
@@ -18,6 +19,7 @@ pub mod skills;
 mod tests;
 
 pub use eligibility::{EligibilityCache, EligibilityStep, RequirementKey, estimate_wait};
+pub use inbox_round::{InboxAssigner, InboxTeam};
 
 use crate::ids::{AgentId, ConversationId, QueueId};
 use crate::matching::skills::{SkillRequirements, Skills};

@@ -25,6 +25,7 @@ mod tests;
 
 pub(crate) use cursors::Cursors;
 pub(crate) use follower::Follower;
+pub(crate) use stoppable_task::FailureStreak;
 pub(crate) use subscriber::{
     BatchOutcome, EventBatch, NextCall, Pace, Subject, Subscriber, SubscriberProfile,
     SubscriberStart,

@@ -41,22 +41,22 @@ impl StoppableTask {
 
 /// Counts the failures of one step in a row.
 #[derive(Default)]
-pub(super) struct FailureStreak(u32);
+pub(crate) struct FailureStreak(u32);
 
 impl FailureStreak {
-    pub(super) fn reset(&mut self) {
+    pub(crate) fn reset(&mut self) {
         self.0 = 0;
     }
 
     /// Logs the failure. Returns the pause before the next attempt: about 0.5 to 8 s.
-    pub(super) fn record_failure(&mut self, step: &'static str, error: &ApiError) -> Duration {
+    pub(crate) fn record_failure(&mut self, step: &'static str, error: &ApiError) -> Duration {
         self.0 = self.0.saturating_add(1);
         if self.0 == FAILURES_BEFORE_WARNING {
             tracing::warn!(
                 event = "courier.following_failed",
                 step,
                 %error,
-                "failed to follow conversations, mail, webhooks and search wait; retrying"
+                "failed to follow conversations, lists, mail and webhooks may be late; retrying"
             );
         } else {
             tracing::debug!(step, %error, "failed to follow conversations, retrying");

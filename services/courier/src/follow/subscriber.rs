@@ -2,7 +2,7 @@
 
 use async_trait::async_trait;
 use frontdesk_core::conversation::{ConversationSummary, Event};
-use frontdesk_core::ids::Seq;
+use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::site::SiteConfig;
 use frontdesk_core::time::Timestamp;
 use std::sync::Arc;
@@ -16,6 +16,9 @@ pub(crate) trait Subject: Send + Sync + 'static {
     fn subscribers_of_site(&self, _site: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
         Vec::new()
     }
+
+    /// Runs while this courier owns the site. The future may be dropped at any time.
+    async fn run_for_site(&self, _site: &SiteId) {}
 
     /// Runs in one courier of the cluster until `stop` is cancelled. Two couriers may overlap for a
     /// moment.

@@ -32,7 +32,13 @@ pub(super) async fn follow_site(
     config: watch::Receiver<Arc<SiteConfig>>,
     stop: CancellationToken,
 ) {
-    let mut lanes = SiteLanes { site: site.clone(), subjects, config, running: BTreeMap::new() };
+    let jobs = futures::future::join_all(subjects.iter().map(|job| job.run_for_site(&site.id)));
+    let mut lanes = SiteLanes {
+        site: site.clone(),
+        subjects: subjects.clone(),
+        config,
+        running: BTreeMap::new(),
+    };
     let following = async {
         lanes.apply_latest_config().await;
         let config_changes = async {
@@ -40,7 +46,7 @@ pub(super) async fn follow_site(
                 lanes.apply_latest_config().await;
             }
         };
-        tokio::join!(config_changes, site.store_notices(), run_checks(&site));
+        tokio::join!(config_changes, site.store_notices(), run_checks(&site), jobs);
     };
     stop.run_until_cancelled(following).await;
     let tasks: Vec<_> = lanes.running.into_values().map(|(_, task)| task).collect();

@@ -7,7 +7,7 @@ use super::role_process::RoleProcess;
 use crate::health_listener::DebugPages;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_courier::{CourierDeps, start_courier};
-use frontdesk_rpc::{LocalRoles, RemoteDesk, RemoteSessions, ShardOwnership};
+use frontdesk_rpc::{LocalRoles, RemoteDesk, RemotePresence, RemoteSessions, ShardOwnership};
 use std::sync::Arc;
 
 pub(super) async fn run_courier(mut process: RoleProcess) -> Result<(), ClusterRoleError> {
@@ -18,6 +18,7 @@ pub(super) async fn run_courier(mut process: RoleProcess) -> Result<(), ClusterR
     let (sessions, sessions_tasks) = RemoteSessions::start_client(cluster.clone());
     let deps = CourierDeps {
         sessions,
+        presence: Arc::new(RemotePresence::new(cluster.clone())),
         desk: Arc::new(RemoteDesk::new(cluster.clone())),
         store,
         files,

@@ -340,7 +340,7 @@ async fn start_roles(
     );
     let observers: [Arc<dyn ConversationObserver>; 2] = [queueing.clone(), routing.clone()];
     relay.set_observers(observers);
-    let courier = start_embedded_courier(settings, storage, &sessions, &desk)?;
+    let courier = start_embedded_courier(settings, storage, &sessions, &desk, presence.clone())?;
     let schedule = BackupSchedule {
         settings: settings.backup.clone(),
         data: settings.data.clone(),
@@ -369,8 +369,10 @@ fn start_embedded_courier(
     storage: &EmbeddedStorage,
     sessions: &Arc<SessionsService>,
     desk: &Arc<DeskService>,
+    presence: Arc<PresenceService>,
 ) -> Result<RunningCourier, CourierStartError> {
     let deps = CourierDeps {
+        presence,
         sessions: sessions.clone(),
         desk: desk.clone(),
         store: storage.desk_store.clone(),

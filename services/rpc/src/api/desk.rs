@@ -21,7 +21,7 @@ use frontdesk_core::tickets::TicketPolicy;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::v1;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// The rules of all sites that have rules, questions, priorities, fields or targets.
@@ -100,6 +100,9 @@ role_calls! {
 
         async fn find_agent_account(&site: SiteId, agent: AgentId) -> Option<Arc<AgentAccount>>
             => any_desk_route();
+
+        /// Not cached.
+        async fn list_enabled_account_ids(&site: SiteId) -> BTreeSet<AgentId> => any_desk_route();
 
         async fn find_image(key: ImageKey) -> Option<Vec<u8>> => any_desk_route();
 
