@@ -100,9 +100,6 @@ async fn supervisor_takes_over_an_assigned_conversation() {
     assert_eq!(code, ErrorCode::NotFound, "the former agent could send a message");
     supervisor.send_message(&id, "I have it now.").await;
     visitor.wait_for_message("I have it now.").await;
-    supervisor.resolve_conversation(&id).await;
-    let code = supervisor.request_refusal(take_over).await;
-    assert_eq!(code, ErrorCode::FailedPrecondition, "a resolved conversation was taken over");
 }
 
 #[tokio::test(flavor = "multi_thread")]

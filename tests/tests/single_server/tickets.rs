@@ -67,7 +67,7 @@ async fn read_bodies(reader: &mut TestConnection, id: &str) -> Vec<Body> {
 }
 
 fn is_queued_for(body: &Body, reason: QueuedReason) -> bool {
-    matches!(body, Body::Queued(queued) if queued.reason() == reason)
+    matches!(body, Body::Queued(queued) | Body::MovedToInbox(queued) if queued.reason() == reason)
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -104,7 +104,6 @@ async fn snoozed_chat_frees_its_slot_and_returns_with_the_visitors_answer() {
 
     agent.request_or_panic(snooze_request(&id, WakesOn::Reply, None)).await;
     agent.request_or_panic(WakeConversation { conversation_id: id.clone() }).await;
-    agent.wait_for_offer_and_accept(&id).await;
     let bodies = read_bodies(&mut visitor, &id).await;
     for reason in [QueuedReason::VisitorReplied, QueuedReason::WokenByStaff] {
         assert!(bodies.iter().any(|body| is_queued_for(body, reason)), "{bodies:?}");
@@ -123,7 +122,7 @@ async fn wake_time_survives_a_kill_of_the_server() {
     server.kill_and_restart().await;
 
     let mut agent = connect_online_agent(&server).await;
-    agent.wait_for_offer_and_accept(&id).await;
+    agent.subscribe_to_conversation(&id).await;
     let is_woken = |event: &Event| {
         event.body.as_ref().is_some_and(|body| is_queued_for(body, QueuedReason::WakeTime))
     };

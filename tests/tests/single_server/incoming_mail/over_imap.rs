@@ -56,7 +56,6 @@ async fn reply_by_mail_wakes_its_conversation_and_robots_and_strangers_do_not() 
     agent.set_status(AgentStatus::Online).await;
     send_to_support(&mail, ADA, "Subject: Shoes\n", "Do you have them?").await;
     let id = supervisor.wait_for_conversation("Do you have them?").await.conversation_id;
-    agent.wait_for_offer_and_accept(&id).await;
     let seen_seq = agent.send_message(&id, "Which size?").await.seq;
     let (conversation_id, wakes_on) = (id.clone(), WakesOn::Reply.into());
     agent
@@ -76,7 +75,9 @@ async fn reply_by_mail_wakes_its_conversation_and_robots_and_strangers_do_not() 
     let quoting = "42\n\nOn 5 Jan 2026, Shop wrote:\n> ##- Above -##\n> Which size?";
     send_to_support(&mail, ADA, &in_reply_to, quoting).await;
     supervisor.wait_for_line(&id, "42").await;
-    assert_ne!(phase().await, ConversationPhase::Snoozed);
+    let woken = supervisor.wait_for_conversation("Do you have them?").await;
+    assert_eq!((woken.phase(), &*woken.last_customer_message), (ConversationPhase::Inbox, "42"));
+    assert!(woken.unread && woken.assignee.is_some(), "{woken:?}");
     let by_address = compose_mail(ADA, "plus@x", "", "Blue");
     mail.send_mail(ADA, bracketed_value(&answer, "Reply-To"), by_address.as_bytes()).await;
     let lines = supervisor.wait_for_line(&id, "Blue").await;
@@ -100,7 +101,6 @@ async fn transcript_for_another_address_can_bounce_but_not_be_answered() {
     let mut agent = server.connect_online_agent(Transport::WebSocketProtobuf, 0).await;
     send_to_support(&mail, ADA, "", "My order").await;
     let id = supervisor.wait_for_conversation("My order").await.conversation_id;
-    agent.wait_for_offer_and_accept(&id).await;
     for email in ["eve@customer.test", "bounces@customer.test"] {
         let (conversation_id, email) = (id.clone(), email.to_owned());
         agent.request_or_panic(MailTranscript { conversation_id, email }).await;

@@ -186,7 +186,7 @@ impl Chat {
         Ok(())
     }
 
-    /// For the assignee of a snoozed chat, and for supervisors: returns it to its queue now.
+    /// For staff: returns a snoozed chat to the inbox. It keeps its assignee.
     pub async fn wake(&self) -> Result<(), ClientError> {
         let request = WakeConversation { conversation_id: self.id().to_owned() };
         self.client.request(request).await.map(drop)
