@@ -24,6 +24,15 @@ pub fn phase_to_client_phase(phase: &ConversationPhase) -> v1::ConversationPhase
     }
 }
 
+/// The staff knows a visitor without a name by their address.
+fn visitor_to_proto(summary: &ConversationSummary, is_for_staff: bool) -> v1::Participant {
+    let mut visitor = participant_to_proto(&summary.visitor);
+    if is_for_staff && visitor.name.is_empty() {
+        visitor.name.extend(summary.mail_address.as_deref());
+    }
+    visitor
+}
+
 /// A conversation as a reader may see it. To a visitor an offer looks like
 /// waiting, and tags do not exist.
 pub fn summary_to_conversation_state(
@@ -53,7 +62,7 @@ pub fn summary_to_conversation_state(
         conversation_id: summary.id.to_string(),
         phase: phase.into(),
         queue: summary.queue.to_string(),
-        visitor: Some(participant_to_proto(&summary.visitor)),
+        visitor: Some(visitor_to_proto(summary, is_staff)),
         agent,
         assignee: summary.assignee.as_ref().filter(|_| is_staff).map(participant_to_proto),
         rating: summary.rating.filter(|_| is_staff).map_or(0, u32::from),
@@ -119,7 +128,7 @@ pub fn build_offer_push(summary: &ConversationSummary, offer: &Offer) -> v1::Off
         offer_id: offer.id.to_string(),
         conversation_id: summary.id.to_string(),
         queue: summary.queue.to_string(),
-        visitor: Some(participant_to_proto(&summary.visitor)),
+        visitor: Some(visitor_to_proto(summary, true)),
         expires_at: Some(timestamp_to_proto(offer.expires_at)),
         waiting_since: Some(timestamp_to_proto(summary.waiting_since)),
         preview: match &summary.last_customer_message {

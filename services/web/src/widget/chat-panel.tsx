@@ -60,7 +60,16 @@ export function ChatPanel({ store }: { store: PanelStore }) {
     >
       <PanelHeader store={store} showDialog={setDialog} />
       {chat && <TicketStatus store={store} chat={chat} />}
-      {portal?.isAddressClaimed && <p class="shared-link-note">{texts.linkIsShared}{" "}{portal.confirmAddress && <button type="button" class="link-button" onClick={portal.confirmAddress}>{texts.confirmOwnChat}</button>}</p>}
+      {portal?.isAddressClaimed && (
+        <p class="shared-link-note">
+          {texts.linkIsShared}{" "}
+          {portal.confirmAddress && (
+            <button type="button" class="link-button" onClick={portal.confirmAddress}>
+              {texts.confirmOwnChat}
+            </button>
+          )}
+        </p>
+      )}
       {store.showsConnectionWarning && (
         <p class="connection-warning" role="status">
           <span class="spinner" />

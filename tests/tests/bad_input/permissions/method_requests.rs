@@ -96,6 +96,7 @@ pub(super) fn request_about(method: &ApiMethod, subjects: &[(FieldDescriptor, Va
         }
         "CreatePasswordLink" => json!({ "purpose": RESET }),
         "ReplayWebhook" => json!({ "from": "2020-01-01T00:00:00Z" }),
+        "UpdateCustomer" => json!({ "name": "Ada" }),
         "UsePasswordLink" => json!({ "password": new_password }),
         _ => request_about_nothing(method),
     };

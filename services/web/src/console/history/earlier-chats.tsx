@@ -17,7 +17,11 @@ export function EarlierChats({ store, chat }: ChatProps<ConsoleStore>) {
 }
 
 function VisitorChats({ store, chat, visitorId }: ChatProps<ConsoleStore> & { visitorId: string }) {
-  const { pages, status, isIncomplete, reload } = usePagedAnswer(store.session, "SearchConversations", { customerId: visitorId, pageSize: MAX_LISTED_CHATS + 1 });
+  const { pages, status, isIncomplete, reload } = usePagedAnswer(
+    store.session,
+    "SearchConversations",
+    { customerId: visitorId, pageSize: MAX_LISTED_CHATS + 1 },
+  );
   const hits = (pages[0]?.hits ?? [])
     .filter((hit) => hit.conversation?.conversationId !== chat.id)
     .slice(0, MAX_LISTED_CHATS);
