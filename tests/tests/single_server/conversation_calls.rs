@@ -1,10 +1,10 @@
 //! Tests the calls that create and change conversations.
 
 use frontdesk_client::Transport;
-use frontdesk_proto::v1::{AgentStatus, ErrorCode, SendMessage};
+use frontdesk_proto::v1::{AgentStatus, ErrorCode};
 use frontdesk_tests::caller::TestCaller;
 use frontdesk_tests::server::{ServerOptions, TestServer};
-use frontdesk_tests::test_connection::new_uuid;
+use frontdesk_tests::test_connection::{new_message, new_uuid};
 use serde_json::{Value, json};
 
 async fn sign_in_agent(server: &TestServer, number: usize) -> (TestCaller, String) {
@@ -71,9 +71,7 @@ async fn changes_respect_capacity_accounts_and_queues() {
     expect_refusal(&sam, "AssignConversation", &to_alex(&first), "PRECONDITION").await;
     sam.call_json("AssignConversation", to_alex(&forms[0])).await;
     let mut connection = server.connect_with_token(Transport::Grpc, &alex.token).await;
-    let (conversation_id, text) = (forms[1].as_str().unwrap().to_owned(), "Mine".to_owned());
-    let reply =
-        SendMessage { conversation_id, text, client_msg_id: "m".into(), ..Default::default() };
+    let reply = new_message(forms[1].as_str().unwrap(), "Mine");
     assert_eq!(connection.request_refusal(reply).await, ErrorCode::NotFound);
     connection.set_status(AgentStatus::Online).await;
     sam.call_json("AssignConversation", to_alex(&first)).await;

@@ -16,9 +16,9 @@ impl Conversation {
         self.takes_part(principal) || (is_agent_of_site && !self.phase.is_live())
     }
 
-    /// A supervisor takes part in all conversations
-    /// of the site. An agent takes part in those that it has, had last or is offered, and in those
-    /// that it has joined or in which it was invited or mentioned.
+    /// A supervisor takes part in all conversations of the site. An agent takes part in those that
+    /// it has, had last or is offered, and in those that it has joined or in which it was invited or
+    /// mentioned.
     pub(super) fn takes_part(&self, principal: &Principal) -> bool {
         if principal.site != self.site {
             return false;

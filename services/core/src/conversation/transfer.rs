@@ -27,6 +27,9 @@ impl Conversation {
         let current_queue = || self.queue.clone();
         let (to_queue, to_agent, to_skills) = match target {
             TransferTarget::Queue(queue) => (queue.clone(), None, Skills::default()),
+            TransferTarget::Agent(to) if to.id == agent.id && !self.phase.is_live() => {
+                return Ok(vec![]);
+            }
             TransferTarget::Agent(to) if to.id == agent.id => {
                 return Err(CommandError::Invalid("the agent already has the conversation"));
             }
@@ -71,7 +74,17 @@ impl Conversation {
         note: &str,
         warm: bool,
     ) -> bool {
-        let is_waiting = self.assignee().is_none() && !self.is_resolved();
+        if self.phase == ConversationPhase::Inbox {
+            let expected = match target {
+                TransferTarget::Agent(to) => Some(to.id),
+                _ => None,
+            };
+            let is_same_queue = !matches!(target, TransferTarget::Queue(to) if *to != self.queue);
+            return self.arrival.reason == QueuedReason::Transferred
+                && is_same_queue
+                && self.assignee().map(|assignee| assignee.id) == expected;
+        }
+        let is_waiting = self.assignee().is_none() && self.phase.is_live();
         let was_last_agent = self.last_agent.as_ref().is_some_and(|a| a.id == principal.id);
         let has_same_target =
             match (target, self.reserved_for.as_deref(), self.transfer_skills.as_deref()) {
