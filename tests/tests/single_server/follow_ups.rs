@@ -69,7 +69,8 @@ async fn wait_for_mailbox_text(server: &TestServer, text: &str) -> String {
 async fn open_link_of_mail(server: &TestServer, mail: &str) -> TestConnection {
     let (_, link_end) = mail.split_once("/portal/#").expect("the mail has no link");
     let secret = link_end.split(['&', '"']).next().unwrap_or_default().to_owned();
-    let opened = server.stranger().call(OpenConversationLinkRequest { secret }).await;
+    let request = OpenConversationLinkRequest { secret, ..Default::default() };
+    let opened = server.stranger().call(request).await;
     let token = opened.token.expect("the answer has no token").token;
     let mut reader = server.connect_with_token(Transport::WebSocketJson, &token).await;
     reader.subscribe_to_conversation(&opened.conversation_id).await;

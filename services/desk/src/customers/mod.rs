@@ -132,7 +132,10 @@ pub(crate) async fn find_or_create_customer(
             ApiError::invalid_field("customer", "needs an id, an external id or an email");
         (mail_visitor_id(site, address.as_ref().ok_or(missing)?.as_str()), String::new())
     };
-    let given = address.map(|address| CustomerAddress::email(address.as_str(), true));
+    // A mistyped recipient must not merge two customers.
+    let is_proven =
+        reference.customer_id.is_empty() && (external_id.is_empty() || call.caller.is_bot);
+    let given = address.map(|address| CustomerAddress::email(address.as_str(), is_proven));
     let (name, addresses) = (reference.name.trim().to_owned(), Vec::from_iter(given.clone()));
     let facts =
         CustomerFacts { name, external_id, addresses, ..CustomerFacts::nothing_about(visitor, at) };
@@ -145,7 +148,7 @@ pub(crate) async fn find_or_create_customer(
 
     let mut email = given.or_else(|| record.addresses.iter().find(|a| a.is_email()).cloned());
     if let Some(email) = &mut email {
-        email.is_proven &= record.visitors.contains(&email.visitor_id(site));
+        email.is_proven = record.visitors.contains(&email.visitor_id(site));
     }
     let proven = email.as_ref().filter(|email| email.is_proven);
     let signed_in = Some(record.external_id.as_str()).filter(|id| !id.is_empty()).map(|id| {

@@ -28,7 +28,7 @@ class PortalController extends WidgetController {
 /** Only a page of the shop can read the widget's token, so that page opens for a moment. */
 function proveAddress(secret: string, widgetPage: string): void {
   const shop = open(`${widgetPage}#frontdesk-confirm`);
-  onmessage = async ({ source, origin, data }) => {
+  window.onmessage = async ({ source, origin, data }) => {
     if (source !== shop || origin !== new URL(widgetPage).origin) return;
     if (typeof data?.frontdeskVisitor !== "string") return;
     shop?.close();
