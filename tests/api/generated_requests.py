@@ -6,6 +6,7 @@ import os
 import subprocess
 import sys
 import tempfile
+import time
 import uuid
 from pathlib import Path
 
@@ -46,7 +47,11 @@ def create_subjects(ready, session):
     visitor = requests.post(f"{url}/auth:issueVisitorToken", json={"siteKey": ready["siteKey"]})
     frames = [{"id": 1, "hello": {"token": visitor.json()["token"]}}, {"id": 2, "start": {}}]
     requests.post(f"{url}/frames", json={"frames": frames}).raise_for_status()
-    chat = session.get(f"{url}/conversations").json()["conversations"][0]
+    for _ in range(100):
+        if listed := session.get(f"{url}/conversations").json():
+            break
+        time.sleep(0.1)
+    chat = listed["conversations"][0]
     ids = dict.fromkeys(["id", "conversation_id", "conversationId"], chat["conversationId"])
     keys = dict.fromkeys(["key", "siteKey"], ready["siteKey"])
     return ids | keys | {"name": "crm", "visitor_id": chat["visitor"]["id"]}

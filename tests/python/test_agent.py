@@ -6,7 +6,7 @@ import pytest
 from servers import CuttingProxy, read_texts_until, wait_for_event
 
 from frontdesk import Agent, ConnectionEnded, Refused
-from frontdesk.schema import AgentStatus, ConversationPhase, CustomerState, TicketView
+from frontdesk.schema import AgentStatus, ConversationPhase, CustomerState
 
 TWO_QUEUES = """
 queues: [{ name: general }, { name: sales }]
@@ -49,8 +49,6 @@ async def test_snoozed_chat_comes_again_when_the_visitor_writes(frontdesk):
         state = visitor_chat.state
         assert state.phase == ConversationPhase.SNOOZED
         assert state.customer_state == CustomerState.YOUR_TURN
-        snoozed = await alex.list_tickets(TicketView.SNOOZED)
-        assert [listed.reference for listed in snoozed.conversations] == [state.reference]
         await visitor_chat.send("Here I am")
         again = await anext(chats)
         assert (again.id, again.state.snoozed) == (chat.id, None)

@@ -6,7 +6,10 @@ use bytes::Bytes;
 use frontdesk_client::{ApiClient, GatewayAddress};
 use frontdesk_proto::api_methods::{ApiMethod, api_methods};
 use frontdesk_proto::method::UnaryRequest;
-use frontdesk_proto::v1::{Event, FollowConversationRequest, GetConversationRequest};
+use frontdesk_proto::v1::{
+    Event, FollowConversationRequest, GetConversationRequest, ListConversationsRequest,
+    ListConversationsResponse,
+};
 use http::{Method, request};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use prost_reflect::FieldDescriptor;
@@ -52,6 +55,16 @@ impl TestCaller {
     /// Makes a call over HTTP, which must succeed.
     pub async fn call_json(&self, method: &str, fields: Value) -> Value {
         self.call_over_http(method, fields).await.expect_ok().parse_json_body()
+    }
+
+    /// Lists follow a change with a short delay.
+    pub async fn wait_for_list(&self, request: Value, length: usize) -> ListConversationsResponse {
+        let parsed: ListConversationsRequest =
+            serde_json::from_value(request.clone()).expect("the request does not fit the schema");
+        crate::deadline::wait_until(format!("{request} lists {length}"), || async {
+            Some(self.call(parsed.clone()).await).filter(|list| list.conversations.len() == length)
+        })
+        .await
     }
 
     pub async fn call_over_http(&self, method: &str, fields: Value) -> TestHttpResponse {

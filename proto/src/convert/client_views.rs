@@ -109,6 +109,8 @@ pub fn summary_to_conversation_state(
             .map(|t| tickets::field_values_to_proto(&t.fields).values)
             .unwrap_or_default(),
         preview: String::new(),
+        messages: Vec::new(),
+        has_more_messages: false,
         in_quick_replies: summary.alarm_tracker.quick_replies.is_some(),
         flagged_by_rule: summary
             .alarm_tracker

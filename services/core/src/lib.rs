@@ -10,6 +10,7 @@ pub mod customers;
 pub mod files;
 pub mod identity;
 pub mod ids;
+pub mod inbox;
 pub mod limits;
 pub mod mail;
 pub mod matching;

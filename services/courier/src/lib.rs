@@ -10,6 +10,7 @@ mod context;
 mod customers;
 mod delayed_rules;
 mod follow;
+mod inbox;
 mod mail;
 mod search;
 mod service;

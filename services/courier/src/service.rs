@@ -3,6 +3,7 @@
 use crate::assignment::AssignmentSubject;
 use crate::delayed_rules::DelayedRuleService;
 use crate::follow::{Follower, Subject};
+use crate::inbox::InboxSubject;
 use crate::mail::incoming::IncomingMailService;
 use crate::mail::outgoing::OutgoingMailService;
 use crate::search::SearchService;
@@ -37,6 +38,7 @@ pub fn start_courier(
         Arc::new(AssignmentSubject(context.clone())),
         webhooks.clone(),
         search.clone(),
+        Arc::new(InboxSubject(context.clone())),
         outgoing_mail.clone(),
         incoming_mail.clone(),
         delayed_rules,

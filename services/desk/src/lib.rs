@@ -19,6 +19,7 @@ mod expiring_cache;
 mod identity_secrets;
 mod images;
 mod import;
+mod inbox;
 mod mail_server;
 mod metrics;
 mod rule_results;
@@ -70,6 +71,7 @@ pub const DESK_SCHEMAS: &[Schema] = &[
     schema!("config_history"),
     schema!("conversation_links"),
     schema!("images"),
+    schema!("inbox"),
     schema!("seen_origins"),
     schema!("setup"),
     schema!("sign_in"),
@@ -89,6 +91,7 @@ const FEATURES: &[fn(&mut api::Handlers)] = &[
     customers::api::add_handlers,
     images::api::add_handlers,
     import::add_handlers,
+    inbox::add_handlers,
     mail_server::add_handlers,
     rule_results::add_handlers,
     search::add_handlers,

@@ -57,6 +57,10 @@ impl Desk for DeskService {
         Ok(stored.map(|site| self.cache_site(site)))
     }
 
+    async fn read_last_inbox_change(&self, site: &SiteId) -> Result<v1::InboxPush, ApiError> {
+        Ok(self.build_inbox_push(site).await?)
+    }
+
     async fn list_site_configs(&self) -> Result<Vec<Arc<SiteConfig>>, ApiError> {
         let stored = self.store.list_sites().await.map_err(DeskError::from)?;
         Ok(stored.into_iter().map(|site| self.cache_site(site)).collect())

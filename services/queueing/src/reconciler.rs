@@ -263,7 +263,7 @@ impl QueueingReconciler {
 
     /// The groups keep no other snoozed conversations, so their number costs nothing.
     async fn schedule_timers_of_snoozed_conversations(&self) -> Result<(), ApiError> {
-        let filter = TicketFilter::TimerBefore(self.deps.clock.now() + SNOOZED_TIMER_HORIZON);
+        let filter = TicketFilter { timer_before: self.deps.clock.now() + SNOOZED_TIMER_HORIZON };
         let mut after = None;
         loop {
             let call = self.deps.sessions.list_tickets(&filter, after, SNOOZED_PER_PAGE);

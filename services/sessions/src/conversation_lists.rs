@@ -46,6 +46,7 @@ pub(crate) fn list_query_from_filter(
         }
         ConversationFilter::InAnyQueue => ConversationListQuery::InAnyQueue(require_site()?),
         ConversationFilter::AllAssigned => ConversationListQuery::AllAssigned(require_site()?),
+        ConversationFilter::WithIds(ids) => ConversationListQuery::WithIds(require_site()?, ids),
         ConversationFilter::AllOfSite => ConversationListQuery::AllOfSite(require_site()?),
         ConversationFilter::AllOpen => ConversationListQuery::AllOpen,
     })
@@ -150,6 +151,10 @@ impl SessionsService {
             Err(_) => {}
         }
         let mut summary = Arc::unwrap_or_clone(row);
+        // Only live conversations get events without a summary.
+        if !summary.phase.is_live() {
+            return Ok(summary);
+        }
         for audience in [Audience::Internal, Audience::Public] {
             let query = RecordPageQuery {
                 conversation: summary.id,
@@ -177,7 +182,9 @@ impl SessionsService {
 fn still_matches_query(summary: &ConversationSummary, query: &ConversationListQuery) -> bool {
     let is_resolved = matches!(summary.phase, ConversationPhase::Resolved { .. });
     match query {
-        ConversationListQuery::OfVisitor(..) | ConversationListQuery::AllOfSite(_) => true,
+        ConversationListQuery::OfVisitor(..)
+        | ConversationListQuery::WithIds(..)
+        | ConversationListQuery::AllOfSite(_) => true,
         ConversationListQuery::AllOpen => !is_resolved,
         // These queries are not used here, or their rows are not refreshed.
         ConversationListQuery::ChangedSince { .. }

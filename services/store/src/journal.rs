@@ -199,6 +199,8 @@ pub enum ConversationListQuery {
     InAnyQueue(SiteId),
     /// Conversations that agents of a site have.
     AllAssigned(SiteId),
+    /// Those of these conversations that belong to a site, in any order.
+    WithIds(SiteId, Vec<ConversationId>),
     /// All conversations of a site.
     AllOfSite(SiteId),
     /// The conversations of a list after a position, in the order that the filter defines.

@@ -33,10 +33,8 @@ pub(crate) fn time_to_column(time: Timestamp) -> i64 {
     i64::try_from(time.as_millis()).unwrap_or(i64::MAX)
 }
 
-/// The columns `timer_at` and `due_at`.
-pub(crate) fn ticket_columns(summary: &ConversationSummary) -> (i64, Option<i64>) {
-    let timer_at = time_to_column(summary.next_timer_at().unwrap_or(NO_TIMER));
-    (timer_at, summary.ticket.earliest_due_time().map(time_to_column))
+pub(crate) fn timer_column(summary: &ConversationSummary) -> i64 {
+    time_to_column(summary.next_timer_at().unwrap_or(NO_TIMER))
 }
 
 /// The time and the id after which a page of tickets begins.

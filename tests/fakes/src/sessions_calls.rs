@@ -37,6 +37,7 @@ fn is_selected(summary: &ConversationSummary, filter: &ConversationFilter) -> bo
         ConversationFilter::AllAssigned => {
             matches!(summary.phase, ConversationPhase::Assigned { .. })
         }
+        ConversationFilter::WithIds(ids) => ids.contains(&summary.id),
         ConversationFilter::AllOfSite => true,
         ConversationFilter::AllOpen => summary.phase.is_live(),
     }

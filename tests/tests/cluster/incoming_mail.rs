@@ -44,9 +44,8 @@ async fn posted_mail_becomes_one_conversation_with_its_file() {
     let text_at =
         |value: &Value, path| value.pointer(path).and_then(Value::as_str).map(str::to_owned);
     let token = gateway.supervisor().await.token;
-    let list = parse(request_until_ok(&http, &token, (Method::GET, "/v1/conversations"), "").await);
-    assert_eq!(list["conversations"].as_array().map(Vec::len), Some(1));
-    let id = text_at(&list, "/conversations/0/conversationId").expect("no conversation");
+    let list = gateway.caller(&token).wait_for_list(serde_json::json!({}), 1).await;
+    let id = &list.conversations[0].conversation_id;
     let path = format!("/v1/conversations/{id}");
     let found = parse(request_until_ok(&http, &token, (Method::GET, &path), "").await);
     let file = text_at(&found, "/events/1/event/message/attachments/0/id").expect("no file");

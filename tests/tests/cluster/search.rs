@@ -33,7 +33,7 @@ async fn chat_is_found_before_and_after_a_rebuild() {
     let answer = wait_until("the chat is found", find_chat).await;
     assert_eq!(answer["hits"][0]["conversation"]["conversationId"], id);
     assert_eq!(answer["hits"][0]["excerpt"][1]["text"], "Päckchen");
-    let begin_rebuild = || async { run_supervisor_command(&cluster, &["rebuild", "search"]) };
+    let begin_rebuild = || async { run_supervisor_command(&cluster, &["rebuild"]) };
     wait_until("the rebuild begins", begin_rebuild).await;
     wait_until("the rebuild ends", find_chat).await;
     drop(visitor);

@@ -16,6 +16,7 @@ mod follow_ups;
 mod http_fallback;
 mod import;
 mod incoming_mail;
+mod lists;
 mod loopholes;
 mod lost_keys;
 mod metrics_and_logs;

@@ -155,12 +155,7 @@ async fn routing_rules_match_channel_hours_and_attributes() {
         ..new_start_request("", "en")
     };
     let gold_id = visitor.request_or_panic(gold_start).await.conversation_id;
-    let listed = server.run_ctl_json(&["conversations"]);
-    let listed = listed["conversations"].as_array().expect("not a JSON list");
-    let gold_conversation = listed
-        .iter()
-        .find(|c| c["conversationId"] == *gold_id)
-        .expect("the conversation is not in the list");
+    let gold_conversation = &server.run_ctl_json(&["show", &gold_id])["conversation"];
     assert_eq!(
         (&gold_conversation["extraPriorityMinutes"], &gold_conversation["channel"]),
         (&10.into(), &"web".into())

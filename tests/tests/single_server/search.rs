@@ -181,7 +181,7 @@ async fn lost_index_is_rebuilt_without_erased_chats() {
     let answer = searcher.call_json("SearchConversations", request.clone()).await;
     assert!(answer["incomplete"] == true || hit_ids(&answer) == [kept], "{answer}");
     expect_found(&searcher, request.clone(), &[kept]).await;
-    server.run_ctl(&["rebuild", "search"]);
+    server.run_ctl(&["rebuild"]);
     expect_found(&searcher, json!({ "pageSize": 1 }), &[kept]).await;
     assert_eq!(hit_ids(&server.run_ctl_json(&["conversations", "--state", "any"])), [kept]);
 }

@@ -69,6 +69,7 @@ async fn visitor_and_agent_chat_in_terminals() {
     agent.type_line("/note a quiet one");
     agent.wait_for_line("a quiet one").await;
 
+    server.supervisor().await.wait_for_list(serde_json::json!({}), 1).await;
     check_ctl_output(&server, &id);
     let supervisor = server.supervisor_account();
     let mut follower =

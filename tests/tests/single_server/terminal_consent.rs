@@ -61,7 +61,7 @@ async fn terminal_chat_starts_only_with_consent() {
     scripted_visitor.wait_for_line("you: Hello from a script").await;
     scripted_visitor.close_stdin();
     assert!(scripted_visitor.process.wait_for_exit(EXIT_TIMEOUT).success());
-    assert_eq!(count_conversations(&server), 2);
+    server.supervisor().await.wait_for_list(serde_json::json!({}), 2).await;
 }
 
 async fn assert_consent_is_stored(server: &TestServer, terminal: &mut TerminalSession) {

@@ -5,12 +5,13 @@ use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::{
     AgentStatus, ConversationPhase, ConversationState, CustomerState, ErrorCode, Event,
-    ListTickets, ProvideContact, QueuedReason, ResolveConversation, SetFields, SetPriority,
-    SnoozeConversation, Target, TicketView, WakeConversation, WakesOn,
+    ProvideContact, QueuedReason, ResolveConversation, SetFields, SetPriority, SnoozeConversation,
+    Target, WakeConversation, WakesOn,
 };
 use frontdesk_tests::ready_message::StaffAccount;
 use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::TestConnection;
+use serde_json::{Value, json};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 const TICKET_CONFIGURATION: &str = "
@@ -57,9 +58,8 @@ fn snooze_request(
     SnoozeConversation { conversation_id: id.into(), wakes_on: wakes_on.into(), until, seen_seq: 0 }
 }
 
-async fn list_view(staff: &mut TestConnection, view: TicketView) -> Vec<ConversationState> {
-    let request = ListTickets { view: view.into(), ..ListTickets::default() };
-    staff.request_or_panic(request).await.conversations
+async fn find_only_listed(server: &TestServer, request: Value) -> ConversationState {
+    server.supervisor().await.wait_for_list(request, 1).await.conversations.remove(0)
 }
 
 async fn read_bodies(reader: &mut TestConnection, id: &str) -> Vec<Body> {
@@ -78,7 +78,6 @@ async fn snoozed_chat_frees_its_slot_and_returns_with_the_visitors_answer() {
     let reference = agent.wait_for_offer_and_accept(&id).await.reference;
     let (mut next_visitor, next_id) =
         server.start_chat(Transport::WebSocketProtobuf, "Hello").await;
-    assert_eq!(list_view(&mut agent, TicketView::Queue).await[0].conversation_id, next_id);
 
     agent.send_message(&id, "Which order is it?").await;
     let snooze = snooze_request(&id, WakesOn::Reply, None);
@@ -86,8 +85,7 @@ async fn snoozed_chat_frees_its_slot_and_returns_with_the_visitors_answer() {
     agent.request_or_panic(snooze).await;
     agent.wait_for_offer_and_accept(&next_id).await;
     visitor.wait_for_event_type("snoozed").await;
-    let snoozed = list_view(&mut agent, TicketView::Snoozed).await;
-    let [snoozed] = &snoozed[..] else { panic!("{snoozed:?}") };
+    let snoozed = find_only_listed(&server, json!({ "state": "LISTED_STATE_SNOOZED" })).await;
     assert_eq!(
         (&snoozed.reference, snoozed.customer_state()),
         (&reference, CustomerState::YourTurn)
@@ -99,8 +97,8 @@ async fn snoozed_chat_frees_its_slot_and_returns_with_the_visitors_answer() {
     let woken = agent.wait_for_offer_and_accept(&id).await;
     let targets: Vec<_> = woken.due_times.iter().map(|due| due.target()).collect();
     assert_eq!(targets, [Target::Reply, Target::Resolve]);
-    assert_eq!(list_view(&mut agent, TicketView::Snoozed).await, []);
-    assert_eq!(list_view(&mut agent, TicketView::Due).await[0].conversation_id, id);
+    let running = json!({ "sla": "SLA_STATE_RUNNING", "order": "LIST_ORDER_DUE" });
+    find_only_listed(&server, running).await;
 
     agent.request_or_panic(snooze_request(&id, WakesOn::Reply, None)).await;
     agent.request_or_panic(WakeConversation { conversation_id: id.clone() }).await;
@@ -179,7 +177,7 @@ rules: [{ name: escalate, on: due, when: { target: [answer] }, do: [{ priority: 
     supervisor.wait_for_event("the rule raises the priority", is_escalated).await;
     visitor.send_message(&id, "Anybody?").await;
 
-    let due = &list_view(&mut supervisor, TicketView::Due).await[0];
+    let due = find_only_listed(&server, json!({ "sla": "SLA_STATE_MISSED" })).await;
     assert_eq!((due.due_times[0].target(), due.extra_priority_minutes), (Target::Answer, 240));
     let bodies = read_bodies(&mut supervisor, &id).await;
     assert_eq!(bodies.iter().filter(|body| matches!(body, Body::TargetMissed(_))).count(), 1);
@@ -202,7 +200,7 @@ async fn answered_chat_of_a_reachable_visitor_is_snoozed_instead_of_resolved() {
     agent.wait_for_offer_and_accept(&id).await;
     agent.send_message(&id, "It is on its way.").await;
     agent.wait_for_event_type("snoozed").await;
-    let snoozed = &list_view(&mut agent, TicketView::Snoozed).await[0];
+    let snoozed = find_only_listed(&server, json!({ "state": "LISTED_STATE_SNOOZED" })).await;
     assert_eq!(
         (snoozed.phase(), snoozed.customer_state()),
         (ConversationPhase::Snoozed, CustomerState::YourTurn)

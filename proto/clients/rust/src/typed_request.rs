@@ -6,11 +6,11 @@ use frontdesk_schema::v1::server_frame::Frame;
 use frontdesk_schema::v1::{
     AcceptOffer, AddNote, AgentState, ConversationList, ConversationState, DeclineOffer, Done,
     ForceRelease, GetHistory, History, InviteAgent, JoinConversation, LeaveConversation,
-    ListConversations, ListMacros, ListTeam, ListTickets, MacroList, MailTranscript, MarkRead,
-    ProvideContact, RateConversation, RefreshToken, ReopenConversation, ResolveConversation,
-    RunMacro, SendMessage, SendWhisper, Sent, SetFields, SetPriority, SetStatus, SetTags,
-    SnoozeConversation, StartConversation, Subscribe, TakeOver, Team, TicketList, TokenRefreshed,
-    TransferConversation, Unsubscribe, WakeConversation, WatchBoard,
+    ListConversations, ListMacros, ListTeam, MacroList, MailTranscript, MarkRead, ProvideContact,
+    RateConversation, RefreshToken, ReopenConversation, ResolveConversation, RunMacro, SendMessage,
+    SendWhisper, Sent, SetFields, SetPriority, SetStatus, SetTags, SnoozeConversation,
+    StartConversation, Subscribe, TakeOver, Team, TokenRefreshed, TransferConversation,
+    Unsubscribe, WakeConversation, WatchBoard, WatchInbox,
 };
 
 /// A request with the type of its answer.
@@ -66,7 +66,7 @@ typed_requests! {
     SnoozeConversation(Snooze) => Done(Done),
     WakeConversation(Wake) => Done(Done),
     SetFields(SetFields) => Done(Done),
-    ListTickets(ListTickets) => TicketList(TicketList),
+    WatchInbox(WatchInbox) => Done(Done),
     ListTeam(ListTeam) => Team(Team),
     ListMacros(ListMacros) => MacroList(MacroList),
     RunMacro(RunMacro) => Sent(Sent),

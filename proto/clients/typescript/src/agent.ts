@@ -17,8 +17,6 @@ import type {
   OfferPush,
   Participant,
   ServerFrame,
-  TicketList,
-  TicketView,
   Welcome,
 } from "./generated/schema.js";
 import { callMethod, normalizeBaseUrl } from "./http/http-api.js";
@@ -54,6 +52,8 @@ export interface AgentSnapshot extends ConnectionState {
   readonly fields?: readonly FieldDefinition[] | undefined;
   /** For supervisors, after `watchBoard`. */
   readonly board?: BoardPush | undefined;
+  /** After `watchInbox`: the last change in any list of conversations. */
+  readonly inboxChangedAt?: string | undefined;
 }
 
 /** The client of one member of the staff. It connects at once, and stays connected until `close`. */
@@ -127,6 +127,11 @@ export class Agent extends Observable {
     return this.#requestOnEachConnection({ watchBoard: { enabled } });
   }
 
+  /** Turns the updates of `state.inboxChangedAt` on or off. Rejects with `Refused`. */
+  watchInbox(enabled = true): Promise<void> {
+    return this.#requestOnEachConnection({ watchInbox: { enabled } });
+  }
+
   /** Rejects with `Refused` if the offer has ended. */
   async accept({ conversationId, offerId }: OfferPush): Promise<AgentChat> {
     await this.request({ acceptOffer: { conversationId, offerId } }).finally(() =>
@@ -145,17 +150,6 @@ export class Agent extends Observable {
   watch(conversationId: string): AgentChat {
     this.#watchedIds.add(conversationId);
     return this.#addChat(conversationId);
-  }
-
-  /**
-   * Lists a page of snoozed, waiting or due chats. `pageToken` is the `nextPageToken` of the previous
-   * page. `watch` opens a chat of the list. Rejects with `Refused`.
-   */
-  async listTickets(
-    view: TicketView,
-    options: { onlyMine?: boolean; limit?: number; pageToken?: string } = {},
-  ): Promise<TicketList> {
-    return (await this.request({ listTickets: { ...options, view } })).ticketList ?? {};
   }
 
   unwatch(conversationId: string): void {
@@ -198,7 +192,7 @@ export class Agent extends Observable {
     );
   }
 
-  #handlePush({ offer, offerRemoved, assignment, agentState, board }: ServerFrame): void {
+  #handlePush({ offer, offerRemoved, assignment, agentState, board, inbox }: ServerFrame): void {
     const { offers, me } = this.#state;
     if (offer && !offers.some((one) => one.offerId === offer.offerId))
       this.#update({ offers: [...offers, offer] });
@@ -206,6 +200,7 @@ export class Agent extends Observable {
     if (offerRemoved) this.#removeOffer(offerRemoved.offerId);
     if (agentState && agentState.agent?.id === me?.id) this.#update({ presence: agentState });
     if (board) this.#update({ board });
+    if (inbox) this.#update({ inboxChangedAt: inbox.changedAt });
   }
 
   /** Stops following a chat in which this agent no longer takes part. */

@@ -31,8 +31,6 @@ export type {
   ServerFrame,
   Target,
   Team,
-  TicketList,
-  TicketView,
   Token,
   TypingPush,
 } from "./generated/schema.js";

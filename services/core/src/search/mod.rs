@@ -16,4 +16,4 @@ pub use entry::{EntryTerms, IndexEntry, IndexPosition, MAX_WORD_TERMS};
 pub use entry::{VisitorAddress, searchable_text, visitor_addresses};
 pub use excerpt::{Excerpt, ExcerptFinder, ExcerptPart};
 pub use query::{IndexQuery, MAX_FILTER_BYTES, MatchFrequency, SearchFilter, SearchedState};
-pub use term::Term;
+pub use term::{Term, hash_bytes};

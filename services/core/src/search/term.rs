@@ -7,6 +7,11 @@ const KIND_SHIFT: u32 = 58;
 const FNV_OFFSET: u64 = 0xcbf2_9ce4_8422_2325;
 const FNV_PRIME: u64 = 0x100_0000_01b3;
 
+/// FNV-1a, which is the same in every process and version.
+pub fn hash_bytes<'a>(bytes: impl IntoIterator<Item = &'a u8>) -> u64 {
+    bytes.into_iter().fold(FNV_OFFSET, |h, byte| (h ^ u64::from(*byte)).wrapping_mul(FNV_PRIME))
+}
+
 /// A hash of a site and a value. The highest bits contain the kind, so that a visitor cannot write
 /// a word that counts as a fact. It is never negative.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -43,7 +48,7 @@ pub(super) enum Mark {
 impl Term {
     pub(super) fn of_value(site: &SiteId, kind: TermKind, value: impl AsRef<[u8]>) -> Self {
         let bytes = site.as_str().as_bytes().iter().chain(&[0]).chain(value.as_ref());
-        let hash = bytes.fold(FNV_OFFSET, |h, byte| (h ^ u64::from(*byte)).wrapping_mul(FNV_PRIME));
+        let hash = hash_bytes(bytes);
         let folded_hash = (hash ^ (hash >> KIND_SHIFT)) & ((1 << KIND_SHIFT) - 1);
         Self((((kind as u64) << KIND_SHIFT) | folded_hash).cast_signed())
     }

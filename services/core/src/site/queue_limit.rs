@@ -8,7 +8,7 @@ use crate::principal::{Principal, UserRole};
 
 /// The queues in which a reader may look up conversations of others. Empty stands for all queues.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct ReadableQueues(pub(crate) Vec<QueueId>);
+pub struct ReadableQueues(pub Vec<QueueId>);
 
 impl ReadableQueues {
     pub fn of_account(site: &SiteConfig, account: &AgentAccount) -> Self {

@@ -4,7 +4,8 @@ use async_trait::async_trait;
 use frontdesk_core::conversation::{ConversationSummary, Event};
 use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::site::SiteConfig;
-use frontdesk_core::time::Timestamp;
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_rpc::ApiError;
 use std::sync::Arc;
 use tokio_util::sync::CancellationToken;
 
@@ -98,6 +99,14 @@ pub(crate) struct BatchOutcome {
 impl BatchOutcome {
     pub(crate) fn done(batch: &EventBatch) -> Self {
         Self { cursor: batch.last_seq(), next: NextCall::OnNewEvents }
+    }
+
+    /// The pause after a failure doubles from 1 s to 64 s.
+    pub(crate) fn done_or_retried(batch: &EventBatch, result: Result<(), ApiError>) -> Self {
+        let Err(error) = result else { return Self::done(batch) };
+        let pause_millis = 1_000_u64 << batch.attempts.min(6);
+        let at = batch.now + Millis::new(rand::random_range(pause_millis / 2..=pause_millis));
+        Self { cursor: batch.cursor, next: NextCall::Retry { at, error: error.to_string() } }
     }
 }
 

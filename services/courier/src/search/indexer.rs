@@ -3,14 +3,14 @@
 use crate::CourierContext;
 use crate::context::store_error_to_api_error;
 use crate::follow::{
-    BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
+    BatchOutcome, EventBatch, Pace, Subscriber, SubscriberProfile, SubscriberStart,
 };
 use async_trait::async_trait;
 use frontdesk_core::conversation::EventBody;
 use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::search::EntryTerms;
-use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::event_from_proto;
 use frontdesk_rpc::ApiError;
 
@@ -19,8 +19,6 @@ const SUBSCRIBER_NAME: &str = "search";
 const CONVERSATIONS_AT_ONCE: usize = 4;
 /// A busy site always has a few conversations that wait for their turn.
 const MAX_PENDING_WHILE_COMPLETE: u64 = 100;
-/// The pause after a failure doubles from 1 s to 64 s.
-const MAX_RETRY_DOUBLINGS: u32 = 6;
 
 pub(super) struct SearchIndexer {
     context: CourierContext,
@@ -121,12 +119,6 @@ impl Subscriber for SearchIndexer {
         if batch.summary.erased {
             return BatchOutcome::done(batch);
         }
-        let Err(error) = self.index_batch(batch).await else { return BatchOutcome::done(batch) };
-        let pause_millis = 1_000_u64 << batch.attempts.min(MAX_RETRY_DOUBLINGS);
-        let at = batch.now + Millis::new(rand::random_range(pause_millis / 2..=pause_millis));
-        BatchOutcome {
-            cursor: batch.cursor,
-            next: NextCall::Retry { at, error: error.to_string() },
-        }
+        BatchOutcome::done_or_retried(batch, self.index_batch(batch).await)
     }
 }

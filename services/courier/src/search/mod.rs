@@ -70,7 +70,8 @@ impl Search for SearchService {
         })
     }
 
-    async fn rebuild_search_index(&self, site: &SiteId) -> Result<(), ApiError> {
+    async fn rebuild_indexes(&self, site: &SiteId) -> Result<(), ApiError> {
+        crate::inbox::begin_rebuild(&self.context, site).await?;
         self.indexer.begin_rebuild(site).await
     }
 }

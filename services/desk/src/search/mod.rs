@@ -17,7 +17,7 @@ pub(crate) const MAX_PAGE_LIMIT: u32 = 100;
 
 pub(crate) fn add_handlers(handlers: &mut Handlers) {
     handlers.add(search_conversations);
-    handlers.add(rebuild_search_index);
+    handlers.add(rebuild_indexes);
 }
 
 async fn search_conversations(
@@ -48,13 +48,13 @@ fn audit_details_of_hits(hits: &[v1::SearchHit]) -> Value {
     json!({ "conversations": conversations.map(|c| &c.conversation_id).collect::<Vec<_>>() })
 }
 
-async fn rebuild_search_index(
+async fn rebuild_indexes(
     call: Call,
-    _: v1::RebuildSearchIndexRequest,
-) -> Result<v1::RebuildSearchIndexResponse, DeskError> {
-    call.courier.search.rebuild_search_index(call.site()).await?;
-    tracing::info!(site = %call.site(), by = %call.caller.id, "rebuild of the search index requested");
-    Ok(v1::RebuildSearchIndexResponse {})
+    _: v1::RebuildIndexesRequest,
+) -> Result<v1::RebuildIndexesResponse, DeskError> {
+    call.courier.search.rebuild_indexes(call.site()).await?;
+    tracing::info!(site = %call.site(), by = %call.caller.id, "rebuild of the indexes requested");
+    Ok(v1::RebuildIndexesResponse {})
 }
 
 fn parse_page(limit: u32, page_token: &str) -> Result<SearchPageRequest, ApiError> {

@@ -8,10 +8,9 @@ use crate::testing::{GatewayFixture, HttpAnswer, SITE_KEY, send_request, test_pr
 use crate::testing::{test_agent_id, test_supervisor_id};
 use axum::body::{Body, BodyDataStream};
 use axum::http::{Method, Request, StatusCode};
-use frontdesk_core::conversation::Command;
 use frontdesk_core::identity::sign_in_settings::{ApiKeyId, ApiKeyRecord, ApiKeyScope};
 use frontdesk_core::limits::Resource;
-use frontdesk_core::principal::{Origin, UserRole};
+use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_fakes::Fault;
 use frontdesk_proto::api_methods::{ApiMethod, api_methods};
@@ -281,24 +280,6 @@ async fn expensive_queries_are_limited_per_person_and_site() {
         }
     }
     assert_eq!(call(&fixture, &token, "GET /v1/auditEntries", "").await.status, 200);
-}
-
-#[tokio::test]
-async fn open_conversation_is_listed_after_many_resolved_ones() {
-    let fixture = GatewayFixture::start().await;
-    let (sessions, visitor) =
-        (&fixture.sessions, test_principal(UserRole::Visitor, Uuid::now_v7()));
-    let waiting = sessions.start_conversation(&visitor);
-    for _ in 0..500 {
-        let resolved = sessions.start_conversation(&visitor);
-        sessions
-            .apply_command(resolved, &Origin::Client(visitor.clone()), &Command::Resolve)
-            .unwrap();
-    }
-    let route = "GET /v1/conversations?phases=CONVERSATION_PHASE_WAITING";
-    let answer = call(&fixture, &fixture.supervisor_token(), route, "").await.json();
-    let listed = answer["conversations"].as_array().unwrap().iter();
-    assert_eq!(listed.map(|one| &one["conversationId"]).collect::<Vec<_>>(), [&json!(waiting)]);
 }
 
 #[tokio::test(start_paused = true)]

@@ -3,7 +3,7 @@
 use super::{
     AgentsCommand, ApplyArgs, BackupArgs, BlocksCommand, BotsCommand, ConfigCommand,
     ConversationsArgs, CustomerCommand, GatewaySignInArgs, IdentityCommand, OutputFormat,
-    RebuildCommand, ReplayArgs, RestoreArgs, RulesCommand, StaffingArgs, WebhooksCommand,
+    ReplayArgs, RestoreArgs, RulesCommand, StaffingArgs, WebhooksCommand,
 };
 
 use clap::{Args, Subcommand, ValueEnum};
@@ -45,7 +45,7 @@ pub(crate) enum CtlCommand {
     Webhooks(WebhooksCommand),
     /// List queues with the number of visitors and the estimated wait.
     Queues,
-    /// Search conversations, newest first. Without a filter, list those with the newest activity.
+    /// Search conversations, newest first. Without a filter, list all.
     Conversations(Box<ConversationsArgs>),
     /// Import conversations from another system. After an interruption, run it again.
     Import {
@@ -56,9 +56,8 @@ pub(crate) enum CtlCommand {
         #[arg(long, default_value = "2500")]
         rate: std::num::NonZeroU32,
     },
-    /// Compute derived data again from the journal.
-    #[command(subcommand)]
-    Rebuild(RebuildCommand),
+    /// Compute the search index, the lists and the sums of reports again. All keep working.
+    Rebuild,
     /// Show a conversation with its events.
     Show {
         /// Id of the conversation.

@@ -23,7 +23,7 @@ pub(crate) use ctl::{
 pub(crate) use people::{AgentsCommand, BlocksCommand};
 pub(crate) use replay::ReplayArgs;
 pub(crate) use rules::RulesCommand;
-pub(crate) use search::{ConversationsArgs, RebuildCommand, StateArgument};
+pub(crate) use search::{ConversationsArgs, StateArgument};
 pub(crate) use staffing::StaffingArgs;
 pub(crate) use stored_data::{BackupArgs, CustomerCommand, RecoverCommand, RestoreArgs};
 pub(crate) use webhooks::WebhooksCommand;

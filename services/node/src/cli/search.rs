@@ -1,6 +1,6 @@
 //! Defines the command line of searches. Contains no logic.
 
-use clap::{Args, Subcommand, ValueEnum};
+use clap::{Args, ValueEnum};
 
 #[derive(Debug, Args)]
 pub(crate) struct ConversationsArgs {
@@ -39,7 +39,7 @@ pub(crate) struct ConversationsArgs {
     /// Time zone of dates.
     #[arg(long, value_name = "ZONE", default_value = "UTC")]
     pub(crate) time_zone: String,
-    /// Largest number of conversations to list. A page of a search has at most 100.
+    /// Largest number of conversations to list. A search lists at most 100.
     #[arg(long, default_value_t = 100)]
     pub(crate) limit: u32,
     /// Continue a search with the token that its previous page has printed.
@@ -54,10 +54,4 @@ pub(crate) enum StateArgument {
     Assigned,
     Snoozed,
     Resolved,
-}
-
-#[derive(Debug, Subcommand)]
-pub(crate) enum RebuildCommand {
-    /// Index all conversations of the site again. Searches keep working meanwhile.
-    Search,
 }

@@ -29,9 +29,7 @@ pub(crate) use cluster::{ClusterLink, join_as_voter, now};
 pub(crate) use health_requests::request_health_listener;
 
 use crate::chat::terminal;
-use crate::cli::{
-    AgentsArgs, ConversationCommand, CtlArgs, CtlCommand, OutputFormat, RebuildCommand,
-};
+use crate::cli::{AgentsArgs, ConversationCommand, CtlArgs, CtlCommand, OutputFormat};
 use crate::settings::SettingsError;
 use crate::sign_in::{SignInError, fetch_staff_token, sign_out};
 use conversation_status::print_conversation_status;
@@ -160,9 +158,7 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
         CtlCommand::Conversations(args) => {
             search::list_or_search_conversations(api, output, *args).await
         }
-        CtlCommand::Rebuild(RebuildCommand::Search) => {
-            search::rebuild_search_index(api, output).await
-        }
+        CtlCommand::Rebuild => search::rebuild_indexes(api, output).await,
         CtlCommand::Show { conversation } => show_conversation(api, output, conversation).await,
         CtlCommand::Follow { conversation, after } => {
             follow_conversation(api, output, conversation, after).await
@@ -226,11 +222,20 @@ async fn list_conversations(
     limit: u32,
     only_open: bool,
 ) -> Result<(), CtlError> {
-    use frontdesk_proto::v1::ConversationPhase::{Assigned, Offered, Snoozed, Waiting};
-    let open_phases = [Waiting, Offered, Assigned, Snoozed].map(i32::from);
+    use frontdesk_proto::v1::ConversationPhase::{Assigned, Inbox, Offered, Snoozed, Waiting};
+    let open_phases = [Waiting, Offered, Assigned, Inbox, Snoozed].map(i32::from);
     let phases = if only_open { open_phases.to_vec() } else { Vec::new() };
-    let request = ListConversationsRequest { limit, phases };
-    let answer = api.call(request).await?;
+    let request = |page_token, missing: u32| {
+        let (page_size, phases) = (missing.min(100), phases.clone());
+        ListConversationsRequest { page_size, page_token, phases, ..Default::default() }
+    };
+    let mut answer = api.call(request(String::new(), limit)).await?;
+    while !answer.next_page_token.is_empty() && answer.conversations.len() < limit as usize {
+        let missing = limit - answer.conversations.len() as u32;
+        let page = api.call(request(answer.next_page_token, missing)).await?;
+        answer.conversations.extend(page.conversations);
+        answer.next_page_token = page.next_page_token;
+    }
     print_answer(output, &answer, |answer| table::print_conversations(&answer.conversations))
 }
 

@@ -1,4 +1,4 @@
-//! `frontdesk ctl conversations` with a filter, and `frontdesk ctl rebuild search`.
+//! `frontdesk ctl conversations` with a filter, and `frontdesk ctl rebuild`.
 
 use super::statistics::{find_time_zone, parse_date_time_or_age};
 use super::{ApiClient, CtlError, list_conversations, print_answer, print_json, table};
@@ -6,15 +6,13 @@ use crate::chat::terminal;
 use crate::cli::{ConversationsArgs, OutputFormat, StateArgument};
 use frontdesk_core::ids::AgentId;
 use frontdesk_proto::v1::{
-    ListAgentsRequest, RebuildSearchIndexRequest, SearchConversationsRequest, SearchHit,
-    SearchedState,
+    ListAgentsRequest, RebuildIndexesRequest, SearchConversationsRequest, SearchHit, SearchedState,
 };
 use jiff::tz::TimeZone;
 
 /// Length at which the table cuts off an excerpt.
 const MAX_EXCERPT_CHARS: usize = 80;
 
-/// Without a filter this asks the journal, which answers even while no courier runs.
 pub(super) async fn list_or_search_conversations(
     api: &ApiClient,
     output: OutputFormat,
@@ -95,11 +93,8 @@ fn hit_row(hit: &SearchHit, zone: &TimeZone) -> Vec<String> {
     ]
 }
 
-pub(super) async fn rebuild_search_index(
-    api: &ApiClient,
-    output: OutputFormat,
-) -> Result<(), CtlError> {
-    let answer = api.call(RebuildSearchIndexRequest {}).await?;
+pub(super) async fn rebuild_indexes(api: &ApiClient, output: OutputFormat) -> Result<(), CtlError> {
+    let answer = api.call(RebuildIndexesRequest {}).await?;
     print_answer(output, &answer, |_| {
         println!("The rebuild has begun. Searches are marked as incomplete until it ends.");
     })

@@ -66,6 +66,8 @@ role_calls! {
 
         async fn list_site_configs() -> Vec<Arc<SiteConfig>> => any_desk_route();
 
+        async fn read_last_inbox_change(&site: SiteId) -> v1::InboxPush => any_desk_route();
+
         /// Uses the set-up link. A repeated call has the same id for the new `administrator`.
         async fn set_up_site(
             request: v1::SetUpSiteRequest,

@@ -33,7 +33,7 @@ role_calls! {
             page: SearchPageRequest,
         ) -> v1::SearchConversationsResponse => search_route(&reader.site);
 
-        /// Indexes all conversations of the site again, in the background.
-        async fn rebuild_search_index(&site: SiteId) -> () => search_route(site);
+        /// Computes the search index, the lists and the sums of reports again, in the background.
+        async fn rebuild_indexes(&site: SiteId) -> () => search_route(site);
     }
 }

@@ -188,6 +188,8 @@ pub enum ConversationFilter {
     /// Conversations of the site that agents have. Head, last event and read positions may be
     /// outdated.
     AllAssigned,
+    /// Those of these conversations that belong to the site.
+    WithIds(Vec<ConversationId>),
     /// All conversations of the site.
     AllOfSite,
     /// All open conversations of all sites that are not snoozed; for reconcilers.
@@ -221,7 +223,7 @@ pub struct ConversationSummaryPage {
     pub next_page: Option<ConversationPageStart>,
 }
 
-/// A part of a list of snoozed, waiting or due conversations.
+/// A part of the list of timers.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TicketPage {
     /// Without attributes. Read positions may be outdated, and so may head and last event of a

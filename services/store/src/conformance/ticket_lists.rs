@@ -1,4 +1,4 @@
-//! The lists of snoozed, waiting and due conversations.
+//! The list of timers, and lists by ids.
 
 use super::JournalSubject;
 use super::desk::site_id;
@@ -13,7 +13,7 @@ fn snoozed_phase(until_ms: Option<u64>) -> ConversationPhase {
     ConversationPhase::Snoozed(Box::new(Snooze { since, until, wakes_on: WakesOn::Reply }))
 }
 
-/// The remainders of `n` mix sites, queues, agents, phases and equal times.
+/// The remainders of `n` mix sites, agents, phases and equal times.
 fn mixed_summary(n: u64) -> ConversationSummary {
     let agent = sample_agent(u128::from(n % 2));
     let mut summary = waiting_summary(new_conversation_id(), visitor_id(1), n % 4);
@@ -26,9 +26,6 @@ fn mixed_summary(n: u64) -> ConversationSummary {
     };
     if n % 7 == 1 {
         summary.site = "two".parse().expect("a site");
-    }
-    if n % 6 == 1 {
-        summary.queue = "sales".parse().expect("a queue");
     }
     let due = DueTime { at: Timestamp::from_millis(15 + n % 9), target: Target::Resolve };
     summary.ticket.due_times.extend((!n.is_multiple_of(3)).then_some(due));
@@ -58,20 +55,15 @@ pub async fn ticket_lists_are_paged_in_the_order_of_their_filter(subject: &mut d
         append_with_summary(&*journal, 0, first).await;
         append_with_summary(&*journal, 1, summary.clone()).await;
     }
-    let (general, agent) = ("general".parse().expect("a queue"), sample_agent(1).agent_id());
-    for filter in [
-        TicketFilter::Snoozed { site: site_id("one"), assignee: None },
-        TicketFilter::Snoozed { site: site_id("one"), assignee: agent },
-        TicketFilter::Due { site: site_id("one"), agent: None },
-        TicketFilter::Due { site: site_id("one"), agent },
-        TicketFilter::Waiting { site: site_id("one"), queues: vec![general] },
-        TicketFilter::TimerBefore(Timestamp::from_millis(20)),
-    ] {
-        let mut expected: Vec<_> = summaries.iter().filter_map(|s| filter.position_of(s)).collect();
-        expected.sort_unstable();
-        assert!(expected.len() > 2, "{filter:?}");
-        assert_eq!(read_in_pages(&*journal, &filter).await, expected, "{filter:?}");
-    }
+    let filter = TicketFilter { timer_before: Timestamp::from_millis(20) };
+    let mut expected: Vec<_> = summaries.iter().filter_map(|s| filter.position_of(s)).collect();
+    expected.sort_unstable();
+    assert!(expected.len() > 2);
+    assert_eq!(read_in_pages(&*journal, &filter).await, expected);
+    let of_two_sites = vec![summaries[0].id, summaries[1].id];
+    let query = ConversationListQuery::WithIds(site_id("one"), of_two_sites);
+    let rows = journal.list_conversation_summaries(query, 9).await.expect("readable");
+    assert_eq!(rows.iter().map(|row| row.id).collect::<Vec<_>>(), [summaries[0].id]);
 }
 
 /// Otherwise they would count for the visitor's limit, and every reconciler would read them.

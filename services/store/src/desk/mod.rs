@@ -8,6 +8,7 @@
 mod customers;
 mod dialect;
 mod encryption;
+mod inbox;
 mod schema;
 mod sent_mails;
 mod sites;
@@ -19,6 +20,7 @@ mod value;
 pub use customers::{MAX_CUSTOMER_ATTEMPTS, empty_customer_record};
 pub use dialect::SqlText;
 pub use encryption::UnreadableSecret;
+pub use inbox::inbox_row_statements;
 pub use schema::{Schema, SchemaError};
 pub use sent_mails::SentMailRecord;
 pub use sites::Versioned;

@@ -4,10 +4,11 @@ use super::Dialect;
 use sha2::{Digest as _, Sha256};
 
 /// The tables that both roles use. All other schemas come after them.
-const SHARED_SCHEMAS: [Schema; 4] = [
+const SHARED_SCHEMAS: &[Schema] = &[
     crate::schema!("encryption"),
     crate::schema!("sites"),
     crate::schema!("customers"),
+    crate::schema!("inbox"),
     crate::schema!("sent_mails"),
 ];
 

@@ -41,7 +41,6 @@ CREATE TABLE conversations (
     waiting_since bigint NOT NULL,
     updated_at bigint NOT NULL,
     timer_at bigint NOT NULL DEFAULT 0,
-    due_at bigint,
     summary text NOT NULL,
     PRIMARY KEY (id, shard)
 );
@@ -56,12 +55,6 @@ CREATE INDEX conversations_waiting ON conversations (site, queue, waiting_since)
     WHERE phase < 2;
 CREATE INDEX conversations_open ON conversations (updated_at) WHERE phase < 3;
 CREATE INDEX conversations_timers ON conversations (timer_at, id) WHERE phase = 4;
-CREATE INDEX conversations_snoozed ON conversations (site, timer_at, id) WHERE phase = 4;
-CREATE INDEX conversations_snoozed_by ON conversations (site, last_agent, timer_at, id)
-    WHERE phase = 4;
-CREATE INDEX conversations_due ON conversations (site, due_at, id) WHERE due_at IS NOT NULL;
-CREATE INDEX conversations_due_for ON conversations (site, last_agent, due_at, id)
-    WHERE due_at IS NOT NULL;
 
 CREATE TABLE snapshots (
     shard smallint NOT NULL,
@@ -130,7 +123,7 @@ CREATE FUNCTION append_group(
     k_batch integer[], k_hash bytea[], k_seq bigint[],
     s_batch integer[], s_site text[], s_visitor uuid[], s_queue text[], s_phase smallint[],
     s_agent uuid[], s_last_agent uuid[], s_waiting bigint[], s_updated bigint[], s_summary text[],
-    s_timer bigint[], s_due bigint[]
+    s_timer bigint[]
 ) RETURNS TABLE (batch integer, owner_epoch bigint, head bigint, duplicate_of bigint)
 LANGUAGE plpgsql
 SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET enable_bitmapscan = off AS $$
@@ -180,18 +173,18 @@ BEGIN
 
     IF cardinality(s_batch) > 0 THEN
         INSERT INTO conversations (shard, id, site, visitor, queue, phase, agent, last_agent,
-            waiting_since, updated_at, summary, timer_at, due_at)
+            waiting_since, updated_at, summary, timer_at)
         SELECT b_shard[s.batch], b_conversation[s.batch], s.site, s.visitor, s.queue, s.phase,
-            s.agent, s.last_agent, s.waiting, s.updated, s.summary, s.timer, s.due
+            s.agent, s.last_agent, s.waiting, s.updated, s.summary, s.timer
         FROM unnest(s_batch, s_site, s_visitor, s_queue, s_phase, s_agent, s_last_agent,
-            s_waiting, s_updated, s_summary, s_timer, s_due)
+            s_waiting, s_updated, s_summary, s_timer)
             AS s (batch, site, visitor, queue, phase, agent, last_agent, waiting, updated, summary,
-                timer, due)
+                timer)
         ON CONFLICT (id, shard) DO UPDATE SET
             site = excluded.site, visitor = excluded.visitor, queue = excluded.queue,
             phase = excluded.phase, agent = excluded.agent, last_agent = excluded.last_agent,
             waiting_since = excluded.waiting_since, updated_at = excluded.updated_at,
-            summary = excluded.summary, timer_at = excluded.timer_at, due_at = excluded.due_at;
+            summary = excluded.summary, timer_at = excluded.timer_at;
     END IF;
 END $$;
 

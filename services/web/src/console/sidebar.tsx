@@ -51,7 +51,7 @@ function SidebarViews({ store }: { store: ConsoleStore }) {
   const { view } = store;
   const [query, setQuery] = useState("");
   const intervalMs = view === "snoozed" ? VISIBLE_LIST_INTERVAL_MS : SNOOZED_COUNT_INTERVAL_MS;
-  const snoozed = useTicketList(store, "TICKET_VIEW_SNOOZED", intervalMs, store.snoozeChangeKey);
+  const snoozed = useTicketList(store, "snoozed", intervalMs, store.snoozeChangeKey);
   return (
     <>
       <ViewTabs store={store} snoozed={snoozed.list} />

@@ -121,15 +121,12 @@ it("sorts by due time when the agent wants it, also after a reload", async () =>
 
 it("loads the wanted pages of a list, and lists a ticket once", async () => {
   const store = await createStore();
-  const loading = loadTicketPages(store, "TICKET_VIEW_SNOOZED", 2);
-  await replyToNextRequest(server, "listTickets", {
-    ticketList: { conversations: [ownChat("c1")], nextPageToken: "2" },
-  });
-  await runPendingPromises();
-  const frame = server.lastSocket.takeFrame("listTickets");
-  expect(frame.listTickets.pageToken).toBe("2");
-  server.lastSocket.replyToFrame(frame, {
-    ticketList: { conversations: [ownChat("c1"), ownChat("c2")], nextPageToken: "3" },
-  });
-  expect(await loading).toEqual({ conversations: [ownChat("c1"), ownChat("c2")], hasMore: true });
+  const conversations = [ownChat("c1"), ownChat("c2")];
+  const call = vi
+    .fn()
+    .mockResolvedValueOnce({ conversations: [ownChat("c1")], nextPageToken: "2" })
+    .mockResolvedValueOnce({ conversations, nextPageToken: "3" });
+  store.session.call = call;
+  expect(await loadTicketPages(store, "snoozed", 2)).toEqual({ conversations, hasMore: true });
+  expect(call.mock.lastCall?.[1]).toMatchObject({ assignee: "me", pageToken: "2" });
 });

@@ -23,7 +23,7 @@ interface TicketRowsProps {
 
 export function QueueRows({ store, query }: Pick<TicketRowsProps, "store" | "query">) {
   const changeKey = `${store.agentState.usedSlots}`;
-  const tickets = useTicketList(store, "TICKET_VIEW_QUEUE", VISIBLE_LIST_INTERVAL_MS, changeKey);
+  const tickets = useTicketList(store, "queue", VISIBLE_LIST_INTERVAL_MS, changeKey);
   return <TicketRows store={store} view="queue" tickets={tickets} query={query} />;
 }
 

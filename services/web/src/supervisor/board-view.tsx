@@ -80,8 +80,8 @@ export function BoardView({ store }: { store: BoardStore }) {
 }
 
 function BoardTables({ store, board }: { store: BoardStore; board: BoardPush }) {
-  const due = useTicketList(store, "TICKET_VIEW_DUE", TICKET_LIST_INTERVAL_MS);
-  const snoozed = useTicketList(store, "TICKET_VIEW_SNOOZED", TICKET_LIST_INTERVAL_MS).list;
+  const due = useTicketList(store, "due", TICKET_LIST_INTERVAL_MS);
+  const snoozed = useTicketList(store, "snoozed", TICKET_LIST_INTERVAL_MS).list;
   return (
     <>
       <SummaryTiles store={store} board={board} due={due.list} snoozed={snoozed} />

@@ -78,7 +78,7 @@ async fn supervisors_requests_about_others_conversations_are_logged() {
 #[tokio::test(flavor = "multi_thread")]
 async fn bot_needs_the_scope_of_a_request_and_the_rights_of_an_agent() {
     let reading = "hello refresh_token subscribe unsubscribe get_history list_conversations list_team \
-                   list_macros list_tickets";
+                   list_macros watch_inbox";
     let mut fixture = PermissionFixture::start().await;
     let (role, place) = (CallerRole::Agent, ConversationScope::SameSite);
     let id = fixture.caller_conversation(role, place).await;

@@ -57,6 +57,10 @@ pub(super) async fn create_subjects(
             "key_id" => {
                 auditor.call_json("CreateApiKey", new_key_request()).await["key"]["id"].take()
             }
+            "view_id" => {
+                let view = json!({ "name": "Late", "shared": true });
+                auditor.call_json("CreateView", view).await["viewId"].take()
+            }
             "secret_id" => {
                 auditor.call_json("CreateIdentitySecret", json!({})).await["identitySecret"]["id"]
                     .take()
@@ -95,6 +99,7 @@ pub(super) fn request_about(method: &ApiMethod, subjects: &[(FieldDescriptor, Va
             json!({ "kind": 1, "customer": { "email": "a@example.com" }, "text": "Hi" })
         }
         "CreatePasswordLink" => json!({ "purpose": RESET }),
+        "ListConversations" => json!({ "includeMessages": true }),
         "ReplayWebhook" => json!({ "from": "2020-01-01T00:00:00Z" }),
         "UpdateCustomer" => json!({ "name": "Ada" }),
         "UsePasswordLink" => json!({ "password": new_password }),

@@ -60,7 +60,7 @@ const REQUEST_RULES: &[(&str, RequestPermissions, Option<&str>, &str)] = &[
     ("snooze", FOR_ITS_STAFF, Some("snooze"), r#""wakesOn": "WAKES_ON_REPLY""#),
     ("wake", FOR_ITS_STAFF, Some("wake"), ""),
     ("set_fields", FOR_ITS_STAFF, Some("set_fields"), r#""values": { "order": "" }"#),
-    ("list_tickets", FOR_STAFF, None, r#""view": "TICKET_VIEW_SNOOZED""#),
+    ("watch_inbox", FOR_STAFF, None, r#""enabled": true"#),
     ("list_team", FOR_STAFF, None, ""),
     ("list_macros", FOR_ITS_STAFF, None, ""),
     ("run_macro", FOR_ASSIGNED_AGENT, None, r#""name": "refund""#),

@@ -172,6 +172,7 @@ impl SimulatedJournalData {
             ConversationListQuery::AllAssigned(site) => {
                 row.site == *site && matches!(row.phase, ConversationPhase::Assigned { .. })
             }
+            ConversationListQuery::WithIds(site, ids) => row.site == *site && ids.contains(&row.id),
             ConversationListQuery::AllOfSite(site) => row.site == *site,
             ConversationListQuery::ChangedSince { site, changed_since, after_id } => {
                 row.site == *site && (row.last_event_at, Some(row.id)) > (*changed_since, *after_id)

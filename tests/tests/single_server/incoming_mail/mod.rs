@@ -41,6 +41,14 @@ impl<'a> Supervisor<'a> {
             .conversations
     }
 
+    async fn wait_for_list(&self, length: usize) -> Vec<ConversationState> {
+        self.server
+            .caller(&self.token)
+            .wait_for_list(serde_json::json!({}), length)
+            .await
+            .conversations
+    }
+
     async fn wait_for_conversation(&self, first_text: &str) -> ConversationState {
         let find = || async move {
             for state in self.list_conversations().await {

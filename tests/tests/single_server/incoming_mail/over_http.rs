@@ -205,7 +205,7 @@ async fn hostile_mails_are_shortened_or_refused_with_a_reason() {
         poster.expect_outcome("422", unusable).await;
     }
     let mut later_lines = Vec::new();
-    for state in supervisor.list_conversations().await {
+    for state in supervisor.wait_for_list(4).await {
         later_lines.push(supervisor.read_lines(&state.conversation_id).await[1..].concat());
     }
     later_lines.sort();

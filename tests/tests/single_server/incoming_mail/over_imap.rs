@@ -176,8 +176,7 @@ async fn each_new_mail_arrives_once_through_outage_renumbering_and_crash() {
     server.start_again().await;
     let supervisor = Supervisor::sign_in(&server).await;
     supervisor.wait_for_conversation("Film").await;
-    let conversations = supervisor.list_conversations().await;
-    assert_eq!(conversations.len(), 3);
+    let conversations = supervisor.wait_for_list(3).await;
     for state in conversations {
         assert_eq!(supervisor.read_lines(&state.conversation_id).await.len(), 1);
     }

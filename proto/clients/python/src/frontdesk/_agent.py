@@ -11,7 +11,7 @@ from typing import Unpack
 from . import schema
 from ._chat import Chat, IncomingMessage
 from ._client import Client, ClientOptions
-from ._errors import ConnectionEnded, Refused, require_field
+from ._errors import ConnectionEnded, Refused
 from ._http import Gateway
 from ._session import Signal
 from ._sign_in import AgentCredentials
@@ -148,15 +148,6 @@ class Agent(Client[AgentChat]):
         """Sets the status, and again after each reconnect. Only `ONLINE` gets new chats."""
         self._status = status
         await self.request(ClientFrame(set_status=schema.SetStatus(status=status)))
-
-    async def list_tickets(
-        self, view: schema.TicketView, *, only_mine: bool = False, page_token: str = ""
-    ) -> schema.TicketList:
-        """Returns up to 100 snoozed, waiting or due chats, and the token of the next page."""
-        request = schema.ListTickets(
-            view=view, only_mine=only_mine, limit=100, page_token=page_token
-        )
-        return require_field((await self.request(ClientFrame(list_tickets=request))).ticket_list)
 
     def _create_chat(self, conversation_id: str) -> AgentChat:
         return AgentChat(conversation_id, self._session, self._stored)

@@ -21,12 +21,12 @@ export function openHttpCarrier(baseUrl: string, host: CarrierHost): Carrier {
   /** The newest listener that has received a batch. */
   let answeredListener: AbortController | undefined;
   let listenerKey = "";
-  /** WatchBoard holds only for one HTTP request, so each listener repeats it. */
-  let boardFrames: string[] = [];
+  /** WatchBoard and WatchInbox hold only for one HTTP request, so each listener repeats them. */
+  let watchFrames: string[] = [];
   let isPolling = false;
   let hasListened = false;
   let sending = Promise.resolve();
-  const currentKey = () => host.listeningKey() + boardFrames;
+  const currentKey = () => host.listeningKey() + watchFrames;
 
   /** Resolves with true if the answer had a batch and ended normally. */
   async function post(query: string, frames: string[], signal: AbortSignal): Promise<boolean> {
@@ -71,9 +71,9 @@ export function openHttpCarrier(baseUrl: string, host: CarrierHost): Carrier {
       const seconds = hasListened ? Math.min(MAX_POLL_SECONDS, host.pingIntervalMs() / 1000) : 1;
       const offers = knownOffers.size ? `&known_offers=${[...knownOffers]}` : "";
       const query = isPolling ? `?wait=${Math.floor(seconds)}${offers}` : "";
-      const pause = sleep(boardFrames[0] ? MIN_BOARD_POLL_INTERVAL_MS : MIN_POLL_INTERVAL_MS);
+      const pause = sleep(watchFrames[0] ? MIN_BOARD_POLL_INTERVAL_MS : MIN_POLL_INTERVAL_MS);
       listenerKey = currentKey();
-      if (!(await post(query, [host.listeningHello(), ...boardFrames], signal))) return;
+      if (!(await post(query, [host.listeningHello(), ...watchFrames], signal))) return;
       await pause;
     }
   }
@@ -101,8 +101,13 @@ export function openHttpCarrier(baseUrl: string, host: CarrierHost): Carrier {
       answeredListener?.abort();
     },
     observeRequest(frame) {
-      if ("watchBoard" in frame)
-        boardFrames = frame.watchBoard.enabled ? ['{"watchBoard":{"enabled":true}}'] : [];
+      const watch = (kind: string, enabled = false) => {
+        const request = `{"${kind}":{"enabled":true}}`;
+        watchFrames = watchFrames.filter((other) => other !== request);
+        if (enabled) watchFrames.push(request);
+      };
+      if ("watchBoard" in frame) watch("watchBoard", frame.watchBoard.enabled);
+      if ("watchInbox" in frame) watch("watchInbox", frame.watchInbox.enabled);
     },
     observeFrame({ offer, offerRemoved }) {
       if (offer) knownOffers.add(offer.offerId);

@@ -28,6 +28,9 @@ pub struct TicketState {
     /// Each target is missed only once, also if its due time moves. An answer begins a new `Reply`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub missed_targets: Vec<Target>,
+    /// `None` until a target runs, and `false` for ever once one is missed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub has_met_targets: Option<bool>,
     /// No value is empty.
     #[serde(skip_serializing_if = "FieldValues::is_empty")]
     pub fields: FieldValues,
@@ -69,21 +72,20 @@ impl Conversation {
             EventBody::DueTimesChanged { due_times, paused_for } => {
                 ticket.due_times.clone_from(due_times);
                 ticket.paused_for = *paused_for;
+                ticket.has_met_targets.get_or_insert(true);
             }
-            EventBody::TargetMissed { target } => ticket.missed_targets.push(*target),
+            EventBody::TargetMissed { target } => {
+                ticket.missed_targets.push(*target);
+                ticket.has_met_targets = Some(false);
+            }
             EventBody::FieldsChanged { values } => {
                 ticket.fields.extend(values.clone());
                 ticket.fields.retain(|_, value| !value.is_empty());
             }
             EventBody::Resolved { .. } => {
-                let fields = std::mem::take(&mut ticket.fields);
-                *ticket = TicketState {
-                    import: ticket.import.take(),
-                    opened_at: ticket.opened_at,
-                    removals: std::mem::take(&mut ticket.removals),
-                    fields,
-                    ..Default::default()
-                };
+                ticket.due_times.clear();
+                ticket.missed_targets.clear();
+                ticket.paused_for = Millis::ZERO;
             }
             EventBody::Reopened
             | EventBody::Queued {

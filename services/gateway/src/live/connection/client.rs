@@ -157,6 +157,7 @@ impl Drop for ConnectedClient {
             following::detach_or_report_visitor_left(&self.shared, id);
         }
         self.shared.registry.agent_connections.remove_agent_connection(&self.reader);
+        self.shared.inbox_watchers.remove_watcher(&self.reader);
         self.shared.supervisor_boards.remove_watcher(&self.reader);
         let (Some(agent), Some(_)) = (self.reader.principal.agent_id(), &self.agent_profile) else {
             return;

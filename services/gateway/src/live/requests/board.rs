@@ -1,7 +1,8 @@
-//! The live board of a site, which only supervisors may follow.
+//! The live board of a site, which only supervisors may follow, and the changes of its lists.
 
 use super::{RequestExecution, finished_with_frame};
 use crate::live::connection::ConnectedClient;
+use crate::live::supervisor_board::start_watching_inbox;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::ApiError;
 use std::sync::Arc;
@@ -16,6 +17,19 @@ pub(super) fn set_board_watching(
         client.shared.supervisor_boards.start_watching(&client.shared, &client.reader);
     } else {
         client.shared.supervisor_boards.remove_watcher(&client.reader);
+    }
+    Ok(finished_with_frame(Some(Frame::Done(v1::Done {}))))
+}
+
+pub(super) fn set_inbox_watching(
+    client: &Arc<ConnectedClient>,
+    r: &v1::WatchInbox,
+) -> Result<RequestExecution, ApiError> {
+    client.require_agent_or_supervisor()?;
+    if r.enabled {
+        start_watching_inbox(&client.shared, &client.reader);
+    } else {
+        client.shared.inbox_watchers.remove_watcher(&client.reader);
     }
     Ok(finished_with_frame(Some(Frame::Done(v1::Done {}))))
 }

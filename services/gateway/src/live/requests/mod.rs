@@ -113,7 +113,7 @@ fn execute_request(client: &Arc<ConnectedClient>, request: Request) -> RequestEx
         Request::Snooze(r) => tickets::snooze_conversation(client, &r),
         Request::Wake(r) => tickets::wake_conversation(client, &r.conversation_id),
         Request::SetFields(r) => tickets::set_fields(client, r),
-        Request::ListTickets(r) => tickets::list_tickets(client, r),
+        Request::WatchInbox(r) => board::set_inbox_watching(client, &r),
         Request::ListTeam(_) => agent::list_transfer_targets(client),
         Request::ListMacros(r) => rules::list_macros(client, &r),
         Request::RunMacro(r) => rules::run_macro(client, r),

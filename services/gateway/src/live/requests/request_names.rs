@@ -28,7 +28,7 @@ pub(crate) const fn request_name(request: &Request) -> &'static str {
         Request::Snooze(_) => "snooze",
         Request::Wake(_) => "wake",
         Request::SetFields(_) => "set_fields",
-        Request::ListTickets(_) => "list_tickets",
+        Request::WatchInbox(_) => "watch_inbox",
         Request::ListTeam(_) => "list_team",
         Request::ListMacros(_) => "list_macros",
         Request::RunMacro(_) => "run_macro",
@@ -85,7 +85,7 @@ pub(crate) fn request_conversation_id(request: &Request) -> Option<&str> {
         | Request::ListConversations(_)
         | Request::SetStatus(_)
         | Request::ListTeam(_)
-        | Request::ListTickets(_)
+        | Request::WatchInbox(_)
         | Request::WatchBoard(_) => return None,
     };
     (!id.is_empty()).then_some(id)

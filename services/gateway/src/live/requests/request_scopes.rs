@@ -18,7 +18,7 @@ pub(crate) fn check_request_scope(basis: &SessionBasis, request: &Request) -> Re
         | Request::GetHistory(_)
         | Request::ListConversations(_)
         | Request::ListMacros(_)
-        | Request::ListTickets(_)
+        | Request::WatchInbox(_)
         | Request::ListTeam(_) => ApiKeyScope::Read,
         _ => ApiKeyScope::Send,
     })

@@ -6,7 +6,7 @@ use crate::live::frames::codec::{SharedPushEncoder, build_push_frame};
 use crate::live::frames::outbox::{FrameDurability, PushOutcome};
 use crate::live::metrics::GatewayMetrics;
 use frontdesk_core::ids::SiteId;
-use frontdesk_proto::v1::{self, server_frame::Frame};
+use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_rpc::ApiError;
 use prost::Message as _;
 use std::time::Duration;
@@ -29,7 +29,7 @@ pub(super) struct BoardUpdater<'a> {
 struct LatestBoard {
     /// Counts up from 1.
     number: u64,
-    board: v1::BoardPush,
+    board: Frame,
     /// An encoded `v1::ServerFrame`.
     encoded_frame: Vec<u8>,
     built_at: Instant,
@@ -50,7 +50,7 @@ impl<'a> BoardUpdater<'a> {
         load_board: impl Fn() -> L,
         metrics: &GatewayMetrics,
     ) where
-        L: Future<Output = Result<v1::BoardPush, ApiError>>,
+        L: Future<Output = Result<Frame, ApiError>>,
     {
         let mut next_update = Instant::now();
         let mut is_failing = false;
@@ -66,7 +66,7 @@ impl<'a> BoardUpdater<'a> {
                         tracing::debug!(
                             site = %self.site,
                             %error,
-                            "failed to load the supervisors' board again, retrying"
+                            "failed to load the board or the last change of the lists again, retrying"
                         );
                     }
                     Err(error) => {
@@ -75,7 +75,7 @@ impl<'a> BoardUpdater<'a> {
                             event = "gateway.board_load_failed",
                             site = %self.site,
                             %error,
-                            "failed to load the supervisors' board, retrying"
+                            "failed to load the board or the last change of the lists, retrying"
                         );
                     }
                 }
@@ -89,8 +89,11 @@ impl<'a> BoardUpdater<'a> {
     }
 
     /// Stores a new board when its content has changed or the last one is too old.
-    fn store_changed_board(&mut self, mut board: v1::BoardPush) {
-        let at = board.at.take();
+    fn store_changed_board(&mut self, whole: Frame) {
+        let mut board = whole.clone();
+        if let Frame::Board(board) = &mut board {
+            board.at = None;
+        }
         let number = match &self.latest {
             None => 1,
             Some(latest)
@@ -101,8 +104,7 @@ impl<'a> BoardUpdater<'a> {
             }
             Some(_) => return,
         };
-        let whole = v1::BoardPush { at, ..board.clone() };
-        let encoded_frame = build_push_frame(Frame::Board(whole)).encode_to_vec();
+        let encoded_frame = build_push_frame(whole).encode_to_vec();
         self.latest = Some(LatestBoard { number, board, encoded_frame, built_at: Instant::now() });
     }
 

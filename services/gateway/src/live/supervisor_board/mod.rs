@@ -1,6 +1,6 @@
 //! The supervisors' live board. The gateway collects a site's data once per second for all watchers
 //! together, and not at all without watchers. A slow watcher only misses boards: a board is sent to
-//! a connection only when its outbox is nearly empty.
+//! a connection only when its outbox is nearly empty. `InboxPush` is sent in the same way.
 
 mod board_content;
 mod board_loading;
@@ -8,12 +8,16 @@ mod board_updates;
 #[cfg(test)]
 mod tests;
 
+use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::live::LiveState;
 use crate::live::delivery::registry::ReaderConnection;
 use board_loading::DayCountsSender;
 use board_updates::BoardUpdater;
 use frontdesk_core::ids::{ConnectionId, SiteId};
+use frontdesk_proto::v1::server_frame::Frame;
+use frontdesk_rpc::ApiError;
 use frontdesk_telemetry::tasks;
+use futures::TryFutureExt as _;
 use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -39,6 +43,22 @@ struct BoardWatcher {
     last_sent_board: u64,
 }
 
+pub(crate) fn start_watching_inbox(shared: &Arc<LiveState>, reader: &Arc<ReaderConnection>) {
+    let Some(watchers_changed) = shared.inbox_watchers.add_watcher(reader) else { return };
+    let (live, site) = (shared.clone(), reader.principal.site.clone());
+    tasks::spawn_tracked(&shared.tasks, "gateway.inbox", async move {
+        let load = || load_inbox_push(&live, &site);
+        let updater = BoardUpdater::new(&live.inbox_watchers, &site, &watchers_changed);
+        let updates = updater.update_until_unwatched(load, &live.metrics);
+        live.stopping.run_until_cancelled(updates).await;
+    });
+}
+
+async fn load_inbox_push(live: &LiveState, site: &SiteId) -> Result<Frame, ApiError> {
+    let change = live.deps.desk.read_last_inbox_change(site);
+    with_deadline(CALL_DEADLINE, "desk", change).await.map(Frame::Inbox)
+}
+
 impl BoardWatchers {
     /// Adds a watcher of its site's board. The collecting task ends when nobody watches any more or
     /// the gateway stops.
@@ -48,7 +68,10 @@ impl BoardWatchers {
             let (gateway_state, site) = (shared.clone(), site.clone());
             tasks::spawn_tracked(&shared.tasks, "gateway.board", async move {
                 let day_counts = DayCountsSender::default();
-                let load_board = || board_loading::load_board(&gateway_state, &site, &day_counts);
+                let load_board = || {
+                    board_loading::load_board(&gateway_state, &site, &day_counts)
+                        .map_ok(Frame::Board)
+                };
                 let updater =
                     BoardUpdater::new(&gateway_state.supervisor_boards, &site, &watchers_changed);
                 tokio::select! {

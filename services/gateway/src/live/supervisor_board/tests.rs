@@ -64,7 +64,7 @@ struct BoardFixture {
 const FAILED_CALL: u32 = u32::MAX;
 
 impl BoardFixture {
-    async fn load_board(&self) -> Result<v1::BoardPush, ApiError> {
+    async fn load_board(&self) -> Result<Frame, ApiError> {
         let load_number = self.load_count.fetch_add(1, Ordering::Relaxed);
         let waiting = self.waiting_count.load(Ordering::Relaxed);
         if waiting == FAILED_CALL {
@@ -77,7 +77,7 @@ impl BoardFixture {
             nanos: 0,
         });
         let queues = vec![v1::BoardQueue { state, ..v1::BoardQueue::default() }];
-        Ok(v1::BoardPush { at, queues, ..v1::BoardPush::default() })
+        Ok(Frame::Board(v1::BoardPush { at, queues, ..v1::BoardPush::default() }))
     }
 
     /// Runs `script` while one reader watches from the start.

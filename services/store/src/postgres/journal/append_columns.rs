@@ -3,7 +3,7 @@
 use super::append_batch::ConversationBatch;
 use super::key_index::LAST_EARLY_SEQ;
 use super::{epoch_to_column, shard_column_of_conversation};
-use crate::sql_common::{phase_code, ticket_columns, time_to_column};
+use crate::sql_common::{phase_code, time_to_column, timer_column};
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::principal::Participant;
 use tokio_postgres::types::ToSql;
@@ -54,7 +54,6 @@ struct SummaryColumns<'a> {
     updated_at: Vec<i64>,
     json: Vec<&'a str>,
     timer_at: Vec<i64>,
-    due_at: Vec<Option<i64>>,
 }
 
 impl<'a> AppendColumns<'a> {
@@ -91,7 +90,7 @@ impl<'a> AppendColumns<'a> {
         columns
     }
 
-    pub(super) fn as_query_params(&self) -> [&(dyn ToSql + Sync); 27] {
+    pub(super) fn as_query_params(&self) -> [&(dyn ToSql + Sync); 26] {
         let (e, k, s) = (&self.events, &self.late_keys, &self.summaries);
         [
             &self.locked_shards,
@@ -120,7 +119,6 @@ impl<'a> AppendColumns<'a> {
             &s.updated_at,
             &s.json,
             &s.timer_at,
-            &s.due_at,
         ]
     }
 }
@@ -138,8 +136,7 @@ impl<'a> SummaryColumns<'a> {
         self.waiting_since.push(time_to_column(summary.waiting_since));
         self.updated_at.push(time_to_column(summary.last_event_at));
         self.json.push(json);
-        let (timer_at, due_at) = ticket_columns(summary);
+        let timer_at = timer_column(summary);
         self.timer_at.push(timer_at);
-        self.due_at.push(due_at);
     }
 }

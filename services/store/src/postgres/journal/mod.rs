@@ -17,7 +17,6 @@ mod key_index;
 mod read_queries;
 #[cfg(test)]
 mod tests;
-mod ticket_lists;
 
 use super::connection_pool::PostgresPool;
 use super::error::{PostgresOpenError, StatementError};

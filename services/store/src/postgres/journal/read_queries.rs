@@ -9,6 +9,7 @@ use crate::journal::{
 };
 use crate::postgres::connection_pool::PostgresPool;
 use crate::postgres::error::StatementError;
+use crate::sql_common::{ticket_page_start, time_to_column};
 use bytes::Bytes;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Seq};
@@ -80,6 +81,10 @@ const SELECT_SUMMARIES_ASSIGNED_ON_SITE: &str =
     "WITH assigned AS MATERIALIZED (SELECT summary, updated_at
         FROM conversations WHERE site = $1 AND agent IS NOT NULL AND phase = 2)
     SELECT summary FROM assigned ORDER BY updated_at DESC LIMIT $2";
+const SELECT_SUMMARIES_WITH_IDS: &str =
+    "SELECT summary FROM conversations WHERE site = $1 AND id = ANY($2) LIMIT $3";
+const SELECT_TIMERS: &str = "SELECT summary FROM conversations
+    WHERE phase = 4 AND (timer_at, id) > ($1, $2) AND timer_at < $3 ORDER BY timer_at, id LIMIT $4";
 const SELECT_SUMMARIES_BY_SITE: &str =
     "SELECT summary FROM conversations WHERE site = $1 ORDER BY updated_at DESC LIMIT $2";
 const SELECT_SUMMARIES_OPEN: &str =
@@ -261,11 +266,17 @@ pub(super) async fn list_conversation_summaries(
         ConversationListQuery::AllAssigned(site) => {
             pool.query_rows(SELECT_SUMMARIES_ASSIGNED_ON_SITE, &[&site.as_str(), &limit]).await
         }
+        ConversationListQuery::WithIds(site, ids) => {
+            let ids: Vec<Uuid> = ids.iter().map(|id| id.as_uuid()).collect();
+            pool.query_rows(SELECT_SUMMARIES_WITH_IDS, &[&site.as_str(), &ids, &limit]).await
+        }
         ConversationListQuery::AllOfSite(site) => {
             pool.query_rows(SELECT_SUMMARIES_BY_SITE, &[&site.as_str(), &limit]).await
         }
         ConversationListQuery::Tickets(filter, after) => {
-            super::ticket_lists::list_ticket_rows(pool, filter, *after, limit).await
+            let ((time, id), end) =
+                (ticket_page_start(*after), time_to_column(filter.timer_before));
+            pool.query_rows(SELECT_TIMERS, &[&time, &id, &end, &limit]).await
         }
         ConversationListQuery::AllOpen => pool.query_rows(SELECT_SUMMARIES_OPEN, &[&limit]).await,
         ConversationListQuery::OpenChangedSince { changed_since, after_id } => {

@@ -10,7 +10,7 @@ use super::tail_cache::{TailBounds, TailCache};
 use super::writer_jobs::{AppendJob, NonAppendWrite, WriterJob};
 use crate::journal::{Append, AppendOutcome, DedupKey, JournalError, ReadCursors, Snapshot};
 use crate::packed_records;
-use crate::sql_common::{phase_code, ticket_columns};
+use crate::sql_common::{phase_code, timer_column};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{AgentId, ConversationId, Epoch, Seq};
@@ -25,12 +25,12 @@ const RAISE_EPOCH: &str = "INSERT INTO shards (shard, epoch) VALUES (?1, ?2)
     ON CONFLICT (shard) DO UPDATE SET epoch = excluded.epoch";
 const PUT_SUMMARY: &str = "INSERT INTO conversations
     (id, site, visitor, queue, phase, agent, last_agent, waiting_since, updated_at, summary,
-        timer_at, due_at)
-    VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12)
+        timer_at)
+    VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11)
     ON CONFLICT (id) DO UPDATE SET visitor = excluded.visitor, queue = excluded.queue,
         phase = excluded.phase, agent = excluded.agent, last_agent = excluded.last_agent,
         waiting_since = excluded.waiting_since, updated_at = excluded.updated_at,
-        summary = excluded.summary, timer_at = excluded.timer_at, due_at = excluded.due_at";
+        summary = excluded.summary, timer_at = excluded.timer_at";
 const PUT_SNAPSHOT: &str = "INSERT INTO snapshots (conversation, seq, payload)
     VALUES (?1, ?2, ?3)
     ON CONFLICT (conversation) DO UPDATE SET seq = excluded.seq, payload = excluded.payload
@@ -269,7 +269,7 @@ impl<'w> GroupTransaction<'w> {
     fn put_summary(&mut self, summary: &ConversationSummary, json: &str) -> rusqlite::Result<()> {
         let (phase, agent) = (phase_code(&summary.phase), summary.working_agent());
         let last_agent = summary.last_agent.as_ref().and_then(|agent| agent.agent_id());
-        let (timer_at, due_at) = ticket_columns(summary);
+        let timer_at = timer_column(summary);
         self.connection.prepare_cached(PUT_SUMMARY)?.execute(params![
             summary.id.as_bytes(),
             summary.site.as_str(),
@@ -282,7 +282,6 @@ impl<'w> GroupTransaction<'w> {
             summary.last_event_at.as_millis().cast_signed(),
             json,
             timer_at,
-            due_at,
         ])?;
         Ok(())
     }

@@ -17,7 +17,6 @@ mod segments;
 mod tail_cache;
 #[cfg(test)]
 mod tests;
-mod ticket_lists;
 mod write_queue;
 mod writer;
 mod writer_jobs;

@@ -9,6 +9,7 @@ use crate::journal::{
     StoredConversation,
 };
 use crate::packed_records::{PackedRecord, RecordUnpackError};
+use crate::sql_common::{ticket_page_start, time_to_column};
 use crate::sqlite::error::invalid_column_error;
 use bytes::Bytes;
 use frontdesk_core::conversation::ConversationSummary;
@@ -63,6 +64,11 @@ const SELECT_SUMMARIES_WAITING_ON_SITE: &str = "SELECT summary FROM conversation
 const SELECT_SUMMARIES_ASSIGNED_ON_SITE: &str =
     "SELECT summary FROM conversations INDEXED BY conversations_of_agent
     WHERE site = ?1 AND agent IS NOT NULL AND phase = 2 ORDER BY updated_at DESC LIMIT ?2";
+/// The `+` keeps SQLite from reading the index of the whole site.
+const SELECT_SUMMARIES_WITH_IDS: &str = "SELECT summary FROM conversations
+    WHERE +site = ?1 AND id IN (SELECT unhex(value, '-') FROM json_each(?2)) LIMIT ?3";
+const SELECT_TIMERS: &str = "SELECT summary FROM conversations INDEXED BY conversations_timers
+    WHERE phase = 4 AND (timer_at, id) > (?1, ?2) AND timer_at < ?3 ORDER BY timer_at, id LIMIT ?4";
 const SELECT_SUMMARIES_BY_SITE: &str =
     "SELECT summary FROM conversations WHERE site = ?1 ORDER BY updated_at DESC LIMIT ?2";
 const SELECT_SUMMARIES_OPEN: &str =
@@ -305,6 +311,10 @@ pub(super) fn list_conversation_summaries(
             cached(SELECT_SUMMARIES_WAITING_IN_QUEUE)?,
             params![site.as_str(), queue.as_str(), limit],
         ),
+        ConversationListQuery::WithIds(site, ids) => query_summaries(
+            cached(SELECT_SUMMARIES_WITH_IDS)?,
+            params![site.as_str(), serde_json::json!(ids).to_string(), limit],
+        ),
         ConversationListQuery::AllOfSite(site) => {
             query_summaries(cached(SELECT_SUMMARIES_BY_SITE)?, params![site.as_str(), limit])
         }
@@ -322,7 +332,12 @@ pub(super) fn list_conversation_summaries(
         }
         // These lists are not for readers, so read cursors do not matter.
         ConversationListQuery::Tickets(filter, after) => {
-            return super::ticket_lists::list_tickets(connection, filter, *after, limit);
+            let ((time, id), end) =
+                (ticket_page_start(*after), time_to_column(filter.timer_before));
+            return query_summaries(
+                cached(SELECT_TIMERS)?,
+                params![time, id.as_bytes(), end, limit],
+            );
         }
         ConversationListQuery::AllOpen => {
             return query_summaries(cached(SELECT_SUMMARIES_OPEN)?, params![limit]);

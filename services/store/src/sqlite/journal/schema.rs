@@ -59,7 +59,6 @@ CREATE TABLE conversations (
     waiting_since INTEGER NOT NULL,
     updated_at INTEGER NOT NULL,
     timer_at INTEGER NOT NULL DEFAULT 0,
-    due_at INTEGER,
     padding BLOB NOT NULL DEFAULT (zeroblob(4096)),
     summary TEXT NOT NULL
 );
@@ -74,12 +73,6 @@ CREATE INDEX conversations_waiting ON conversations (site, queue, waiting_since,
     WHERE phase < 2;
 CREATE INDEX conversations_open ON conversations (updated_at, id) WHERE phase < 3;
 CREATE INDEX conversations_timers ON conversations (timer_at, id) WHERE phase = 4;
-CREATE INDEX conversations_snoozed ON conversations (site, timer_at, id) WHERE phase = 4;
-CREATE INDEX conversations_snoozed_by ON conversations (site, last_agent, timer_at, id)
-    WHERE phase = 4;
-CREATE INDEX conversations_due ON conversations (site, due_at, id) WHERE due_at IS NOT NULL;
-CREATE INDEX conversations_due_for ON conversations (site, last_agent, due_at, id)
-    WHERE due_at IS NOT NULL;
 
 CREATE TABLE snapshots (
     conversation BLOB NOT NULL UNIQUE,

@@ -1,10 +1,21 @@
-// Keeps one of the server's lists of tickets current. The server does not push them, so this polls.
+// Keeps one of the server's lists of conversations current, by polling.
 
-import type { ConversationState, TicketView } from "@frontdesk/client/staff";
+import type { ApiRequest } from "@frontdesk/client/api";
+import type { ConversationState } from "@frontdesk/client/staff";
 import { useEffect, useState } from "preact/hooks";
 import type { StaffStore } from "../store/staff-store";
 
 const PAGE_SIZE = 100;
+/** The server's lists follow a change within this time. */
+const LIST_DELAY_MS = 1_000;
+
+const QUERIES = {
+  queue: { state: "LISTED_STATE_OPEN", assignee: "none", order: "LIST_ORDER_WAITING" },
+  snoozed: { state: "LISTED_STATE_SNOOZED", order: "LIST_ORDER_WAKING" },
+  due: { sla: "SLA_STATE_RUNNING", order: "LIST_ORDER_DUE" },
+} satisfies Record<string, ApiRequest<"ListConversations">>;
+
+type TicketView = keyof typeof QUERIES;
 
 export interface TicketPages {
   conversations: ConversationState[];
@@ -26,14 +37,14 @@ export async function loadTicketPages(
 ): Promise<TicketPages | undefined> {
   // A ticket may move to the next page between two requests.
   const conversations = new Map<string, ConversationState>();
+  const query = { ...(!store.isSupervisor && { assignee: "me" }), ...QUERIES[view] };
   let pageToken: string | undefined;
   for (let page = 0; page === 0 || (pageToken && page < pageCount); page += 1) {
-    const listTickets = { view, limit: PAGE_SIZE, ...(pageToken && { pageToken }) };
-    const reply = await store.actions.sendOrIgnoreError({ listTickets });
+    const request = { ...query, pageSize: PAGE_SIZE, ...(pageToken && { pageToken }) };
+    const reply = await store.session.call("ListConversations", request).catch(() => undefined);
     if (!reply) return undefined;
-    for (const state of reply.ticketList?.conversations ?? [])
-      conversations.set(state.conversationId, state);
-    pageToken = reply.ticketList?.nextPageToken;
+    for (const state of reply.conversations ?? []) conversations.set(state.conversationId, state);
+    pageToken = reply.nextPageToken;
   }
   return { conversations: [...conversations.values()], hasMore: Boolean(pageToken) };
 }
@@ -59,7 +70,7 @@ export function useTicketList(
         if (loaded) setList(loaded);
         setFailed(!loaded);
       }
-      timer = setTimeout(poll, intervalMs);
+      timer = setTimeout(poll, timer === undefined ? LIST_DELAY_MS : intervalMs);
     };
     void poll();
     return () => {

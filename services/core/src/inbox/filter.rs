@@ -1,0 +1,106 @@
+//! The conditions of a list, and their form for SQL.
+
+use super::{
+    FIRST_RATING_BIT, HAS_DUE_TIME, HAS_PRIORITY, ListFact, ListTerm, ListedPhase, TERM_HASHES,
+    flags_of_terms,
+};
+use crate::conversation::{ConversationPhase, ConversationSummary};
+use crate::ids::{AgentId, VisitorId};
+use crate::site::queue_limit::ReadableQueues;
+use crate::time::Timestamp;
+
+/// An agent who does not see all conversations of the site.
+#[derive(Debug, Clone)]
+pub struct InboxReader {
+    pub agent: AgentId,
+    pub queues: ReadableQueues,
+}
+
+impl InboxReader {
+    pub fn takes_part(&self, summary: &ConversationSummary) -> bool {
+        summary.involved_agents().any(|agent| agent == self.agent)
+    }
+
+    /// A colleague's live chat is private. A waiting one is listed, so that the agent can pick it.
+    pub fn may_list(&self, summary: &ConversationSummary) -> bool {
+        let is_private = matches!(summary.phase, ConversationPhase::Assigned { .. });
+        let is_in_queues = self.queues.0.is_empty() || self.queues.0.contains(&summary.queue);
+        self.takes_part(summary) || (is_in_queues && !is_private)
+    }
+
+    /// For `LIKE`: any term whose value is this agent.
+    pub fn own_terms_pattern(&self) -> String {
+        format!("%{:010}%", ListFact::Involved.with_value(self.agent).0 % TERM_HASHES)
+    }
+
+    /// `None` stands for all queues.
+    pub fn queue_terms(&self) -> Option<Vec<ListTerm>> {
+        let terms = self.queues.0.iter().map(|queue| ListFact::Queue.with_value(queue));
+        (!self.queues.0.is_empty()).then(|| terms.collect())
+    }
+}
+
+#[derive(Debug, Clone, Default)]
+pub struct InboxFilter {
+    /// `None` if the caller sees all conversations.
+    pub reader: Option<InboxReader>,
+    pub excluded_phases: Vec<ListedPhase>,
+    /// All are required.
+    pub terms: Vec<ListTerm>,
+    /// One is required, unless it is empty.
+    pub ratings: Vec<u32>,
+    pub has_no_priority: bool,
+    pub has_due_time: bool,
+    /// Those of one customer.
+    pub visitors: Option<Vec<VisitorId>>,
+    pub started_from: Timestamp,
+    pub started_before: Option<Timestamp>,
+}
+
+impl InboxFilter {
+    pub fn includes_resolved(&self) -> bool {
+        !self.has_due_time && !self.excluded_phases.contains(&ListedPhase::Resolved)
+    }
+
+    pub fn required_flags(&self) -> u64 {
+        flags_of_terms(&self.terms) | if self.has_due_time { HAS_DUE_TIME } else { 0 }
+    }
+
+    pub fn excluded_flags(&self) -> u64 {
+        let phases = self.excluded_phases.iter().map(|phase| phase.flag());
+        let ratings = (0..=5).filter(|rating| !self.allows_rating(*rating));
+        let ratings = ratings.map(|rating| 1 << (FIRST_RATING_BIT + rating));
+        let flags = phases.chain(ratings).chain(self.has_no_priority.then_some(HAS_PRIORITY));
+        flags.fold(ListedPhase::Erased.flag(), |all, flag| all | flag)
+    }
+
+    fn allows_rating(&self, rating: u8) -> bool {
+        self.ratings.is_empty() || self.ratings.contains(&u32::from(rating))
+    }
+
+    /// For `LIKE`: the sorted terms of a row contain all of `terms`.
+    pub fn terms_pattern(&self) -> String {
+        let mut terms = self.terms.clone();
+        terms.sort_unstable();
+        terms.dedup();
+        terms.iter().fold("%".to_owned(), |pattern, term| format!("{pattern}{}%", term.0))
+    }
+
+    /// Groups of terms, at least one. Every match has a term of each group, so it is enough to read
+    /// the conversations of one group.
+    pub fn term_groups(&self) -> Vec<Vec<ListTerm>> {
+        let mut groups: Vec<_> = self.terms.iter().map(|term| vec![*term]).collect();
+        if let Some(reader) = &self.reader
+            && let Some(mut terms) = reader.queue_terms()
+        {
+            let own = [ListFact::Assignee, ListFact::Mentioned, ListFact::Involved];
+            terms.extend(own.map(|fact| fact.with_value(reader.agent)));
+            groups.push(terms);
+        }
+        if groups.is_empty() || !self.ratings.is_empty() {
+            let ratings = (0..=5).filter(|rating| self.allows_rating(*rating));
+            groups.push(ratings.map(|rating| ListFact::Rating.with_value(rating)).collect());
+        }
+        groups
+    }
+}

@@ -1,0 +1,113 @@
+//! Reads the conditions and the page token of a request for a list.
+
+use super::store::ListPosition;
+use crate::api::parse_optional;
+use frontdesk_core::ids::{AgentId, PriorityId};
+use frontdesk_core::inbox::{InboxFilter, ListFact, ListedPhase};
+use frontdesk_core::search::hash_bytes;
+use frontdesk_core::site::SiteConfig;
+use frontdesk_proto::convert::timestamp_from_proto;
+use frontdesk_proto::v1::{
+    ConversationPhase, ListConversationsRequest, ListOrder, ListedState, SlaState,
+};
+use frontdesk_rpc::ApiError;
+
+const MAX_FILTER_TAGS: usize = 8;
+const PHASES: [(ListedPhase, ConversationPhase, ListedState); 6] = [
+    (ListedPhase::Waiting, ConversationPhase::Waiting, ListedState::Open),
+    (ListedPhase::Offered, ConversationPhase::Offered, ListedState::Open),
+    (ListedPhase::Assigned, ConversationPhase::Assigned, ListedState::Open),
+    (ListedPhase::Inbox, ConversationPhase::Inbox, ListedState::Open),
+    (ListedPhase::Snoozed, ConversationPhase::Snoozed, ListedState::Snoozed),
+    (ListedPhase::Resolved, ConversationPhase::Resolved, ListedState::Resolved),
+];
+
+/// Leaves the filter's reader and visitors empty.
+pub(super) fn parse_filter(
+    request: &ListConversationsRequest,
+    site: &SiteConfig,
+    caller: AgentId,
+) -> Result<InboxFilter, ApiError> {
+    if request.tags.len() > MAX_FILTER_TAGS {
+        return Err(ApiError::invalid_field("tags", format!("has at most {MAX_FILTER_TAGS}")));
+    }
+    if request.ratings.iter().any(|rating| *rating > 5) {
+        return Err(ApiError::invalid_field("ratings", "must be from 0 to 5"));
+    }
+    let parse_agent = |field: &str, text: &str| match text {
+        "me" => Ok(Some(caller)),
+        id => parse_optional(field, id),
+    };
+    let find_minutes = |name: PriorityId| match site.tickets.find_priority(&name) {
+        Some(priority) => Ok(priority.minutes),
+        None => Err(ApiError::invalid_field("priority", "is not a priority of this site")),
+    };
+    let minutes = parse_optional("priority", &request.priority)?.map(find_minutes).transpose()?;
+    let terms = [
+        match request.assignee.as_str() {
+            "none" => Some(ListFact::Assignee.with_value("")),
+            agent => parse_agent("assignee", agent)?.map(|id| ListFact::Assignee.with_value(id)),
+        },
+        parse_agent("mentioned", &request.mentioned)?.map(|id| ListFact::Mentioned.with_value(id)),
+        minutes.filter(|n| *n != 0).map(|minutes| ListFact::Priority.with_value(minutes)),
+        (!request.queue.is_empty()).then(|| ListFact::Queue.with_value(&request.queue)),
+        (!request.channel.is_empty()).then(|| ListFact::Channel.with_value(&request.channel)),
+        matches!(request.sla(), SlaState::Met | SlaState::Missed)
+            .then(|| ListFact::HasMetTargets.with_value(request.sla() == SlaState::Met)),
+    ];
+    let tags = request.tags.iter().map(|tag| ListFact::Tag.with_value(tag));
+    let started_from = request.started_from.as_ref().and_then(timestamp_from_proto);
+    Ok(InboxFilter {
+        reader: None,
+        excluded_phases: find_excluded_phases(request)?,
+        terms: tags.chain(terms.into_iter().flatten()).collect(),
+        ratings: request.ratings.clone(),
+        has_no_priority: minutes == Some(0),
+        has_due_time: request.sla() == SlaState::Running,
+        visitors: None,
+        started_from: started_from.unwrap_or_default(),
+        started_before: request.started_before.as_ref().and_then(timestamp_from_proto),
+    })
+}
+
+fn find_excluded_phases(request: &ListConversationsRequest) -> Result<Vec<ListedPhase>, ApiError> {
+    let names_phase = |phase: ConversationPhase| request.phases.contains(&i32::from(phase));
+    let has_order = request.order() != ListOrder::Unspecified;
+    let names_resolved =
+        request.state() == ListedState::Resolved || names_phase(ConversationPhase::Resolved);
+    if has_order && (names_resolved || request.changed_since.is_some()) {
+        let reason = "cannot be chosen for resolved conversations, or with changed_since";
+        return Err(ApiError::invalid_field("order", reason));
+    }
+    let excluded = PHASES.into_iter().filter(|(_, phase, state)| {
+        let is_named = (request.phases.is_empty() || names_phase(*phase))
+            && [ListedState::Unspecified, *state].contains(&request.state());
+        !is_named || (has_order && *state == ListedState::Resolved)
+    });
+    Ok(excluded.map(|(phase, ..)| phase).collect())
+}
+
+/// The token ends with a hash of the request's conditions and order.
+pub(super) fn format_page_token(request: &ListConversationsRequest, last: ListPosition) -> String {
+    let (page_size, page_token, include_messages) = Default::default();
+    let list =
+        ListConversationsRequest { page_size, page_token, include_messages, ..request.clone() };
+    let hash = hash_bytes(serde_json::json!(list).to_string().as_bytes());
+    format!("{}_{}_{hash:x}", last.0, last.1)
+}
+
+pub(super) fn parse_page_token(
+    request: &ListConversationsRequest,
+) -> Result<Option<ListPosition>, ApiError> {
+    let mut parts = request.page_token.split('_');
+    let value = parts.next().and_then(|value| value.parse().ok());
+    let reason = match value.zip(parts.next().and_then(|id| id.parse().ok())) {
+        Some(last) if format_page_token(request, last) == request.page_token => {
+            return Ok(Some(last));
+        }
+        None if request.page_token.is_empty() => return Ok(None),
+        None => "is not a next_page_token of this call",
+        Some(_) => "belongs to another list: keep the conditions and the order of the first page",
+    };
+    Err(ApiError::invalid_field("page_token", reason))
+}

@@ -1,0 +1,9 @@
+-- Saved views. A shared one has no account. `query` is the JSON of a ListConversationsRequest.
+CREATE TABLE saved_views (
+    site text NOT NULL REFERENCES sites (id),
+    id uuid NOT NULL,
+    account uuid REFERENCES accounts (id) ON DELETE CASCADE,
+    name text NOT NULL,
+    query text NOT NULL,
+    PRIMARY KEY (site, id)
+);

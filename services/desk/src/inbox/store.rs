@@ -1,0 +1,278 @@
+//! Finds the conversations of a list. It reads all unresolved ones, because they are few. Of the
+//! resolved ones, it reads only those with the list's rarest term.
+
+use crate::store::DeskStore;
+use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
+use frontdesk_core::inbox::{InboxFilter, InboxReader, ListTerm, ListedPhase};
+use frontdesk_core::tickets::NO_TIMER;
+use frontdesk_core::time::Timestamp;
+use frontdesk_proto::v1::ListOrder;
+use frontdesk_store::desk::{Row, StoreResult, as_json};
+use frontdesk_store::sql;
+use std::collections::BTreeSet;
+use uuid::Uuid;
+
+const MAX_COUNTED_RESOLVED: u32 = 1_000;
+/// Reading this many rows of a term takes about a millisecond.
+const SAMPLED_ROWS: u32 = 10_000;
+/// A page of changes ends after this many rows, also if none of them matches.
+const MAX_READ_CHANGES: u32 = 5_000;
+
+const PRIVATE: u64 = ListedPhase::Assigned.flag();
+/// The conditions of `InboxFilter` and of `InboxReader::may_list`. `CASE` fixes their order. It also
+/// hides them from PostgreSQL, which would expect no match and prefer sorting to an index.
+const MATCHES: &str = "CASE WHEN (flags & $2) = $3 AND started_at >= $4 AND started_at < $5
+    AND ($6 = '%' OR terms LIKE $6) AND ($7::text IS NULL OR ((flags & $8) = 0 AND ($9::text IS NULL
+        OR /*sqlite instr*/ /*postgres strpos*/ ($9, substr(terms, 2, 11)) > 0)) OR terms LIKE $7)
+    THEN true ELSE false END";
+/// By the number of a `ListOrder`. The highest value comes first.
+const SORT_VALUE: &str = "coalesce(CASE $13::bigint WHEN 0 THEN started_at WHEN 1 THEN active_at
+    WHEN 2 THEN -waiting_since WHEN 3 THEN -due_at ELSE -wakes_at END, -9000000000000000)";
+const UNRESOLVED: &str =
+    "inbox /*sqlite INDEXED BY inbox_unresolved*/ WHERE site = $1 AND is_unresolved";
+/// Reads a JSON list, which follows in parentheses.
+const SELECT_IDS: &str = "/*sqlite SELECT unhex(value, '-') FROM json_each*/
+    /*postgres SELECT value::uuid FROM json_array_elements_text*/";
+
+/// A query that contains `MATCHES`. Its own parameters begin with `$10`.
+macro_rules! list_sql {
+    ($list:expr, $text:literal $(, $parameter:expr)*) => {
+        sql!(
+            $text,
+            $list.site,
+            $list.filter.required_flags() | $list.filter.excluded_flags(),
+            $list.filter.required_flags(),
+            $list.filter.started_from,
+            $list.started_before(),
+            $list.filter.terms_pattern(),
+            $list.filter.reader.as_ref().map(InboxReader::own_terms_pattern),
+            PRIVATE,
+            $list.filter.reader.as_ref().and_then(InboxReader::queue_terms).as_ref().map(as_json)
+            $(, $parameter)*
+        )
+        .long_read()
+    };
+}
+
+/// The value by which a list is sorted, and the conversation.
+pub(super) type ListPosition = (i64, ConversationId);
+
+fn read_position(row: &mut Row) -> StoreResult<ListPosition> {
+    Ok((row.read()?, row.read()?))
+}
+
+fn position_at(value: i64) -> ListPosition {
+    (value, ConversationId::from_uuid(Uuid::nil()))
+}
+
+#[derive(Default)]
+pub(super) struct InboxPage {
+    pub(super) rows: Vec<ListPosition>,
+    /// `None` after the last page.
+    pub(super) next_page: Option<ListPosition>,
+    /// Only on the first page.
+    pub(super) total: u32,
+    pub(super) is_total_capped: bool,
+    /// In microseconds. Only on a page of changes.
+    pub(super) changed_until: Option<i64>,
+}
+
+impl InboxPage {
+    /// Leaves the later rows to the next page.
+    pub(super) fn end_after(&mut self, last: ConversationId) {
+        self.next_page = self.rows.iter().copied().find(|(_, id)| *id == last);
+        self.changed_until =
+            self.changed_until.and(self.next_page).map(|(changed_at, _)| changed_at);
+    }
+}
+
+pub(super) struct InboxList<'a> {
+    pub(super) store: &'a DeskStore,
+    pub(super) site: &'a SiteId,
+    pub(super) filter: InboxFilter,
+    pub(super) order: ListOrder,
+    pub(super) now: Timestamp,
+}
+
+impl InboxList<'_> {
+    fn started_before(&self) -> Timestamp {
+        self.filter.started_before.unwrap_or(NO_TIMER)
+    }
+
+    /// Ignores the filter's visitors.
+    pub(super) async fn count_unresolved(&self) -> StoreResult<u32> {
+        let count = list_sql!(self, "SELECT count(*) FROM {UNRESOLVED} AND {MATCHES}");
+        self.store.fetch_one(count, Row::read).await
+    }
+
+    pub(super) async fn find_page(
+        &self,
+        after: Option<ListPosition>,
+        size: u32,
+    ) -> StoreResult<InboxPage> {
+        let (start, mut page) = (after.unwrap_or(position_at(i64::MAX)), InboxPage::default());
+        // The first page reads further, in order to count.
+        let wanted = if after.is_none() { MAX_COUNTED_RESOLVED } else { size } + 1;
+        let mut found = match &self.filter.visitors {
+            Some(visitors) => self.find_of_visitors(visitors, start, wanted).await?,
+            None => self.find_resolved(start, size + 1, wanted).await?,
+        };
+        if after.is_none() {
+            page.total = MAX_COUNTED_RESOLVED.min(found.len() as u32);
+            page.is_total_capped = found.len() as u32 > page.total;
+        }
+        if self.filter.visitors.is_none() {
+            let unresolved = self.find_unresolved(start, size + 1).await?;
+            page.total += match unresolved.len() as u32 {
+                _ if after.is_some() => 0,
+                count if count <= size => count,
+                _ => self.count_unresolved().await?,
+            };
+            found.extend(unresolved);
+        }
+        page.rows = found.iter().rev().take(size as usize).copied().collect();
+        page.next_page = page.rows.last().copied().filter(|_| found.len() > size as usize);
+        Ok(page)
+    }
+
+    async fn find_unresolved(
+        &self,
+        after: ListPosition,
+        limit: u32,
+    ) -> StoreResult<Vec<ListPosition>> {
+        let select = list_sql!(
+            self,
+            "SELECT {SORT_VALUE}, conversation FROM {UNRESOLVED} AND {MATCHES}
+                AND ({SORT_VALUE}, conversation) < ($10, $11) ORDER BY 1 DESC, 2 DESC LIMIT $12",
+            after.0,
+            after.1,
+            limit,
+            self.order as i64
+        );
+        self.store.fetch_all(select, read_position).await
+    }
+
+    async fn find_of_visitors(
+        &self,
+        visitors: &[VisitorId],
+        after: ListPosition,
+        limit: u32,
+    ) -> StoreResult<BTreeSet<ListPosition>> {
+        let select = list_sql!(
+            self,
+            "SELECT {SORT_VALUE}, conversation FROM inbox /*sqlite INDEXED BY inbox_of_visitor*/
+            WHERE site = $1 AND visitor = ANY(ARRAY({SELECT_IDS} ($14::text::json))) AND {MATCHES}
+                AND ({SORT_VALUE}, conversation) < ($10, $11) ORDER BY 1 DESC, 2 DESC LIMIT $12",
+            after.0,
+            after.1,
+            limit,
+            self.order as i64,
+            as_json(&visitors)
+        );
+        Ok(self.store.fetch_all(select, read_position).await?.into_iter().collect())
+    }
+
+    /// Finds at least `wanted` if there are so many. The `newest` are sure to be among them.
+    async fn find_resolved(
+        &self,
+        after: ListPosition,
+        newest: u32,
+        wanted: u32,
+    ) -> StoreResult<BTreeSet<ListPosition>> {
+        let mut found = BTreeSet::new();
+        if !self.filter.includes_resolved() {
+            return Ok(found);
+        }
+        let after = after.min(position_at(self.started_before().as_millis().cast_signed()));
+        for term in self.choose_rarest_terms(after.0).await? {
+            let select = list_sql!(
+                self,
+                "SELECT started_at, conversation FROM resolved_by_term
+                WHERE site = $1 AND term = $13 AND started_at >= $4
+                    AND (started_at, conversation) < ($10, $11) AND {MATCHES}
+                ORDER BY started_at DESC, conversation DESC LIMIT $12",
+                after.0,
+                after.1,
+                if found.len() < wanted as usize { wanted } else { newest },
+                term.0
+            );
+            found.extend(self.store.fetch_all(select, read_position).await?);
+        }
+        Ok(found)
+    }
+
+    /// The further back a sample of its rows reaches, the rarer a term is.
+    async fn choose_rarest_terms(&self, started_until: i64) -> StoreResult<Vec<ListTerm>> {
+        let groups = self.filter.term_groups();
+        if let [only] = groups.as_slice() {
+            return Ok(only.clone());
+        }
+        let until = started_until.min(self.now.as_millis().cast_signed());
+        let (mut rarest, mut lowest_frequency) = (Vec::new(), f64::INFINITY);
+        for group in groups {
+            let mut frequency = 0.0;
+            for term in &group {
+                if frequency >= lowest_frequency {
+                    break;
+                }
+                let select = sql!(
+                    "SELECT started_at FROM resolved_by_term
+                    WHERE site = $1 AND term = $2 AND started_at BETWEEN $3 AND $4
+                    ORDER BY started_at DESC LIMIT 1 OFFSET {SAMPLED_ROWS}",
+                    self.site,
+                    term.0,
+                    self.filter.started_from,
+                    until
+                );
+                let oldest = self.store.fetch_optional(select.long_read(), Row::read).await?;
+                frequency += oldest.map_or(0.0, |oldest: i64| 1.0 / (until - oldest + 1) as f64);
+            }
+            if frequency < lowest_frequency {
+                (rarest, lowest_frequency) = (group, frequency);
+            }
+        }
+        Ok(rarest)
+    }
+
+    /// `since` is in microseconds. No change up to `changed_until` can appear later.
+    pub(super) async fn find_changes(&self, since: i64, size: u32) -> StoreResult<InboxPage> {
+        let window = sql!(
+            "SELECT count(*), max(changed_at) FROM (SELECT changed_at FROM inbox
+                WHERE site = $1 AND changed_at > $2
+                ORDER BY changed_at LIMIT {MAX_READ_CHANGES}) AS changes",
+            self.site,
+            since
+        );
+        let (changes, end): (u32, Option<i64>) =
+            self.store.fetch_one(window.long_read(), |row| Ok((row.read()?, row.read()?))).await?;
+        let end = end.unwrap_or(since);
+        let select = list_sql!(
+            self,
+            "SELECT changed_at, conversation FROM inbox /*sqlite INDEXED BY inbox_changes*/
+            WHERE site = $1 AND changed_at > $10 AND changed_at <= $11
+                AND ({MATCHES} AND ($13::text IS NULL OR visitor IN ({SELECT_IDS} ($13::json)))
+                    OR phase = 'erased' AND $7 IS NULL)
+            ORDER BY changed_at LIMIT $12",
+            since,
+            end,
+            size,
+            self.filter.visitors.as_ref().map(as_json)
+        );
+        let found = self.store.fetch_all(select, read_position).await?;
+        let until = found.get(size as usize - 1).map_or(end, |(changed_at, _)| *changed_at);
+        Ok(InboxPage {
+            rows: found,
+            next_page: (until < end || changes == MAX_READ_CHANGES).then(|| position_at(until)),
+            changed_until: Some(until),
+            ..InboxPage::default()
+        })
+    }
+}
+
+impl DeskStore {
+    /// In microseconds.
+    pub(super) async fn read_inbox_clock(&self, site: &SiteId) -> StoreResult<Option<i64>> {
+        let select = sql!("SELECT changed_at FROM inbox_clocks WHERE site = $1", site);
+        self.fetch_optional(select, Row::read).await
+    }
+}

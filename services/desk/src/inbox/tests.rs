@@ -1,0 +1,175 @@
+//! Compares the lists with their definitions on both databases, and tests saved views.
+
+use super::request::parse_filter;
+use super::store::InboxList;
+use crate::store::TestStore;
+use crate::test_api::TestApi;
+use crate::test_chats::TestChats;
+use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
+use frontdesk_core::ids::{AgentId, ConversationId, Seq, VisitorId};
+use frontdesk_core::inbox::{InboxReader, InboxRow};
+use frontdesk_core::principal::UserRole;
+use frontdesk_core::site::SiteConfig;
+use frontdesk_core::site::queue_limit::ReadableQueues;
+use frontdesk_core::time::Timestamp;
+use frontdesk_fakes::test_principal;
+use frontdesk_proto::v1;
+use frontdesk_rpc::{ApiError, ForwardedCall};
+use frontdesk_store::conformance::desk::{add_sites, sample_site};
+use frontdesk_store::desk::inbox_row_statements;
+use serde_json::{Value, from_value, json};
+use std::sync::LazyLock;
+use uuid::Uuid;
+
+frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
+    lists_agree_with_their_definitions,
+    count_stops_after_a_thousand_resolved_conversations,
+    changes_survive_an_earlier_clock_and_a_late_writer,
+);
+
+static SITE: LazyLock<SiteConfig> = LazyLock::new(|| {
+    let priorities = json!([{ "name": "normal", "minutes": 0 }, { "name": "high", "minutes": 9 }]);
+    let tickets = from_value(json!({ "priorities": priorities })).unwrap();
+    SiteConfig { tickets, ..sample_site("one", "pk_one") }
+});
+
+fn me() -> AgentId {
+    AgentId::from_uuid(Uuid::max())
+}
+
+/// The remainders of the ids mix all facts. Pairs start at the same time.
+async fn add_summaries(desk: &TestStore, count: u64) -> Vec<ConversationSummary> {
+    let (chats, visitor) = (TestChats::new(), VisitorId::from_uuid(Uuid::max()));
+    let id = chats.start_conversation(visitor, "");
+    chats.resolve_conversation(id, visitor);
+    let agent = test_principal(UserRole::Agent, Uuid::max()).to_participant();
+    let build = |n: u64| {
+        let (mut summary, has) = (chats.role.summary(id), |divisor| n.is_multiple_of(divisor));
+        summary.id = ConversationId::from_uuid(Uuid::from_u128(n.into()));
+        summary.visitor.id = Uuid::from_u128((n % 9).into());
+        summary.started_at = Timestamp::from_millis(n / 2 * 1_000);
+        summary.phase = if has(5) { ConversationPhase::Inbox } else { summary.phase };
+        summary.queue = if has(2) { "sales".parse().unwrap() } else { summary.queue };
+        summary.assignee = has(3).then(|| agent.clone());
+        summary.last_agent = summary.assignee.clone();
+        summary.channel = has(4).then(|| "email".into());
+        summary.tags = vec![format!("a{}", n % 2).into(), format!("b{}", n % 7).into()];
+        summary.rating = Some((n % 6) as u8).filter(|rating| *rating > 0);
+        summary.mentioned_agents.extend(has(11).then(me));
+        summary.extra_priority_minutes = if has(13) { 9 } else { 0 };
+        summary.ticket.has_met_targets = Some(!has(17));
+        summary
+    };
+    let summaries: Vec<_> = (1..=count).map(build).collect();
+    add_sites(desk, &["one"]).await;
+    write_rows(desk, &summaries, 9_000).await;
+    summaries
+}
+
+async fn write_rows(desk: &TestStore, summaries: &[ConversationSummary], now_ms: u64) {
+    let rows: Vec<_> = summaries.iter().map(InboxRow::of_summary).collect();
+    let statements = inbox_row_statements(&SITE.id, &rows, Timestamp::from_millis(now_ms));
+    desk.transaction(statements).await.unwrap();
+}
+
+fn open_list(store: &TestStore, request: Value) -> InboxList<'_> {
+    let request = from_value(request).unwrap();
+    let filter = parse_filter(&request, &SITE, me()).unwrap();
+    InboxList { store, site: &SITE.id, filter, order: request.order(), now: Timestamp::ZERO }
+}
+
+/// Also checks the count.
+async fn read_all_pages(list: &InboxList<'_>) -> Vec<u128> {
+    let first = list.find_page(None, 7).await.unwrap();
+    let (mut rows, mut next_page) = (first.rows, first.next_page);
+    while next_page.is_some() {
+        let page = list.find_page(next_page, 7).await.unwrap();
+        rows.extend(page.rows);
+        next_page = page.next_page;
+    }
+    assert_eq!(first.total as usize, rows.len());
+    rows.iter().map(|(_, id)| id.as_uuid().as_u128()).collect()
+}
+
+async fn lists_agree_with_their_definitions(desk: &mut TestStore) {
+    add_summaries(desk, 120).await;
+    let check = async |request: Value, is_listed: fn(i32) -> bool| {
+        let mut list = open_list(desk, request.clone());
+        let mut expected: Vec<u128> = (1..=120).rev().filter(|n| is_listed(*n as i32)).collect();
+        assert_eq!(read_all_pages(&list).await, expected, "{request}");
+        let queues = ReadableQueues(vec!["sales".parse().unwrap()]);
+        list.filter.reader = Some(InboxReader { agent: me(), queues });
+        expected.retain(|n| [2, 3, 11].iter().any(|divisor| n.is_multiple_of(*divisor)));
+        assert_eq!(read_all_pages(&list).await, expected, "{request} for an agent");
+        list.filter.visitors =
+            Some([1, 2].map(|n| VisitorId::from_uuid(Uuid::from_u128(n))).into());
+        expected.retain(|n| [1, 2].contains(&(n % 9)));
+        assert_eq!(read_all_pages(&list).await, expected, "{request} of a customer");
+        assert_eq!(list.find_changes(0, 100).await.unwrap().rows.len(), expected.len());
+    };
+    check(json!({}), |_| true).await;
+    check(json!({ "order": "LIST_ORDER_DUE" }), |n| n % 5 == 0).await;
+    check(json!({ "state": "LISTED_STATE_OPEN", "assignee": "me" }), |n| n % 15 == 0).await;
+    check(json!({ "phases": ["CONVERSATION_PHASE_RESOLVED"] }), |n| n % 5 != 0).await;
+    check(json!({ "queue": "general", "assignee": "none" }), |n| n % 2 != 0 && n % 3 != 0).await;
+    check(json!({ "tags": ["b3", "a1"] }), |n| n % 14 == 3).await;
+    check(json!({ "channel": "email", "ratings": [0, 2] }), |n| n % 4 == 0 && n % 6 <= 2).await;
+    check(json!({ "mentioned": "me" }), |n| n % 11 == 0).await;
+    check(json!({ "priority": "high" }), |n| n % 13 == 0).await;
+    check(json!({ "priority": "normal" }), |n| n % 13 != 0).await;
+    check(json!({ "sla": "SLA_STATE_MISSED" }), |n| n % 17 == 0).await;
+    let (from, before) = ("1970-01-01T00:00:05Z", "1970-01-01T00:00:20Z");
+    check(json!({ "startedFrom": from, "startedBefore": before }), |n| (10..40).contains(&n)).await;
+}
+
+async fn count_stops_after_a_thousand_resolved_conversations(desk: &mut TestStore) {
+    add_summaries(desk, 1_300).await;
+    let page = open_list(desk, json!({})).find_page(None, 1).await.unwrap();
+    assert_eq!((page.total, page.is_total_capped), (1_260, true));
+}
+
+async fn changes_survive_an_earlier_clock_and_a_late_writer(desk: &mut TestStore) {
+    let old = add_summaries(desk, 3).await;
+    let (list, mut since) = (open_list(desk, json!({})), 0);
+    let mut next_changes = async || {
+        let page = list.find_changes(since, 2).await.unwrap();
+        since = page.changed_until.unwrap();
+        (page.rows.iter().map(|(_, id)| *id).collect::<Vec<_>>(), page.next_page.is_some())
+    };
+    assert_eq!(next_changes().await, (vec![old[0].id, old[1].id], true));
+    assert_eq!(next_changes().await, (vec![old[2].id], false));
+    let mut new = old[..2].to_vec();
+    (new[0].erased, new[1].phase) = (true, ConversationPhase::Inbox);
+    new.iter_mut().for_each(|summary| summary.head_seq = Seq::new(99));
+    write_rows(desk, &new, 1).await;
+    write_rows(desk, &old[..2], 2).await;
+    assert_eq!(next_changes().await, (vec![old[0].id, old[1].id], false));
+    assert_eq!(next_changes().await, (vec![], false));
+    assert_eq!(read_all_pages(&list).await, [3, 2]);
+}
+
+#[tokio::test]
+async fn agent_changes_only_own_views() {
+    let api = TestApi::start().await;
+    let agent = api.desk.ensure_dev_site().await.unwrap().accounts[0].account.id.as_uuid();
+    let as_agent = |call: &mut ForwardedCall| call.caller = test_principal(UserRole::Agent, agent);
+    let create = |n: u32, shared: bool| {
+        let (name, request_id) = (format!("View {n}"), n.to_string());
+        v1::CreateViewRequest { name, query: None, shared, request_id }
+    };
+    assert!(matches!(api.call_with(create(0, true), as_agent).await, Err(ApiError::Forbidden(_))));
+    let shared = api.call(create(0, true)).await.unwrap();
+    for n in 0..=20 {
+        assert_eq!(api.call_with(create(n, false), as_agent).await.is_ok(), n < 20);
+    }
+    let own = api.call_with(create(0, false), as_agent).await.unwrap();
+    assert_eq!(api.call_with(v1::ListViewsRequest {}, as_agent).await.unwrap().views.len(), 26);
+    assert_eq!(api.call(v1::ListViewsRequest {}).await.unwrap().views.len(), 6);
+    let name = Some("Late".to_owned());
+    let rename = v1::UpdateViewRequest { view_id: own.view_id, name, query: None };
+    assert!(api.call(rename.clone()).await.is_err());
+    assert_eq!(api.call_with(rename, as_agent).await.unwrap().name, "Late");
+    let delete = v1::DeleteViewRequest { view_id: shared.view_id };
+    assert!(api.call_with(delete.clone(), as_agent).await.is_err());
+    assert!(api.call(delete).await.is_ok());
+}

@@ -1,0 +1,70 @@
+//! Writes the rows of the lists. The courier runs these statements, and the desk reads the rows.
+
+use super::{Statement, as_json, as_list, as_name};
+use crate::sql;
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::inbox::{InboxRow, ListedPhase};
+use frontdesk_core::time::Timestamp;
+
+const RESOLVED_TERMS: &str = "FROM inbox CROSS JOIN
+    /*sqlite json_each*/ /*postgres json_array_elements_text*/ (terms::json)
+    WHERE conversation = ANY($1) AND phase = 'resolved'";
+
+/// One transaction for rows of different conversations. It may be repeated, and may arrive late.
+pub fn inbox_row_statements(site: &SiteId, rows: &[InboxRow], now: Timestamp) -> Vec<Statement> {
+    let (ids, count) = (as_list(rows.iter().map(|row| row.conversation)), rows.len() as u64);
+    let is_over = |row: &InboxRow| matches!(row.phase, ListedPhase::Resolved | ListedPhase::Erased);
+    let advance_clock = sql!(
+        "INSERT INTO inbox_clocks (site, changed_at) VALUES ($1, $2) ON CONFLICT (site)
+        DO UPDATE SET changed_at = greatest(inbox_clocks.changed_at + $3, excluded.changed_at)",
+        site,
+        now.as_millis() * 1_000 + count,
+        count
+    );
+    let remove_terms = sql!(
+        "DELETE FROM resolved_by_term WHERE (site, term, started_at, conversation) IN
+            (SELECT site, value::bigint, started_at, conversation {RESOLVED_TERMS})",
+        ids
+    );
+    let put_rows = sql!(
+        "INSERT INTO inbox (site, conversation, head, visitor, phase, is_unresolved, queue, assignee,
+            flags, terms, started_at, active_at, unanswered_since, waiting_since, due_at, wakes_at,
+            changed_at)
+        SELECT site, unnest($2::uuid[]), unnest($3::bigint[]), unnest($4::uuid[]),
+            unnest($5::text[]), unnest($6::boolean[]), unnest($7::text[]), unnest($8::uuid[]),
+            unnest($9::bigint[]), unnest($10::text[]), unnest($11::bigint[]), unnest($12::bigint[]),
+            unnest($13::bigint[]), unnest($14::bigint[]), unnest($15::bigint[]),
+            unnest($16::bigint[]), changed_at - unnest($17::bigint[])
+        FROM inbox_clocks WHERE site = $1
+        ON CONFLICT (conversation) DO UPDATE SET head = excluded.head, visitor = excluded.visitor,
+            phase = excluded.phase, is_unresolved = excluded.is_unresolved, queue = excluded.queue,
+            assignee = excluded.assignee, flags = excluded.flags, terms = excluded.terms,
+            active_at = excluded.active_at, unanswered_since = excluded.unanswered_since,
+            waiting_since = excluded.waiting_since, due_at = excluded.due_at,
+            wakes_at = excluded.wakes_at, changed_at = excluded.changed_at
+        WHERE inbox.head <= excluded.head",
+        site,
+        ids,
+        as_list(rows.iter().map(|row| row.head)),
+        as_list(rows.iter().map(|row| row.visitor)),
+        as_list(rows.iter().map(|row| as_name(&row.phase))),
+        as_list(rows.iter().map(|row| !is_over(row))),
+        as_list(rows.iter().map(|row| row.queue.as_str())),
+        as_list(rows.iter().map(|row| row.assignee)),
+        as_list(rows.iter().map(|row| row.flags)),
+        as_list(rows.iter().map(|row| as_json(&row.terms))),
+        as_list(rows.iter().map(|row| row.started_at)),
+        as_list(rows.iter().map(|row| row.active_at)),
+        as_list(rows.iter().map(|row| row.unanswered_since)),
+        as_list(rows.iter().map(|row| row.waiting_since)),
+        as_list(rows.iter().map(|row| row.due_at)),
+        as_list(rows.iter().map(|row| row.wakes_at)),
+        as_list((0..count).rev())
+    );
+    let add_terms = sql!(
+        "INSERT INTO resolved_by_term (site, term, started_at, conversation, flags, terms)
+        SELECT site, value::bigint, started_at, conversation, flags, terms {RESOLVED_TERMS}",
+        ids
+    );
+    vec![advance_clock, remove_terms, put_rows, add_terms]
+}

@@ -1,0 +1,46 @@
+-- The highest `changed_at` of each site. A writer locks this row first, so changes become visible in
+-- the order of their times.
+CREATE TABLE inbox_clocks (
+    site text PRIMARY KEY REFERENCES sites (id),
+    changed_at bigint NOT NULL
+);
+
+-- One `InboxRow` for each conversation. `terms` is JSON. `changed_at` is in microseconds, and unique
+-- in its site. The row of an erased conversation stays, so that a late write cannot list it again.
+CREATE TABLE inbox (
+    site text NOT NULL,
+    conversation uuid PRIMARY KEY,
+    head bigint NOT NULL,
+    visitor uuid NOT NULL,
+    phase text NOT NULL,
+    is_unresolved boolean NOT NULL,
+    queue text NOT NULL,
+    assignee uuid,
+    flags bigint NOT NULL,
+    terms text NOT NULL,
+    started_at bigint NOT NULL,
+    active_at bigint NOT NULL,
+    unanswered_since bigint,
+    waiting_since bigint,
+    due_at bigint,
+    wakes_at bigint,
+    changed_at bigint NOT NULL
+);
+
+CREATE INDEX inbox_changes ON inbox (site, changed_at);
+CREATE INDEX inbox_of_visitor ON inbox (site, visitor);
+-- Has every column that a list needs, because the rows are scattered over the table.
+CREATE INDEX inbox_unresolved ON inbox (site, flags, started_at, terms, conversation, active_at,
+    waiting_since, due_at, wakes_at, is_unresolved) WHERE is_unresolved;
+
+-- A resolved conversation once for each of its terms. A list reads the rows of its rarest term, and
+-- checks its other conditions without a join.
+CREATE TABLE resolved_by_term (
+    site text NOT NULL,
+    term bigint NOT NULL,
+    started_at bigint NOT NULL,
+    conversation uuid NOT NULL,
+    flags bigint NOT NULL,
+    terms text NOT NULL,
+    PRIMARY KEY (site, term, started_at, conversation) /*postgres INCLUDE (flags, terms)*/
+) /*sqlite WITHOUT ROWID*/;
