@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { openPage, saveScreenshot } from "./support/browser.mjs";
-import { browser, frontdesk, setUpFixture } from "./support/fixture.mjs";
+import { saveScreenshot } from "./support/browser.mjs";
+import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 import * as actions from "./support/user-actions.mjs";
 
 const MARKDOWN = `**Hi** [shop](https://a.example) [bad](javascript:alert(1)) <img src=x>
@@ -12,10 +12,13 @@ const MARKDOWN = `**Hi** [shop](https://a.example) [bad](javascript:alert(1)) <i
 
 > \`quoted\``;
 
-setUpFixture();
+let users;
+setUpFixture(async (openUsers) => {
+  users = await openUsers(2);
+});
 
 test("only the staff writes Markdown, and a removed message leaves open pages", async () => {
-  const [visitor, agent] = [await openPage(browser), await openPage(browser)];
+  const [visitor, agent] = users;
   await actions.signInAndGoOnline(agent, frontdesk, "agent");
   await actions.openWidget(visitor, frontdesk.demo);
   await actions.submitStartForm(visitor, "Ada", "**secret**");

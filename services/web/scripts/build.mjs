@@ -2,7 +2,7 @@
 //   widget/loader.js                  a classic script for the tag
 //   widget/app.js, widget/texts/*.js  modules that the loader imports
 //   widget/invitations.js             a module for sites that have invitations
-//   widget/marked.esm.js              a module that the app imports for the first Markdown
+//   widget/markdown.js                a module that the app imports for the first Markdown
 //   console/, admin/ and others       pages with hashed assets
 // The widget's files have fixed names, so that a page that stays open finds them after an upgrade.
 
@@ -26,7 +26,10 @@ function buildScript(name, entry, format) {
       emptyOutDir: false,
       lib: { entry, formats: [format], name: "frontdeskScript", fileName: () => `${name}.js` },
       // Vite keeps the white space of a module, because it expects another build to follow.
-      rolldownOptions: { output: { minify: true, chunkFileNames: "[name].js" } },
+      rolldownOptions: {
+        output: { minify: true, paths: { marked: "./markdown.js" } },
+        external: ["marked"],
+      },
     },
   });
 }
@@ -65,6 +68,7 @@ await rm(`${root}/dist`, { recursive: true, force: true });
 await buildScript("loader", "src/widget/loader/main.ts", "iife");
 await buildScript("app", "src/widget/app.tsx", "es");
 await buildScript("invitations", "src/widget/invitations/inviter.ts", "es");
+await buildScript("markdown", fileURLToPath(import.meta.resolve("marked")), "es");
 await buildTexts();
 await buildPage("console");
 await buildPage("supervisor");
