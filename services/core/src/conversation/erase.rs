@@ -80,6 +80,7 @@ impl Conversation {
             EventBody::Erased { .. } => *removals = MessageRemovals::default(),
             EventBody::MessageRemoved { seq, .. } => {
                 removals.removed.push(seq);
+                self.latest_messages.forget_text_of(seq);
                 let copies = [
                     Some((removals.preview, &mut self.preview)),
                     self.rating.as_mut().map(|rating| (removals.rating, &mut rating.1)),

@@ -94,6 +94,7 @@ impl Command {
             | Self::Invite { note: text, .. } => mask_card_numbers(text),
             Self::Typing { text: Some(text), .. } => mask_unfinished_card_numbers(text),
             Self::Start(start) => mask_start_request(start),
+            Self::WriteFirst(opening) => mask_start_request(&mut opening.start),
             Self::ProvideContact(contact) => mask_card_numbers(&mut contact.text),
             Self::Import(history) => {
                 mask_start_request(&mut history.start);
