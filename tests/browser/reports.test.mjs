@@ -12,7 +12,7 @@ import { signInOnPage } from "./support/user-actions.mjs";
 const TIME_ZONE = "Asia/Kathmandu";
 const FORMULA_TAG = "=1+1;ä";
 const DOCUMENT = `
-queues: [{ name: general }, { name: orders, title: "Orders, returns" }]
+queues: [{ name: general, answer_within: 1h }, { name: orders, title: "Orders, returns" }]
 questions: [{ name: nps, kind: score, text: { en: "Would you recommend us?" } }]
 rules: [{ name: survey, on: rated, do: [{ ask: nps }] }]
 `;
@@ -28,6 +28,9 @@ const CTL_COLUMNS = [
   "rated",
   "nps",
   "nps_answers",
+  "resolution_p50_s",
+  "answered_in_time",
+  "sla_met",
 ];
 /** The labels of the page, in the order of its buttons. `row` is a line of `ctl`. */
 const LABELS = {
@@ -42,6 +45,10 @@ let supervisor;
 setUpFixture(async (openUsers) => {
   await frontdesk.applyAndRestart(DOCUMENT);
   await recordChats();
+  await waitUntil("the courier counts the last answer", async () => {
+    const { rows } = JSON.parse(await frontdesk.ctl("statistics", "--output", "json"));
+    return rows?.[0].counts.nps_answers === 3;
+  });
   [supervisor] = await openUsers(1, { timezoneId: TIME_ZONE });
   await signInOnPage(supervisor, frontdesk, "supervisor", `${frontdesk.listen}/supervisor/`);
   await supervisor.page.getByRole("link", { name: "Reports" }).click();
@@ -122,6 +129,7 @@ async function groupBy(page, dimension) {
 /** The number in a cell of the page's table, such as "2 min 5 s" or "+33". */
 function parseShownFigure(text) {
   if (text === "–") return undefined;
+  if (text.endsWith("%")) return Number.parseFloat(text) / 100;
   const [, minutes = 0, rest] = /^(?:(\d+) min ?)?(.*?)(?: s)?$/.exec(text);
   return minutes * 60 + Number(rest);
 }
@@ -181,6 +189,6 @@ test("a German file has semicolons and decimal commas, and no formula", async ()
   await groupBy(user.page, "tag");
   const csv = await downloadCsv(user.page);
   assert.match(csv, /^Schlagwort;Chats;/);
-  assert.match(csv, /\r\nrefund;2;2;0;0;[\d,]+;[\d,]+;3,5;2;0;2\r\n/);
+  assert.match(csv, /\r\nrefund;2;2;0;0;[\d,]+;[\d,]+;3,5;2;0;2;[\d,]+;1;1\r\n/);
   assert.ok(csv.includes(`\r\n"'${FORMULA_TAG}";1;`), csv);
 });

@@ -102,7 +102,6 @@ fn assignment_from_proto(
 ) -> Result<AssignmentPeriod, ConvertError> {
     Ok(AssignmentPeriod {
         agent: parse_field(&recorded.agent_id, "agent_id")?,
-        name: Arc::from(""),
         queue: parse_field(&recorded.queue, "queue")?,
         from: required_timestamp(recorded.from.as_ref(), "from")?,
         to: recorded.to.as_ref().map(|at| required_timestamp(Some(at), "to")).transpose()?,
@@ -131,13 +130,8 @@ mod tests {
         let at = |secs| Timestamp::ZERO + Millis::from_secs(secs);
         let (agent, queue) = (AgentId::from_uuid(uuid::Uuid::from_u128(7)), "tax");
         let queue: QueueId = queue.parse().expect("a slug");
-        let assignment = AssignmentPeriod {
-            agent,
-            name: Arc::from(""),
-            queue: queue.clone(),
-            from: at(20),
-            to: Some(at(80)),
-        };
+        let assignment =
+            AssignmentPeriod { agent, queue: queue.clone(), from: at(20), to: Some(at(80)) };
         let declined_offer = RecordedOffer {
             agent,
             queue: queue.clone(),

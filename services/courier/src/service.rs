@@ -6,6 +6,7 @@ use crate::follow::{Follower, Subject};
 use crate::inbox::InboxSubject;
 use crate::mail::incoming::IncomingMailService;
 use crate::mail::outgoing::OutgoingMailService;
+use crate::reports::ReportSumRenewal;
 use crate::search::SearchService;
 use crate::webhooks::WebhookService;
 use crate::{CourierContext, CourierDeps, CourierSettings, CourierStartError};
@@ -38,6 +39,7 @@ pub fn start_courier(
         Arc::new(AssignmentSubject(context.clone())),
         webhooks.clone(),
         search.clone(),
+        Arc::new(ReportSumRenewal(context.clone())),
         Arc::new(InboxSubject(context.clone())),
         outgoing_mail.clone(),
         incoming_mail.clone(),

@@ -98,7 +98,7 @@ async fn mail_of_the_next_day_leads_to_a_rating_for_the_agent() {
     let mut reader = open_link_of_mail(&server, &mail).await;
     answer_question(&mut reader, "csat", "4", "").await;
 
-    let statistics = server.run_ctl_json(&["statistics", "--from", "2d", "--by", "agent"]);
+    let statistics = crate::statistics::wait_for_rated_report(&server, "agent").await;
     let rows = statistics["rows"].as_array().expect("the statistics have no rows");
     let rated = rows.iter().find(|row| row["rating"] == 4.0).expect("no agent has the rating");
     let agent_id = rated["key"][0].as_str().expect("the id is missing");

@@ -2,8 +2,19 @@
 
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::{RateConversation, ResolveConversation};
+use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::TestConnection;
+
+/// Waits until the courier has counted a rating.
+pub(crate) async fn wait_for_rated_report(server: &TestServer, by: &str) -> serde_json::Value {
+    wait_until("a rating in the report", || async {
+        let report = server.run_ctl_json(&["statistics", "--from", "2d", "--workload", "--by", by]);
+        let is_rated = report["rows"].as_array()?.iter().any(|row| row["counts"]["rated"] == 1);
+        is_rated.then_some(report)
+    })
+    .await
+}
 
 /// One visitor gives up and another gets Alex. Returns the connections of the second conversation
 /// and its id.
@@ -29,7 +40,7 @@ async fn statistics_count_conversations_and_work() {
     let (score, comment) = (5, String::new());
     visitor.request_or_panic(RateConversation { conversation_id: id, score, comment }).await;
 
-    let statistics = server.run_ctl_json(&["statistics", "--from", "1h", "--by", "queue,agent"]);
+    let statistics = wait_for_rated_report(&server, "queue,agent").await;
     assert_eq!(statistics["conversationCount"], 2);
     let rows = statistics["rows"].as_array().expect("the statistics have no rows");
     let find_row = |has_agent: bool| {

@@ -1,8 +1,12 @@
 //! Tests the live board of the supervisors.
 
 use frontdesk_client::Transport;
+use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::server_frame::Frame;
-use frontdesk_proto::v1::{AgentStatus, BoardPush, BoardQueue, ConversationPhase, WatchBoard};
+use frontdesk_proto::v1::{
+    AgentStatus, BoardPush, BoardQueue, ConversationPhase, Event, WatchBoard,
+};
+use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::TestConnection;
 use std::time::Duration;
@@ -109,4 +113,29 @@ async fn board_shows_queues_agents_and_conversations() {
     );
 
     supervisor.request_or_panic(WatchBoard { enabled: false }).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn chat_accepted_at_once_but_answered_late_is_not_in_time() {
+    let server = TestServer::start().await;
+    server.apply_document("queues: [{ name: general, answer_within: 3s }]");
+    let mut agent = server.connect_online_agent(Transport::Grpc, 0).await;
+    let (_visitor, id) = server.start_chat(Transport::Grpc, "Hello").await;
+    agent.wait_for_offer_and_accept(&id).await;
+    let is_missed = |event: &Event| matches!(event.body, Some(Body::TargetMissed(_)));
+    agent.wait_for_event("the missed target", is_missed).await;
+    agent.send_message(&id, "Sorry").await;
+    agent.resolve_conversation(&id).await;
+    let row = wait_until("the chat in the report", || async {
+        let row = server.run_ctl_json(&["statistics"])["rows"][0].clone();
+        (row["counts"]["resolved"] == 1).then_some(row)
+    })
+    .await;
+
+    let mut supervisor = server.connect_supervisor(Transport::Grpc).await;
+    supervisor.request_or_panic(WatchBoard { enabled: true }).await;
+    let is_counted = |board: &BoardPush| general_queue(board).served == 1;
+    let board = wait_for_board(&mut supervisor, "the day's figures", is_counted).await;
+    assert_eq!(general_queue(&board).answered_in_time, Some(0.0));
+    assert_eq!([row["answeredInTime"].as_f64(), row["slaMet"].as_f64()], [Some(0.0); 2]);
 }

@@ -1,22 +1,31 @@
 //! The definitions of all statistics: what a record adds to each of them.
 
-use super::record::{ConversationRecord, Episode, EpisodeEnd, RecordedOfferOutcome};
-use crate::conversation::UnservedReason;
+use super::cells::{CellValues, write_key_part};
+use super::record::{ConversationRecord, Episode, EpisodeEnd, EpisodeStart, RecordedOfferOutcome};
+use super::table::Dimension;
 use crate::ids::{AgentId, QueueId};
-use crate::time::{Millis, Timestamp};
+use crate::inbox::ListFact;
+use crate::site::SiteConfig;
+use crate::time::Timestamp;
+use std::collections::BTreeMap;
 use strum::{EnumCount, EnumIter, IntoEnumIterator as _, IntoStaticStr};
 
+/// The positions are stored, so a new one goes to the end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, EnumCount, EnumIter, IntoStaticStr)]
 #[repr(usize)]
 #[strum(serialize_all = "snake_case")]
 pub enum CountStatistic {
+    Conversations,
+    WrittenFirst,
     Arrivals,
+    LiveArrivals,
     Served,
     Abandoned,
     Unserved,
-    #[strum(serialize = "in_target")]
-    ServedInTarget,
-    CountedForTarget,
+    AnswersDue,
+    AnswersInTime,
+    CountedForSla,
+    WithinSla,
     Transfers,
     #[strum(serialize = "agents_lost")]
     AgentLosses,
@@ -31,6 +40,8 @@ pub enum CountStatistic {
     #[strum(serialize = "bot_only")]
     BotOnlyEpisodes,
     Rated,
+    /// Ratings of 4 or 5.
+    Satisfied,
     NpsAnswers,
     /// Answers of 9 or 10.
     Promoters,
@@ -41,12 +52,13 @@ pub enum CountStatistic {
 }
 
 impl CountStatistic {
-    /// The counts that users see, with the names from the table in the module `statistics`.
+    /// The counts that users see, with the names from the handbook.
     pub fn with_names() -> impl Iterator<Item = (&'static str, Self)> {
         Self::iter().filter(|count| *count != Self::RatingSum).map(|count| (count.into(), count))
     }
 }
 
+/// The positions are stored, so a new one goes to the end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, EnumCount, EnumIter, IntoStaticStr)]
 #[repr(usize)]
 #[strum(serialize_all = "snake_case")]
@@ -61,336 +73,198 @@ pub enum DurationStatistic {
 }
 
 impl DurationStatistic {
-    /// With the names from the table in the module `statistics`.
+    /// With the names from the handbook.
     pub fn with_names() -> impl Iterator<Item = (&'static str, Self)> {
         Self::iter().map(|duration| (duration.into(), duration))
     }
 }
 
-/// The parts of the configuration on which statistics depend.
-pub trait StatisticsConfig {
-    /// The time between two moments, as the queue counts it.
-    fn counted_time_between(&self, queue: &QueueId, from: Timestamp, to: Timestamp) -> Millis;
-    /// The time within which an agent should take a conversation of the queue.
-    fn answer_time_target(&self, queue: &QueueId) -> Option<Millis>;
-    /// The work of a bot does not count as the staff's.
-    fn is_bot(&self, _agent: AgentId) -> bool {
-        false
-    }
-    /// Slots that a conversation of the queue takes.
-    fn slots_per_conversation(&self, _queue: &QueueId) -> u32 {
-        1
-    }
-    /// Slots of an agent; `None` if unknown.
-    fn agent_capacity(&self, _agent: AgentId) -> Option<u32> {
-        None
-    }
-}
-
-/// One contribution to the statistics.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct StatisticContribution<'r> {
-    pub(super) queue: &'r QueueId,
-    pub(super) agent: Option<AgentId>,
-    pub(super) value: ContributionValue,
-}
-
-#[derive(Debug, Clone, Copy)]
-pub(super) enum ContributionValue {
-    Count(CountStatistic, u64),
-    Duration(DurationStatistic, Millis),
-    BusyPeriod(BusyPeriod),
-}
-
-/// The time during which an agent had a conversation.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct BusyPeriod {
-    pub(super) agent: AgentId,
-    pub(super) from: Timestamp,
-    pub(super) to: Timestamp,
-    /// Slots that the conversation took.
-    pub(super) slots: u32,
-}
-
-/// Passes everything that an episode adds to `emit`. `is_last` is true for the last episode of a
-/// conversation.
-pub(super) fn emit_episode_statistics<'r>(
-    episode: &'r Episode,
-    is_last: bool,
-    statistics_config: &dyn StatisticsConfig,
-    emit: &mut dyn FnMut(StatisticContribution<'r>),
-) {
-    emit_first_wait_statistics(episode, is_last, statistics_config, emit);
-    emit_answer_statistics(episode, statistics_config, emit);
-    emit_handling_statistics(episode, statistics_config, emit);
-    emit_transfer_statistics(episode, statistics_config, emit);
-    emit_offer_statistics(episode, statistics_config, emit);
-    emit_nps_statistics(episode, statistics_config, emit);
-}
-
-/// The wait of an episode for its first human agent.
-struct FirstWait {
-    /// When the wait for a person began. A bot may have had the conversation before.
-    since: Timestamp,
-    assigned: Option<(Timestamp, AgentId)>,
-    /// Only bots had the conversation.
-    only_bots: bool,
-}
-
-impl FirstWait {
-    fn first_wait_of_episode(episode: &Episode, rules: &dyn StatisticsConfig) -> Self {
-        let first_person =
-            episode.assignments.iter().position(|assignment| !rules.is_bot(assignment.agent));
-        let bots = &episode.assignments[..first_person.unwrap_or(episode.assignments.len())];
-        let left_bots_at = bots.last().and_then(|assignment| assignment.to);
-        let ended = episode.ended.map(|(at, _)| at);
-        Self {
-            since: left_bots_at.unwrap_or(episode.began_at),
-            assigned: first_person
-                .map(|i| (episode.assignments[i].from, episode.assignments[i].agent)),
-            only_bots: first_person.is_none() && left_bots_at.is_some() && left_bots_at == ended,
-        }
-    }
-}
-
-/// The result of the first wait.
-fn emit_first_wait_statistics<'r>(
-    episode: &'r Episode,
-    is_last: bool,
-    statistics_config: &dyn StatisticsConfig,
-    emit: &mut dyn FnMut(StatisticContribution<'r>),
-) {
-    let queue = &episode.queue;
-    let first_wait = FirstWait::first_wait_of_episode(episode, statistics_config);
-    let elapsed = |to| {
-        let counted = |from, to| statistics_config.counted_time_between(queue, from, to);
-        let snoozes = episode.snoozes.iter();
-        let snoozes = snoozes.filter(|(from, until)| *from >= first_wait.since && *until <= to);
-        let snoozed = snoozes.map(|(from, until)| counted(*from, *until));
-        snoozed.fold(counted(first_wait.since, to), Millis::saturating_sub)
-    };
-    let target = statistics_config.answer_time_target(queue);
-    let agent = first_wait.assigned.map(|(_, agent)| agent);
-    let mut add = |value| emit(StatisticContribution { queue, agent, value });
-    add(ContributionValue::Count(CountStatistic::Arrivals, 1));
-    let (mut counts_for_target, mut in_target) = (false, false);
-    match (first_wait.assigned, episode.ended) {
-        (Some((at, _)), _) => {
-            add(ContributionValue::Count(CountStatistic::Served, 1));
-            add(ContributionValue::Duration(DurationStatistic::Wait, elapsed(at)));
-            (counts_for_target, in_target) =
-                (true, target.is_some_and(|target| elapsed(at) <= target));
-        }
-        (None, Some(_)) if first_wait.only_bots => {
-            add(ContributionValue::Count(CountStatistic::BotOnlyEpisodes, 1))
-        }
-        (None, Some((at, EpisodeEnd::ByVisitor | EpisodeEnd::VisitorLost))) => {
-            add(ContributionValue::Count(CountStatistic::Abandoned, 1));
-            add(ContributionValue::Duration(DurationStatistic::AbandonedAfter, elapsed(at)));
-            counts_for_target = target.is_some_and(|target| elapsed(at) > target);
-        }
-        (None, Some((_, EpisodeEnd::Unserved(reason)))) => {
-            add(ContributionValue::Count(CountStatistic::Unserved, 1));
-            counts_for_target = reason != UnservedReason::OutOfHours;
-        }
-        (None, None | Some((_, EpisodeEnd::ByStaff))) => {}
-    }
-    if target.is_some() {
-        add(ContributionValue::Count(
-            CountStatistic::CountedForTarget,
-            u64::from(counts_for_target),
-        ));
-        add(ContributionValue::Count(CountStatistic::ServedInTarget, u64::from(in_target)));
-    }
-    if let (Some(_), Some((at, _))) = (first_wait.assigned, episode.ended) {
-        let agent =
-            episode.last_agent().filter(|agent| !statistics_config.is_bot(*agent)).or(agent);
-        let resolution = statistics_config.counted_time_between(queue, episode.began_at, at);
-        emit(StatisticContribution {
-            queue,
-            agent,
-            value: ContributionValue::Duration(DurationStatistic::Resolution, resolution),
-        });
-        emit(StatisticContribution {
-            queue,
-            agent,
-            value: ContributionValue::Count(CountStatistic::Resolved, u64::from(is_last)),
-        });
-    }
-}
-
-/// Adds the answers of the staff. After a bot's answer, the visitor still waits for a person.
-fn emit_answer_statistics<'r>(
-    episode: &'r Episode,
-    statistics_config: &dyn StatisticsConfig,
-    emit: &mut dyn FnMut(StatisticContribution<'r>),
-) {
-    let queue = &episode.queue;
-    let answers = episode.answers.iter().map(|a| (a.at, a.agent, Some(a.question_at)));
-    let follow_ups = episode.follow_ups.iter().map(|(at, agent)| (*at, *agent, None));
-    let mut replies: Vec<_> = answers.chain(follow_ups).collect();
-    replies.sort_by_key(|(at, ..)| *at);
-    let first =
-        episode.first_response.into_iter().chain(replies.iter().map(|(at, by, _)| (*at, *by)));
-    if let Some((at, agent)) = first.filter(|(_, agent)| !statistics_config.is_bot(*agent)).min() {
-        let since = FirstWait::first_wait_of_episode(episode, statistics_config).since.min(at);
-        let value = ContributionValue::Duration(
-            DurationStatistic::FirstResponse,
-            statistics_config.counted_time_between(queue, since, at),
+/// The cells of each episode, by its beginning. They have digests of the tags, and no personal data.
+/// `site` gives the opening hours and the weights of queues.
+pub fn compute_shares(
+    record: &ConversationRecord,
+    site: &SiteConfig,
+) -> BTreeMap<Timestamp, Vec<u8>> {
+    let mut common_key = Vec::new();
+    write_key_part(&mut common_key, Dimension::Language, record.language.as_bytes());
+    write_key_part(&mut common_key, Dimension::Channel, record.channel.as_bytes());
+    for tag in &record.tags {
+        write_key_part(
+            &mut common_key,
+            Dimension::Tag,
+            &ListFact::Tag.with_value(tag).0.to_be_bytes(),
         );
-        emit(StatisticContribution { queue, agent: Some(agent), value });
     }
-    let mut unanswered = None;
-    for (at, agent, asked_at) in replies {
-        unanswered = unanswered.or(asked_at);
-        if statistics_config.is_bot(agent) {
-            continue;
-        }
-        let Some(since) = unanswered.take() else { continue };
-        let value = ContributionValue::Duration(
-            DurationStatistic::Response,
-            statistics_config.counted_time_between(queue, since, at),
-        );
-        emit(StatisticContribution { queue, agent: Some(agent), value });
-    }
-    let is_person = |agent: &AgentId| !statistics_config.is_bot(*agent);
-    let visitor = ContributionValue::Count(
-        CountStatistic::VisitorMessages,
-        u64::from(episode.visitor_messages),
-    );
-    emit(StatisticContribution {
-        queue,
-        agent: episode.last_agent().filter(is_person),
-        value: visitor,
-    });
-    for (agent, messages) in episode.staff_messages.iter().filter(|(agent, _)| is_person(agent)) {
-        let value = ContributionValue::Count(CountStatistic::StaffMessages, u64::from(*messages));
-        emit(StatisticContribution { queue, agent: Some(*agent), value });
-    }
-}
-
-/// Adds the work of the agents who had the conversation.
-fn emit_handling_statistics<'r>(
-    episode: &'r Episode,
-    statistics_config: &dyn StatisticsConfig,
-    emit: &mut dyn FnMut(StatisticContribution<'r>),
-) {
-    for assignment in
-        episode.assignments.iter().filter(|assignment| !statistics_config.is_bot(assignment.agent))
-    {
-        let Some(to) = assignment.to else { continue };
-        let (queue, agent) = (&assignment.queue, Some(assignment.agent));
-        let handling = statistics_config.counted_time_between(queue, assignment.from, to);
-        emit(StatisticContribution {
-            queue,
-            agent,
-            value: ContributionValue::Duration(DurationStatistic::Handling, handling),
-        });
-        let (agent, from, slots) =
-            (assignment.agent, assignment.from, statistics_config.slots_per_conversation(queue));
-        let busy = ContributionValue::BusyPeriod(BusyPeriod { agent, from, to, slots });
-        emit(StatisticContribution { queue, agent: Some(agent), value: busy });
-    }
-    if let Some(rating) = episode.rating {
-        let (queue, agent) = (&episode.queue, episode.surveyed_agent());
-        let agent = agent.filter(|agent| !statistics_config.is_bot(*agent));
-        emit(StatisticContribution {
-            queue,
-            agent,
-            value: ContributionValue::Count(CountStatistic::Rated, 1),
-        });
-        emit(StatisticContribution {
-            queue,
-            agent,
-            value: ContributionValue::Count(CountStatistic::RatingSum, u64::from(rating)),
-        });
-    }
-}
-
-/// Adds transfers, lost agents, and the waits after them.
-fn emit_transfer_statistics<'r>(
-    episode: &'r Episode,
-    statistics_config: &dyn StatisticsConfig,
-    emit: &mut dyn FnMut(StatisticContribution<'r>),
-) {
-    for repeated_wait in &episode.repeated_waits {
-        let Some((at, agent)) =
-            repeated_wait.assigned.filter(|(_, agent)| !statistics_config.is_bot(*agent))
-        else {
-            continue;
-        };
-        let value = ContributionValue::Duration(
-            DurationStatistic::RepeatedWait,
-            statistics_config.counted_time_between(&repeated_wait.queue, repeated_wait.from, at),
-        );
-        emit(StatisticContribution { queue: &repeated_wait.queue, agent: Some(agent), value });
-    }
-    for (count, moves) in [
-        (CountStatistic::Transfers, &episode.transfers),
-        (CountStatistic::AgentLosses, &episode.agent_losses),
-    ] {
-        for (_, agent, queue) in
-            moves.iter().filter(|(_, agent, _)| !statistics_config.is_bot(*agent))
-        {
-            emit(StatisticContribution {
-                queue,
-                agent: Some(*agent),
-                value: ContributionValue::Count(count, 1),
-            });
-        }
-    }
-    for (_, queue) in &episode.requeues {
-        emit(StatisticContribution {
-            queue,
-            agent: None,
-            value: ContributionValue::Count(CountStatistic::Requeues, 1),
-        });
-    }
-}
-
-/// Adds the offers.
-fn emit_offer_statistics<'r>(
-    episode: &'r Episode,
-    statistics_config: &dyn StatisticsConfig,
-    emit: &mut dyn FnMut(StatisticContribution<'r>),
-) {
-    for offer in episode.offers.iter().filter(|offer| !statistics_config.is_bot(offer.agent)) {
-        let (queue, agent) = (&offer.queue, Some(offer.agent));
-        emit(StatisticContribution {
-            queue,
-            agent,
-            value: ContributionValue::Count(CountStatistic::Offers, 1),
-        });
-        let refused = match offer.outcome {
-            Some(RecordedOfferOutcome::Declined) => CountStatistic::Declined,
-            Some(RecordedOfferOutcome::Missed) => CountStatistic::Missed,
-            Some(RecordedOfferOutcome::Accepted | RecordedOfferOutcome::Withdrawn) | None => {
-                continue;
+    let mut shares = BTreeMap::<Timestamp, Vec<u8>>::new();
+    for (index, episode) in record.episodes.iter().enumerate() {
+        let mut share = EpisodeShare { episode, site, cells: BTreeMap::new() };
+        share.count(episode.first_person, CountStatistic::Conversations, index == 0);
+        share.add_arrival();
+        share.add_answers();
+        share.add_outcome(index + 1 == record.episodes.len());
+        share.add_live_work();
+        for ((queue, agent), values) in share.cells {
+            let mut key = common_key.clone();
+            write_key_part(&mut key, Dimension::Queue, queue.as_str().as_bytes());
+            if let Some(agent) = agent {
+                write_key_part(&mut key, Dimension::Agent, agent.as_uuid().as_bytes());
             }
-        };
-        emit(StatisticContribution { queue, agent, value: ContributionValue::Count(refused, 1) });
+            if !values.figures.is_empty() {
+                values.write_cell(&key, shares.entry(episode.began_at).or_default());
+            }
+        }
     }
+    shares
 }
 
-/// Adds the answer from 0 to 10.
-fn emit_nps_statistics<'r>(
+struct EpisodeShare<'r> {
     episode: &'r Episode,
-    statistics_config: &dyn StatisticsConfig,
-    emit: &mut dyn FnMut(StatisticContribution<'r>),
-) {
-    let Some(score) = episode.nps else { return };
-    let agent = episode.surveyed_agent().filter(|agent| !statistics_config.is_bot(*agent));
-    for (count, applies) in [
-        (CountStatistic::NpsAnswers, true),
-        (CountStatistic::Promoters, score >= 9),
-        (CountStatistic::Detractors, score <= 6),
-    ] {
-        let value = ContributionValue::Count(count, u64::from(applies));
-        emit(StatisticContribution { queue: &episode.queue, agent, value });
-    }
+    site: &'r SiteConfig,
+    cells: BTreeMap<(&'r QueueId, Option<AgentId>), CellValues>,
 }
 
-pub(super) fn agent_names(record: &ConversationRecord) -> impl Iterator<Item = (AgentId, &str)> {
-    let assignments = record.episodes.iter().flat_map(|episode| &episode.assignments);
-    assignments.map(|assignment| (assignment.agent, &*assignment.name))
+impl<'r> EpisodeShare<'r> {
+    fn cell(&mut self, queue: &'r QueueId, agent: Option<AgentId>) -> &mut CellValues {
+        self.cells.entry((queue, agent)).or_default()
+    }
+
+    /// Counts for the first queue.
+    fn count(&mut self, agent: Option<AgentId>, statistic: CountStatistic, count: impl Into<u64>) {
+        let episode = self.episode;
+        self.cell(&episode.queue, agent).add_count(statistic, count);
+    }
+
+    /// The milliseconds by the clock, and those in which the queue was open.
+    fn measure(&self, queue: &QueueId, from: Timestamp, to: Timestamp) -> [u64; 2] {
+        let hours = self.site.find_queue(queue).and_then(|q| self.site.opening_hours_of_queue(q));
+        let while_open = hours.map_or(to.since(from), |hours| hours.open_time_between(from, to));
+        [to.since(from).get(), while_open.get()]
+    }
+
+    /// The wait for a person, without the time with bots and without snoozes.
+    fn measure_first_wait(&self, to: Timestamp) -> [u64; 2] {
+        let Episode { queue, began_at, left_bots_at, snoozes, .. } = self.episode;
+        let since = left_bots_at.unwrap_or(*began_at);
+        let snoozes = snoozes.iter().filter(|(from, until)| *from >= since && *until <= to);
+        snoozes.fold(self.measure(queue, since, to), |wait, (from, until)| {
+            let snoozed = self.measure(queue, *from, *until);
+            [wait[0].saturating_sub(snoozed[0]), wait[1].saturating_sub(snoozed[1])]
+        })
+    }
+
+    fn add_arrival(&mut self) {
+        let episode = self.episode;
+        let (queue, agent) = (&episode.queue, episode.first_person);
+        if episode.start == EpisodeStart::WrittenFirst {
+            return self.count(agent, CountStatistic::WrittenFirst, true);
+        }
+        self.count(agent, CountStatistic::Arrivals, true);
+        self.count(agent, CountStatistic::LiveArrivals, episode.start == EpisodeStart::Live);
+        self.count(agent, CountStatistic::Served, agent.is_some());
+        let mut assignments = episode.assignments.iter();
+        let taken_at = assignments.find(|one| episode.is_person(one.agent)).map(|one| one.from);
+        if let Some(at) = taken_at.filter(|at| episode.was_live_until(*at)) {
+            let wait = self.measure_first_wait(at);
+            self.cell(queue, agent).add_duration(DurationStatistic::Wait, wait);
+        }
+        match episode.ended.filter(|_| agent.is_none()) {
+            Some(_) if episode.is_with_bot => {
+                self.count(None, CountStatistic::BotOnlyEpisodes, true)
+            }
+            Some((at, EpisodeEnd::ByVisitor | EpisodeEnd::VisitorLost))
+                if episode.was_live_until(at) =>
+            {
+                self.count(None, CountStatistic::Abandoned, true);
+                let wait = self.measure_first_wait(at);
+                self.cell(queue, None).add_duration(DurationStatistic::AbandonedAfter, wait);
+            }
+            Some((_, EpisodeEnd::Unserved(_))) => self.count(None, CountStatistic::Unserved, true),
+            _ => {}
+        }
+        if let Some((at, author)) = episode.first_response {
+            let time = self.measure(queue, episode.left_bots_at.unwrap_or(episode.began_at), at);
+            self.cell(queue, Some(author)).add_duration(DurationStatistic::FirstResponse, time);
+        }
+        if let (Some(_), Some((at, _))) = (agent, episode.ended) {
+            let time = self.measure(queue, episode.began_at, at);
+            self.cell(queue, episode.last_person).add_duration(DurationStatistic::Resolution, time);
+        }
+    }
+
+    fn add_answers(&mut self) {
+        let episode = self.episode;
+        for answer in &episode.answers {
+            let time = self.measure(&episode.queue, answer.question_at, answer.at);
+            let cell = self.cell(&episode.queue, Some(answer.agent));
+            cell.add_duration(DurationStatistic::Response, time);
+        }
+        self.count(episode.last_person, CountStatistic::VisitorMessages, episode.visitor_messages);
+        for (agent, messages) in &episode.staff_messages {
+            self.count(Some(*agent), CountStatistic::StaffMessages, *messages);
+        }
+        if let Some(is_in_time) = episode.is_answered_in_time {
+            self.count(episode.first_person, CountStatistic::AnswersDue, true);
+            self.count(episode.first_person, CountStatistic::AnswersInTime, is_in_time);
+        }
+    }
+
+    fn add_outcome(&mut self, is_last_episode: bool) {
+        let Episode { last_person, agent_at_survey, ended, .. } = *self.episode;
+        let is_resolved = is_last_episode && ended.is_some() && last_person.is_some();
+        self.count(last_person, CountStatistic::Resolved, is_resolved);
+        if let Some(is_met) = self.episode.has_met_targets {
+            self.count(last_person, CountStatistic::CountedForSla, true);
+            self.count(last_person, CountStatistic::WithinSla, is_met);
+        }
+        if let Some(rating) = self.episode.rating {
+            self.count(agent_at_survey, CountStatistic::Rated, true);
+            self.count(agent_at_survey, CountStatistic::Satisfied, rating >= 4);
+            self.count(agent_at_survey, CountStatistic::RatingSum, rating);
+        }
+        if let Some(score) = self.episode.nps {
+            self.count(agent_at_survey, CountStatistic::NpsAnswers, true);
+            self.count(agent_at_survey, CountStatistic::Promoters, score >= 9);
+            self.count(agent_at_survey, CountStatistic::Detractors, score <= 6);
+        }
+    }
+
+    /// This work counts for the queue in which it was done.
+    fn add_live_work(&mut self) {
+        let episode = self.episode;
+        for assignment in episode.assignments.iter().filter(|one| episode.is_person(one.agent)) {
+            let Some(to) = assignment.to else { continue };
+            let time = self.measure(&assignment.queue, assignment.from, to);
+            let slots = self.site.find_queue(&assignment.queue).map_or(1, |queue| queue.weight);
+            let cell = self.cell(&assignment.queue, Some(assignment.agent));
+            cell.add_duration(DurationStatistic::Handling, time);
+            cell.add_busy_period(assignment.agent, (assignment.from, to), slots);
+        }
+        for wait in &episode.repeated_waits {
+            if let Some((at, agent)) = wait.assigned.filter(|(_, agent)| episode.is_person(*agent))
+            {
+                let time = self.measure(&wait.queue, wait.from, at);
+                self.cell(&wait.queue, Some(agent))
+                    .add_duration(DurationStatistic::RepeatedWait, time);
+            }
+        }
+        for (count, moves) in [
+            (CountStatistic::Transfers, &episode.transfers),
+            (CountStatistic::AgentLosses, &episode.agent_losses),
+        ] {
+            for (_, agent, queue) in moves.iter().filter(|(_, agent, _)| episode.is_person(*agent))
+            {
+                self.cell(queue, Some(*agent)).add_count(count, true);
+            }
+        }
+        for (_, queue) in &episode.requeues {
+            self.cell(queue, None).add_count(CountStatistic::Requeues, true);
+        }
+        for offer in episode.offers.iter().filter(|offer| episode.is_person(offer.agent)) {
+            let cell = self.cell(&offer.queue, Some(offer.agent));
+            let ended_as = |outcome| offer.outcome == Some(outcome);
+            cell.add_count(CountStatistic::Offers, true);
+            cell.add_count(CountStatistic::Declined, ended_as(RecordedOfferOutcome::Declined));
+            cell.add_count(CountStatistic::Missed, ended_as(RecordedOfferOutcome::Missed));
+        }
+    }
 }

@@ -43,9 +43,9 @@ pub struct Episode {
     pub began_at: Timestamp,
     /// The first queue.
     pub queue: QueueId,
-    /// The first assignment: when, and to which agent.
+    /// The first live assignment: when, and to which agent.
     pub first_assigned: Option<(Timestamp, AgentId)>,
-    /// The first message of the staff: when, and by which agent.
+    /// The first message of a person of the staff: when, and by which agent.
     pub first_response: Option<(Timestamp, AgentId)>,
     pub ended: Option<(Timestamp, EpisodeEnd)>,
     /// In order of time.
@@ -78,8 +78,22 @@ pub struct Episode {
     /// From when to when it was snoozed. A snooze that still lasts is missing.
     #[serde(default)]
     pub snoozes: Vec<(Timestamp, Timestamp)>,
-    /// Staff messages that answered nothing and came after a message of another agent.
-    pub follow_ups: Vec<(Timestamp, AgentId)>,
+    pub start: EpisodeStart,
+    /// When it first moved to the inbox.
+    pub inbox_since: Option<Timestamp>,
+    /// The first person who was its assignee or answered it.
+    pub first_person: Option<AgentId>,
+    /// The last person who was its assignee, or else `first_person`.
+    pub last_person: Option<AgentId>,
+    /// The agents of offers and assignments who are programs.
+    pub bots: Vec<AgentId>,
+    pub is_with_bot: bool,
+    /// When the wait for `first_person` began, if a bot had the conversation before.
+    pub left_bots_at: Option<Timestamp>,
+    /// `None` until the SLA target for the first answer is met or missed.
+    pub is_answered_in_time: Option<bool>,
+    /// `None` until any SLA target is met or missed.
+    pub has_met_targets: Option<bool>,
 }
 
 impl Episode {
@@ -105,9 +119,47 @@ impl Episode {
             agent_at_survey: None,
             requeues: Vec::new(),
             snoozes: Vec::new(),
-            follow_ups: Vec::new(),
+            start: EpisodeStart::Live,
+            inbox_since: None,
+            first_person: None,
+            last_person: None,
+            bots: Vec::new(),
+            is_with_bot: false,
+            left_bots_at: None,
+            is_answered_in_time: None,
+            has_met_targets: None,
         }
     }
+
+    /// The agent credited with the rating and the score. If the visitor gave them before any agent
+    /// had the conversation, they belong to nobody.
+    pub fn surveyed_agent(&self) -> Option<AgentId> {
+        self.agent_at_survey
+    }
+
+    pub(super) fn is_person(&self, agent: AgentId) -> bool {
+        !self.bots.contains(&agent)
+    }
+
+    pub(super) fn was_live_until(&self, at: Timestamp) -> bool {
+        self.inbox_since.is_none_or(|since| at < since)
+    }
+
+    /// Makes it end when it moved to the inbox, because simulations know only live chats.
+    pub fn keep_only_live_part(&mut self) {
+        if let Some(at) = self.inbox_since {
+            self.assignments.retain(|assignment| assignment.from < at);
+            self.ended = Some((at, EpisodeEnd::VisitorLost));
+        }
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum EpisodeStart {
+    Live,
+    InInbox,
+    WrittenFirst,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -121,12 +173,10 @@ pub enum EpisodeEnd {
     VisitorLost,
 }
 
-/// The time during which an agent had the conversation.
+/// The time during which an agent had the live conversation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AssignmentPeriod {
     pub agent: AgentId,
-    /// The agent's name at that time.
-    pub name: Arc<str>,
     pub queue: QueueId,
     pub from: Timestamp,
     /// `None`: the agent still has it.

@@ -2,16 +2,18 @@
 //! only once.
 
 use super::record::{
-    AssignmentPeriod, ConversationRecord, Episode, EpisodeEnd, MAX_FIRST_MESSAGE_BYTES,
-    RecordedOffer, RecordedOfferOutcome, RepeatedWait, RoutingFacts, StaffAnswer,
+    AssignmentPeriod, ConversationRecord, Episode, EpisodeEnd, EpisodeStart,
+    MAX_FIRST_MESSAGE_BYTES, RecordedOffer, RecordedOfferOutcome, RepeatedWait, RoutingFacts,
+    StaffAnswer,
 };
 use crate::conversation::{
     Event, EventBody, OfferOutcome, QuestionPart, QueuedReason, ReleasedReason, ResolvedReason,
     WakesOn,
 };
-use crate::ids::{AgentId, ConversationId, QueueId};
+use crate::ids::{ConversationId, QueueId};
 use crate::principal::{Participant, ParticipantKind};
 use crate::rules::QuestionKind;
+use crate::tickets::{DueTime, Target};
 use crate::time::Timestamp;
 use std::sync::Arc;
 
@@ -24,8 +26,10 @@ pub struct RecordBuilder {
     current_queue: Option<QueueId>,
     /// When the visitor wrote the oldest unanswered message.
     unanswered_since: Option<Timestamp>,
-    /// The agent who wrote the last message of the staff.
-    last_staff_author: Option<AgentId>,
+    /// The author of a staff message that came before the first episode.
+    first_author: Option<Participant>,
+    assignee: Option<Participant>,
+    due_times: Vec<DueTime>,
     /// The episode begins only when the conversation leaves the quick replies.
     is_in_quick_replies: bool,
     snoozed_since: Option<Timestamp>,
@@ -43,7 +47,9 @@ impl RecordBuilder {
             unqueued_episode: None,
             current_queue: None,
             unanswered_since: None,
-            last_staff_author: None,
+            first_author: None,
+            assignee: None,
+            due_times: Vec::new(),
             is_in_quick_replies: false,
             snoozed_since: None,
         }
@@ -56,6 +62,7 @@ impl RecordBuilder {
 
     pub fn apply_event(&mut self, event: &Event) {
         let at = event.at;
+        self.judge_targets(event);
         match &event.body {
             EventBody::Started { language, page, attributes, channel, .. } => {
                 self.record.language = language.clone();
@@ -70,9 +77,14 @@ impl RecordBuilder {
             EventBody::CustomerIdentified(customer) => {
                 self.record.routing_facts.attributes.extend(customer.attributes.clone());
             }
+            EventBody::Reopened if event.by.agent_id().is_some() => self.continue_episode(at),
             EventBody::Reopened => self.begin_episode(at),
             EventBody::Snoozed { wakes_on, .. } => self.apply_snooze(*wakes_on, at),
             EventBody::Queued { queue, reason } => self.apply_queued_event(queue, *reason, at),
+            EventBody::MovedToInbox { queue, reason } => self.apply_inbox_move(queue, *reason, at),
+            EventBody::QueueChanged { queue } => self.current_queue = Some(queue.clone()),
+            EventBody::AssigneeChanged { assignee } => self.apply_assignee(assignee.clone(), at),
+            EventBody::DueTimesChanged { due_times, .. } => self.due_times.clone_from(due_times),
             EventBody::Message { text, question, .. } => {
                 if let Some(part) = question {
                     self.apply_question_part(part);
@@ -94,26 +106,57 @@ impl RecordBuilder {
             EventBody::Rated { score, .. } => {
                 if let Some(episode) = self.record.episodes.last_mut() {
                     episode.rating = Some(*score);
-                    episode.agent_at_survey = episode.last_agent();
+                    episode.agent_at_survey = episode.last_person.filter(|_| !episode.is_with_bot);
                 }
             }
-            EventBody::Note { .. }
-            | EventBody::Whisper { .. }
-            | EventBody::FieldsChanged { .. }
-            | EventBody::DueTimesChanged { .. }
-            | EventBody::TargetMissed { .. }
-            | EventBody::AgentInvited { .. }
-            | EventBody::GuestJoined { .. }
-            | EventBody::GuestLeft { .. }
-            | EventBody::PriorityChanged { .. }
-            | EventBody::Transferred { .. }
-            | EventBody::ContactRequested { .. }
-            | EventBody::Activity(_)
-            | EventBody::ContactProvided(_)
-            | EventBody::AlarmRaised(_)
-            | EventBody::RuleFired(_)
-            | EventBody::TransferReturned { .. }
-            | EventBody::Erased { .. } => {}
+            EventBody::Erased { .. } => self.record.tags.clear(),
+            _ => {}
+        }
+    }
+
+    fn judge_targets(&mut self, event: &Event) {
+        let Some(episode) = self.record.episodes.last_mut() else { return };
+        for due in &self.due_times {
+            let Some(is_met) = due.judge_event(event) else { continue };
+            *episode.has_met_targets.get_or_insert(true) &= is_met;
+            if due.target == Target::Answer {
+                episode.is_answered_in_time.get_or_insert(is_met);
+            }
+        }
+    }
+
+    fn apply_inbox_move(&mut self, queue: &QueueId, reason: QueuedReason, at: Timestamp) {
+        let earlier_episodes = self.record.episodes.len();
+        self.is_in_quick_replies = false;
+        self.end_last_assignment(at);
+        self.apply_queued_event(queue, reason, at);
+        let is_new = self.record.episodes.len() > earlier_episodes;
+        let Some(episode) = self.unfinished_episode() else { return };
+        episode.repeated_waits.pop_if(|wait| wait.assigned.is_none());
+        episode.inbox_since.get_or_insert(at);
+        if is_new {
+            episode.start = EpisodeStart::InInbox;
+            self.apply_assignee(self.assignee.clone(), at);
+            if let Some(author) = self.first_author.take() {
+                self.apply_message(&author, "", at);
+            }
+        }
+    }
+
+    fn apply_assignee(&mut self, assignee: Option<Participant>, at: Timestamp) {
+        let agent = assignee.as_ref().and_then(Participant::agent_id);
+        let is_bot = assignee.as_ref().is_some_and(|one| one.kind == ParticipantKind::Bot);
+        self.assignee = assignee;
+        let Some(episode) = self.unfinished_episode() else { return };
+        if episode.is_with_bot && episode.first_person.is_none() {
+            episode.left_bots_at = Some(at);
+        }
+        episode.is_with_bot = is_bot;
+        if is_bot {
+            episode.bots.extend(agent);
+        } else {
+            episode.first_person = episode.first_person.or(agent);
+            episode.last_person = agent.or(episode.last_person);
         }
     }
 
@@ -127,7 +170,7 @@ impl RecordBuilder {
             QuestionPart::Answer(answer) if answer.kind == QuestionKind::Score => {
                 if let Some(episode) = self.record.episodes.last_mut() {
                     episode.nps = answer.survey_number();
-                    episode.agent_at_survey = episode.last_agent();
+                    episode.agent_at_survey = episode.last_person.filter(|_| !episode.is_with_bot);
                 }
             }
             QuestionPart::Ask(_) | QuestionPart::Answer(_) => {}
@@ -137,7 +180,13 @@ impl RecordBuilder {
     fn begin_episode(&mut self, at: Timestamp) {
         self.unqueued_episode = Some((at, 0));
         self.unanswered_since = None;
-        self.last_staff_author = None;
+    }
+
+    fn continue_episode(&mut self, at: Timestamp) {
+        match self.record.episodes.last_mut() {
+            Some(episode) => episode.ended = None,
+            None => self.begin_episode(at),
+        }
     }
 
     fn unfinished_episode(&mut self) -> Option<&mut Episode> {
@@ -155,7 +204,7 @@ impl RecordBuilder {
             return;
         }
         if reason == QueuedReason::ContactProvided {
-            self.begin_episode(at);
+            self.continue_episode(at);
         }
         if let Some((began_at, visitor_messages)) = self.unqueued_episode.take() {
             self.record
@@ -169,7 +218,8 @@ impl RecordBuilder {
             QueuedReason::Transferred | QueuedReason::AgentLost | QueuedReason::Released => true,
             _ => false,
         };
-        if !matches!(reason, QueuedReason::Woken(_)) {
+        use QueuedReason::{ContactProvided, Reopened, VisitorLeft, Woken};
+        if !matches!(reason, Woken(_) | Reopened | ContactProvided | VisitorLeft) {
             episode.requeues.push((at, queue.clone()));
         }
         if is_repeated_wait {
@@ -217,18 +267,30 @@ impl RecordBuilder {
             return;
         }
         let Some(agent) = by.agent_id() else { return };
+        let is_first_episode = self.record.episodes.len() == 1;
+        let Some(episode) = self.record.episodes.last_mut() else {
+            self.first_author = Some(by.clone()).filter(|_| !self.is_in_quick_replies);
+            return;
+        };
+        if is_first_episode
+            && episode.start == EpisodeStart::InInbox
+            && episode.visitor_messages == 0
+        {
+            episode.start = EpisodeStart::WrittenFirst;
+        }
+        // After a bot's answer, the customer still waits for a person.
+        if by.kind == ParticipantKind::Bot || episode.ended.is_some() {
+            return;
+        }
         let asked_at = self.unanswered_since.take();
-        let previous_author = self.last_staff_author.replace(agent);
-        let Some(episode) = self.unfinished_episode() else { return };
+        episode.first_person.get_or_insert(agent);
+        episode.last_person.get_or_insert(agent);
         episode.first_response.get_or_insert((at, agent));
         episode.answers.extend(asked_at.map(|asked_at| StaffAnswer {
             agent,
             question_at: asked_at,
             at,
         }));
-        if asked_at.is_none() && previous_author.is_some_and(|other| other != agent) {
-            episode.follow_ups.push((at, agent));
-        }
         match episode.staff_messages.iter_mut().find(|(author, _)| *author == agent) {
             Some((_, messages)) => *messages += 1,
             None => episode.staff_messages.push((agent, 1)),
@@ -236,10 +298,12 @@ impl RecordBuilder {
     }
 
     fn apply_offer(&mut self, agent: &Participant, at: Timestamp) {
+        let is_bot = agent.kind == ParticipantKind::Bot;
         let (Some(agent), Some(queue)) = (agent.agent_id(), self.current_queue.clone()) else {
             return;
         };
         if let Some(episode) = self.unfinished_episode() {
+            episode.bots.extend(is_bot.then_some(agent));
             episode.offers.push(RecordedOffer { agent, queue, at, outcome: None });
         }
     }
@@ -259,6 +323,7 @@ impl RecordBuilder {
         }
         self.end_snooze(at);
         self.end_last_offer(RecordedOfferOutcome::Accepted);
+        self.apply_assignee(Some(participant.clone()), at);
         let (Some(agent), Some(queue)) = (participant.agent_id(), self.current_queue.clone())
         else {
             return;
@@ -270,11 +335,11 @@ impl RecordBuilder {
         {
             repeated_wait.assigned = Some((at, agent));
         }
-        let name = participant.name.clone();
-        episode.assignments.push(AssignmentPeriod { agent, name, queue, from: at, to: None });
+        episode.assignments.push(AssignmentPeriod { agent, queue, from: at, to: None });
     }
 
     fn apply_release(&mut self, participant: &Participant, reason: ReleasedReason, at: Timestamp) {
+        self.apply_assignee(None, at);
         self.end_last_assignment(at);
         let (Some(agent), Some(queue)) = (participant.agent_id(), self.last_assignment_queue())
         else {
@@ -303,6 +368,7 @@ impl RecordBuilder {
 
     fn apply_resolve(&mut self, reason: ResolvedReason, at: Timestamp) {
         (self.is_in_quick_replies, self.unqueued_episode) = (false, None);
+        self.due_times.clear();
         self.end_snooze(at);
         self.end_last_assignment(at);
         self.unanswered_since = None;
@@ -318,17 +384,5 @@ impl RecordBuilder {
             };
             episode.ended = Some((at, end));
         }
-    }
-}
-
-impl Episode {
-    /// The agent credited with the rating and the score. If the visitor gave them before any agent
-    /// had the conversation, they belong to nobody.
-    pub fn surveyed_agent(&self) -> Option<AgentId> {
-        self.agent_at_survey
-    }
-
-    pub fn last_agent(&self) -> Option<AgentId> {
-        self.assignments.last().map(|assignment| assignment.agent)
     }
 }

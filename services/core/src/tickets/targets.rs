@@ -1,5 +1,6 @@
 //! A queue's time limits for the first answer, the next answer and the solution.
 
+use crate::conversation::{Event, EventBody, ResolvedReason};
 use crate::ids::CalendarId;
 use crate::site::QueueConfig;
 use crate::time::{Millis, Timestamp};
@@ -28,6 +29,24 @@ impl Target {
 pub struct DueTime {
     pub at: Timestamp,
     pub target: Target,
+}
+
+impl DueTime {
+    /// Whether the event meets this running target or shows that it was missed. `None` if neither.
+    /// Lists and reports both judge by this.
+    pub(crate) fn judge_event(self, event: &Event) -> Option<bool> {
+        let is_for_resolving = self.target == Target::Resolve;
+        match &event.body {
+            // The timer may come after a late answer.
+            _ if event.at > self.at => Some(false),
+            EventBody::TargetMissed { target } if *target == self.target => Some(false),
+            EventBody::Message { .. } if !is_for_resolving => event.by.agent_id().map(|_| true),
+            EventBody::Resolved { reason: ResolvedReason::ByAgent | ResolvedReason::ByRule } => {
+                is_for_resolving.then_some(true)
+            }
+            _ => None,
+        }
+    }
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,18 +1,16 @@
-//! Computes statistics of a site from the records of its conversations. Stores only the counts of
-//! invitations and canned replies, which conversations do not record.
+//! Reports from the sums that the courier keeps, and recorded conversations for simulations. Stores
+//! only the counts of invitations and canned replies, which conversations do not record.
 
-pub(crate) mod api;
+mod group_names;
 mod recorded_arrivals;
-mod report;
+pub(crate) mod report;
 pub(crate) mod rule_counts;
 mod rule_trial;
-mod statistics_config;
 mod store;
 #[cfg(test)]
 mod store_tests;
 #[cfg(test)]
 mod tests;
-mod today_counts;
 
 use crate::service::DeskService;
 use async_trait::async_trait;
@@ -27,7 +25,6 @@ use frontdesk_rpc::{
 };
 use std::collections::HashMap;
 use std::sync::Arc;
-use today_counts::SiteDayCounters;
 
 /// Number of conversations in a page.
 const RECORDS_PER_PAGE: u32 = 500;
@@ -36,13 +33,12 @@ pub struct StatisticsService {
     desk: Arc<DeskService>,
     sessions: Arc<dyn Sessions>,
     clock: Arc<dyn Clock>,
-    today_counters: SiteDayCounters,
 }
 
 impl StatisticsService {
     /// `sessions` owns the conversations of the sites in `desk`.
     pub fn new(desk: Arc<DeskService>, sessions: Arc<dyn Sessions>, clock: Arc<dyn Clock>) -> Self {
-        Self { desk, sessions, clock, today_counters: SiteDayCounters::default() }
+        Self { desk, sessions, clock }
     }
 
     async fn load_site_config(&self, site: &SiteId) -> Result<Arc<SiteConfig>, ApiError> {
@@ -71,7 +67,7 @@ impl Statistics for StatisticsService {
         &self,
         site: &SiteId,
     ) -> Result<HashMap<QueueId, QueueDayCounts>, ApiError> {
-        self.count_today_by_queue(site).await
+        Ok(self.count_today_by_queue(site).await?)
     }
 
     async fn add_rule_counts(&self, site: &SiteId, counts: Vec<RuleCount>) -> Result<(), ApiError> {

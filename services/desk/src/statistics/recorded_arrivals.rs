@@ -3,7 +3,7 @@
 use super::{RECORDS_PER_PAGE, StatisticsService};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::queue::routes::{self, VisitContext};
-use frontdesk_core::statistics::{ConversationRecord, Episode};
+use frontdesk_core::statistics::{ConversationRecord, Episode, EpisodeStart};
 use frontdesk_proto::convert::conversation_record_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{
@@ -23,8 +23,12 @@ impl StatisticsService {
         let config = self.load_site_config(site).await?;
         let page_start =
             page_start.unwrap_or(ConversationPageStart { changed_since: from, after_id: None });
-        let records_page =
+        let mut records_page =
             self.sessions.list_statistics_records(site, page_start, RECORDS_PER_PAGE).await?;
+        for record in &mut records_page.records {
+            record.episodes.retain(|episode| episode.start == EpisodeStart::Live);
+            record.episodes.iter_mut().for_each(Episode::keep_only_live_part);
+        }
         let began_in_period = |episode: &Episode| from <= episode.began_at && episode.began_at < to;
         let conversations = records_page.records.iter().filter_map(|record| {
             let first_episode = record.episodes.iter().find(|episode| began_in_period(episode))?;

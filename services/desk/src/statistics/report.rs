@@ -1,57 +1,94 @@
-//! Computes counts and durations of a period, grouped as requested.
+//! Reads the figures of a period, for reports and for the supervisors' board.
 
-use super::{RECORDS_PER_PAGE, StatisticsService};
-use frontdesk_core::ids::{AgentId, SiteId};
+use super::StatisticsService;
+use super::group_names::name_and_sort_groups;
+use crate::api::{Call, Handlers};
+use crate::error::DeskError;
+use frontdesk_core::ids::{AgentId, QueueId, SiteId};
+use frontdesk_core::site::opening_hours::day_bounds;
 use frontdesk_core::statistics::{
     AgentConcurrency, CountStatistic, Dimension, DurationDistribution, DurationStatistic,
-    HandlingTimeByConcurrency, StatisticsGrouping, StatisticsRow, StatisticsTable,
-    UnknownDimensionError,
+    HandlingTimeByConcurrency, StatisticsRow, StatisticsTable, UnknownDimensionError,
 };
 use frontdesk_proto::convert::millis_to_proto;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, ConversationPageStart};
-use std::collections::BTreeMap;
+use frontdesk_rpc::{AgentAccount, ApiError, QueueDayCounts};
+use frontdesk_store::desk::damaged_report_error;
+use std::collections::{BTreeMap, HashMap};
 
-/// Maximum number of dimensions to group by.
 const MAX_REPORT_DIMENSIONS: usize = 4;
-const MAX_BREAKDOWNS: usize = 5;
-/// Maximum number of conversations in a report.
-const MAX_REPORT_CONVERSATIONS: usize = 200_000;
+const MAX_BREAKDOWNS: usize = 8;
+/// For each grouping. A row has about 600 bytes.
+const MAX_REPORT_ROWS: usize = 20_000;
+
+pub(crate) fn add_handlers(handlers: &mut Handlers) {
+    handlers.add(get_statistics);
+}
+
+async fn get_statistics(
+    call: Call,
+    request: v1::GetStatisticsRequest,
+) -> Result<v1::GetStatisticsResponse, DeskError> {
+    let range =
+        call.statistics.parse_statistics_period(request.from.as_ref(), request.to.as_ref())?;
+    let mut tables = create_tables(&request)?;
+    call.desk.store.fill_report_tables(call.site(), range, &mut tables, MAX_REPORT_ROWS).await?;
+    if tables.iter().any(|table| table.row_count() > MAX_REPORT_ROWS) {
+        let reason = "the report has more than 20,000 rows: choose a shorter period";
+        return Err(ApiError::InvalidArgument(reason.into()).into());
+    }
+    let (accounts, group_by) =
+        (call.desk.list_accounts(call.site()).await?, request.group_by.clone());
+    let convert = move || Some((report_to_proto(&tables, &request, &accounts)?, accounts));
+    let converted = tokio::task::spawn_blocking(convert).await;
+    let converted = converted.map_err(|error| ApiError::Internal(error.to_string()))?;
+    let (mut report, accounts) = converted.ok_or_else(damaged_report_error)?;
+    name_and_sort_groups(&call, &mut report, &group_by, &accounts).await?;
+    Ok(report)
+}
 
 impl StatisticsService {
-    pub(super) async fn compute_report(
+    pub(super) async fn count_today_by_queue(
         &self,
         site: &SiteId,
-        request: &v1::GetStatisticsRequest,
-    ) -> Result<v1::GetStatisticsResponse, ApiError> {
-        let (from, to) =
-            self.parse_statistics_period(request.from.as_ref(), request.to.as_ref())?;
-        let dimensions = parse_dimensions("group_by", &request.group_by, MAX_REPORT_DIMENSIONS)?;
-        let breakdowns = parse_dimensions("breakdowns", &request.breakdowns, MAX_BREAKDOWNS)?;
-        let zone = if request.time_zone.is_empty() { "UTC" } else { &request.time_zone };
-        let table = StatisticsTable::new(from, to, dimensions, zone)
-            .map(|table| table.with_breakdowns(&breakdowns));
-        let mut table = table.ok_or_else(|| {
-            ApiError::InvalidArgument(format!(
-                "unknown time zone {zone:?}: use a name of the IANA database, such as Europe/Berlin"
-            ))
-        })?;
-        let statistics_config = self.load_statistics_config(site, request.business_hours).await?;
-        let (mut next, mut read_count) =
-            (Some(ConversationPageStart { changed_since: from, after_id: None }), 0);
-        while let Some(page_start) = next {
-            let page =
-                self.sessions.list_statistics_records(site, page_start, RECORDS_PER_PAGE).await?;
-            read_count += page.records.len();
-            if read_count > MAX_REPORT_CONVERSATIONS {
-                let reason = "the period has more than 200,000 conversations: choose a shorter one";
-                return Err(ApiError::InvalidArgument(reason.into()));
-            }
-            page.records.iter().for_each(|record| table.add_record(record, &statistics_config));
-            next = page.next_page;
-        }
-        Ok(report_to_proto(&table, &request.breakdowns))
+    ) -> Result<HashMap<QueueId, QueueDayCounts>, DeskError> {
+        let (config, now) = (self.load_site_config(site).await?, self.clock.now());
+        let default_queue = config.find_queue(&config.default_queue);
+        let hours = default_queue.and_then(|queue| config.opening_hours_of_queue(queue));
+        let zone = hours.map_or("UTC", |hours| hours.time_zone_name());
+        let today = day_bounds(now, zone).unwrap_or((now, now));
+        let mut tables = [StatisticsTable::new(vec![Dimension::Queue])];
+        self.desk.store.fill_report_tables(site, today, &mut tables, MAX_REPORT_ROWS).await?;
+        let counts = tables[0].rows().map(|found| {
+            let (key, row) = found?;
+            let counts = QueueDayCounts {
+                arrivals: saturate_to_u32(row.count_of(CountStatistic::Arrivals)),
+                served: saturate_to_u32(row.count_of(CountStatistic::Served)),
+                abandoned: saturate_to_u32(row.count_of(CountStatistic::Abandoned)),
+                answered_in_time: row.answered_in_time(),
+            };
+            Some((key[0].parse::<QueueId>().ok()?, counts))
+        });
+        Ok(counts.collect::<Option<_>>().ok_or_else(damaged_report_error)?)
     }
+}
+
+/// The totals, the table of `group_by`, and those of the breakdowns.
+fn create_tables(request: &v1::GetStatisticsRequest) -> Result<Vec<StatisticsTable>, ApiError> {
+    let group_by = parse_dimensions("group_by", &request.group_by, MAX_REPORT_DIMENSIONS)?;
+    let breakdowns = parse_dimensions("breakdowns", &request.breakdowns, MAX_BREAKDOWNS)?;
+    let zone = if request.time_zone.is_empty() { "UTC" } else { &request.time_zone };
+    let groupings = [vec![], group_by].into_iter().chain(breakdowns.iter().map(|one| vec![*one]));
+    let tables = groupings.map(|dimensions| {
+        let mut table = StatisticsTable::new(dimensions);
+        table.has_workload = request.workload;
+        table.in_time_zone(zone)
+    });
+    tables.collect::<Option<_>>().ok_or_else(|| {
+        ApiError::InvalidArgument(format!(
+            "unknown time zone {zone:?}: use a name of the IANA database, such as Europe/Berlin"
+        ))
+    })
 }
 
 fn parse_dimensions(
@@ -67,48 +104,53 @@ fn parse_dimensions(
     dimensions.map_err(|e: UnknownDimensionError| ApiError::InvalidArgument(e.to_string()))
 }
 
+/// `None` if the sums are damaged.
 fn report_to_proto(
-    table: &StatisticsTable,
-    breakdown_names: &[String],
-) -> v1::GetStatisticsResponse {
-    let names = table.agent_names().iter().map(|(agent, name)| (agent.to_string(), name.clone()));
-    let agent_concurrency = table.agent_concurrency();
-    let (present_slot_millis, no_slots) = (table.present_slot_millis(), BTreeMap::new());
-    let rows_to_proto = |grouping: &StatisticsGrouping| -> Vec<v1::StatisticsRow> {
-        let slots = if grouping.supports_occupancy() { &present_slot_millis } else { &no_slots };
-        grouping
-            .rows()
-            .map(|(key, row)| row_to_proto(key, row, &agent_concurrency, slots))
-            .collect()
+    tables: &[StatisticsTable],
+    request: &v1::GetStatisticsRequest,
+    accounts: &[AgentAccount],
+) -> Option<v1::GetStatisticsResponse> {
+    let (_, totals) = tables[0].rows().next().unwrap_or_else(|| Some(Default::default()))?;
+    let capacity = |id| Some(accounts.iter().find(|account| account.id == id)?.profile.capacity);
+    let (present_slot_millis, no_slots) = (totals.present_slot_millis(capacity), BTreeMap::new());
+    let concurrency = totals.agent_concurrency();
+    let rows_to_proto = |table: &StatisticsTable| -> Option<Vec<v1::StatisticsRow>> {
+        let slots = if table.supports_occupancy() { &present_slot_millis } else { &no_slots };
+        let convert =
+            |(key, row)| row_to_proto(key, &row, request.business_hours, &concurrency, slots);
+        table.rows().map(|found| found.map(convert)).collect()
     };
-    let breakdowns = breakdown_names.iter().zip(table.breakdowns()).map(|(name, grouping)| {
-        v1::StatisticsBreakdown { dimension: name.clone(), rows: rows_to_proto(grouping) }
+    let breakdowns = request.breakdowns.iter().zip(&tables[2..]).map(|(name, table)| {
+        Some(v1::StatisticsBreakdown { dimension: name.clone(), rows: rows_to_proto(table)? })
     });
-    v1::GetStatisticsResponse {
-        rows: rows_to_proto(table.main_grouping()),
-        conversation_count: saturate_to_u32(table.conversation_count() as u64),
-        agent_names: names.collect(),
-        breakdowns: breakdowns.collect(),
-    }
+    Some(v1::GetStatisticsResponse {
+        rows: rows_to_proto(&tables[1])?,
+        conversation_count: saturate_to_u32(totals.count_of(CountStatistic::Conversations)),
+        agent_names: Default::default(),
+        breakdowns: breakdowns.collect::<Option<_>>()?,
+    })
 }
 
 /// `present_slot_millis` is empty if the report has no occupancy.
 fn row_to_proto(
-    key: &[String],
+    key: Vec<String>,
     row: &StatisticsRow,
+    business_hours: bool,
     agent_concurrency: &AgentConcurrency,
     present_slot_millis: &BTreeMap<AgentId, u64>,
 ) -> v1::StatisticsRow {
     let counts = CountStatistic::with_names()
         .map(|(name, c)| (name.into(), saturate_to_u32(row.count_of(c))));
-    let durations =
-        DurationStatistic::with_names().map(|(name, span)| (name, row.duration_distribution(span)));
+    let durations = DurationStatistic::with_names()
+        .map(|(name, span)| (name, row.duration_distribution(span, business_hours)));
     let durations = durations.filter(|(_, durations)| durations.count > 0);
     v1::StatisticsRow {
-        key: key.to_vec(),
+        key,
         counts: counts.collect(),
         durations: durations.map(|(name, d)| (name.into(), durations_to_proto(&d))).collect(),
-        service_level: row.service_level(),
+        answered_in_time: row.answered_in_time(),
+        sla_met: row.sla_met(),
+        csat: row.csat(),
         rating: row.mean_rating(),
         nps: row.net_promoter_score(),
         concurrency: row.mean_concurrency(),

@@ -1,4 +1,4 @@
-//! Tests reports, today's counts and recorded conversations of the same site.
+//! Tests recorded conversations and the trial of rules.
 
 use super::StatisticsService;
 use crate::test_chats::TestChats;
@@ -7,9 +7,8 @@ use frontdesk_core::ids::VisitorId;
 use frontdesk_fakes::at_minute;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, Statistics as _};
+use frontdesk_rpc::Statistics as _;
 use std::sync::Arc;
-use std::time::Duration;
 use uuid::Uuid;
 
 async fn start_statistics() -> (StatisticsService, TestChats, tempfile::TempDir) {
@@ -19,7 +18,7 @@ async fn start_statistics() -> (StatisticsService, TestChats, tempfile::TempDir)
 }
 
 #[tokio::test]
-async fn report_and_arrivals_cover_the_same_conversations() {
+async fn recorded_arrivals_cover_their_period() {
     let (statistics, sessions, _folder) = start_statistics().await;
     let accounts = statistics.desk.list_accounts(&demo_site_id()).await.unwrap().len();
     let visitor = VisitorId::from_uuid(Uuid::now_v7());
@@ -30,19 +29,6 @@ async fn report_and_arrivals_cover_the_same_conversations() {
     sessions.clock.set(at_minute(10));
 
     let minute_to_proto = |minute: u64| Some(timestamp_to_proto(at_minute(minute)));
-    let request = v1::GetStatisticsRequest {
-        from: minute_to_proto(2),
-        to: minute_to_proto(5),
-        breakdowns: vec!["day".into()],
-        ..Default::default()
-    };
-    let report = statistics.compute_report(&demo_site_id(), &request).await.unwrap();
-    assert_eq!(report.rows[0].counts["arrivals"], 3);
-    let day = &report.breakdowns[0].rows[0];
-    assert_eq!((day.key[0].as_str(), day.counts["arrivals"]), ("1970-01-01", 3));
-    let without_period = statistics.compute_report(&demo_site_id(), &Default::default()).await;
-    assert!(matches!(without_period, Err(ApiError::InvalidArgument(_))));
-
     let request =
         v1::ListRecordedArrivalsRequest { from: minute_to_proto(2), to: minute_to_proto(5) };
     let (mut page_start, mut found, mut agents) = (None, 0, Vec::new());
@@ -60,25 +46,6 @@ async fn report_and_arrivals_cover_the_same_conversations() {
         }
     }
     assert_eq!((found, agents.len()), (3, accounts));
-}
-
-#[tokio::test]
-async fn todays_counts_are_cached_for_ten_seconds() {
-    let (statistics, sessions, _folder) = start_statistics().await;
-    let visitor = VisitorId::from_uuid(Uuid::now_v7());
-    let arrivals = async || {
-        let days = statistics.read_today_queue_counts(&demo_site_id()).await.unwrap();
-        days.values().map(|day| day.arrivals).sum::<u32>()
-    };
-    for _ in 0..3 {
-        sessions.start_conversation(visitor, "");
-    }
-    tokio::time::pause();
-    assert_eq!(arrivals().await, 3);
-    sessions.start_conversation(visitor, "");
-    assert_eq!(arrivals().await, 3, "the count is cached");
-    tokio::time::advance(Duration::from_secs(10)).await;
-    assert_eq!(arrivals().await, 4);
 }
 
 #[tokio::test]

@@ -226,12 +226,15 @@ pub(crate) struct StatisticsArgs {
     /// End of the period. By default, now.
     #[arg(long, value_name = "TIME")]
     pub(crate) to: Option<String>,
-    /// Group by up to four of: queue, agent, tag, language, channel, hour, hour_of_day, day.
+    /// Group by up to four of: queue, agent, tag, language, channel, hour, hour_of_day, day, weekday.
     #[arg(long, value_name = "DIMENSION", value_delimiter = ',')]
     pub(crate) by: Vec<String>,
     /// Count times only while the queue is open.
     #[arg(long)]
     pub(crate) business_hours: bool,
+    /// Also compute concurrency and occupancy. This takes longer.
+    #[arg(long)]
+    pub(crate) workload: bool,
     /// Time zone of dates, hours and days.
     #[arg(long, value_name = "ZONE", default_value = "UTC")]
     pub(crate) time_zone: String,

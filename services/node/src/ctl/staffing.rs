@@ -119,8 +119,11 @@ pub(super) async fn plan_staffing_for_measured_load(
     let by = vec!["hour".into(), "queue".into()];
     let time_zone = args.time_zone.clone();
     let period = statistics_request_for_period(&args.from, args.to.as_deref(), &time_zone)?;
-    let answer =
-        fetch_statistics(api, GetStatisticsRequest { group_by: by, time_zone, ..period }).await?;
+    let answer = fetch_statistics(
+        api,
+        GetStatisticsRequest { group_by: by, time_zone, workload: true, ..period },
+    )
+    .await?;
     let of_queue = |row: &&StatisticsRow| match (&args.queue, row.key.get(1)) {
         (Some(wanted), Some(queue)) => wanted == queue,
         (None, _) => true,
@@ -150,7 +153,7 @@ fn load_from_statistics_row(row: &StatisticsRow) -> Option<ChatLoad> {
     };
     let handled = row.durations.get("handling")?;
     let handling = duration_in_seconds(handled.mean.as_ref()?);
-    let arrivals = f64::from(row.counts.get("arrivals").copied().unwrap_or(0));
+    let arrivals = f64::from(row.counts.get("live_arrivals").copied().unwrap_or(0));
     let abandoned = f64::from(row.counts.get("abandoned").copied().unwrap_or(0));
     // The maximum-likelihood estimate for exponential patience: the total waiting time divided by
     // the number of visitors who left.

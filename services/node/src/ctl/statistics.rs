@@ -2,6 +2,7 @@
 
 use super::{ApiClient, CtlError, print_json, table};
 use crate::cli::{OutputFormat, StatisticsArgs, StatisticsFormat};
+use frontdesk_core::statistics::{CountStatistic, DurationStatistic};
 use frontdesk_proto::protobuf_time::{ProtoDuration, ProtoTimestamp};
 use frontdesk_proto::v1::{
     DurationDistribution, GetStatisticsRequest, GetStatisticsResponse, StatisticsRow,
@@ -10,52 +11,22 @@ use jiff::civil::Date;
 use jiff::tz::{TimeZone, TimeZoneDatabase};
 use std::time::Duration;
 
-/// Counting 200,000 conversations takes one or two minutes.
-const STATISTICS_TIMEOUT: Duration = Duration::from_secs(300);
-
-/// The columns of the CSV file with counts, in their order.
-const COUNT_COLUMNS: [&str; 20] = [
-    "arrivals",
-    "served",
-    "abandoned",
-    "unserved",
-    "in_target",
-    "counted_for_target",
-    "transfers",
-    "agents_lost",
-    "offers",
-    "declined",
-    "missed",
-    "visitor_messages",
-    "staff_messages",
-    "requeued",
-    "resolved",
-    "bot_only",
-    "rated",
-    "nps_answers",
-    "promoters",
-    "detractors",
-];
-/// The durations in the CSV file. Each has several columns.
-const DURATION_COLUMNS: [&str; 7] = [
-    "wait",
-    "abandoned_after",
-    "first_response",
-    "response",
-    "handling",
-    "resolution",
-    "repeated_wait",
-];
+const STATISTICS_TIMEOUT: Duration = Duration::from_secs(70);
 
 pub(super) async fn print_statistics(
     api: &ApiClient,
     output: OutputFormat,
     args: StatisticsArgs,
 ) -> Result<(), CtlError> {
-    let StatisticsArgs { from, to, by, business_hours, time_zone, format } = args;
+    let StatisticsArgs { from, to, by, business_hours, workload, time_zone, format } = args;
     let period = statistics_request_for_period(&from, to.as_deref(), &time_zone)?;
-    let request =
-        GetStatisticsRequest { group_by: by.clone(), business_hours, time_zone, ..period };
+    let request = GetStatisticsRequest {
+        group_by: by.clone(),
+        business_hours,
+        workload,
+        time_zone,
+        ..period
+    };
     let answer = fetch_statistics(api, request).await?;
     match (format, output) {
         (Some(StatisticsFormat::Csv), _) => print!("{}", format_statistics_csv(&by, &answer)),
@@ -140,10 +111,13 @@ fn print_statistics_table(dimensions: &[String], answer: &GetStatisticsResponse)
         "WAIT P95",
         "FIRST RESPONSE P50",
         "HANDLING",
-        "SERVICE LEVEL",
+        "RESOLUTION P50",
+        "IN TIME",
+        "SLA MET",
         "CONCURRENCY",
         "OCCUPANCY",
         "RATING",
+        "CSAT",
         "NPS",
     ];
     heading.extend(columns.map(str::to_owned));
@@ -167,10 +141,13 @@ fn print_statistics_table(dimensions: &[String], answer: &GetStatisticsResponse)
             duration_cell("wait", |d| d.p95),
             duration_cell("first_response", |d| d.p50),
             duration_cell("handling", |d| d.mean),
-            table::format_percent(row.service_level),
+            duration_cell("resolution", |d| d.p50),
+            table::format_percent(row.answered_in_time),
+            table::format_percent(row.sla_met),
             ratio(row.concurrency, 2),
             table::format_percent(row.occupancy),
             ratio(row.rating, 1),
+            table::format_percent(row.csat),
             ratio(row.nps, 0),
         ]);
         cells
@@ -184,13 +161,15 @@ fn format_statistics_csv(dimensions: &[String], answer: &GetStatisticsResponse) 
     let mut heading: Vec<String> = dimensions.to_vec();
     let has_agent_dimension = dimensions.iter().any(|dimension| dimension == "agent");
     heading.extend(has_agent_dimension.then(|| "agent_name".to_owned()));
-    heading.extend(COUNT_COLUMNS.map(str::to_owned));
-    for name in DURATION_COLUMNS {
+    heading.extend(CountStatistic::with_names().map(|(name, _)| name.to_owned()));
+    for (name, _) in DurationStatistic::with_names() {
         let parts = ["count", "mean_s", "p50_s", "p90_s", "p95_s", "max_s"];
         heading.extend(parts.map(|part| format!("{name}_{part}")));
     }
-    heading
-        .extend(["service_level", "rating", "concurrency", "occupancy", "nps"].map(str::to_owned));
+    heading.extend(
+        ["answered_in_time", "sla_met", "csat", "rating", "concurrency", "occupancy", "nps"]
+            .map(str::to_owned),
+    );
     let mut lines = vec![format_csv_line(&heading)];
     for row in &answer.rows {
         let mut cells = row.key.clone();
@@ -201,8 +180,8 @@ fn format_statistics_csv(dimensions: &[String], answer: &GetStatisticsResponse) 
             cells.push(name.cloned().unwrap_or_default());
         }
         let count = |name: &str| row.counts.get(name).copied().unwrap_or(0).to_string();
-        cells.extend(COUNT_COLUMNS.map(count));
-        for name in DURATION_COLUMNS {
+        cells.extend(CountStatistic::with_names().map(|(name, _)| count(name)));
+        for (name, _) in DurationStatistic::with_names() {
             let figure = row.durations.get(name).copied().unwrap_or_default();
             let spans = [figure.mean, figure.p50, figure.p90, figure.p95, figure.max];
             cells.push(figure.count.to_string());
@@ -210,7 +189,15 @@ fn format_statistics_csv(dimensions: &[String], answer: &GetStatisticsResponse) 
                 spans.map(|s| s.map_or_else(String::new, |s| duration_in_seconds(&s).to_string())),
             );
         }
-        let ratios = [row.service_level, row.rating, row.concurrency, row.occupancy, row.nps];
+        let ratios = [
+            row.answered_in_time,
+            row.sla_met,
+            row.csat,
+            row.rating,
+            row.concurrency,
+            row.occupancy,
+            row.nps,
+        ];
         cells.extend(ratios.map(|ratio| ratio.map_or_else(String::new, |r| format!("{r:.4}"))));
         lines.push(format_csv_line(&cells));
     }

@@ -1,4 +1,4 @@
-//! Statistics of a site. The desk computes them from the records of its conversations.
+//! Statistics of a site.
 
 use super::ConversationPageStart;
 use super::desk::any_desk_route;
@@ -11,26 +11,13 @@ use serde::{Deserialize, Serialize};
 use std::collections::HashMap;
 use std::time::Duration;
 
-/// Today's counts of one queue.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+/// Today's figures of one queue, as in reports.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
 pub struct QueueDayCounts {
     pub arrivals: u32,
-    /// Conversations that an agent accepted.
     pub served: u32,
-    /// Conversations whose visitor left before an agent accepted.
     pub abandoned: u32,
-    /// Conversations counted in `service_level_total` that were served in time.
-    pub served_in_time: u32,
-    /// Conversations that count towards the service level.
-    pub service_level_total: u32,
-}
-
-impl QueueDayCounts {
-    /// The share of conversations served in time; `None` if none count yet.
-    pub fn service_level(self) -> Option<f64> {
-        (self.service_level_total > 0)
-            .then(|| f64::from(self.served_in_time) / f64::from(self.service_level_total))
-    }
+    pub answered_in_time: Option<f64>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -40,16 +27,14 @@ pub struct RecordedConversationsPage {
     pub next_page: Option<ConversationPageStart>,
 }
 
-/// The first call of a day may read as many conversations as a report.
-const TODAY_COUNTS_DEADLINE: Duration = Duration::from_secs(600);
-const ARRIVALS_DEADLINE: Duration = Duration::from_secs(20);
+const READ_DEADLINE: Duration = Duration::from_secs(20);
 
 role_calls! {
     "frontdesk.internal.v1.Statistics", RemoteDesk;
     pub trait Statistics {
         /// Today's counts of each queue, at most some seconds old.
         async fn read_today_queue_counts(&site: SiteId) -> HashMap<QueueId, QueueDayCounts>
-            => any_desk_route().with_deadline(TODAY_COUNTS_DEADLINE);
+            => any_desk_route().with_deadline(READ_DEADLINE);
 
         /// Adds to today's counts. Repeating the call counts twice.
         async fn add_rule_counts(&site: SiteId, counts: Vec<RuleCount>) -> () => any_desk_route();
@@ -60,6 +45,6 @@ role_calls! {
             &site: SiteId,
             &request: v1::ListRecordedArrivalsRequest,
             from: Option<ConversationPageStart>,
-        ) -> RecordedConversationsPage => any_desk_route().with_deadline(ARRIVALS_DEADLINE);
+        ) -> RecordedConversationsPage => any_desk_route().with_deadline(READ_DEADLINE);
     }
 }

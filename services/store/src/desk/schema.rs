@@ -9,6 +9,7 @@ const SHARED_SCHEMAS: &[Schema] = &[
     crate::schema!("sites"),
     crate::schema!("customers"),
     crate::schema!("inbox"),
+    crate::schema!("reports"),
     crate::schema!("sent_mails"),
 ];
 

@@ -229,7 +229,7 @@ describe("the supervisor board", () => {
           expect(one === undefined || Number.isFinite(one)).toBe(true);
         }
         for (const queue of board.queues ?? []) {
-          expect(formatPercent(queue.serviceLevel, "en")).not.toMatch(/NaN/);
+          expect(formatPercent(queue.answeredInTime, "en")).not.toMatch(/NaN/);
         }
       }),
     );

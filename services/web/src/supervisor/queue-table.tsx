@@ -79,7 +79,7 @@ function QueueRow({
         <AgentCount status="AWAY" count={queue.agentsAway} />
       </td>
       <td>{queue.freeSlots ?? 0}</td>
-      <td>{formatPercent(queue.serviceLevel, PAGE_LANGUAGE)}</td>
+      <td>{formatPercent(queue.answeredInTime, PAGE_LANGUAGE)}</td>
       <td>{queue.arrivals ?? 0}</td>
       <td>{queue.served ?? 0}</td>
       <td>{queue.abandoned ?? 0}</td>

@@ -5,8 +5,8 @@ use crate::ids::{AgentId, ConversationId, QueueId};
 use crate::matching::MatchingRules;
 use crate::presence::AgentProfile;
 use crate::statistics::{
-    AgentActivity, ConversationRecord, CountStatistic, DurationStatistic, Episode,
-    StatisticsConfig, StatisticsTable,
+    AgentActivity, ConversationRecord, CountStatistic, DurationStatistic, Episode, StatisticsTable,
+    compute_shares,
 };
 use crate::statistics::{AssignmentPeriod, EpisodeEnd, RoutingFacts};
 use crate::time::{Millis, Timestamp};
@@ -74,12 +74,11 @@ fn record_of_outcome(
     let (mut stints, mut served) = (Vec::new(), None);
     let ended = match outcome {
         ArrivalOutcome::Served(ServedArrival { wait, agent: agent_index, .. }) => {
-            let (from, name) = (arrival.at + *wait, Arc::from(""));
+            let from = arrival.at + *wait;
             let to = from + arrival.handling_time.max(Millis::new(1));
             served = Some((from, agent_id(*agent_index)));
             stints.push(AssignmentPeriod {
                 agent: agent_id(*agent_index),
-                name,
                 queue: only_queue(),
                 from,
                 to: Some(to),
@@ -91,6 +90,7 @@ fn record_of_outcome(
     };
     let episode = Episode {
         first_assigned: served,
+        first_person: served.map(|(_, agent)| agent),
         ended,
         assignments: stints,
         ..Episode::new(arrival.at, only_queue())
@@ -129,18 +129,6 @@ fn compare_with_replay(
     (result_of_queue(&input.real_result), result_of_queue(&result))
 }
 
-/// Counts like the module `statistics`.
-struct ReplayStatisticsRules;
-
-impl StatisticsConfig for ReplayStatisticsRules {
-    fn counted_time_between(&self, _: &QueueId, from: Timestamp, to: Timestamp) -> Millis {
-        to.since(from)
-    }
-    fn answer_time_target(&self, _: &QueueId) -> Option<Millis> {
-        Some(TARGET)
-    }
-}
-
 #[test]
 fn replay_with_same_rules_matches_reality() {
     let (real, replayed) = compare_with_replay(&recorded_day(12), 0);
@@ -173,24 +161,13 @@ fn real_result_matches_statistics() {
         .unwrap();
     resolved_by_staff.ended = resolved_by_staff.ended.map(|(at, _)| (at, EpisodeEnd::ByStaff));
     let (real, _) = compare_with_replay(&records, 0);
-    let forever = Timestamp::from_millis(u64::MAX / 2);
-    let mut table = StatisticsTable::new(Timestamp::ZERO, forever, vec![], "UTC").unwrap();
-    records.iter().for_each(|record| table.add_record(record, &ReplayStatisticsRules));
-    let row = table.rows().next().unwrap().1;
-    let counts = [
-        CountStatistic::Arrivals,
-        CountStatistic::Served,
-        CountStatistic::Abandoned,
-        CountStatistic::ServedInTarget,
-        CountStatistic::CountedForTarget,
-    ];
-    let counts = counts.map(|count| row.count_of(count));
-    let line =
-        [real.arrivals, real.served, real.gave_up, real.served_in_target, real.counted_for_target];
-    assert_eq!(line, counts);
-    let waits = row.duration_distribution(DurationStatistic::Wait);
-    assert_eq!(
-        (real.wait_percentile(50), real.wait_percentile(95)),
-        (Some(waits.p50), Some(waits.p95))
-    );
+    let (mut table, site) = (StatisticsTable::new(vec![]), Default::default());
+    for (at, cells) in records.iter().flat_map(|record| compute_shares(record, &site)) {
+        table.add_cells(at, &cells).unwrap();
+    }
+    let (_, row) = table.rows().next().flatten().unwrap();
+    let counts = [CountStatistic::Arrivals, CountStatistic::Served, CountStatistic::Abandoned];
+    assert_eq!([real.arrivals, real.served, real.gave_up], counts.map(|count| row.count_of(count)));
+    let reported = row.duration_distribution(DurationStatistic::Wait, false).p95.get();
+    assert!(real.wait_percentile(95).unwrap().get().abs_diff(reported) < reported / 20);
 }

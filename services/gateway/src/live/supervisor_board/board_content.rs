@@ -81,7 +81,7 @@ fn build_board_queue(view: &QueueView, data: &BoardData) -> v1::BoardQueue {
         agents_away: count_agents(AgentStatus::Away),
         free_slots: count_free_conversation_slots(id, config, &data.agents),
         is_open: hours.is_none_or(|hours| hours.is_open(data.loaded_at)),
-        service_level: counts.service_level(),
+        answered_in_time: counts.answered_in_time,
         arrivals: counts.arrivals,
         served: counts.served,
         abandoned: counts.abandoned,

@@ -4,7 +4,7 @@ import type { StatisticsRow } from "@frontdesk/client/api";
 import { PAGE_LANGUAGE } from "../../staff/page-language";
 import { t } from "./texts";
 
-export type FigureUnit = "count" | "seconds" | "stars" | "nps";
+export type FigureUnit = "count" | "seconds" | "stars" | "nps" | "share";
 
 export interface ReportFigure {
   title: string;
@@ -25,7 +25,9 @@ function durationFigure(title: string, name: string, part: "p50" | "mean"): Repo
   return { title, unit: "seconds", read };
 }
 
-function meanFigure(title: string, unit: FigureUnit, name: "rating" | "nps"): ReportFigure {
+type MeanName = "rating" | "nps" | "answeredInTime" | "slaMet";
+
+function meanFigure(title: string, unit: FigureUnit, name: MeanName): ReportFigure {
   return { title, unit, read: (row) => (row[name] === undefined ? undefined : Number(row[name])) };
 }
 
@@ -41,6 +43,9 @@ export const FIGURES = {
   ratings: countFigure(t("ratings"), "rated"),
   nps: meanFigure(t("nps"), "nps", "nps"),
   npsAnswers: countFigure(t("npsAnswers"), "nps_answers"),
+  resolution: durationFigure(t("resolution"), "resolution", "p50"),
+  inTime: meanFigure(t("inTime"), "share", "answeredInTime"),
+  slaMet: meanFigure(t("slaMet"), "share", "slaMet"),
 };
 
 const createFormat = (options: Intl.NumberFormatOptions) =>
@@ -49,6 +54,7 @@ const createFormat = (options: Intl.NumberFormatOptions) =>
 const NUMBER_FORMATS = {
   count: createFormat({}),
   stars: createFormat({ minimumFractionDigits: 1, maximumFractionDigits: 1 }),
+  share: createFormat({ style: "percent" }),
   nps: createFormat({ signDisplay: "exceptZero" }),
 };
 

@@ -1,0 +1,80 @@
+//! Computes what each conversation adds to the reports, and renews the sums of periods.
+
+use crate::CourierContext;
+use crate::follow::{EventBatch, Subject};
+use async_trait::async_trait;
+use frontdesk_core::ids::Seq;
+use frontdesk_core::statistics::{RecordBuilder, compute_shares};
+use frontdesk_proto::convert::event_from_proto;
+use frontdesk_rpc::{ApiError, FollowedEvent};
+use frontdesk_store::desk::{DeskStoreError, ReportShare, StoreResult};
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+use tokio_util::sync::CancellationToken;
+
+/// Stale sums make a report slower, never wrong. Waiting lets many changes share one renewal.
+const RENEWAL_INTERVAL: Duration = Duration::from_secs(5 * 60);
+
+/// The shares follow from all events, so no stored state can drift. The caller stores them.
+pub(crate) async fn count_conversation(
+    context: &CourierContext,
+    batch: &EventBatch,
+) -> Result<Vec<ReportShare>, ApiError> {
+    if batch.has_more {
+        return Ok(Vec::new());
+    }
+    let conversation = batch.summary.id;
+    let (mut builder, mut head) = (RecordBuilder::new(conversation), Seq::ZERO);
+    while head < batch.cursor {
+        let page = context.sessions.follow_event_page(conversation, head).await?;
+        for FollowedEvent { previous_public_seq, event } in page.events {
+            let event = event_from_proto(event, previous_public_seq)
+                .map_err(|error| ApiError::Internal(format!("cannot decode an event: {error}")))?;
+            builder.apply_event(&event);
+            head = event.seq;
+        }
+        if !page.has_more {
+            break;
+        }
+    }
+    batch.events.iter().filter(|event| event.seq > head).for_each(|e| builder.apply_event(e));
+    let (site, head) = (&batch.site.id, head.max(batch.last_seq()));
+    let share =
+        |(began_at, cells)| ReportShare { site: site.clone(), conversation, head, began_at, cells };
+    Ok(compute_shares(&builder.into_record(), &batch.site).into_iter().map(share).collect())
+}
+
+pub(crate) struct ReportSumRenewal(pub(crate) CourierContext);
+
+impl ReportSumRenewal {
+    async fn renew_stale_sums(&self) -> StoreResult<()> {
+        let mut outcome = Ok(());
+        for period in self.0.store.list_stale_report_periods(self.0.clock.now()).await? {
+            let started = Instant::now();
+            match self.0.store.renew_report_sums(&period).await {
+                // A damaged share must not hold up other periods.
+                damaged @ Err(DeskStoreError::Damaged(_)) => outcome = damaged,
+                result => result?,
+            }
+            // After an import, this leaves half of the time to other work.
+            sleep(started.elapsed()).await;
+        }
+        outcome
+    }
+}
+
+#[async_trait]
+impl Subject for ReportSumRenewal {
+    async fn run_singleton(&self, stop: CancellationToken) {
+        while let Some(result) = stop.run_until_cancelled(self.renew_stale_sums()).await {
+            if let Err(error) = result {
+                tracing::warn!(
+                    event = "courier.report_sums_failed",
+                    %error,
+                    "failed to renew the sums of reports, retrying in 5 minutes"
+                );
+            }
+            stop.run_until_cancelled(sleep(RENEWAL_INTERVAL)).await;
+        }
+    }
+}

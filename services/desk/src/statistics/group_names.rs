@@ -1,0 +1,90 @@
+//! Finds the names of a report's tags and agents. The sums have only digests of tags, so that an
+//! erasure leaves no text there. The name comes from a conversation that has the tag.
+
+use crate::api::Call;
+use crate::error::DeskError;
+use frontdesk_core::ids::ConversationId;
+use frontdesk_core::inbox::ListFact;
+use frontdesk_proto::v1;
+use frontdesk_rpc::{AgentAccount, ConversationFilter};
+use frontdesk_store::desk::{Row, as_list};
+use frontdesk_store::sql;
+use std::collections::{BTreeSet, HashMap};
+
+const NAMES_PER_READ: u32 = 50;
+
+pub(super) async fn name_and_sort_groups(
+    call: &Call,
+    report: &mut v1::GetStatisticsResponse,
+    group_by: &[String],
+    accounts: &[AgentAccount],
+) -> Result<(), DeskError> {
+    let mut groupings = vec![(group_by, &mut report.rows)];
+    for breakdown in &mut report.breakdowns {
+        groupings.push((std::slice::from_ref(&breakdown.dimension), &mut breakdown.rows));
+    }
+    let (mut tags, mut agents) = (Vec::<&mut String>::new(), BTreeSet::<String>::new());
+    for (dimensions, rows) in &mut groupings {
+        let dimensions = *dimensions;
+        for (name, value) in rows.iter_mut().flat_map(|row| dimensions.iter().zip(&mut row.key)) {
+            if name == "tag" {
+                tags.push(value);
+            } else if name == "agent" && !value.is_empty() {
+                agents.insert(value.clone());
+            }
+        }
+    }
+    for account in accounts.iter().filter(|account| agents.remove(&account.id.to_string())) {
+        report.agent_names.insert(account.id.to_string(), account.profile.name.to_string());
+    }
+    // The other agents were deleted or imported.
+    let mut terms: BTreeSet<u64> = tags.iter().filter_map(|digest| digest.parse().ok()).collect();
+    terms.extend(agents.iter().map(|id| ListFact::Assignee.with_value(id).0));
+    let mut names = find_group_names(call, Vec::from_iter(terms)).await?;
+    report.agent_names.extend(agents.iter().filter_map(|id| names.remove_entry(id)));
+    for tag in tags {
+        if let Some(name) = names.get(tag.as_str()) {
+            tag.clone_from(name);
+        }
+    }
+    for (_, rows) in groupings {
+        rows.sort_unstable_by(|a, b| a.key.cmp(&b.key));
+    }
+    Ok(())
+}
+
+/// `terms` are those of tags and assignees in the lists. Returns the names by the keys of rows.
+async fn find_group_names(
+    call: &Call,
+    terms: Vec<u64>,
+) -> Result<HashMap<String, String>, DeskError> {
+    let mut names = HashMap::new();
+    for terms in terms.chunks(NAMES_PER_READ as usize) {
+        let select = sql!(
+            "SELECT coalesce(
+                (SELECT conversation FROM resolved_by_term WHERE site = $1 AND term = wanted
+                    ORDER BY started_at DESC LIMIT 1),
+                (SELECT conversation FROM inbox /*sqlite INDEXED BY inbox_unresolved*/
+                    WHERE site = $1 AND is_unresolved AND terms LIKE '%' || wanted || '%'
+                    ORDER BY flags LIMIT 1))
+            FROM (SELECT unnest($2::bigint[]) AS wanted) AS wanted_terms",
+            call.site(),
+            as_list(terms)
+        );
+        let ids: Vec<Option<ConversationId>> =
+            call.desk.store.fetch_all(select.long_read(), Row::read).await?;
+        let filter = ConversationFilter::WithIds(ids.into_iter().flatten().collect());
+        let site = Some(call.site().clone());
+        for summary in
+            call.sessions.list_conversation_summaries(site, filter, NAMES_PER_READ).await?
+        {
+            for tag in &summary.tags {
+                names.insert(ListFact::Tag.with_value(tag).0.to_string(), tag.to_string());
+            }
+            names.extend(
+                summary.assignee.iter().map(|one| (one.id.to_string(), one.name.to_string())),
+            );
+        }
+    }
+    Ok(names)
+}

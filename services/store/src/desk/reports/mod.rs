@@ -1,0 +1,222 @@
+//! The shares and sums of reports. The courier writes them, and the desk reads them.
+//!
+//! Nothing is ever added to a stored number, so every write may be repeated. Storing a share marks
+//! its periods as stale. Their sums are computed anew later, and until then readers use the shares.
+
+#[cfg(test)]
+mod tests;
+
+use super::{DeskDatabase, DeskStoreError, Row, Statement, StoreResult, as_list};
+use crate::sql;
+use frontdesk_core::ids::{ConversationId, Seq, SiteId};
+use frontdesk_core::statistics::{
+    SUM_SPANS, StatisticsTable, SumPeriod, SumSource, TimeRange, grouping_code, plan_reads,
+    stored_groupings,
+};
+use frontdesk_core::time::{Millis, Timestamp};
+use std::collections::{BTreeMap, BTreeSet};
+use uuid::Uuid;
+
+const SHARES_PER_READ: usize = 1_000;
+const RENEW_TOKEN: &str =
+    "ON CONFLICT (site, span, starts_at) DO UPDATE SET token = excluded.token";
+
+#[derive(Debug, Clone)]
+pub struct ReportShare {
+    pub site: SiteId,
+    pub conversation: ConversationId,
+    /// A share never replaces one with a higher head.
+    pub head: Seq,
+    pub began_at: Timestamp,
+    pub cells: Vec<u8>,
+}
+
+#[derive(Debug)]
+pub struct StalePeriod {
+    site: SiteId,
+    period: SumPeriod,
+    token: i64,
+}
+
+/// They must run in one transaction.
+pub fn report_share_statements(shares: Vec<ReportShare>) -> Vec<Statement> {
+    if shares.is_empty() {
+        return Vec::new();
+    }
+    // All processes lock the periods in the same order, so they cannot deadlock.
+    let mut periods = BTreeSet::new();
+    for ReportShare { site, began_at, .. } in &shares {
+        periods.extend(SUM_SPANS.map(|span| (site, SumPeriod::containing(*began_at, span))));
+    }
+    let mark_periods = sql!(
+        "INSERT INTO stale_report_periods (site, span, starts_at, token)
+        SELECT unnest($1::text[]), unnest($2::bigint[]), unnest($3::bigint[]), $4::bigint
+        {RENEW_TOKEN}",
+        as_list(periods.iter().map(|(site, _)| site)),
+        as_list(periods.iter().map(|(_, period)| period.span.get())),
+        as_list(periods.iter().map(|(_, period)| period.start)),
+        rand::random::<i64>(),
+    );
+    let put_shares = sql!(
+        "INSERT INTO report_shares (site, began_at, conversation, head, cells)
+        SELECT unnest($1::text[]), unnest($2::bigint[]), unnest($3::uuid[]), unnest($4::bigint[]),
+            unnest($5::bytea[])
+        ON CONFLICT (site, began_at, conversation)
+        DO UPDATE SET head = excluded.head, cells = excluded.cells
+        WHERE report_shares.head <= excluded.head",
+        as_list(shares.iter().map(|share| &share.site)),
+        as_list(shares.iter().map(|share| share.began_at)),
+        as_list(shares.iter().map(|share| share.conversation)),
+        as_list(shares.iter().map(|share| share.head)),
+        as_list(shares.iter().map(|share| &share.cells)),
+    );
+    vec![mark_periods, put_shares]
+}
+
+pub fn damaged_report_error() -> DeskStoreError {
+    DeskStoreError::Damaged("the sums of reports are damaged: run frontdesk ctl rebuild".into())
+}
+
+impl DeskDatabase {
+    /// Adds the episodes that began in the range. Stops when a table has more than `max_rows`.
+    pub async fn fill_report_tables(
+        &self,
+        site: &SiteId,
+        (from, to): TimeRange,
+        tables: &mut [StatisticsTable],
+        max_rows: usize,
+    ) -> StoreResult<()> {
+        let bounds = sql!(
+            "SELECT coalesce((SELECT min(began_at) FROM report_shares WHERE site = $1), 0),
+                coalesce((SELECT max(began_at) FROM report_shares WHERE site = $1), 0)",
+            site
+        );
+        let bounds = self.fetch_one(bounds.long_read(), |row| Ok([row.read()?, row.read()?]));
+        let [first, last] = bounds.await?.map(|at| SumPeriod::containing(at, SUM_SPANS[0]));
+        let range = (from.max(first.start), to.min(last.end()));
+        let stale = sql!("SELECT span, starts_at FROM stale_report_periods WHERE site = $1", site);
+        let stale = BTreeSet::from_iter(self.fetch_all(stale.long_read(), read_period).await?);
+        let mut tables_by_read = BTreeMap::<_, Vec<usize>>::new();
+        for (index, table) in tables.iter().enumerate() {
+            for read in plan_reads(table, range, &stale) {
+                tables_by_read.entry(read).or_default().push(index);
+            }
+        }
+        for ((source, range), indexes) in tables_by_read {
+            self.visit_cells(site, source, range, |at, cells| {
+                indexes.iter().try_for_each(|index| tables[*index].add_cells(at, cells))
+            })
+            .await?;
+            if tables.iter().any(|table| table.row_count() > max_rows) {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    async fn visit_cells(
+        &self,
+        site: &SiteId,
+        source: SumSource,
+        (from, to): TimeRange,
+        mut visit: impl FnMut(Timestamp, &[u8]) -> Option<()>,
+    ) -> StoreResult<()> {
+        let mut after = (from, Uuid::nil());
+        loop {
+            let select = match source {
+                SumSource::Shares => sql!(
+                    "SELECT began_at, conversation, cells FROM report_shares
+                    WHERE site = $1 AND (began_at, conversation) > ($2, $3) AND began_at < $4
+                    ORDER BY began_at, conversation LIMIT {SHARES_PER_READ}",
+                    site,
+                    after.0,
+                    after.1,
+                    to
+                ),
+                SumSource::Sums { span, grouping } => sql!(
+                    "SELECT starts_at, NULL::uuid, cells FROM report_sums WHERE site = $1
+                    AND span = $2 AND grouping_code = $3 AND starts_at >= $4 AND starts_at < $5",
+                    site,
+                    span.get(),
+                    grouping,
+                    from,
+                    to
+                ),
+            };
+            let rows: Vec<(Timestamp, Option<Uuid>, Vec<u8>)> = self
+                .fetch_all(select.long_read(), |row| Ok((row.read()?, row.read()?, row.read()?)))
+                .await?;
+            for (at, _, cells) in &rows {
+                visit(*at, cells).ok_or_else(damaged_report_error)?;
+            }
+            match rows.get(SHARES_PER_READ - 1) {
+                Some((at, Some(conversation), _)) => after = (*at, *conversation),
+                _ => return Ok(()),
+            }
+        }
+    }
+
+    /// The stale periods of all sites that have ended, the shortest first. A year has 9,148 periods.
+    pub async fn list_stale_report_periods(&self, now: Timestamp) -> StoreResult<Vec<StalePeriod>> {
+        let select = sql!(
+            "SELECT site, span, starts_at, token FROM stale_report_periods
+            WHERE starts_at + span <= $1 ORDER BY span, starts_at LIMIT 100000",
+            now
+        );
+        self.fetch_all(select.long_read(), |row| {
+            Ok(StalePeriod { site: row.read()?, period: read_period(row)?, token: row.read()? })
+        })
+        .await
+    }
+
+    /// Stores nothing if a share has changed since the period was listed.
+    pub async fn renew_report_sums(&self, stale: &StalePeriod) -> StoreResult<()> {
+        let StalePeriod { site, period, token } = stale;
+        let (span, range) = (period.span, (period.start, period.end()));
+        let mut tables: Vec<_> =
+            stored_groupings(span).into_iter().map(StatisticsTable::new).collect();
+        if span == SUM_SPANS[0] {
+            self.fill_report_tables(site, range, &mut tables, usize::MAX).await?;
+        } else {
+            self.visit_cells(site, SumSource::Shares, range, |at, cells| {
+                tables.iter_mut().try_for_each(|table| table.add_cells(at, cells))
+            })
+            .await?;
+        }
+        let codes = as_list(tables.iter().map(|table| grouping_code(table.dimensions())));
+        let cells: Option<Vec<_>> = tables.into_iter().map(StatisticsTable::into_cells).collect();
+        let remove_mark = sql!(
+            "DELETE FROM stale_report_periods
+            WHERE site = $1 AND span = $2 AND starts_at = $3 AND token = $4",
+            site,
+            span.get(),
+            period.start,
+            token
+        );
+        let put_sums = sql!(
+            "INSERT INTO report_sums (site, span, starts_at, grouping_code, cells)
+            SELECT $1::text, $2::bigint, $3::bigint, unnest($4::bigint[]), unnest($5::bytea[])
+            ON CONFLICT (site, span, grouping_code, starts_at) DO UPDATE SET cells = excluded.cells",
+            site, span.get(), period.start, codes, as_list(cells.ok_or_else(damaged_report_error)?)
+        );
+        match self.transaction(vec![remove_mark.or_missing("mark"), put_sums]).await {
+            Ok(_) | Err(DeskStoreError::Missing(_)) => Ok(()),
+            Err(error) => Err(error),
+        }
+    }
+
+    pub async fn mark_report_sums_stale(&self, site: &SiteId) -> StoreResult<()> {
+        let mark = sql!(
+            "INSERT INTO stale_report_periods (site, span, starts_at, token)
+            SELECT DISTINCT site, span, starts_at, $2::bigint FROM report_sums WHERE site = $1
+            ORDER BY span, starts_at {RENEW_TOKEN}",
+            site,
+            rand::random::<i64>()
+        );
+        self.execute(mark).await
+    }
+}
+
+fn read_period(row: &mut Row) -> StoreResult<SumPeriod> {
+    Ok(SumPeriod { span: Millis::new(row.read()?), start: row.read()? })
+}

@@ -1,0 +1,30 @@
+-- What an episode adds to the figures. `head` is the last event that was counted.
+CREATE TABLE report_shares (
+    site text NOT NULL,
+    began_at bigint NOT NULL,
+    conversation uuid NOT NULL,
+    head bigint NOT NULL,
+    cells bytea NOT NULL,
+    PRIMARY KEY (site, began_at, conversation)
+) /*sqlite WITHOUT ROWID*/;
+
+-- The sums of the shares in a period, for one grouping. A period without shares has no row.
+CREATE TABLE report_sums (
+    site text NOT NULL,
+    span bigint NOT NULL,
+    grouping_code bigint NOT NULL,
+    starts_at bigint NOT NULL,
+    cells bytea NOT NULL,
+    PRIMARY KEY (site, span, grouping_code, starts_at)
+);
+-- Compression would gain little, and would slow reports down.
+/*postgres ALTER TABLE report_sums ALTER cells SET STORAGE EXTERNAL;*/
+
+-- Periods whose sums must not be used. Each change of a share sets a new random `token`.
+CREATE TABLE stale_report_periods (
+    site text NOT NULL,
+    span bigint NOT NULL,
+    starts_at bigint NOT NULL,
+    token bigint NOT NULL,
+    PRIMARY KEY (site, span, starts_at)
+) /*sqlite WITHOUT ROWID*/;

@@ -1,0 +1,86 @@
+//! Tests that sums equal their shares, whatever is repeated, late or damaged.
+
+use super::*;
+use crate::conformance::desk::{TestDatabase, site_id};
+use frontdesk_core::site::SiteConfig;
+use frontdesk_core::statistics::Dimension::{self, Agent, Day, HourOfDay, Queue, Tag};
+use frontdesk_core::statistics::{Episode, RecordBuilder, compute_shares};
+
+crate::test_on_both_databases!(&[]; sums_equal_their_shares);
+
+/// 23 September 2026. Lord Howe Island moves its clocks by half an hour on 4 October.
+const START: Timestamp = Timestamp::from_millis(1_790_121_600_000);
+const END: Timestamp = Timestamp::from_millis(u64::MAX / 2);
+
+/// Conversations begin at 23 moments of 37 days. A higher head has other figures.
+fn generate_shares(head: u32) -> Vec<ReportShare> {
+    let share = |number: u64| {
+        let conversation = ConversationId::from_uuid(Uuid::from_u128(number.into()));
+        let began_at = START + Millis::from_mins(number % 23 * 2_413);
+        let agent = Uuid::from_u128((number % 3 + 1).into()).to_string().parse().unwrap();
+        let first_response = Some((began_at + Millis::new(number * u64::from(head)), agent));
+        let episode = Episode::new(began_at, format!("q{}", number % 2).parse().unwrap());
+        let mut record = RecordBuilder::new(conversation).into_record();
+        record.episodes.push(Episode { first_response, ..episode });
+        record.tags = (0..number % 4).map(|tag| tag.to_string().into()).collect();
+        let cells = compute_shares(&record, &SiteConfig::default()).remove(&began_at).unwrap();
+        ReportShare { site: site_id("one"), conversation, head: Seq::new(head), began_at, cells }
+    };
+    (1..=3_000).map(share).collect()
+}
+
+async fn store_shares(desk: &DeskDatabase, shares: &[ReportShare]) {
+    desk.transaction(report_share_statements(shares.to_vec())).await.unwrap();
+}
+
+async fn renew_periods(desk: &DeskDatabase, periods: &[StalePeriod]) {
+    for period in periods {
+        desk.renew_report_sums(period).await.unwrap();
+    }
+}
+
+async fn assert_reports_match(desk: &DeskDatabase, shares: &[ReportShare]) {
+    let groupings: [&[Dimension]; 4] =
+        [&[], &[Tag, Agent], &[Day, HourOfDay, Queue], &[Queue, Agent, Tag]];
+    let create = |by: &[Dimension]| {
+        StatisticsTable::new(by.to_vec()).in_time_zone("Australia/Lord_Howe").unwrap()
+    };
+    let (from, mut tables) = (START + Millis::from_mins(2_414), groupings.map(create));
+    desk.fill_report_tables(&site_id("two"), (from, END), &mut tables, 999).await.unwrap();
+    desk.fill_report_tables(&site_id("one"), (from, END), &mut tables, 999).await.unwrap();
+    for table in tables {
+        let mut expected = create(table.dimensions());
+        for share in shares.iter().filter(|share| share.began_at >= from) {
+            expected.add_cells(share.began_at, &share.cells).unwrap();
+        }
+        let rows = |table: &StatisticsTable| BTreeMap::from_iter(table.rows().map(Option::unwrap));
+        assert!(rows(&table) == rows(&expected), "{:?}", table.dimensions());
+    }
+}
+
+async fn sums_equal_their_shares(desk: &mut TestDatabase<DeskDatabase>) {
+    let desk: &DeskDatabase = desk;
+    let list_stale = async || desk.list_stale_report_periods(END).await.unwrap();
+    let (old, new) = (generate_shares(1), generate_shares(2));
+    store_shares(desk, &old).await;
+    let of_former_courier = list_stale().await;
+    renew_periods(desk, &of_former_courier).await;
+    assert!(list_stale().await.is_empty());
+    assert_reports_match(desk, &old).await;
+
+    for shares in [&new, &new, &old] {
+        store_shares(desk, shares).await;
+    }
+    renew_periods(desk, &of_former_courier).await;
+    assert_eq!(list_stale().await.len(), of_former_courier.len());
+    assert_reports_match(desk, &new).await;
+
+    renew_periods(desk, &list_stale().await).await;
+    desk.execute(sql!("UPDATE report_sums SET cells = $1", [255_u8; 3])).await.unwrap();
+    let (site, mut totals) = (site_id("one"), [StatisticsTable::new(vec![])]);
+    let damaged = desk.fill_report_tables(&site, (START, END), &mut totals, 1).await;
+    assert_eq!(damaged, Err(damaged_report_error()));
+    desk.mark_report_sums_stale(&site).await.unwrap();
+    renew_periods(desk, &list_stale().await).await;
+    assert_reports_match(desk, &new).await;
+}
