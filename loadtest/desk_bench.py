@@ -1,4 +1,4 @@
-"""Fills a new server with a year of conversations, and times its lists through the HTTP API.
+"""Fills a new server with a year of conversations, and times its lists and reports through the HTTP API.
 
 SQL writes the rows, because an import would take an hour. Summaries and customers are copies of real
 ones. The conversations have no events, so none of them is live.
@@ -21,14 +21,16 @@ from urllib.parse import urlsplit
 from uuid import UUID
 
 from bench import CLUSTER, ONE_PROCESS, running_server
+from report_bench import fill_reports, report_paths
 
 DAY_MS = 86_400_000
 NOW_MS = int(time.time() * 1000)
-LIST_TARGET_MS = 50
+LIST_TARGET_MS, REPORT_TARGET_MS = 50, 300
 # Each value has its share in percent.
-QUEUES = {"general": 50, "sales": 30, "billing": 19.99, "legal": 0.01}
+QUEUES = {"general": 40, "sales": 20, "billing": 9.99, "legal": 0.01} | {f"team-{n}": 5 for n in range(6)}
 CHANNELS = {"web": 60, "email": 39.99, "form": 0.01}
-TAGS = {(): 50, ("order",): 25, ("refund",): 20, ("order", "vip"): 4.99, ("recall",): 0.01}
+TAGS = {(): 24, ("order",): 25, ("refund",): 20, ("order", "vip"): 4.99, ("recall",): 0.01}
+TAGS |= {(f"topic-{n}",): 1 for n in range(26)}
 RATINGS = {0: 75, 1: 1, 2: 1, 3: 3, 4: 6, 5: 14}
 PHASE_BITS = {"inbox": 3, "snoozed": 4, "resolved": 5}
 Conversation = namedtuple("Conversation", "id visitor at phase queue agent mentioned channel tags minutes rating met")
@@ -36,6 +38,7 @@ Conversation = namedtuple("Conversation", "id visitor at phase queue agent menti
 
 class Sqlite:
     command, json_elements = ONE_PROCESS, "json_each(terms)"
+    blob = bytes
 
     def __init__(self, server):
         self.folder = server.folder / "data"
@@ -59,6 +62,7 @@ class Sqlite:
 
 class Postgres:
     command, json_elements = CLUSTER, "json_array_elements_text(terms::json)"
+    blob = staticmethod(lambda content: r"\\x" + content.hex())
 
     def __init__(self, server):
         settings = tomllib.loads(Path(server.announcement["settings"]).read_text())
@@ -195,7 +199,7 @@ def measure(callers, path, rounds, target_ms):
 
 
 def run_benchmark(kind, options):
-    with running_server(options.build, kind.command, extra_agents=30) as server:
+    with running_server(options.build, kind.command, extra_agents=47) as server:
         database, began = kind(server), time.monotonic()
         by_role = sorted(server.announcement["agents"], key=lambda account: account["role"])
         accounts = dict(zip(["supervisor", "agent", "rare agent"], by_role))
@@ -205,10 +209,14 @@ def run_benchmark(kind, options):
         customers = [UUID(int=n + 1) for n in range(options.conversations // 5)]
         conversations = generate_conversations(options.conversations, customers, agents)
         fill_lists(database, conversations, customers)
+        fill_reports(database, conversations, term)
         database.run("PRAGMA wal_checkpoint(TRUNCATE)" if kind is Sqlite else "VACUUM ANALYZE")
         print(f"{kind.__name__}, filled in {time.monotonic() - began:.0f} s. p95 in ms and count for:", " | ".join(accounts))
         callers = [Caller(server, account) for account in accounts.values()]
-        return all([measure(callers, path, options.rounds, LIST_TARGET_MS) for path in list_paths(conversations[0].visitor)])
+        met = [measure(callers, path, options.rounds, LIST_TARGET_MS) for path in list_paths(conversations[0].visitor)]
+        assert callers[0].call(f"statistics?from={days_ago(366)}")["conversationCount"] == len(conversations) + 1
+        met += [measure(callers[:1], path, options.rounds, REPORT_TARGET_MS) for path in report_paths(days_ago(365))]
+        return all(met)
 
 
 if __name__ == "__main__":

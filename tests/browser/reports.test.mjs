@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import { Agent, Frontdesk } from "@frontdesk/client/staff";
-import { expectAccessible, openPage, saveScreenshot } from "./support/browser.mjs";
+import { expectAccessible, openPage, retryUntilPassing, saveScreenshot } from "./support/browser.mjs";
 import { browser, frontdesk, setUpFixture } from "./support/fixture.mjs";
 import { signInOnPage } from "./support/user-actions.mjs";
 
@@ -45,9 +45,9 @@ let supervisor;
 setUpFixture(async (openUsers) => {
   await frontdesk.applyAndRestart(DOCUMENT);
   await recordChats();
-  await waitUntil("the courier counts the last answer", async () => {
+  await retryUntilPassing(async () => {
     const { rows } = JSON.parse(await frontdesk.ctl("statistics", "--output", "json"));
-    return rows?.[0].counts.nps_answers === 3;
+    assert.equal(rows?.[0].counts.nps_answers, 3);
   });
   [supervisor] = await openUsers(1, { timezoneId: TIME_ZONE });
   await signInOnPage(supervisor, frontdesk, "supervisor", `${frontdesk.listen}/supervisor/`);

@@ -14,6 +14,9 @@ use tokio_util::sync::CancellationToken;
 
 /// Stale sums make a report slower, never wrong. Waiting lets many changes share one renewal.
 const RENEWAL_INTERVAL: Duration = Duration::from_secs(5 * 60);
+/// So many periods do not wait. An import or a rebuild has made them stale.
+const URGENT_STALE_PERIODS: usize = 1_000;
+const CHECK_INTERVAL: Duration = Duration::from_secs(20);
 
 /// The shares follow from all events, so no stored state can drift. The caller stores them.
 pub(crate) async fn count_conversation(
@@ -47,9 +50,14 @@ pub(crate) async fn count_conversation(
 pub(crate) struct ReportSumRenewal(pub(crate) CourierContext);
 
 impl ReportSumRenewal {
-    async fn renew_stale_sums(&self) -> StoreResult<()> {
+    async fn renew_stale_sums(&self, due_at: &mut Instant) -> StoreResult<()> {
+        let periods = self.0.store.list_stale_report_periods(self.0.clock.now()).await?;
+        if Instant::now() < *due_at && periods.len() < URGENT_STALE_PERIODS {
+            return Ok(());
+        }
+        *due_at = Instant::now() + RENEWAL_INTERVAL;
         let mut outcome = Ok(());
-        for period in self.0.store.list_stale_report_periods(self.0.clock.now()).await? {
+        for period in periods {
             let started = Instant::now();
             match self.0.store.renew_report_sums(&period).await {
                 // A damaged share must not hold up other periods.
@@ -66,15 +74,17 @@ impl ReportSumRenewal {
 #[async_trait]
 impl Subject for ReportSumRenewal {
     async fn run_singleton(&self, stop: CancellationToken) {
-        while let Some(result) = stop.run_until_cancelled(self.renew_stale_sums()).await {
+        let mut due_at = Instant::now();
+        while let Some(result) = stop.run_until_cancelled(self.renew_stale_sums(&mut due_at)).await
+        {
             if let Err(error) = result {
                 tracing::warn!(
                     event = "courier.report_sums_failed",
                     %error,
-                    "failed to renew the sums of reports, retrying in 5 minutes"
+                    "failed to renew the sums of reports, retrying"
                 );
             }
-            stop.run_until_cancelled(sleep(RENEWAL_INTERVAL)).await;
+            stop.run_until_cancelled(sleep(CHECK_INTERVAL)).await;
         }
     }
 }

@@ -139,8 +139,9 @@ async fn load_entry_with_messages(
     let ConversationSummary { attributes, customer, ticket, .. } = page.summary;
     let whole = ConversationSummary { attributes, customer, ticket, ..summary.clone() };
     let events = page.events.into_iter().map(|followed| followed.event);
-    let is_message =
-        |event: &v1::Event| matches!(event.body, Some(Body::Message(_) | Body::Note(_)));
+    let is_message = |event: &v1::Event| {
+        matches!(event.body, Some(Body::Message(_) | Body::Note(_) | Body::Rated(_)))
+    };
     Ok(v1::ConversationState {
         messages: events.filter(is_message).collect(),
         has_more_messages: page.has_more,

@@ -28,7 +28,7 @@ pub struct TicketState {
     /// Each target is missed only once, also if its due time moves. An answer begins a new `Reply`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub missed_targets: Vec<Target>,
-    /// `None` until a target runs, and `false` for ever once one is missed.
+    /// `None` until a target is met or missed, and `false` for ever once one is missed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub has_met_targets: Option<bool>,
     /// No value is empty.
@@ -62,6 +62,9 @@ impl ConversationSummary {
 impl Conversation {
     pub(super) fn update_ticket_state(&mut self, event: &Event) {
         let ticket = &mut *self.ticket;
+        for is_met in ticket.due_times.iter().filter_map(|due| due.judge_event(event)) {
+            *ticket.has_met_targets.get_or_insert(true) &= is_met;
+        }
         match &event.body {
             EventBody::Message { .. } if event.by.agent_id().is_some() => {
                 ticket.missed_targets.retain(|target| *target != Target::Reply);
@@ -72,12 +75,8 @@ impl Conversation {
             EventBody::DueTimesChanged { due_times, paused_for } => {
                 ticket.due_times.clone_from(due_times);
                 ticket.paused_for = *paused_for;
-                ticket.has_met_targets.get_or_insert(true);
             }
-            EventBody::TargetMissed { target } => {
-                ticket.missed_targets.push(*target);
-                ticket.has_met_targets = Some(false);
-            }
+            EventBody::TargetMissed { target } => ticket.missed_targets.push(*target),
             EventBody::FieldsChanged { values } => {
                 ticket.fields.extend(values.clone());
                 ticket.fields.retain(|_, value| !value.is_empty());
