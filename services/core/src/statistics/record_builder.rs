@@ -269,7 +269,7 @@ impl RecordBuilder {
         let Some(agent) = by.agent_id() else { return };
         let is_first_episode = self.record.episodes.len() == 1;
         let Some(episode) = self.record.episodes.last_mut() else {
-            self.first_author = Some(by.clone()).filter(|_| !self.is_in_quick_replies);
+            self.first_author = (!self.is_in_quick_replies).then(|| by.clone());
             return;
         };
         if is_first_episode

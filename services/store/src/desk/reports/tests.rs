@@ -26,7 +26,7 @@ fn generate_shares(head: u32) -> Vec<ReportShare> {
         let cells = compute_shares(&record, &SiteConfig::default()).remove(&began_at).unwrap();
         ReportShare { site: site_id("one"), conversation, head: Seq::new(head), began_at, cells }
     };
-    (1..=3_000).map(share).collect()
+    (1..=4_000).map(share).collect()
 }
 
 async fn store_shares(desk: &DeskDatabase, shares: &[ReportShare]) {
