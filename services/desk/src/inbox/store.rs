@@ -14,7 +14,10 @@ use uuid::Uuid;
 
 const MAX_COUNTED_RESOLVED: u32 = 1_000;
 /// Reading this many rows of a term takes about a millisecond.
-const SAMPLED_ROWS: u32 = 10_000;
+const SAMPLED_ROWS: u32 = if cfg!(test) { 1 } else { 5_000 };
+/// A page ends after about this many times `SAMPLED_ROWS`, also if it is not full. Only a rare
+/// combination of common terms reads so far.
+const SAMPLES_PER_PAGE: f64 = 16.0;
 /// A page of changes ends after this many rows, also if none of them matches.
 const MAX_READ_CHANGES: u32 = 5_000;
 
@@ -113,13 +116,13 @@ impl InboxList<'_> {
         let (start, mut page) = (after.unwrap_or(position_at(i64::MAX)), InboxPage::default());
         // The first page reads further, in order to count.
         let wanted = if after.is_none() { MAX_COUNTED_RESOLVED } else { size } + 1;
-        let mut found = match &self.filter.visitors {
-            Some(visitors) => self.find_of_visitors(visitors, start, wanted).await?,
+        let (mut found, read_from) = match &self.filter.visitors {
+            Some(visitors) => (self.find_of_visitors(visitors, start, wanted).await?, None),
             None => self.find_resolved(start, size + 1, wanted).await?,
         };
         if after.is_none() {
             page.total = MAX_COUNTED_RESOLVED.min(found.len() as u32);
-            page.is_total_capped = found.len() as u32 > page.total;
+            page.is_total_capped = found.len() as u32 > page.total || read_from.is_some();
         }
         if self.filter.visitors.is_none() {
             let unresolved = self.find_unresolved(start, size + 1).await?;
@@ -128,10 +131,11 @@ impl InboxList<'_> {
                 count if count <= size => count,
                 _ => self.count_unresolved().await?,
             };
-            found.extend(unresolved);
+            found.extend(unresolved.into_iter().filter(|position| Some(*position) > read_from));
         }
         page.rows = found.iter().rev().take(size as usize).copied().collect();
-        page.next_page = page.rows.last().copied().filter(|_| found.len() > size as usize);
+        page.next_page =
+            page.rows.last().copied().filter(|_| found.len() > size as usize).or(read_from);
         Ok(page)
     }
 
@@ -172,40 +176,47 @@ impl InboxList<'_> {
         Ok(self.store.fetch_all(select, read_position).await?.into_iter().collect())
     }
 
-    /// Finds at least `wanted` if there are so many. The `newest` are sure to be among them.
+    /// Finds at least `wanted` if there are so many. The `newest` are sure to be among them. Also
+    /// returns the position at which it has stopped, if it leaves older rows to the next page.
     async fn find_resolved(
         &self,
         after: ListPosition,
         newest: u32,
         wanted: u32,
-    ) -> StoreResult<BTreeSet<ListPosition>> {
+    ) -> StoreResult<(BTreeSet<ListPosition>, Option<ListPosition>)> {
         let mut found = BTreeSet::new();
         if !self.filter.includes_resolved() {
-            return Ok(found);
+            return Ok((found, None));
         }
         let after = after.min(position_at(self.started_before().as_millis().cast_signed()));
-        for term in self.choose_rarest_terms(after.0).await? {
+        let (terms, read_from) = self.choose_terms_and_start(after.0).await?;
+        for term in terms {
             let select = list_sql!(
                 self,
                 "SELECT started_at, conversation FROM resolved_by_term
-                WHERE site = $1 AND term = $13 AND started_at >= $4
-                    AND (started_at, conversation) < ($10, $11) AND {MATCHES}
+                WHERE site = $1 AND term = $13 AND started_at BETWEEN $14 AND $10
+                    AND CASE WHEN {MATCHES} THEN started_at < $10 OR conversation < $11 END
                 ORDER BY started_at DESC, conversation DESC LIMIT $12",
                 after.0,
                 after.1,
                 if found.len() < wanted as usize { wanted } else { newest },
-                term.0
+                term.0,
+                read_from.unwrap_or(self.filter.started_from.as_millis().cast_signed())
             );
             found.extend(self.store.fetch_all(select, read_position).await?);
         }
-        Ok(found)
+        Ok((found, read_from.map(position_at)))
     }
 
-    /// The further back a sample of its rows reaches, the rarer a term is.
-    async fn choose_rarest_terms(&self, started_until: i64) -> StoreResult<Vec<ListTerm>> {
+    /// The rarest group of terms, and the earliest start that one page reads, if there are earlier
+    /// ones. The further back a sample of its rows reaches, the rarer a term is.
+    async fn choose_terms_and_start(
+        &self,
+        started_until: i64,
+    ) -> StoreResult<(Vec<ListTerm>, Option<i64>)> {
         let groups = self.filter.term_groups();
         if let [only] = groups.as_slice() {
-            return Ok(only.clone());
+            return Ok((only.clone(), None));
         }
         let until = started_until.min(self.now.as_millis().cast_signed());
         let (mut rarest, mut lowest_frequency) = (Vec::new(), f64::INFINITY);
@@ -215,23 +226,34 @@ impl InboxList<'_> {
                 if frequency >= lowest_frequency {
                     break;
                 }
-                let select = sql!(
-                    "SELECT started_at FROM resolved_by_term
-                    WHERE site = $1 AND term = $2 AND started_at BETWEEN $3 AND $4
-                    ORDER BY started_at DESC LIMIT 1 OFFSET {SAMPLED_ROWS}",
-                    self.site,
-                    term.0,
-                    self.filter.started_from,
-                    until
-                );
-                let oldest = self.store.fetch_optional(select.long_read(), Row::read).await?;
-                frequency += oldest.map_or(0.0, |oldest: i64| 1.0 / (until - oldest + 1) as f64);
+                let oldest = self.find_start(*term, until, SAMPLED_ROWS).await?;
+                frequency += oldest.map_or(0.0, |oldest| 1.0 / (until - oldest + 1) as f64);
             }
             if frequency < lowest_frequency {
                 (rarest, lowest_frequency) = (group, frequency);
             }
         }
-        Ok(rarest)
+        let from = until.saturating_sub((SAMPLES_PER_PAGE / lowest_frequency).ceil() as i64);
+        for term in &rarest {
+            if from > 0 && self.find_start(*term, from - 1, 0).await?.is_some() {
+                return Ok((rarest.clone(), Some(from)));
+            }
+        }
+        Ok((rarest, None))
+    }
+
+    async fn find_start(&self, term: ListTerm, until: i64, skip: u32) -> StoreResult<Option<i64>> {
+        let select = sql!(
+            "SELECT started_at FROM resolved_by_term
+            WHERE site = $1 AND term = $2 AND started_at BETWEEN $3 AND $4
+            ORDER BY started_at DESC LIMIT 1 OFFSET $5",
+            self.site,
+            term.0,
+            self.filter.started_from,
+            until,
+            skip
+        );
+        self.store.fetch_optional(select.long_read(), Row::read).await
     }
 
     /// `since` is in microseconds. No change up to `changed_until` can appear later.

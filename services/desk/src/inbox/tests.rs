@@ -75,7 +75,8 @@ async fn write_rows(desk: &TestStore, summaries: &[ConversationSummary], now_ms:
 fn open_list(store: &TestStore, request: Value) -> InboxList<'_> {
     let request = from_value(request).unwrap();
     let filter = parse_filter(&request, &SITE, me()).unwrap();
-    InboxList { store, site: &SITE.id, filter, order: request.order(), now: Timestamp::ZERO }
+    let now = Timestamp::from_millis(60_000);
+    InboxList { store, site: &SITE.id, filter, order: request.order(), now }
 }
 
 /// Also checks the count.
@@ -87,7 +88,8 @@ async fn read_all_pages(list: &InboxList<'_>) -> Vec<u128> {
         rows.extend(page.rows);
         next_page = page.next_page;
     }
-    assert_eq!(first.total as usize, rows.len());
+    let uncounted = rows.len() - first.total as usize;
+    assert!(uncounted == 0 || first.is_total_capped);
     rows.iter().map(|(_, id)| id.as_uuid().as_u128()).collect()
 }
 

@@ -21,9 +21,15 @@ pub fn inbox_row_statements(site: &SiteId, rows: &[InboxRow], now: Timestamp) ->
         now.as_millis() * 1_000 + count,
         count
     );
+    // With a join, PostgreSQL would read the whole table unless it is very large.
     let remove_terms = sql!(
-        "DELETE FROM resolved_by_term WHERE (site, term, started_at, conversation) IN
-            (SELECT site, value::bigint, started_at, conversation {RESOLVED_TERMS})",
+        "DELETE FROM resolved_by_term WHERE
+        /*sqlite (site, term, started_at, conversation) IN
+            (SELECT site, value, started_at, conversation*/
+        /*postgres ctid = ANY(ARRAY(SELECT (SELECT ctid FROM resolved_by_term
+            WHERE (site, term, started_at, conversation)
+                = (inbox.site, value::bigint, inbox.started_at, inbox.conversation))*/
+        {RESOLVED_TERMS} /*postgres )*/)",
         ids
     );
     let put_rows = sql!(
