@@ -84,7 +84,7 @@ async fn run_command(command: FrontdeskCommand) -> ExitCode {
             ),
         },
         FrontdeskCommand::Chat(args) => result_to_exit_code("chat", chat::run_chat(args).await),
-        FrontdeskCommand::Ctl(args) => match ctl::run_ctl_command(args).await {
+        FrontdeskCommand::Ctl(args) => match ctl::run_ctl_command(*args).await {
             Err(error) if error.is_usage_error() => {
                 print_error_and_return_code("ctl", &error, EXIT_USAGE)
             }

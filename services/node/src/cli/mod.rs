@@ -72,7 +72,7 @@ pub(crate) enum FrontdeskCommand {
     /// Chat in the terminal, as a visitor or as an agent.
     Chat(ChatArgs),
     /// Configure, inspect and operate a running system.
-    Ctl(CtlArgs),
+    Ctl(Box<CtlArgs>),
     /// Check one machine (--data) or a cluster (--config), and say how to repair it.
     Doctor(DoctorArgs),
     /// Recover from a lost encryption key, second factor or password. Run it on the server.
