@@ -32,6 +32,8 @@ CHANNELS = {"web": 60, "email": 39.99, "form": 0.01}
 TAGS = {(): 24, ("order",): 25, ("refund",): 20, ("order", "vip"): 4.99, ("recall",): 0.01}
 TAGS |= {(f"topic-{n}",): 1 for n in range(26)}
 RATINGS = {0: 75, 1: 1, 2: 1, 3: 3, 4: 6, 5: 14}
+# Every nth customer has the word.
+CUSTOMER_WORDS = {"example": 1, "mail": 3, "ada": 47, "king": 199, "4711": 10**9}
 PHASE_BITS = {"inbox": 3, "snoozed": 4, "resolved": 5}
 Conversation = namedtuple("Conversation", "id visitor at phase queue agent mentioned channel tags minutes rating met")
 
@@ -92,11 +94,21 @@ class Caller:
             return json.load(response)
 
 
+def hash_text(text):
+    return functools.reduce(lambda h, byte: (h ^ byte) * 0x100000001B3 % 2**64, text.encode(), 0xCBF29CE484222325)
+
+
 @functools.cache
 def term(fact, value):
     """As in services/core/src/inbox. `prepare_site` checks that both agree."""
-    digest = functools.reduce(lambda h, byte: (h ^ byte) * 0x100000001B3 % 2**64, str(value).encode(), 0xCBF29CE484222325)
-    return fact * 10**10 + digest % 10**10
+    return fact * 10**10 + hash_text(str(value)) % 10**10
+
+
+@functools.cache
+def word_term(word):
+    """As in services/core/src/search/customers.rs."""
+    digest = hash_text(f"demo\0{word}")
+    return 2 << 58 | (digest ^ digest >> 58) % 2**58
 
 
 @functools.cache
@@ -147,6 +159,8 @@ def fill_lists(database, conversations, customers):
     columns = "site, id, version, active_at, is_being_erased, details"
     database.insert("customers", columns, (("demo", id, 1, NOW_MS, False, details(id)) for id in customers))
     database.insert("customer_visitors", "site, visitor, customer", (("demo", id, id) for id in customers))
+    words = ((word, id) for word, step in CUSTOMER_WORDS.items() for id in customers[::step])
+    database.insert("customer_terms", "site, term, customer", (("demo", word_term(word), id) for word, id in words))
 
     [real] = map(json.loads, database.run("SELECT summary FROM conversations"))
     own = {"id": "%(id)s", "queue": "%(queue)s", "mentioned_agents": ["%(agent)s", "%(mentioned)s"]}
@@ -180,7 +194,8 @@ def list_paths(customer):
         queue=sales&channel=email&tags=refund&assignee=none assignee=me&tags=vip&priority=urgent&ratings=5
         startedFrom={days_ago(200)}&startedBefore={days_ago(199)} changedSince={days_ago(300)}
         changedSince={days_ago(300)}&tags=recall"""
-    return ["views", "customers"] + [f"conversations?{query}" for query in queries.split()]
+    customers = [f"customers?query={words}" for words in ["", "example", "ada+king+mail", "example+4711"]]
+    return ["views", *customers] + [f"conversations?{query}" for query in queries.split()]
 
 
 def measure(callers, path, rounds, target_ms):
@@ -192,7 +207,7 @@ def measure(callers, path, rounds, target_ms):
             began, answer = time.perf_counter(), caller.call(path)
             times.append((time.perf_counter() - began) * 1000)
         total, p95 = answer.get("totalSize", 0), sorted(times)[round(rounds * 0.95) - 1]
-        rows, more = len(answer.get("conversations", [])), "+" if "totalSizeCapped" in answer else " "
+        rows, more = len(answer.get("conversations", answer.get("customers", []))), "+" if "totalSizeCapped" in answer else " "
         line, slowest = line + f"{p95:7.1f} {rows:3} of {total:5}{more}|", max(slowest, p95)
     print(line, path, "" if slowest <= target_ms else f"SLOWER THAN {target_ms} ms", flush=True)
     return slowest <= target_ms
@@ -214,6 +229,7 @@ def run_benchmark(kind, options):
         print(f"{kind.__name__}, filled in {time.monotonic() - began:.0f} s. p95 in ms, rows and count for:", " | ".join(accounts))
         callers = [Caller(server, account) for account in accounts.values()]
         met = [measure(callers, path, options.rounds, LIST_TARGET_MS) for path in list_paths(conversations[0].visitor)]
+        met.append(measure(callers[:1], f"customers/{conversations[0].visitor}", options.rounds, LIST_TARGET_MS))
         assert callers[0].call(f"statistics?from={days_ago(366)}")["conversationCount"] == len(conversations) + 1
         met += [measure(callers[:1], path, options.rounds, REPORT_TARGET_MS) for path in report_paths(days_ago(365))]
         return all(met)

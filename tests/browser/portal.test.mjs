@@ -87,8 +87,11 @@ test("the customer sees when the conversation is resolved, and can continue it",
 
 test("only the browser that has started the chat proves the address", async () => {
   for (const { page } of [customer, visitor]) {
-    // The link's page has another origin than the shop.
-    await page.goto(link.replace("127.0.0.1", "localhost"));
+    // Frontdesk gets another origin than the shop.
+    const portal = new URL(link.replace("127.0.0.1", "localhost"));
+    const body = `<script src="${portal.origin}/widget/loader.js" data-site-key="${frontdesk.siteKey}"></script>`;
+    await page.context().route("**/demo/", (route) => route.fulfill({ contentType: "text/html", body }));
+    await page.goto(portal.href);
     const button = page.getByRole("button", { name: "It was me" });
     await Promise.all([page.waitForEvent("load"), button.click()]);
     await page.getByRole("log").waitFor();

@@ -7,6 +7,7 @@ use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{
     ErrorCode, IssueVisitorTokenRequest, ListConversations, RefreshToken, StartConversation, Token,
 };
+use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::documented_commands::find_code_blocks;
 use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::{TestConnection, message_text, message_texts, new_message};
@@ -227,9 +228,16 @@ async fn customer_is_exported_and_erased_by_subject() {
     let server = TestServer::start().await;
     let jwt = customer_jwt(&create_secret(&server, &[]), SUB);
     let (mut anonymous, anonymous_token) = connect_visitor(&server, "", "").await;
-    anonymous.start_conversation("before the sign-in").await;
+    let chat = anonymous.start_conversation("before the sign-in").await;
+    let (staff, visitor) = (server.supervisor().await, chat.visitor.expect("there is no visitor"));
+    staff.call_json("UpdateCustomer", json!({ "customerId": visitor.id, "phone": "110" })).await;
     let (mut customer, _) = connect_visitor(&server, &jwt, &anonymous_token).await;
     customer.start_conversation("after the sign-in").await;
+    wait_until("the anonymous record is a part of the customer's", || async {
+        let found = staff.call_json("ListCustomers", json!({ "query": "110" })).await;
+        (found["customers"][0]["externalId"] == SUB).then_some(())
+    })
+    .await;
 
     let (selector, email) = (format!("external_id={SUB}"), format!("{SUB}@shop.example"));
     let folder = tempfile::tempdir().expect("cannot create a temporary folder");

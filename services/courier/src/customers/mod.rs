@@ -17,13 +17,14 @@ pub(crate) async fn link_conversation(
     let bodies = || batch.events.iter().map(|event| &event.body);
     let has_signed_in = bodies().any(|body| matches!(body, EventBody::CustomerIdentified(_)));
     let has_contact = bodies().any(|body| matches!(body, EventBody::ContactProvided(_)));
-    let is_start = batch.cursor == Seq::ZERO;
-    if !(is_start || has_signed_in || has_contact) {
+    let start = batch.events.first().filter(|_| batch.cursor == Seq::ZERO);
+    let began_as_same = start.is_some_and(|start| start.by.id == batch.summary.visitor.id);
+    if !(start.is_some() || has_signed_in || has_contact) {
         return Ok(());
     }
     let linked = context.store.link_customer(&batch.summary, &batch.events).await;
     match linked.map_err(store_error_to_api_error)? {
-        Some(record) if has_signed_in && !is_start => {
+        Some(record) if has_signed_in && !began_as_same => {
             take_over_anonymous_record(context, batch, record).await
         }
         _ => Ok(()),

@@ -3,7 +3,7 @@
 use super::edits::{apply_edits, check_limits};
 use super::{
     EXTERNAL_ID_PREFIX, NO_CUSTOMER, list_latest_conversations, load_visible_customer,
-    may_see_customer, parse_customer_id,
+    may_see_customer, parse_customer_id, retain_visible,
 };
 use crate::api::{Call, Handlers};
 use crate::error::DeskError;
@@ -54,11 +54,8 @@ async fn list_customers(
         records.pop();
         page.next_page_token.extend(records.last().map(|last| format!("{query_hash}{}", last.id)));
     }
-    for record in &records {
-        if may_see_customer(&call, record).await? {
-            page.customers.push(customer_record_to_proto(record));
-        }
-    }
+    retain_visible(&call, &mut records).await?;
+    page.customers = records.iter().map(customer_record_to_proto).collect();
     let ids = Vec::from_iter(page.customers.iter().map(|customer| &customer.customer_id));
     call.audit(call.site(), json!({ "customers": ids })).await?;
     Ok(page)

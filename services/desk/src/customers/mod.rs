@@ -12,12 +12,13 @@ use frontdesk_core::conversation::{ConversationSummary, SignedCustomer};
 use frontdesk_core::customers::{
     CustomerAddress, CustomerFacts, CustomerRecord, customer_visitor_id, mail_visitor_id,
 };
-use frontdesk_core::ids::{AgentId, SiteId, VisitorId};
+use frontdesk_core::ids::{AgentId, QueueId, SiteId, VisitorId};
 use frontdesk_core::mail::MailAddress;
 use frontdesk_core::site::queue_limit::ReadableQueues;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, ConversationFilter, Desk as _, Sessions};
-use frontdesk_store::desk::{DeskDatabase, empty_customer_record};
+use frontdesk_store::desk::{DeskDatabase, as_list, empty_customer_record};
+use frontdesk_store::sql;
 use std::sync::Arc;
 
 const EXTERNAL_ID_PREFIX: &str = "external_id=";
@@ -83,18 +84,39 @@ pub(crate) async fn load_visible_customer(
     }
 }
 
-async fn may_see_customer(call: &Call, record: &CustomerRecord) -> Result<bool, DeskError> {
+/// `None` if the caller sees all customers.
+async fn find_queue_limit(call: &Call) -> Result<Option<ReadableQueues>, DeskError> {
     if call.caller.role.may_supervise() {
-        return Ok(true);
+        return Ok(None);
     }
     let (site, agent) = (call.site(), AgentId::from_uuid(call.caller.id));
     let config = call.desk.find_site_config(site).await?;
     let account = call.desk.find_agent_account(site, agent).await?;
     let (config, account) = config.zip(account).ok_or(DeskError::NotFound("account"))?;
-    let queues = ReadableQueues::of_account(&config, &account);
-    if queues == ReadableQueues::default() {
+    Ok(Some(ReadableQueues::of_account(&config, &account)).filter(|queues| !queues.0.is_empty()))
+}
+
+/// Asks the inbox, which is faster than `may_see_customer`, but may be behind and ignores guests.
+async fn retain_visible(call: &Call, records: &mut Vec<CustomerRecord>) -> Result<(), DeskError> {
+    let Some(ReadableQueues(queues)) = find_queue_limit(call).await? else { return Ok(()) };
+    let select = sql!(
+        "SELECT DISTINCT visitor, queue, coalesce(assignee = $3, false) FROM inbox
+        WHERE site = $1 AND visitor = ANY($2) AND phase <> 'erased'",
+        call.site(),
+        as_list(records.iter().flat_map(|record| &record.visitors)),
+        call.caller.id,
+    );
+    let mut rows: Vec<(VisitorId, QueueId, bool)> =
+        call.desk.store.fetch_all(select, |r| Ok((r.read()?, r.read_name()?, r.read()?))).await?;
+    rows.retain(|(_, queue, is_assignee)| *is_assignee || queues.contains(queue));
+    records.retain(|record| rows.iter().any(|(visitor, ..)| record.visitors.contains(visitor)));
+    Ok(())
+}
+
+async fn may_see_customer(call: &Call, record: &CustomerRecord) -> Result<bool, DeskError> {
+    let (site, Some(queues)) = (call.site(), find_queue_limit(call).await?) else {
         return Ok(true);
-    }
+    };
     for visitor in &record.visitors {
         let latest =
             list_latest_conversations(&*call.sessions, site, *visitor, MAX_CHECKED_CONVERSATIONS);

@@ -11,7 +11,6 @@ use frontdesk_core::ids::{ConversationId, CustomerId, SiteId, VisitorId};
 use frontdesk_core::search::terms_of_customer;
 use frontdesk_core::time::Timestamp;
 use std::collections::BTreeMap;
-use std::slice;
 
 /// Each failed attempt means that another change of the same customer has succeeded.
 pub const MAX_CUSTOMER_ATTEMPTS: usize = 16;
@@ -135,11 +134,6 @@ impl DeskDatabase {
         }
     }
 
-    /// Fills the tables for a benchmark.
-    pub async fn insert_customers(&self, site: &SiteId, new: &[CustomerRecord]) -> StoreResult<()> {
-        self.transaction(insert_records(site, new).into()).await.map(drop)
-    }
-
     /// Keeps a late courier from bringing an erased customer back.
     pub async fn forbid_learning_from(
         &self,
@@ -185,7 +179,7 @@ fn replace_records(
     // In the order of the ids, so that two merges never wait for each other.
     let stored = BTreeMap::from_iter(old.iter().filter(|r| r.version != 0).map(|r| (r.id, r)));
     let deletions = stored.into_values().flat_map(|record| delete_record(site, record));
-    deletions.chain(insert_records(site, slice::from_ref(new))).collect()
+    deletions.chain(insert_record(site, new)).collect()
 }
 
 fn delete_record(site: &SiteId, record: &CustomerRecord) -> [Statement; 3] {
@@ -209,37 +203,31 @@ fn delete_record(site: &SiteId, record: &CustomerRecord) -> [Statement; 3] {
     ]
 }
 
-fn insert_records(site: &SiteId, records: &[CustomerRecord]) -> [Statement; 3] {
-    let (mut visitors, mut terms) = (Vec::new(), Vec::new());
-    for record in records {
-        visitors.extend(record.visitors.iter().map(|visitor| (*visitor, record.id)));
-        terms.extend(terms_of_customer(site, record).iter().map(|term| (term.0, record.id)));
-    }
+fn insert_record(site: &SiteId, record: &CustomerRecord) -> [Statement; 3] {
     [
         sql!(
-            "INSERT INTO customers (site, active_at, id, version, is_being_erased, details)
-            SELECT $1::text, unnest($2::bigint[]), unnest($3::uuid[]), unnest($4::bigint[]),
-                unnest($5::boolean[]), unnest($6::text[])",
+            "INSERT INTO customers (site, id, version, active_at, is_being_erased, details)
+            VALUES ($1, $2, $3, $4, $5, $6)",
             site,
-            as_list(records.iter().map(|record| record.changed_at)),
-            as_list(records.iter().map(|record| record.id)),
-            as_list(records.iter().map(|record| record.version)),
-            as_list(records.iter().map(|record| record.is_being_erased)),
-            as_list(records.iter().map(as_json)),
+            record.id,
+            record.version,
+            record.changed_at,
+            record.is_being_erased,
+            as_json(record),
         ),
         sql!(
-            "INSERT INTO customer_visitors (site, visitor, customer)
-            SELECT $1::text, unnest($2::uuid[]), unnest($3::uuid[])",
+            "INSERT INTO customer_visitors (site, customer, visitor)
+            SELECT $1::text, $2::uuid, unnest($3::uuid[])",
             site,
-            as_list(visitors.iter().map(|(visitor, _)| visitor)),
-            as_list(visitors.iter().map(|(_, customer)| customer)),
+            record.id,
+            as_list(&record.visitors),
         ),
         sql!(
-            "INSERT INTO customer_terms (site, term, customer)
-            SELECT $1::text, unnest($2::bigint[]), unnest($3::uuid[])",
+            "INSERT INTO customer_terms (site, customer, term)
+            SELECT $1::text, $2::uuid, unnest($3::bigint[])",
             site,
-            as_list(terms.iter().map(|(term, _)| term)),
-            as_list(terms.iter().map(|(_, customer)| customer)),
+            record.id,
+            as_list(terms_of_customer(site, record).into_iter().map(|term| term.0)),
         ),
     ]
 }
