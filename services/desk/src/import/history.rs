@@ -3,7 +3,9 @@
 use super::{Importer, derive_uuid};
 use crate::api::parse_optional;
 use crate::validate::normalize_name;
-use frontdesk_core::conversation::{ConversationHistory, HistoricMessage, StartRequest};
+use frontdesk_core::conversation::{
+    ConversationHistory, HistoricMessage, SUBJECT_ATTRIBUTE, StartRequest,
+};
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::principal::Participant;
 use frontdesk_proto::convert::timestamp_from_proto;
@@ -49,7 +51,8 @@ impl Importer<'_> {
         let queue = self.site.find_queue(queue.as_ref().unwrap_or(&self.site.default_queue));
         let queue = queue.ok_or_else(|| ApiError::invalid_field("queue", "does not exist"))?;
         let unless_empty = |text: &str| (!text.is_empty()).then(|| Arc::<str>::from(text));
-        let subject = unless_empty(&given.subject).map(|subject| ("subject".into(), subject));
+        let subject =
+            unless_empty(&given.subject).map(|subject| (SUBJECT_ATTRIBUTE.into(), subject));
         Ok(StartRequest {
             queue: queue.id.clone(),
             attributes: subject.into_iter().collect(),

@@ -2,6 +2,7 @@
 
 use crate::test_api::TestApi;
 use frontdesk_proto::v1::{self, ImportOutcome};
+use frontdesk_rpc::{Clock as _, SystemClock};
 use serde_json::{Value, json};
 
 /// Imports a valid conversation with these fields replaced.
@@ -11,8 +12,10 @@ async fn import(api: &TestApi, site: &str, fields: Value) -> v1::ImportResult {
     given.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
     let conversations = vec![serde_json::from_str(&given.to_string()).unwrap()];
     let request = v1::ImportConversationsRequest { conversations };
-    let answer = api.call_with(request, |call| call.caller.site = site.parse().unwrap()).await;
-    answer.unwrap().results.remove(0)
+    let answer = api.call_with(request, |call| {
+        (call.caller.site, call.author.at) = (site.parse().unwrap(), SystemClock.now());
+    });
+    answer.await.unwrap().results.remove(0)
 }
 
 #[tokio::test]

@@ -169,6 +169,21 @@ async fn retention_erases_old_conversations_and_files_once() {
 }
 
 #[tokio::test]
+async fn event_of_an_import_does_not_postpone_retention() {
+    let fixture = VisitorDataFixture::new().await;
+    let (sessions, visitor) = (&fixture.sessions, new_visitor_id());
+    fixture.configure_retention("{ resolved: 10d }").await;
+    sessions.clock.set(at_day(20));
+    let id = sessions.start_conversation(visitor, "");
+    sessions.resolve_conversation(id, visitor);
+    // A late rating stands for the activity that marks an import.
+    sessions.clock.set(at_day(30));
+    sessions.rate_conversation(id, visitor);
+    fixture.service.erase_expired_data(&mut RetentionProgress::new()).await.unwrap();
+    assert_eq!(fixture.count_erasures(id), 1);
+}
+
+#[tokio::test]
 async fn event_of_a_delayed_rule_does_not_postpone_retention() {
     let fixture = VisitorDataFixture::new().await;
     let (sessions, visitor) = (&fixture.sessions, new_visitor_id());
