@@ -110,7 +110,7 @@ test("the README's visitor is answered by its bot, and handed to a person", BOUN
 });
 
 test("start rejects with the reason if the site key is wrong", { timeout: 15_000 }, async (t) => {
-  await assert.rejects(openDesk(t, { siteKey: "pk_wrong" }).start({ text: "Hello" }), /site key/);
+  await assert.rejects(openDesk(t, { siteKey: "pk_wrong" }).start({ text: "Hello" }), /site_key/);
 });
 
 test("the main README's example prints only answers, in a .js file", BOUNDED, async (t) => {

@@ -102,6 +102,7 @@ pub(super) fn request_about(method: &ApiMethod, subjects: &[(FieldDescriptor, Va
         "ListConversations" => json!({ "includeMessages": true }),
         "ReplayWebhook" => json!({ "from": "2020-01-01T00:00:00Z" }),
         "UpdateCustomer" => json!({ "name": "Ada" }),
+        "SetWebhookHeaders" => json!({ "headers": { "X-Key": "secret" } }),
         "UsePasswordLink" => json!({ "password": new_password }),
         _ => request_about_nothing(method),
     };

@@ -65,11 +65,11 @@ async fn error_over_grpc(
 
 /// Any other change could be a way to the role of an administrator.
 #[test]
-fn supervisors_change_nothing_but_blocks() {
+fn supervisors_change_nothing_but_blocks_and_messages() {
     let own = all_methods().iter().filter(|m| m.rules.callers() == Callers::Supervisors);
     let mut names: Vec<_> = own.filter(|m| m.verb != "GET").map(|m| m.descriptor.name()).collect();
     names.retain(|name| !name.starts_with("Explain"));
-    assert_eq!(names, ["LiftVisitorBlock"]);
+    assert_eq!(names, ["LiftVisitorBlock", "RemoveMessage"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
