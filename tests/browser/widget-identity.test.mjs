@@ -71,10 +71,10 @@ test("a customer finds the chat on another device, while short JWTs are renewed"
 });
 
 test("a customer sees what the staff has written first, and the reply rings", async (t) => {
-  const first = { customer: { externalId: "id-Lise" }, kind: "FIRST_MESSAGE_KIND_WIDGET" };
+  const first = { customer: { externalId: "id-Rosa" }, kind: "FIRST_MESSAGE_KIND_WIDGET" };
   const writeFirst = (text) => fixture.frontdesk.callAs("agent", "CreateConversation", { ...first, text });
   await writeFirst("Your lamp is ready");
-  const visitor = await fixture.visit(t, addPageWithSession({ name: "Lise" }));
+  const visitor = await fixture.visit(t, addPageWithSession({ name: "Rosa" }));
   await openPanel(visitor.page);
   await expectMessages(visitor.page, ["Your lamp is ready"]);
   await callWidget(visitor.page, "close");

@@ -122,6 +122,15 @@ impl Desk for DeskService {
         Ok(accounts.filter(|account| !account.disabled).map(|account| account.id).collect())
     }
 
+    async fn find_customer_name(
+        &self,
+        site: &SiteId,
+        visitor: VisitorId,
+    ) -> Result<Option<String>, ApiError> {
+        let record = self.store.find_customer(site, visitor).await.map_err(DeskError::from)?;
+        Ok(record.map(|record| record.display_name().into()))
+    }
+
     async fn find_image(&self, key: ImageKey) -> Result<Option<Vec<u8>>, ApiError> {
         Ok(self.store.find_image(key).await.map_err(DeskError::from)?)
     }

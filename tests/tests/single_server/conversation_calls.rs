@@ -36,6 +36,7 @@ async fn one_of_two_picks_wins_and_an_unseen_note_holds_the_reply_back() {
     assert!(matches!([0, 1].map(|n| picks[n].status.as_u16()), [200, 409] | [409, 200]));
 
     let resolved = alex.call_json("ResolveConversation", it.clone()).await;
+    assert_eq!(resolved["visitor"]["name"], "ada@customer.test");
     let note = kim.call_json("CreateNote", json!({ "conversationId": id, "text": "Wait" })).await;
     assert_eq!(alex.call_json("ReopenConversation", it).await["assignee"], resolved["assignee"]);
     let reply = |seen: &Value| json!({ "conversationId": id, "text": "Yes", "seenSeq": seen });

@@ -324,13 +324,13 @@ export class Frontdesk extends Observable {
     if (!this.state.identified) return;
     // After a failure, the next Welcome tries again.
     const reply = await this.#client
-      .sendRequest({ listConversations: { limit: 1 } })
+      .sendRequest({ listConversations: { limit: 5 } })
       .catch(() => {});
-    const newest = reply?.conversationList?.conversations?.[0];
+    const chats = reply?.conversationList?.conversations ?? [];
     const isIdle = ["resolved", "snoozed", undefined].includes(this.#current.chat?.state.phase);
-    const isUnseen = newest?.snoozed && !newest.visitorReadSeq;
-    if (newest && (this.#looksForOpenChat || (isIdle && isUnseen)))
-      this.#current.open(newest.conversationId);
+    const unseen = isIdle && chats.find((chat) => chat.snoozed && !chat.visitorReadSeq);
+    const found = this.#looksForOpenChat ? chats[0] : unseen;
+    if (found) this.#current.open(found.conversationId);
   }
 
   #handleSummary({ conversationId, warnings = [] }: ConversationState): void {

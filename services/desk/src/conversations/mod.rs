@@ -45,7 +45,7 @@ async fn create_conversation(
 ) -> Result<v1::ConversationState, DeskError> {
     let id = ConversationId::from_uuid(derive_id(&call, &request, "conversation"));
     let read_summary = || call.sessions.read_conversation_summary(id, None);
-    let summary = match read_summary().await {
+    let mut summary = match read_summary().await {
         Err(ApiError::NotFound(_)) => {
             start_conversation(&call, id, &request).await?;
             read_summary().await?
@@ -53,7 +53,9 @@ async fn create_conversation(
         repeated => repeated?,
     };
     // The courier would do this a moment later, but the caller may ask for the customer at once.
-    call.desk.store.link_customer(&summary, &[]).await?;
+    if let Some(record) = call.desk.store.link_customer(&summary, &[]).await? {
+        summary.visitor.name = record.display_name().into();
+    }
     Ok(summary_to_conversation_state(&summary, Audience::Internal))
 }
 

@@ -77,7 +77,11 @@ impl SagaRunner {
         };
         let presence = &self.deps.presence;
         calls::call_with_retries("presence.reserve", || presence.reserve_capacity(request.clone()))
-            .await?;
+            .await
+            .map_err(|error| match error {
+                ApiError::NotFound(_) => ApiError::InvalidState("the agent is offline".into()),
+                other => other,
+            })?;
         self.confirm_reservation(&summary.site, agent, summary.id).await
     }
 

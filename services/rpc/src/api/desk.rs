@@ -106,6 +106,10 @@ role_calls! {
         /// Not cached.
         async fn list_enabled_account_ids(&site: SiteId) -> BTreeSet<AgentId> => any_desk_route();
 
+        /// The name that the staff sees. `None` if the visitor has no record.
+        async fn find_customer_name(&site: SiteId, visitor: VisitorId) -> Option<String>
+            => any_desk_route();
+
         async fn find_image(key: ImageKey) -> Option<Vec<u8>> => any_desk_route();
 
         /// Notes that a page of this origin has loaded the site's widget.

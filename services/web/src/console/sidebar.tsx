@@ -17,11 +17,11 @@ import { BellIcon, BoardIcon, HelpIcon, SearchIcon, SettingsIcon } from "../ui/i
 import { ChatRow, MissedChatRow } from "./chat-row";
 import type { ConsoleStore } from "./console-store";
 import { t } from "./texts";
-import { QueueRows, TicketRows, VISIBLE_LIST_INTERVAL_MS } from "./ticket-rows";
+import { TicketRows, VISIBLE_LIST_INTERVAL_MS } from "./ticket-rows";
 import { ViewTabs } from "./view-tabs";
 import { WaitingNotice } from "./waiting-notice";
 
-const SNOOZED_COUNT_INTERVAL_MS = 60_000;
+const COUNT_INTERVAL_MS = 30_000;
 
 interface SidebarProps {
   showShortcuts(): void;
@@ -50,16 +50,18 @@ export function Sidebar({ store, showShortcuts }: SidebarProps) {
 function SidebarViews({ store }: { store: ConsoleStore }) {
   const { view } = store;
   const [query, setQuery] = useState("");
-  const intervalMs = view === "snoozed" ? VISIBLE_LIST_INTERVAL_MS : SNOOZED_COUNT_INTERVAL_MS;
-  const snoozed = useTicketList(store, "snoozed", intervalMs, store.snoozeChangeKey);
+  const intervalMs = (name: string) =>
+    view === name ? VISIBLE_LIST_INTERVAL_MS : COUNT_INTERVAL_MS;
+  const snoozed = useTicketList(store, "snoozed", intervalMs("snoozed"), store.snoozeChangeKey);
+  const queue = useTicketList(store, "queue", intervalMs("queue"), `${store.openChats.length}`);
   return (
     <>
-      <ViewTabs store={store} snoozed={snoozed.list} />
+      <ViewTabs store={store} snoozed={snoozed.list} queue={queue.list} />
       {view !== "all" && <ListTools store={store} query={query} setQuery={setQuery} />}
       {view === "snoozed" && (
         <TicketRows store={store} view={view} tickets={snoozed} query={query} />
       )}
-      {view === "queue" && <QueueRows store={store} query={query} />}
+      {view === "queue" && <TicketRows store={store} view={view} tickets={queue} query={query} />}
       {view === "mine" && <ChatList store={store} query={query} />}
       {view === "all" && <ChatList store={store} query="" />}
     </>

@@ -5,7 +5,7 @@ import { agentName } from "../staff/agents/agent-name";
 import { shortWaitText } from "../staff/durations";
 import { visitorDisplayName } from "../staff/store/staff-chat";
 import { DueBadge, PriorityBadge } from "../staff/tickets/ticket-badges";
-import { type PolledTickets, useTicketList } from "../staff/tickets/ticket-list";
+import type { PolledTickets } from "../staff/tickets/ticket-list";
 import { shortSnoozedText, sortByDueTime } from "../staff/tickets/ticket-texts";
 import { Avatar } from "../ui/avatar";
 import { Button } from "../ui/buttons";
@@ -19,12 +19,6 @@ interface TicketRowsProps {
   view: "snoozed" | "queue";
   tickets: PolledTickets;
   query: string;
-}
-
-export function QueueRows({ store, query }: Pick<TicketRowsProps, "store" | "query">) {
-  const changeKey = `${store.agentState.usedSlots}`;
-  const tickets = useTicketList(store, "queue", VISIBLE_LIST_INTERVAL_MS, changeKey);
-  return <TicketRows store={store} view="queue" tickets={tickets} query={query} />;
 }
 
 export function TicketRows({ store, view, tickets, query }: TicketRowsProps) {

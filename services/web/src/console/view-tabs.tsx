@@ -9,13 +9,15 @@ const VIEW_NAMES: readonly ConsoleViewName[] = ["mine", "snoozed", "queue", "all
 interface ViewTabsProps {
   store: ConsoleStore;
   snoozed: TicketPages | undefined;
+  queue: TicketPages | undefined;
 }
 
-export function ViewTabs({ store, snoozed }: ViewTabsProps) {
+export function ViewTabs({ store, snoozed, queue }: ViewTabsProps) {
   const { openChats } = store;
   const counts: Partial<Record<ConsoleViewName, string>> = {
     mine: `${openChats.length}`,
     snoozed: snoozed && ticketCountText(snoozed.conversations.length, snoozed.hasMore),
+    queue: queue && ticketCountText(queue.conversations.length, queue.hasMore),
   };
   const hasUnread = openChats.some((chat) => chat.canReply && chat.unreadCount > 0);
   return (

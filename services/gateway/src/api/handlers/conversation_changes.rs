@@ -2,6 +2,7 @@
 //! agent's own queues, which the owner of a conversation does not know.
 
 use super::Handlers;
+use super::conversations::state_with_customer_name;
 use crate::api::calls::Call;
 use crate::deps::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
 use crate::identity::audit::is_own_conversation;
@@ -10,12 +11,11 @@ use crate::live::requests::guests::{load_mentioned_agents, notify_mentioned_agen
 use crate::live::requests::message_files::MessageFiles;
 use frontdesk_core::conversation::{Command, CommandError, CommandOutcome, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ClientMsgId, ConversationId, Seq};
-use frontdesk_core::principal::{Audience, Origin, Participant};
+use frontdesk_core::principal::{Origin, Participant};
 use frontdesk_core::site::queue_limit::ReadableQueues;
 use frontdesk_proto::client_errors::error_to_client_error;
 use frontdesk_proto::convert::{
-    field_values_from_proto, snooze_request_from_proto, summary_to_conversation_state,
-    timestamp_to_proto,
+    field_values_from_proto, snooze_request_from_proto, timestamp_to_proto,
 };
 use frontdesk_proto::v1::{self, batch_update_conversations_request::Change};
 use frontdesk_rpc::{ApiError, CommandEnvelope};
@@ -60,7 +60,7 @@ async fn change_one(
         Err(ApiError::NotFound(_)) => {
             Ok(v1::ConversationState { conversation_id: id, ..Default::default() })
         }
-        summary => Ok(summary_to_conversation_state(&summary?, Audience::Internal)),
+        summary => Ok(state_with_customer_name(&call, summary?).await),
     }
 }
 

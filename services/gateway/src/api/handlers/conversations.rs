@@ -13,15 +13,17 @@ use crate::live::requests::common::{
     DEFAULT_HISTORY_EVENTS, MAX_HISTORY_EVENTS, history_event_to_push,
 };
 use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_core::ids::{ConversationId, Seq, VisitorId};
 use frontdesk_core::principal::Audience;
 use frontdesk_proto::convert::summary_to_conversation_state;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, EventPageQuery, resolve_page_limit};
+use std::time::Duration;
 use tokio::sync::mpsc;
 
 /// Events that may wait for a caller who follows a conversation.
 const MAX_QUEUED_EVENTS: usize = 64;
+const NAME_DEADLINE: Duration = Duration::from_secs(1);
 
 pub(super) fn add_handlers(handlers: &mut Handlers) {
     handlers.signed_in.add(list_events);
@@ -35,8 +37,23 @@ async fn get_conversation(
 ) -> Result<v1::GetConversationResponse, ApiError> {
     let summary = load_and_audit_conversation(&call, &request.conversation_id).await?;
     let events = read_events(&call, summary.id, 0, MAX_HISTORY_EVENTS).await?;
-    let conversation = Some(summary_to_conversation_state(&summary, Audience::Internal));
+    let conversation = Some(state_with_customer_name(&call, summary).await);
     Ok(v1::GetConversationResponse { conversation, events })
+}
+
+/// While no desk answers, the visitor has the name from the conversation.
+pub(super) async fn state_with_customer_name(
+    call: &Call,
+    mut summary: ConversationSummary,
+) -> v1::ConversationState {
+    let visitor = VisitorId::from_uuid(summary.visitor.id);
+    let name = call.deps.desk.find_customer_name(call.site(), visitor);
+    if !summary.erased
+        && let Ok(Some(name)) = with_deadline(NAME_DEADLINE, "desk", name).await
+    {
+        summary.visitor.name = name.into();
+    }
+    summary_to_conversation_state(&summary, Audience::Internal)
 }
 
 async fn list_events(

@@ -130,7 +130,9 @@ export class StaffChat {
   }
 
   get visitorName(): string {
-    return visitorDisplayName(this.visitor, this.id);
+    return (
+      this.visitor.name || this.ticket.mailAddress || visitorDisplayName(this.visitor, this.id)
+    );
   }
 
   get isResolved(): boolean {
