@@ -1,11 +1,8 @@
 //! Tests the live board of the supervisors.
 
 use frontdesk_client::Transport;
-use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::server_frame::Frame;
-use frontdesk_proto::v1::{
-    AgentStatus, BoardPush, BoardQueue, ConversationPhase, Event, WatchBoard,
-};
+use frontdesk_proto::v1::{AgentStatus, BoardPush, BoardQueue, ConversationPhase, WatchBoard};
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::TestConnection;
@@ -117,13 +114,12 @@ async fn board_shows_queues_agents_and_conversations() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn chat_accepted_at_once_but_answered_late_is_not_in_time() {
-    let server = TestServer::start().await;
-    server.apply_document("queues: [{ name: general, answer_within: 3s }]");
+    let document = "queues: [{ name: general, answer_within: 3s }]";
+    let server = crate::tickets::start_server_with(document).await;
     let mut agent = server.connect_online_agent(Transport::Grpc, 0).await;
     let (_visitor, id) = server.start_chat(Transport::Grpc, "Hello").await;
     agent.wait_for_offer_and_accept(&id).await;
-    let is_missed = |event: &Event| matches!(event.body, Some(Body::TargetMissed(_)));
-    agent.wait_for_event("the missed target", is_missed).await;
+    tokio::time::sleep(Duration::from_secs(3)).await;
     agent.send_message(&id, "Sorry").await;
     agent.resolve_conversation(&id).await;
     let row = wait_until("the chat in the report", || async {

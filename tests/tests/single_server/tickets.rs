@@ -31,7 +31,7 @@ agents:
 const TIMER_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The restart makes every role use the document from the first request on.
-async fn start_server_with(document: &str) -> TestServer {
+pub(crate) async fn start_server_with(document: &str) -> TestServer {
     let mut server = TestServer::start().await;
     server.replace_document(document);
     server.kill_and_restart().await;
