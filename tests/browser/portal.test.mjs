@@ -1,9 +1,10 @@
 // The link in a mail opens the conversation as a full page, in a browser that has never seen it.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { after, test } from "node:test";
 import { expectAccessible, retryUntilPassing, saveScreenshot } from "./support/browser.mjs";
 import { frontdesk, setUpFixture } from "./support/fixture.mjs";
+import { startShop } from "./support/shop.mjs";
 import {
   click,
   sendAgentMessage,
@@ -16,6 +17,9 @@ let visitor;
 let customer;
 let agent;
 let link;
+let shop;
+
+after(() => shop?.stop());
 
 setUpFixture(async (openUsers) => {
   [visitor, customer, agent] = await openUsers(3, { reducedMotion: "reduce" });
@@ -26,7 +30,8 @@ rules: [{ name: ask first, on: started, do: [{ ask: address }] }]
 mail: { sender_address: support@demo.example, unread_after: 1s }
 `);
   await signInAndGoOnline(agent, frontdesk, "agent");
-  await startAcceptedChat(visitor, agent, frontdesk, "Emmy", "My invoice is wrong");
+  shop = await startShop(frontdesk);
+  await startAcceptedChat(visitor, agent, { demo: shop.addPage() }, "Emmy", "My invoice is wrong");
   await visitor.page.getByLabel("E-mail address").fill("emmy@customer.example");
   await click(visitor, "Send answer");
   await agent.page.getByRole("log").getByText("emmy@customer.example").first().waitFor();
@@ -87,11 +92,8 @@ test("the customer sees when the conversation is resolved, and can continue it",
 
 test("only the browser that has started the chat proves the address", async () => {
   for (const { page } of [customer, visitor]) {
-    // Frontdesk gets another origin than the shop.
-    const portal = new URL(link.replace("127.0.0.1", "localhost"));
-    const body = `<script src="${portal.origin}/widget/loader.js" data-site-key="${frontdesk.siteKey}"></script>`;
-    await page.context().route("**/demo/", (route) => route.fulfill({ contentType: "text/html", body }));
-    await page.goto(portal.href);
+    await page.goto("about:blank");
+    await page.goto(link);
     const button = page.getByRole("button", { name: "It was me" });
     await Promise.all([page.waitForEvent("load"), button.click()]);
     await page.getByRole("log").waitFor();
