@@ -148,7 +148,7 @@ async fn agent_finds_and_reads_resolved_chats_of_others_but_no_live_ones() {
     assert_eq!(message_texts(&agent.read_history(first).await), ["first", "Hello?"]);
     for request in [
         Request::GetHistory(GetHistory { conversation_id: live.into(), ..GetHistory::default() }),
-        Request::SetTags(SetTags { conversation_id: first.into(), tags: vec!["mine".into()] }),
+        Request::SetTags(SetTags { conversation_id: live.into(), tags: vec!["mine".into()] }),
     ] {
         let refusal = agent.request_reply(request).await.expect_err("the request was accepted");
         assert_eq!(refusal.code(), ErrorCode::NotFound);
