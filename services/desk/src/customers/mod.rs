@@ -141,6 +141,16 @@ pub(crate) async fn find_or_create_customer(
     call: &Call,
     reference: &v1::CustomerReference,
 ) -> Result<ReferencedCustomer, DeskError> {
+    let facts = read_customer_reference(call, reference, call.caller.is_bot).await?;
+    store_referenced_customer(call, &facts).await
+}
+
+/// With `may_vouch`, an address beside an external id counts as proven.
+pub(crate) async fn read_customer_reference(
+    call: &Call,
+    reference: &v1::CustomerReference,
+    may_vouch: bool,
+) -> Result<CustomerFacts, DeskError> {
     let (site, at) = (call.site(), call.author.at);
     let address: Option<MailAddress> =
         crate::api::parse_optional("customer.email", reference.email.trim())?;
@@ -155,16 +165,23 @@ pub(crate) async fn find_or_create_customer(
         (mail_visitor_id(site, address.as_ref().ok_or(missing)?.as_str()), String::new())
     };
     // A mistyped recipient must not merge two customers.
-    let is_proven =
-        reference.customer_id.is_empty() && (external_id.is_empty() || call.caller.is_bot);
+    let is_proven = reference.customer_id.is_empty() && (external_id.is_empty() || may_vouch);
     let given = address.map(|address| CustomerAddress::email(address.as_str(), is_proven));
-    let (name, addresses) = (reference.name.trim().to_owned(), Vec::from_iter(given.clone()));
+    let (name, addresses) = (reference.name.trim().to_owned(), Vec::from_iter(given));
     let facts =
         CustomerFacts { name, external_id, addresses, ..CustomerFacts::nothing_about(visitor, at) };
     let mut alone = empty_customer_record(visitor, at);
     alone.learn_facts(site, &facts, &[]);
     edits::check_limits(&alone)?;
-    let record = call.desk.store.learn_customer_facts(site, &facts).await?.ok_or_else(|| {
+    Ok(facts)
+}
+
+pub(crate) async fn store_referenced_customer(
+    call: &Call,
+    facts: &CustomerFacts,
+) -> Result<ReferencedCustomer, DeskError> {
+    let (site, visitor, given) = (call.site(), facts.visitor, facts.addresses.first().cloned());
+    let record = call.desk.store.learn_customer_facts(site, facts).await?.ok_or_else(|| {
         ApiError::InvalidState("the customer is anonymous or is being erased".into())
     })?;
 

@@ -6,17 +6,18 @@ mod history;
 mod tests;
 
 use crate::api::{Call, Handlers};
-use crate::customers::find_or_create_customer;
+use crate::customers::{read_customer_reference, store_referenced_customer};
 use crate::error::DeskError;
 use frontdesk_core::conversation::{
     Command, CommandEnvelope, ConversationHistory, EMAIL_ATTRIBUTE, MAX_IMPORTED_MESSAGES,
     MAX_IMPORTS_PER_CALL, MAX_NAME_CHARS,
 };
+use frontdesk_core::customers::CustomerFacts;
 use frontdesk_core::ids::{AuditId, ConversationId, SiteId};
 use frontdesk_core::principal::{Origin, Principal, UserRole};
 use frontdesk_proto::v1::{self, ImportOutcome};
 use frontdesk_rpc::{AgentAccount, ApiError, Desk as _, SiteConfig};
-use futures::future::try_join_all;
+use futures::future::{join_all, try_join_all};
 use sha2::{Digest as _, Sha256};
 use std::collections::HashSet;
 use uuid::Uuid;
@@ -55,8 +56,7 @@ async fn import_conversations(
     let accounts = call.desk.store.list_accounts(call.site()).await?;
     let (importer, mut results) = (Importer { call: &call, site: &site, accounts }, Vec::new());
     for group in conversations.chunks(CONCURRENT_IMPORTS) {
-        let imports = Vec::from_iter(group.iter().map(|given| importer.import_or_refuse(given)));
-        results.extend(try_join_all(imports).await?);
+        results.extend(importer.import_group(group).await?);
     }
     Ok(v1::ImportConversationsResponse { results })
 }
@@ -77,40 +77,56 @@ struct Importer<'a> {
     accounts: Vec<AgentAccount>,
 }
 
+/// A conversation that is valid and not yet stored.
+struct NewConversation {
+    visitor: Principal,
+    customer: Option<CustomerFacts>,
+    history: ConversationHistory,
+}
+
+enum ImportPlan {
+    Skip(ImportOutcome),
+    Store(Box<NewConversation>),
+}
+
 impl Importer<'_> {
     /// Fails only if the whole call should be repeated.
-    async fn import_or_refuse(
+    async fn import_group(
         &self,
-        given: &v1::ImportedConversation,
-    ) -> Result<v1::ImportResult, ApiError> {
-        let id = derive_uuid(&self.site.id, "conversation", &given.external_id);
-        let result = self.import_conversation(ConversationId::from_uuid(id), given).await;
-        let (outcome, conversation_id, problem) = match result {
-            Ok(outcome) => (outcome, id.to_string(), String::new()),
-            Err(error) if error.is_retryable() => return Err(error),
-            Err(error @ ApiError::Internal(_)) => return Err(error),
-            Err(error) => (ImportOutcome::Refused, String::new(), error.to_string()),
-        };
-        Ok(v1::ImportResult { outcome: outcome.into(), conversation_id, problem })
+        group: &[v1::ImportedConversation],
+    ) -> Result<Vec<v1::ImportResult>, DeskError> {
+        let plans = Vec::from_iter(group.iter().map(|given| self.plan_import(given)));
+        let plans = join_all(plans).await;
+        let customers = Vec::from_iter(plans.iter().filter_map(|plan| match plan {
+            Ok(ImportPlan::Store(new)) => new.customer.as_ref(),
+            _ => None,
+        }));
+        self.call.desk.store.add_unknown_customers(&self.site.id, &customers).await?;
+        let mut imports = Vec::new();
+        for (given, plan) in group.iter().zip(plans) {
+            imports.push(self.carry_out_plan(self.conversation_id(given), plan));
+        }
+        Ok(try_join_all(imports).await?)
     }
 
-    async fn import_conversation(
-        &self,
-        id: ConversationId,
-        given: &v1::ImportedConversation,
-    ) -> Result<ImportOutcome, ApiError> {
-        let (mut history, now) = (self.read_history(given)?, self.call.author.at);
+    fn conversation_id(&self, given: &v1::ImportedConversation) -> ConversationId {
+        ConversationId::from_uuid(derive_uuid(&self.site.id, "conversation", &given.external_id))
+    }
+
+    async fn plan_import(&self, given: &v1::ImportedConversation) -> Result<ImportPlan, ApiError> {
+        let id = self.conversation_id(given);
+        let (history, now) = (self.read_history(given)?, self.call.author.at);
         match self.call.sessions.read_conversation_summary(id, None).await {
-            Ok(existing) if existing.erased => return Ok(ImportOutcome::Erased),
+            Ok(existing) if existing.erased => return Ok(ImportPlan::Skip(ImportOutcome::Erased)),
             Ok(existing) => {
                 history.check_is_repetition(existing.ticket.import.as_deref())?;
-                return Ok(ImportOutcome::Exists);
+                return Ok(ImportPlan::Skip(ImportOutcome::Exists));
             }
             Err(ApiError::NotFound(_)) => {}
             Err(error) => return Err(error),
         }
         let customer = given.customer.clone().unwrap_or_default();
-        let mut visitor = Principal {
+        let visitor = Principal {
             site: self.site.id.clone(),
             role: UserRole::Visitor,
             id: derive_uuid(&self.site.id, "visitor", &given.external_id),
@@ -120,36 +136,56 @@ impl Importer<'_> {
         let anonymous = Origin::Client(visitor.clone());
         let (trial, _) = history.to_conversation(id, Default::default(), &anonymous, now)?;
         if self.site.privacy.retention.requires_erasure(&trial.summary(), now) {
-            return Ok(ImportOutcome::Erased);
+            return Ok(ImportPlan::Skip(ImportOutcome::Erased));
         }
-        self.identify_visitor(&customer, &mut visitor, &mut history).await?;
+        let customer = match [&*customer.customer_id, &*customer.external_id, &*customer.email] {
+            ["", "", ""] => None,
+            _ => Some(read_customer_reference(self.call, &customer, true).await?),
+        };
+        Ok(ImportPlan::Store(NewConversation { visitor, customer, history }.into()))
+    }
+
+    async fn carry_out_plan(
+        &self,
+        id: ConversationId,
+        plan: Result<ImportPlan, ApiError>,
+    ) -> Result<v1::ImportResult, ApiError> {
+        let result = match plan {
+            Ok(ImportPlan::Store(new)) => self.store_conversation(id, *new).await,
+            Ok(ImportPlan::Skip(outcome)) => Ok(outcome),
+            Err(error) => Err(error),
+        };
+        let (outcome, conversation_id, problem) = match result {
+            Ok(outcome) => (outcome, id.to_string(), String::new()),
+            Err(error) if error.is_retryable() => return Err(error),
+            Err(error @ ApiError::Internal(_)) => return Err(error),
+            Err(error) => (ImportOutcome::Refused, String::new(), error.to_string()),
+        };
+        Ok(v1::ImportResult { outcome: outcome.into(), conversation_id, problem })
+    }
+
+    /// A customer who can sign in finds a chat in the widget. All others get new replies by mail.
+    async fn store_conversation(
+        &self,
+        id: ConversationId,
+        NewConversation { mut visitor, customer, mut history }: NewConversation,
+    ) -> Result<ImportOutcome, ApiError> {
+        if let Some(facts) = customer {
+            let customer = store_referenced_customer(self.call, &facts).await?;
+            visitor.id = customer.visitor.as_uuid();
+            visitor.name =
+                String::from_iter(customer.record.name.chars().take(MAX_NAME_CHARS)).into();
+            let is_mail = history.start.channel.as_deref() == Some(MAIL_CHANNEL);
+            if let Some((id, signed)) = customer.signed_in.filter(|_| !is_mail) {
+                (visitor.id, history.start.customer) = (id.as_uuid(), Some(signed));
+            } else if let Some(email) = customer.email {
+                history.reply_channel = email.is_proven.then(|| MAIL_CHANNEL.into());
+                history.start.attributes.insert(EMAIL_ATTRIBUTE.into(), email.address.into());
+            }
+        }
         let (origin, command) = (Origin::Client(visitor), Command::Import(history.into()));
         let envelope = CommandEnvelope { conversation: id, origin, command };
         self.call.sessions.submit_command(envelope).await?;
         Ok(ImportOutcome::Imported)
-    }
-
-    /// A customer who can sign in finds a chat in the widget. All others get new replies by mail.
-    async fn identify_visitor(
-        &self,
-        reference: &v1::CustomerReference,
-        visitor: &mut Principal,
-        history: &mut ConversationHistory,
-    ) -> Result<(), DeskError> {
-        let v1::CustomerReference { customer_id, external_id, email, .. } = reference;
-        if customer_id.is_empty() && external_id.is_empty() && email.is_empty() {
-            return Ok(());
-        }
-        let customer = find_or_create_customer(self.call, reference).await?;
-        visitor.id = customer.visitor.as_uuid();
-        visitor.name = String::from_iter(customer.record.name.chars().take(MAX_NAME_CHARS)).into();
-        let is_mail = history.start.channel.as_deref() == Some(MAIL_CHANNEL);
-        if let Some((id, signed)) = customer.signed_in.filter(|_| !is_mail) {
-            (visitor.id, history.start.customer) = (id.as_uuid(), Some(signed));
-        } else if let Some(email) = customer.email {
-            history.reply_channel = email.is_proven.then(|| MAIL_CHANNEL.into());
-            history.start.attributes.insert(EMAIL_ATTRIBUTE.into(), email.address.into());
-        }
-        Ok(())
     }
 }

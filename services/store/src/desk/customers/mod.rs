@@ -116,6 +116,31 @@ impl DeskDatabase {
         Err(DeskStoreError::Unavailable("others keep changing the customer".into()))
     }
 
+    /// Creates the records of unknown customers with one commit. It leaves all others, and all after
+    /// a conflict, to `learn_customer_facts`.
+    pub async fn add_unknown_customers(
+        &self,
+        site: &SiteId,
+        customers: &[&CustomerFacts],
+    ) -> StoreResult<()> {
+        let named = Vec::from_iter(customers.iter().flat_map(|facts| facts.named_visitors(site)));
+        let mut taken =
+            Vec::from_iter(self.find_customers_of_visitors(site, &named).await?.into_keys());
+        let mut records = Vec::new();
+        for facts in customers {
+            let mut record = empty_customer_record(facts.visitor, facts.at);
+            record.learn_facts(site, facts, &[]);
+            if !record.visitors.iter().any(|visitor| taken.contains(visitor)) {
+                taken.extend(&record.visitors);
+                records.push(record);
+            }
+        }
+        if !records.is_empty() {
+            self.try_customer_change(insert_records(site, &mut records).into()).await?;
+        }
+        Ok(())
+    }
+
     /// False if one of `old` has changed, or another record has one of the visitors.
     pub async fn replace_customers(
         &self,
@@ -173,13 +198,11 @@ fn replace_records(
     new: &mut CustomerRecord,
     now: Timestamp,
 ) -> Vec<Statement> {
-    // Random, because an id may return after an erasure.
-    new.version = rand::random_range(1..1 << 53);
     new.changed_at = old.iter().map(|record| record.changed_at).fold(now, Timestamp::max);
     // In the order of the ids, so that two merges never wait for each other.
     let stored = BTreeMap::from_iter(old.iter().filter(|r| r.version != 0).map(|r| (r.id, r)));
     let deletions = stored.into_values().flat_map(|record| delete_record(site, record));
-    deletions.chain(insert_record(site, new)).collect()
+    deletions.chain(insert_records(site, std::slice::from_mut(new))).collect()
 }
 
 fn delete_record(site: &SiteId, record: &CustomerRecord) -> [Statement; 3] {
@@ -203,31 +226,39 @@ fn delete_record(site: &SiteId, record: &CustomerRecord) -> [Statement; 3] {
     ]
 }
 
-fn insert_record(site: &SiteId, record: &CustomerRecord) -> [Statement; 3] {
+fn insert_records(site: &SiteId, records: &mut [CustomerRecord]) -> [Statement; 3] {
+    let (mut visitors, mut terms) = (Vec::new(), Vec::new());
+    for record in records.iter_mut() {
+        // Random, because an id may return after an erasure.
+        record.version = rand::random_range(1..1 << 53);
+        visitors.extend(record.visitors.iter().map(|visitor| (*visitor, record.id)));
+        terms.extend(terms_of_customer(site, record).iter().map(|term| (term.0, record.id)));
+    }
     [
         sql!(
-            "INSERT INTO customers (site, id, version, active_at, is_being_erased, details)
-            VALUES ($1, $2, $3, $4, $5, $6)",
+            "INSERT INTO customers (site, active_at, id, version, is_being_erased, details)
+            SELECT $1::text, unnest($2::bigint[]), unnest($3::uuid[]), unnest($4::bigint[]),
+                unnest($5::boolean[]), unnest($6::text[])",
             site,
-            record.id,
-            record.version,
-            record.changed_at,
-            record.is_being_erased,
-            as_json(record),
+            as_list(records.iter().map(|record| record.changed_at)),
+            as_list(records.iter().map(|record| record.id)),
+            as_list(records.iter().map(|record| record.version)),
+            as_list(records.iter().map(|record| record.is_being_erased)),
+            as_list(records.iter().map(as_json)),
         ),
         sql!(
-            "INSERT INTO customer_visitors (site, customer, visitor)
-            SELECT $1::text, $2::uuid, unnest($3::uuid[])",
+            "INSERT INTO customer_visitors (site, visitor, customer)
+            SELECT $1::text, unnest($2::uuid[]), unnest($3::uuid[])",
             site,
-            record.id,
-            as_list(&record.visitors),
+            as_list(visitors.iter().map(|(visitor, _)| visitor)),
+            as_list(visitors.iter().map(|(_, customer)| customer)),
         ),
         sql!(
-            "INSERT INTO customer_terms (site, customer, term)
-            SELECT $1::text, $2::uuid, unnest($3::bigint[])",
+            "INSERT INTO customer_terms (site, term, customer)
+            SELECT $1::text, unnest($2::bigint[]), unnest($3::uuid[])",
             site,
-            record.id,
-            as_list(terms_of_customer(site, record).into_iter().map(|term| term.0)),
+            as_list(terms.iter().map(|(term, _)| term)),
+            as_list(terms.iter().map(|(_, customer)| customer)),
         ),
     ]
 }
