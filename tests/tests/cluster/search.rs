@@ -6,7 +6,7 @@ use frontdesk_proto::v1::StartConversation;
 use frontdesk_tests::cluster::TestCluster;
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::test_connection::{new_message, new_uuid};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 /// `None` if the command fails.
 fn run_supervisor_command(cluster: &TestCluster, command: &[&str]) -> Option<Value> {
@@ -36,6 +36,15 @@ async fn chat_is_found_before_and_after_a_rebuild() {
     let begin_rebuild = || async { run_supervisor_command(&cluster, &["rebuild"]) };
     wait_until("the rebuild begins", begin_rebuild).await;
     wait_until("the rebuild ends", find_chat).await;
+
+    let supervisor = cluster.gateway(0).supervisor().await;
+    supervisor.call_json("RemoveMessage", json!({ "conversationId": id, "seq": 2 })).await;
+    assert!(!format!("{:?}", supervisor.read_journal(&id).await).contains("fehlt"));
+    wait_until("the removed message is not found", || async {
+        let answer = run_supervisor_command(&cluster, &["conversations", "packchen"])?;
+        answer["hits"][0].is_null().then_some(())
+    })
+    .await;
     drop(visitor);
     cluster.stop();
 }

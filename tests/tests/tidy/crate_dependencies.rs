@@ -13,12 +13,13 @@ const ROLE_CRATES: [&str; 7] =
 /// Dependencies that `core` may have. They only process data, without waiting, clocks, random
 /// numbers or input and output. `jiff` is built with its own time zones and without access to those
 /// of the machine.
-const PURE_DEPENDENCIES: [&str; 14] = [
+const PURE_DEPENDENCIES: [&str; 15] = [
     "base64",
     "derive_more",
     "hashlink",
     "humantime",
     "jiff",
+    "pulldown-cmark",
     "schemars",
     "serde",
     "serde_json",

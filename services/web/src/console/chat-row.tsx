@@ -128,5 +128,7 @@ function lastMessageText(store: ConsoleStore, chat: StaffChat): string {
     (message ?? note ?? whisper)?.text || (message?.attachments?.length ? t("file") : "…");
   if (isVisitorMessage(lastMessage)) return text;
   const writer = by?.id === store.me.id ? t("you") : by?.name || t("automatic");
-  return t("previewBy", { name: note ? t("note") : whisper ? t("whisper") : writer, text });
+  const name = note ? t("note") : whisper ? t("whisper") : writer;
+  const withoutMarks = text.slice(0, 500).replace(/\*\*|`|!?\[([^\]]*)\]\([^)]*\)/g, "$1");
+  return t("previewBy", { name, text: withoutMarks });
 }

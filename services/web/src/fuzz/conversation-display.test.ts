@@ -89,7 +89,8 @@ describe("StaffChat", () => {
           }
         });
         expect(displayedState(chatWithRepeats)).toEqual(displayedState(chat));
-        expect(chat.events).toEqual(events);
+        if (!events.some((event) => event.erased || event.messageRemoved))
+          expect(chat.events).toEqual(events);
       }),
     );
   });

@@ -8,6 +8,7 @@ use crate::live::connection::ConnectedClient;
 use crate::live::delivery::history_budget::read_page_within_budget;
 use frontdesk_core::conversation::{AnswerInput, Command, ConversationSummary};
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq};
+use frontdesk_core::messages::escape_markdown;
 use frontdesk_core::rules::Rule;
 use frontdesk_proto::convert::answer_input_from_proto;
 use frontdesk_proto::v1::{self, event::Body, server_frame::Frame};
@@ -105,7 +106,7 @@ pub(super) fn list_macros(
 }
 
 fn macro_for_visitor(rule: &Rule, summary: &ConversationSummary) -> v1::Macro {
-    let mut text = rule.message_text(&summary.language, &summary.visitor.name);
+    let mut text = rule.message_text(&summary.language, &escape_markdown(&summary.visitor.name));
     text.truncate(text.floor_char_boundary(MAX_LISTED_TEXT_BYTES));
     let actions = rule.actions.iter().map(|action| action.action_kind().as_str().to_owned());
     v1::Macro { name: rule.name.to_string(), text, actions: actions.collect() }
