@@ -2,10 +2,13 @@
 //!
 //! A year with 1,000,000 conversations has 114 in an hour. Hourly sums by agent or tag are hardly
 //! smaller than their shares, so longer periods have sums too. A year is then at most 22 periods of
-//! 16 days, 30 days and 46 hours. Only a grouping by time reads all 8,760 hours.
+//! 16 days, 30 days and 46 hours. Only a grouping by time reads all 8,760 hours: 18 MB, or
+//! 49 MB by agent, and up to half as much again by quarter hours.
 
 use super::agent_presence::TimeRange;
-use super::table::Dimension::{self, Agent, Channel, Language, QuarterHour, Queue, Tag};
+use super::table::Dimension::{
+    self, Agent, Channel, Language, OnlyArrivals, QuarterHour, Queue, Tag,
+};
 use super::table::StatisticsTable;
 use crate::time::{Millis, Timestamp};
 use std::collections::BTreeSet;
@@ -45,8 +48,11 @@ pub fn stored_groupings(span: Millis) -> Vec<Vec<Dimension>> {
     let mut groupings = vec![vec![]];
     groupings.extend(singles.map(|single| vec![single]));
     if span == HOUR {
-        groupings.push(vec![QuarterHour]);
-        groupings.extend(singles.map(|single| vec![single, QuarterHour]));
+        for variant in [QuarterHour, OnlyArrivals] {
+            let mut variants = groupings.clone();
+            variants.iter_mut().for_each(|grouping| grouping.push(variant));
+            groupings.append(&mut variants);
+        }
     } else {
         groupings.extend([Agent, Channel, Tag].map(|other| vec![Queue, other]));
         groupings.extend([vec![Agent, Channel], vec![Agent, Tag], vec![Channel, Tag]]);

@@ -103,6 +103,18 @@ impl CellValues {
     }
 }
 
+pub(super) fn copy_arrivals(mut figures: &[u8], out: &mut Vec<u8>) -> Option<()> {
+    while !figures.is_empty() {
+        let (code, count) = (read_number(&mut figures)?, read_number(&mut figures)?);
+        if code == CountStatistic::Arrivals as u64 {
+            write_numbers(out, &[code, count]);
+        } else if code >= FIRST_DURATION_CODE as u64 {
+            read_number(&mut figures)?;
+        }
+    }
+    Some(())
+}
+
 /// The bucket of this duration is `1 << shift` wide.
 fn bucket_shift(millis: u64) -> u32 {
     (millis | (1 << BUCKET_BITS)).ilog2() - BUCKET_BITS

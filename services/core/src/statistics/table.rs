@@ -1,7 +1,7 @@
 //! Adds up cells, grouped by chosen dimensions.
 
 use super::cells::{CellValues, read_chunk, values_in_key, write_key_part};
-use super::row::StatisticsRow;
+use super::row::{StatisticsRow, copy_arrivals};
 use crate::site::opening_hours::TIME_ZONES;
 use crate::time::{Millis, Timestamp};
 use jiff::tz::TimeZone;
@@ -40,10 +40,13 @@ pub enum Dimension {
     Day,
     /// From `1` for Monday to `7`.
     Weekday,
+    /// Has no value. It leaves out all figures but `arrivals`, so that busy hours read few bytes.
+    #[strum(disabled)]
+    OnlyArrivals,
 }
 
 impl Dimension {
-    pub(super) fn time_format(self) -> Option<&'static str> {
+    pub fn time_format(self) -> Option<&'static str> {
         match self {
             Self::Hour => Some("%Y-%m-%dT%H:00%:z"),
             Self::HourOfDay => Some("%H"),
@@ -146,6 +149,9 @@ impl StatisticsTable {
         if group.figures.len() + figures.len() > MAX_COLLECTED_BYTES {
             group.compact_figures()?;
         }
+        if self.dimensions.contains(&Dimension::OnlyArrivals) {
+            return copy_arrivals(figures, &mut group.figures);
+        }
         group.figures.extend_from_slice(figures);
         if self.has_workload {
             group.busy_periods.extend_from_slice(busy_periods);
@@ -182,7 +188,9 @@ impl StatisticsTable {
     pub fn into_cells(self) -> Option<Vec<u8>> {
         let mut cells = Vec::new();
         for (key, mut group) in self.groups {
-            if group.figures.len() >= MIN_COMPACTED_BYTES {
+            if group.figures.len() >= MIN_COMPACTED_BYTES
+                || self.dimensions.contains(&Dimension::OnlyArrivals)
+            {
                 group.compact_figures()?;
             }
             group.write_cell(&key, &mut cells);
@@ -193,7 +201,8 @@ impl StatisticsTable {
     /// In no particular order. A row takes about 20 KB, so each is made when it is needed.
     pub fn rows(&self) -> impl Iterator<Item = Option<(RowKey, StatisticsRow)>> {
         self.groups.iter().map(|(key, group)| {
-            let values = self.dimensions.iter().map(|dimension| {
+            let shown = self.dimensions.iter().filter(|one| **one != Dimension::OnlyArrivals);
+            let values = shown.map(|dimension| {
                 let value = values_in_key(key, *dimension).next();
                 value.map_or(Some(String::new()), |value| dimension.format_value(value))
             });

@@ -230,6 +230,13 @@ fn episodes_are_grouped_by_local_time() {
 }
 
 #[test]
+fn busy_hours_have_only_arrivals() {
+    let by = [Dimension::HourOfDay, Dimension::OnlyArrivals];
+    let rows = rows_in_zone(&by, "UTC", &[eventful_record()]);
+    assert_eq!(rows["00"].counts_of([Arrivals, Served]), [2, 0]);
+}
+
+#[test]
 fn year_by_agent_needs_few_reads() {
     let table = StatisticsTable::new(vec![Dimension::Agent]);
     let reads = plan_reads(&table, (at_secs(60), at_secs(365 * 86_400)), &BTreeSet::new());

@@ -79,7 +79,10 @@ fn create_tables(request: &v1::GetStatisticsRequest) -> Result<Vec<StatisticsTab
     let breakdowns = parse_dimensions("breakdowns", &request.breakdowns, MAX_BREAKDOWNS)?;
     let zone = if request.time_zone.is_empty() { "UTC" } else { &request.time_zone };
     let groupings = [vec![], group_by].into_iter().chain(breakdowns.iter().map(|one| vec![*one]));
-    let tables = groupings.map(|dimensions| {
+    let tables = groupings.map(|mut dimensions| {
+        if request.only_arrivals && dimensions.iter().any(|one| one.time_format().is_some()) {
+            dimensions.push(Dimension::OnlyArrivals);
+        }
         let mut table = StatisticsTable::new(dimensions);
         table.has_workload = request.workload;
         table.in_time_zone(zone)
@@ -118,6 +121,9 @@ fn report_to_proto(
         let slots = if table.supports_occupancy() { &present_slot_millis } else { &no_slots };
         let convert =
             |(key, row)| row_to_proto(key, &row, request.business_hours, &concurrency, slots);
+        if table.dimensions().contains(&Dimension::OnlyArrivals) {
+            return table.rows().map(|found| found.map(arrivals_to_proto)).collect();
+        }
         table.rows().map(|found| found.map(convert)).collect()
     };
     let breakdowns = request.breakdowns.iter().zip(&tables[2..]).map(|(name, table)| {
@@ -129,6 +135,11 @@ fn report_to_proto(
         agent_names: Default::default(),
         breakdowns: breakdowns.collect::<Option<_>>()?,
     })
+}
+
+fn arrivals_to_proto((key, row): (Vec<String>, StatisticsRow)) -> v1::StatisticsRow {
+    let arrivals = saturate_to_u32(row.count_of(CountStatistic::Arrivals));
+    v1::StatisticsRow { key, counts: [("arrivals".into(), arrivals)].into(), ..Default::default() }
 }
 
 /// `present_slot_millis` is empty if the report has no occupancy.

@@ -3,7 +3,9 @@
 use super::*;
 use crate::conformance::desk::{TestDatabase, site_id};
 use frontdesk_core::site::SiteConfig;
-use frontdesk_core::statistics::Dimension::{self, Agent, Day, HourOfDay, Queue, Tag};
+use frontdesk_core::statistics::Dimension::{
+    self, Agent, Day, HourOfDay, OnlyArrivals, Queue, Tag,
+};
 use frontdesk_core::statistics::{Episode, RecordBuilder, compute_shares};
 
 crate::test_on_both_databases!(&[]; sums_equal_their_shares);
@@ -12,11 +14,13 @@ crate::test_on_both_databases!(&[]; sums_equal_their_shares);
 const START: Timestamp = Timestamp::from_millis(1_790_121_600_000);
 const END: Timestamp = Timestamp::from_millis(u64::MAX / 2);
 
-/// Conversations begin at 23 moments of 37 days. A higher head has other figures.
+/// Conversations begin at 23 moments of 37 days, and those of one moment fill more than a page.
+/// A higher head has other figures.
 fn generate_shares(head: u32) -> Vec<ReportShare> {
     let share = |number: u64| {
         let conversation = ConversationId::from_uuid(Uuid::from_u128(number.into()));
-        let began_at = START + Millis::from_mins(number % 23 * 2_413);
+        let began_at =
+            START + Millis::from_mins((if number < 230 { number % 23 } else { 7 }) * 2_413);
         let agent = Uuid::from_u128((number % 3 + 1).into()).to_string().parse().unwrap();
         let first_response = Some((began_at + Millis::new(number * u64::from(head)), agent));
         let episode = Episode::new(began_at, format!("q{}", number % 2).parse().unwrap());
@@ -26,7 +30,7 @@ fn generate_shares(head: u32) -> Vec<ReportShare> {
         let cells = compute_shares(&record, &SiteConfig::default()).remove(&began_at).unwrap();
         ReportShare { site: site_id("one"), conversation, head: Seq::new(head), began_at, cells }
     };
-    (1..=4_000).map(share).collect()
+    (1..=1_250).map(share).collect()
 }
 
 async fn store_shares(desk: &DeskDatabase, shares: &[ReportShare]) {
@@ -40,8 +44,8 @@ async fn renew_periods(desk: &DeskDatabase, periods: &[StalePeriod]) {
 }
 
 async fn assert_reports_match(desk: &DeskDatabase, shares: &[ReportShare]) {
-    let groupings: [&[Dimension]; 4] =
-        [&[], &[Tag, Agent], &[Day, HourOfDay, Queue], &[Queue, Agent, Tag]];
+    let groupings: [&[Dimension]; 5] =
+        [&[], &[Tag, Agent], &[Day, OnlyArrivals], &[Day, HourOfDay, Queue], &[Queue, Agent, Tag]];
     let create = |by: &[Dimension]| {
         StatisticsTable::new(by.to_vec()).in_time_zone("Australia/Lord_Howe").unwrap()
     };
