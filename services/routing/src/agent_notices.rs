@@ -7,6 +7,7 @@ use crate::agent_views::AgentViews;
 use frontdesk_bus::{Bus, PublishOutcome};
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary, Offer};
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
+use frontdesk_core::principal::ParticipantKind;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_proto::convert::build_offer_push;
 use frontdesk_proto::internal::{AgentNotice, Delivery, DeliveryBatch, delivery::Kind};
@@ -105,9 +106,9 @@ fn build_new_assignment_notice(
     summary: &ConversationSummary,
     now: Timestamp,
 ) -> Option<RoutingNotice> {
+    let push = || Frame::Assignment(v1::AssignmentPush { conversation_id: summary.id.to_string() });
     if summary.phase == ConversationPhase::Inbox {
-        let push = v1::AssignmentPush { conversation_id: summary.id.to_string() };
-        return Some(build_frame_notice(summary, summary.assignee_id()?, Frame::Assignment(push)));
+        return Some(build_frame_notice(summary, summary.assignee_id()?, push()));
     }
     let ConversationPhase::Assigned { agent, since } = &summary.phase else {
         return None;
@@ -119,11 +120,15 @@ fn build_new_assignment_notice(
         Some(_) => false,
         None => now.since(*since) > MAX_UNNOTIFIED_ASSIGNMENT_AGE,
     };
+    // A bot waits for offers, and the staff assigns without one.
+    let offer = previous_phase.and_then(find_offer_in_phase);
+    let needs_push =
+        agent.kind == ParticipantKind::Bot && offer.is_none_or(|offer| offer.agent.id != agent.id);
     let agent = agent.agent_id().filter(|_| !is_known)?;
     Some(RoutingNotice {
         site: summary.site.clone(),
         agent,
-        frame: None,
+        frame: needs_push.then(push),
         assigned_conversation: Some(summary.id),
     })
 }

@@ -195,7 +195,7 @@ fn visitor_connection_is_checked_only_when_due() {
     observed.alarm_inputs.contact_status = crate::conversation::ContactStatus::Requested;
     assert_ne!(assess_rules(&observed, &rules, 999), no_action(None));
     observed.alarm_inputs.contact_status = crate::conversation::ContactStatus::Provided;
-    assert_eq!(assess_rules(&observed, &rules, 999), no_action(None), "a notification is allowed");
+    assert_eq!(assess_rules(&observed, &rules, 999), single_action("absent"), "it stays open");
 }
 
 #[test]

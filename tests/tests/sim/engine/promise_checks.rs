@@ -31,10 +31,13 @@ pub(crate) fn find_broken_promises(result: &ClusterSimulationResult) -> Vec<Stri
     broken.extend(check_every_visitor_is_assigned(&records, &journal.content));
     broken.extend(check_no_visitor_sees_errors(&records));
     broken.extend(check_lists_match_events(&journal.content));
-    // The staff resolves chats while visitors write, and takes chats from agents who reconnect.
+    // The staff resolves chats while visitors write, and takes chats from agents who reconnect. A
+    // chat that returns to an agent is sent again from its first event.
     let is_expected = |error: &String| {
+        let follows_reassignment =
+            ["cannot follow", "Repeated", "out of order"].iter().any(|text| error.contains(text));
         error.contains("conversation is resolved")
-            || error.starts_with("P7: agent") && error.contains("cannot follow")
+            || follows_reassignment && error.contains(": agent")
     };
     broken.retain(|error| !(result.plan.has_busy_staff && is_expected(error)));
     if journal.max_pending_appends > MAX_PENDING_APPENDS {

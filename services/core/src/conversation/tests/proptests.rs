@@ -304,9 +304,10 @@ proptest! {
             }
             let agent_changes =
                 episode.transfers.len() + episode.agent_losses.len() + episode.forced_releases.len();
-            // A snooze may end one wait without an agent, and begin another.
+            // A snooze or a move to the inbox may end one wait without an agent, and begin another.
             let snoozes = episode.snoozes.len() + usize::from(conversation.phase().snooze().is_some());
-            prop_assert!(episode.repeated_waits.len().abs_diff(agent_changes) <= snoozes);
+            let moves = events.iter().filter(|e| matches!(e.body, EventBody::MovedToInbox { .. })).count();
+            prop_assert!(episode.repeated_waits.len().abs_diff(agent_changes) <= snoozes + moves);
             for (from, to) in &episode.snoozes {
                 let is_outside = |a: &AssignmentPeriod| a.from >= *to || a.to.is_some_and(|end| end <= *from);
                 prop_assert!(episode.assignments.iter().all(is_outside), "snoozed time is no handling time");
