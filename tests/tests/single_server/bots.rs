@@ -1,10 +1,11 @@
 //! Tests bots that sign in with API keys. `bad_input` tests the scopes.
 
-use frontdesk_client::Transport;
+use frontdesk_client::{Client, Login, Transport};
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{AgentStatus, ApiKeyScope, Hello, ParticipantKind, RefreshToken, Token};
+use frontdesk_tests::deadline::with_step_timeout;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{TestConnection, new_uuid};
 use serde_json::json;
@@ -193,4 +194,18 @@ async fn key_shows_its_last_use_and_expires_with_its_tokens_and_connections() {
     assert!(is_token_refused(&server, &token.token).await);
     assert_eq!(status_with_key(&server, key.trim()).await, 401);
     assert_eq!(sign_in_with_key(&server, key.trim()).await, Err(KEY_REFUSED.into()));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn bot_answers_a_form_and_hands_it_over_without_an_offer() {
+    let server = TestServer::start().await;
+    let (sam, login) = (server.supervisor().await, Login::key(create_key(&server, "Helper")));
+    let mut chats = Client::open(server.base_url(), login).await.unwrap().assigned_chats();
+    let id = crate::conversation_calls::submit_form(&sam, "").await;
+    let mut chat = with_step_timeout("the bot gets the form", chats.next()).await.unwrap();
+    chat.send("I will ask a colleague").await.unwrap();
+    chat.hand_over("general", "").await.unwrap();
+    while with_step_timeout("the chat ends", chat.next()).await.unwrap().is_some() {}
+    let state = sam.call_json("GetConversation", json!({ "conversationId": id })).await;
+    assert!(state["phase"] == "CONVERSATION_PHASE_INBOX" && state["assignee"].is_null(), "{state}");
 }

@@ -12,7 +12,7 @@ async fn sign_in_agent(server: &TestServer, number: usize) -> (TestCaller, Strin
     (server.caller(&token.token), token.subject.expect("the token names nobody").id)
 }
 
-async fn submit_form(caller: &TestCaller, request_id: &str) -> Value {
+pub(crate) async fn submit_form(caller: &TestCaller, request_id: &str) -> Value {
     let (kind, customer) = ("FIRST_MESSAGE_KIND_FORM", json!({ "email": "ada@customer.test" }));
     let form = json!({ "kind": kind, "customer": customer, "text": "Hi", "requestId": request_id });
     caller.call_json("CreateConversation", form).await["conversationId"].take()
