@@ -207,5 +207,6 @@ async fn bot_answers_a_form_and_hands_it_over_without_an_offer() {
     chat.hand_over("general", "").await.unwrap();
     while with_step_timeout("the chat ends", chat.next()).await.unwrap().is_some() {}
     let state = sam.call_json("GetConversation", json!({ "conversationId": id })).await;
+    let state = &state["conversation"];
     assert!(state["phase"] == "CONVERSATION_PHASE_INBOX" && state["assignee"].is_null(), "{state}");
 }

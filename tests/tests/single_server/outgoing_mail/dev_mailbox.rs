@@ -40,7 +40,7 @@ async fn mailbox_needs_its_key_takes_replies_and_forgets_erased_mails() {
     };
     let body = agent.wait_for_event("the reply", is_reply).await.event.and_then(|event| event.body);
     let Some(Body::Activity(link)) = body else { panic!("the claimant can read {body:?}") };
-    agent.wait_for_offer_and_accept(&link.data["conversation_id"]).await;
+    agent.subscribe_to_conversation(&link.data["conversation_id"]).await;
     assert_ne!(agent.wait_for_message("Thank you!").await.conversation_id, id);
 
     let visitor = agent.subscribe_to_conversation(&id).await.visitor.expect("there is no visitor");

@@ -8,16 +8,20 @@ pub use latest_messages::{MessagePreview, UNSEEN_MESSAGE};
 
 use super::command::CommandError;
 use super::command_rules::offer_ended_event;
-use super::event::{EventBody, OfferOutcome, QueuedReason, ReleasedReason};
+use super::event::{EventBody, OfferOutcome, QueuedReason, ReleasedReason, ResolvedReason};
 use super::limits::ABSENT_VISITOR_SNOOZE_TIME;
 use super::questions::QuestionPart;
 use super::snooze::{WakeReason, WakesOn};
 use super::state::{Conversation, ConversationPhase};
+use super::summary::ConversationSummary;
 use crate::ids::{AgentId, QueueId};
 use crate::principal::{Participant, ParticipantKind, Principal, UserRole};
 use crate::rules::RuleActionKind;
-use crate::time::Timestamp;
+use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
+
+/// How long a bot may add to its answer, or transfer the conversation.
+const BOT_FOLLOW_UP_TIME: Millis = Millis::from_mins(5);
 
 /// A request of the staff to make an agent responsible for a conversation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -53,6 +57,18 @@ impl AssignRequest {
             }
             _ => Ok(true),
         }
+    }
+}
+
+impl ConversationSummary {
+    /// When a conversation that a bot has answered leaves the inbox. A bot does not tidy its list,
+    /// and gets nothing new while the list is full.
+    pub(super) fn bot_done_at(&self) -> Option<Timestamp> {
+        let is_done = self.phase == ConversationPhase::Inbox
+            && self.assignee.as_ref()?.kind == ParticipantKind::Bot
+            && self.alarm_tracker.answered_at.is_some()
+            && self.alarm_tracker.unanswered_since.is_none();
+        is_done.then(|| self.last_event_at + BOT_FOLLOW_UP_TIME)
     }
 }
 
@@ -177,6 +193,19 @@ impl Conversation {
                 self.events_for_snooze(WakesOn::Reply, Some(now + ABSENT_VISITOR_SNOOZE_TIME))
             }
             _ => self.withdraw_offer_before(self.event_for_inbox(QueuedReason::VisitorLeft)),
+        }
+    }
+
+    /// Waits once for the customer's reply, and resolves the conversation if none has come.
+    pub(super) fn events_for_done_bot(&self, now: Timestamp) -> Vec<EventBody> {
+        let has_waited = self.arrival.reason == QueuedReason::Woken(WakeReason::Time)
+            && self.alarm_tracker.answered_at < Some(self.arrival.at);
+        match self.summary().bot_done_at().filter(|at| *at <= now) {
+            None => vec![],
+            Some(_) if has_waited => self.events_for_resolve(ResolvedReason::VisitorLost),
+            Some(_) => {
+                self.events_for_snooze(WakesOn::Reply, Some(now + ABSENT_VISITOR_SNOOZE_TIME))
+            }
         }
     }
 

@@ -74,3 +74,16 @@ fn only_unseen_messages_of_others_hold_a_reply_back() {
     assert_eq!(chat.try_command(&agent_origin(ANN), &reply("e")), held_back);
     assert_eq!(chat.run_command(&visitor_origin(), &reply("f"))[1], "sales: Woken(VisitorReplied)");
 }
+
+#[test]
+fn answered_conversation_leaves_the_list_of_a_bot() {
+    let mut chat = chat_in_inbox();
+    let bot = Principal { is_bot: true, ..principal_with_id(SITE, UserRole::Agent, BOB) };
+    chat.run_command(&Origin::System, &Command::AssignInTurn { assignee: bot.to_participant() });
+    assert_eq!(chat.conversation.summary().next_timer_at(), None);
+    chat.run_command(&Origin::Client(bot), &send_command("a", "On its way"));
+    for expected in ["Snoozed", "inbox sales: Woken(Time)", "resolved VisitorLost"] {
+        chat.now_secs = chat.conversation.summary().next_timer_at().unwrap().as_millis() / 1_000;
+        assert_eq!(chat.run_command(&Origin::System, &Command::CheckTimers), [expected]);
+    }
+}

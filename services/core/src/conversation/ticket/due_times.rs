@@ -117,6 +117,6 @@ impl Conversation {
         let woken = wake_time.filter(|at| *at <= now).and(self.event_for_waking(WakeReason::Time));
         let missed = self.ticket.unmissed_due_times().filter(|due| due.at <= now);
         let missed = missed.map(|due| EventBody::TargetMissed { target: due.target });
-        woken.into_iter().chain(missed).collect()
+        woken.into_iter().chain(missed).chain(self.events_for_done_bot(now)).collect()
     }
 }

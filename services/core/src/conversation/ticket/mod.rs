@@ -55,7 +55,7 @@ impl TicketState {
 impl ConversationSummary {
     /// When `Command::CheckTimers` next has an effect.
     pub fn next_timer_at(&self) -> Option<Timestamp> {
-        self.ticket.next_timer_at(&self.phase)
+        self.ticket.next_timer_at(&self.phase).into_iter().chain(self.bot_done_at()).min()
     }
 }
 
