@@ -192,5 +192,8 @@ export function openConversationLink(
   secret: string,
   visitorToken?: string,
 ): Promise<OpenConversationLinkResponse> {
-  return callMethod({ baseUrl }, methods.OpenConversationLink, { secret, ...(visitorToken && { visitorToken }) });
+  return callMethod({ baseUrl }, methods.OpenConversationLink, {
+    secret,
+    ...(visitorToken && { visitorToken }),
+  });
 }
