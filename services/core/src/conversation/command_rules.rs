@@ -104,7 +104,7 @@ impl Conversation {
         if let Origin::Client(principal) = origin {
             self.authorize_command(principal, command)?;
         }
-        self.check_ticket_policy(&by, command, rules)?;
+        self.check_ticket_policy(origin, &by, command, rules)?;
         let mut event_bodies = self.events_for_command(&by, command, rules, now)?;
         if let (Origin::Client(sender), Some(first)) = (origin, event_bodies.first())
             && let Some(consequence) = self.event_after_reply(sender, first)

@@ -5,7 +5,7 @@ use crate::conversation::event::EventBody;
 use crate::conversation::limits::MAX_EXTRA_PRIORITY_MINUTES;
 use crate::conversation::rule_reaction::find_macro;
 use crate::conversation::state::Conversation;
-use crate::principal::{Participant, ParticipantKind};
+use crate::principal::{Origin, Participant, ParticipantKind};
 use crate::rules::{RuleAction, RuleEngine};
 use crate::tickets::{FieldValues, MAX_FIELDS};
 
@@ -61,6 +61,7 @@ impl Conversation {
 
     pub(in crate::conversation) fn check_ticket_policy(
         &self,
+        origin: &Origin,
         by: &Participant,
         command: &Command,
         engine: Option<&RuleEngine>,
@@ -73,7 +74,7 @@ impl Conversation {
             Command::SetPriority { extra_priority_minutes: minutes } => {
                 let is_named =
                     settings().flat_map(|s| &s.priorities).any(|p| p.minutes == *minutes);
-                let is_agent = matches!(by.kind, ParticipantKind::Agent | ParticipantKind::Bot);
+                let is_agent = matches!(origin, Origin::Client(who) if !who.role.may_supervise());
                 if is_agent && *minutes != 0 && !is_named {
                     return Err(CommandError::Forbidden("an agent may set only named priorities"));
                 }
