@@ -114,7 +114,7 @@ describe("decodeToken", () => {
 });
 
 /** Checks the types by member names alone, independently of the decoders. */
-const TIME_MEMBERS = /^(at|since|[a-zA-Z]+(At|Since|Time))$/;
+const TIME_MEMBERS = /^(at|since|[a-zA-Z]+(At|Since|(?<!In)Time))$/;
 const ENUM_MEMBERS = /^(phase|audience|outcome|status|kind|code)$/;
 
 function expectValidTypes(batch: { frames?: ServerFrame[] }): void {
