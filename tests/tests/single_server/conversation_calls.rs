@@ -68,6 +68,11 @@ async fn changes_respect_capacity_accounts_and_queues() {
         }
     }
 
+    let (kind, customer) = ("FIRST_MESSAGE_KIND_MAIL", json!({ "email": "eve@customer.test" }));
+    let mail = json!({ "kind": kind, "customer": customer, "text": "Hi" });
+    sam.call_json("CreateConversation", mail.clone()).await;
+    expect_refusal(&alex, "CreateConversation", &mail, "your queues").await;
+
     let to_alex = |id: &Value| json!({ "conversationId": id, "agentId": alex_id });
     expect_refusal(&sam, "AssignConversation", &to_alex(&first), "PRECONDITION").await;
     sam.call_json("AssignConversation", to_alex(&forms[0])).await;

@@ -5,7 +5,7 @@
 mod tests;
 
 use crate::api::{Call, Handlers, parse_optional};
-use crate::customers::find_or_create_customer;
+use crate::customers::{find_or_create_customer, refuse_hidden_customer};
 use crate::error::DeskError;
 use frontdesk_core::conversation::{
     Command, ContactDetails, EMAIL_ATTRIBUTE, MAX_TEXT_BYTES, MessageOrigin, ReceivedMessage,
@@ -129,11 +129,14 @@ async fn choose_visitor(
             Mail => mail_visitor_id(call.site(), address.as_str()),
             _ => VisitorId::from_uuid(derive_id(call, request, "visitor")),
         };
+        if kind == Mail {
+            refuse_hidden_customer(call, id).await?;
+        }
         let address = Some(address.as_str().into());
         return Ok(NewVisitor { id, name: reference.name, address, signed_in: None });
     }
     if kind == Form {
-        // The record would take it as proven.
+        // The conversation claims the typed address, and keeps the record's proven one.
         reference.email.clear();
     }
     let found = find_or_create_customer(call, &reference).await?;

@@ -34,3 +34,22 @@ async fn writing_first_names_what_is_missing() {
         assert!(error.contains(missing), "{error}");
     }
 }
+
+#[tokio::test]
+async fn writing_first_neither_merges_customers_nor_shows_hidden_ones() {
+    let (api, site) = (TestApi::start().await, "demo".parse().unwrap());
+    let mut first = first_message(FirstMessageKind::Widget);
+    first.customer.as_mut().unwrap().external_id = "eve".into();
+    api.call_with(first.clone(), |call| call.caller.is_bot = true).await.unwrap();
+    let ada = mail_visitor_id(&site, "ada@x.example");
+    assert!(api.desk.store.find_customer(&site, ada).await.unwrap().is_none());
+
+    let alex = "{ email: agent@demo.example, name: Alex, queues: [sales] }";
+    let document = format!("limit_agents_to_own_queues: true\nagents: [{alex}]");
+    api.call(v1::ApplyConfigurationRequest { document, ..Default::default() }).await.unwrap();
+    let accounts = api.desk.store.list_accounts(&site).await.unwrap();
+    let alex = accounts.iter().find(|account| account.email.starts_with("agent@")).unwrap();
+    let alex = frontdesk_fakes::test_principal(UserRole::Agent, alex.id.as_uuid());
+    let error = api.call_with(first, |call| call.caller = alex).await.unwrap_err();
+    assert_eq!(error.to_string(), "not found: customer");
+}

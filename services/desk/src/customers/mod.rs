@@ -137,11 +137,25 @@ pub(crate) async fn visitors_of_customer(
     Ok(record.map_or(vec![visitor], |record| record.visitors.into_iter().collect()))
 }
 
+/// A new conversation would show the customer's record to its author.
+pub(crate) async fn refuse_hidden_customer(call: &Call, id: VisitorId) -> Result<(), DeskError> {
+    match call.desk.store.find_customer(call.site(), id).await? {
+        Some(record) if !may_see_customer(call, &record).await? => {
+            Err(DeskError::Forbidden("the customer has no conversation in your queues".into()))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Never merges records. An agent who is limited to some queues finds only their customers.
 pub(crate) async fn find_or_create_customer(
     call: &Call,
     reference: &v1::CustomerReference,
 ) -> Result<ReferencedCustomer, DeskError> {
-    let facts = read_customer_reference(call, reference, call.caller.is_bot).await?;
+    let facts = read_customer_reference(call, reference, false).await?;
+    if find_queue_limit(call).await?.is_some() {
+        load_visible_customer(call, &facts.visitor.to_string()).await?;
+    }
     store_referenced_customer(call, &facts).await
 }
 
