@@ -17,7 +17,7 @@ use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::oneshot;
+use tokio::sync::{Semaphore, oneshot};
 
 const SUBSCRIBER_NAME: &str = "inbox";
 const CONVERSATIONS_AT_ONCE: usize = 32;
@@ -28,7 +28,7 @@ pub(crate) struct InboxSubject(pub(crate) CourierContext);
 
 impl Subject for InboxSubject {
     fn subscribers_of_site(&self, _: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
-        let (waiting, turn) = Default::default();
+        let (waiting, turn) = (Mutex::default(), Semaphore::new(1));
         vec![Arc::new(InboxWriter { context: self.0.clone(), waiting, turn })]
     }
 }
@@ -49,8 +49,8 @@ struct WaitingWrite {
 struct InboxWriter {
     context: CourierContext,
     waiting: Mutex<BTreeMap<ConversationId, WaitingWrite>>,
-    /// Its holder writes for all calls that wait.
-    turn: tokio::sync::Mutex<()>,
+    /// The holder of its one permit writes for all calls that wait.
+    turn: Semaphore,
 }
 
 impl InboxWriter {
@@ -75,7 +75,7 @@ impl InboxWriter {
     ) -> Result<(), ApiError> {
         let (answer, mut answered) = oneshot::channel();
         self.waiting.lock().insert(row.conversation, WaitingWrite { row, shares, answer });
-        let _turn = self.turn.lock().await;
+        let _turn = self.turn.acquire().await;
         if answered.is_empty() {
             tokio::time::sleep(GROUP_DELAY).await;
             let group = std::mem::take(&mut *self.waiting.lock());
