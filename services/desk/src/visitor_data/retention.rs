@@ -26,9 +26,9 @@ const CONVERSATIONS_PER_PAGE: u32 = 200;
 const MAX_ERASED_PER_CHECK: usize = 2_000;
 /// Maximum number of attachment lists processed in one check.
 const MAX_FILE_LISTS_PER_CHECK: usize = 10;
-/// An import adds an event at any time after a conversation's end. The pass with this delay reads
-/// up to the present, and begins again once a day.
-const IMPORT_DELAY: Millis = Millis::from_mins(200 * 365 * 24 * 60);
+/// An import, a note or a removal adds an event at any time after a conversation's end. The pass
+/// with this delay reads up to the present, and begins again once a day.
+const ANY_DELAY: Millis = Millis::from_mins(200 * 365 * 24 * 60);
 
 /// How far each site has been checked, for each time between a conversation's end and its last
 /// event. Conversations whose last event is earlier need no check.
@@ -41,7 +41,7 @@ impl VisitorDataService {
         let first_delay = rand::rng().random_range(FIRST_CHECK_DELAY_SECS);
         sleep(Duration::from_secs(first_delay)).await;
         for hour in (0..24).cycle() {
-            progress.retain(|(_, delay), _| hour != 0 || *delay != IMPORT_DELAY);
+            progress.retain(|(_, delay), _| hour != 0 || *delay != ANY_DELAY);
             if let Err(error) = self.erase_expired_data(&mut progress).await {
                 tracing::warn!(
                     event = "desk.retention_failed",
@@ -89,7 +89,7 @@ impl VisitorDataService {
         // The list is ordered by the last event, and a delayed rule adds one after the end. One
         // more pass for each delay keeps such a rule from postponing the erasure.
         let delays = site.rules.rules.iter().filter_map(|rule| rule.delay_after_resolve());
-        for delay in delays.chain([Millis::ZERO, IMPORT_DELAY]).collect::<BTreeSet<_>>() {
+        for delay in delays.chain([Millis::ZERO, ANY_DELAY]).collect::<BTreeSet<_>>() {
             let start = progress.entry((site.id.clone(), delay)).or_insert(first_page);
             self.erase_expired_up_to(&site.id, retention, now, cutoff + delay, start).await?;
         }
