@@ -5,8 +5,8 @@ use super::{ChatAction, ChatHandler, build_send_request, staff_commands, termina
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{
-    AcceptOffer, AgentState, AgentStatus, Cursor, DeclineOffer, ListConversations, ListTeam,
-    OfferPush, SetStatus, Subscribe,
+    AcceptOffer, AgentState, AgentStatus, ConversationPhase, Cursor, DeclineOffer,
+    ListConversations, ListTeam, OfferPush, SetStatus, Subscribe,
 };
 
 #[derive(Default)]
@@ -52,6 +52,17 @@ impl AgentChatHandler {
             self.conversation_ids.push(id);
             self.current_index = self.conversation_ids.len() - 1;
         }
+    }
+
+    /// The current chat stays, or a half-typed line would go to another customer.
+    fn follow_assigned_conversation(&mut self, id: String) -> Vec<Request> {
+        if self.conversation_ids.contains(&id) {
+            return vec![];
+        }
+        let (request, number) = (build_subscribe_request(&id), self.conversation_ids.len() + 1);
+        self.conversation_ids.push(id);
+        terminal::print_remark(&format!("a conversation is assigned to you (/chat {number})"));
+        vec![request]
     }
 
     fn accept_latest_offer(&mut self) -> Vec<Request> {
@@ -168,12 +179,17 @@ impl ChatHandler for AgentChatHandler {
                 self.own_agent_id = w.participant.map(|p| p.id).unwrap_or_default()
             }
             Frame::Offer(offer) => requests = self.handle_offer(offer),
+            Frame::Assignment(a) => requests = self.follow_assigned_conversation(a.conversation_id),
             Frame::OfferRemoved(o) => self.offers.retain(|x| x.offer_id != o.offer_id),
             Frame::Conversation(c) => self.add_conversation(c.conversation_id),
             Frame::ConversationList(list) => {
-                for c in list.conversations.into_iter().filter(|c| c.agent.is_some()) {
-                    requests.push(build_subscribe_request(&c.conversation_id));
-                    self.add_conversation(c.conversation_id);
+                for c in list.conversations {
+                    if c.agent.is_some() {
+                        requests.push(build_subscribe_request(&c.conversation_id));
+                        self.add_conversation(c.conversation_id);
+                    } else if c.phase() == ConversationPhase::Inbox {
+                        requests.extend(self.follow_assigned_conversation(c.conversation_id));
+                    }
                 }
             }
             Frame::Event(push) => {
