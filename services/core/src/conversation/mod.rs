@@ -45,7 +45,9 @@ pub use alarm_tracker::{
 };
 pub use apply_command::AppliedCommand;
 pub use channels::write_first::{SUBJECT_ATTRIBUTE, StaffOpening};
-pub use channels::{MessageDelivery, MessageOrigin, ReceivedMessage, SenderCheck};
+pub use channels::{
+    MessageDelivery, MessageOrigin, OPENING_MESSAGE_SEQ, ReceivedMessage, SenderCheck,
+};
 pub use command::{
     AcceptedInvitation, Command, CommandEnvelope, CommandError, CommandOutcome, StartRequest,
     TransferTarget, UnservedAction,

@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// Directly after `Started`, so it belongs to the command that has started the conversation.
-const OPENING_MESSAGE_SEQ: Seq = Seq::new(2);
+pub const OPENING_MESSAGE_SEQ: Seq = Seq::new(2);
 
 /// The evidence that a message comes from the sender that it names.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

@@ -3,7 +3,7 @@
 
 use crate::mail::MAIL_CHANNEL;
 use crate::mail::status::{MailKind, MailState, MailStatus, finished_mail};
-use frontdesk_core::conversation::{ConversationSummary, Event, EventBody};
+use frontdesk_core::conversation::{ConversationSummary, Event, EventBody, OPENING_MESSAGE_SEQ};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::mail::transcript::{may_mail_transcript, transcript_recipient};
 use frontdesk_core::mail::{MailClass, MailSettings};
@@ -40,6 +40,13 @@ pub(super) struct PlannedMail {
 }
 
 impl PlannedMail {
+    /// True for answers of people, and for a mail that a key writes first. A visitor can cause the
+    /// other mails, so waiting would make a flood last longer.
+    pub(super) fn waits_for_limit(&self) -> bool {
+        self.class == MailClass::Answer
+            || self.class == MailClass::BotAnswer && self.first_seq == OPENING_MESSAGE_SEQ
+    }
+
     pub(super) fn status_with_state(&self, state: MailState) -> MailStatus {
         let status = MailStatus::of_outgoing_mail(self.kind, self.seq, state);
         MailStatus { first_seq: self.first_seq, ..status }

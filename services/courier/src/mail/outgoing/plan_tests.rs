@@ -151,6 +151,15 @@ fn answers_of_a_bot_have_their_own_limits() {
     let mut chat = MailedChat::new();
     chat.write_at(Bot, 200);
     assert_eq!(chat.planned_mails()[0].class, MailClass::BotAnswer);
+    assert!(!chat.planned_mails()[0].waits_for_limit());
+}
+
+#[test]
+fn first_mail_of_a_key_waits_for_its_limit() {
+    let mut chat = MailedChat::new();
+    chat.events.truncate(1);
+    chat.write_at(Bot, 100);
+    assert!(chat.planned_mails()[0].waits_for_limit());
 }
 
 #[test]

@@ -13,7 +13,6 @@ use crate::mail::status::{MailProblem, MailState, MailStatus, mail_status_activi
 use async_trait::async_trait;
 use frontdesk_core::conversation::{ConversationSummary, Event};
 use frontdesk_core::ids::Seq;
-use frontdesk_core::mail::MailClass;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{ApiError, EventPageQuery, with_deadline};
 use std::sync::Arc;
@@ -162,9 +161,8 @@ fn status_of_attempt(
         MailFailure::ServerAway(reason) => (MailProblem::ServerAway, reason, true),
         MailFailure::NoSender => (MailProblem::ServerAway, failure.to_string(), true),
         MailFailure::Rejected(reason) => (MailProblem::Rejected, reason, false),
-        // Only answers of people wait for a limit. Other mails would make a flood last longer.
         MailFailure::LimitReached(limit) => {
-            (MailProblem::TooManyMails, limit.to_string(), mail.class == MailClass::Answer)
+            (MailProblem::TooManyMails, limit.to_string(), mail.waits_for_limit())
         }
     };
     let is_delayed = may_pass && now.since(mail.due_at) < MAIL_PATIENCE;
