@@ -48,13 +48,14 @@ def create_subjects(ready, session):
     frames = [{"id": 1, "hello": {"token": visitor.json()["token"]}}, {"id": 2, "start": {}}]
     requests.post(f"{url}/frames", json={"frames": frames}).raise_for_status()
     for _ in range(100):
-        if listed := session.get(f"{url}/conversations").json():
+        if listed := session.get(f"{url}/conversations").json().get("conversations"):
             break
         time.sleep(0.1)
-    chat = listed["conversations"][0]
+    chat = listed[0]
     ids = dict.fromkeys(["id", "conversation_id", "conversationId"], chat["conversationId"])
     keys = dict.fromkeys(["key", "siteKey"], ready["siteKey"])
-    return ids | keys | {"name": "crm", "visitor_id": chat["visitor"]["id"]}
+    visitors = dict.fromkeys(["visitor_id", "customer_id"], chat["visitor"]["id"])
+    return ids | keys | visitors | {"name": "crm"}
 
 
 def send_generated_requests(ready, arguments):
@@ -75,6 +76,9 @@ def send_generated_requests(ready, arguments):
         # The stream of a conversation that exists never ends.
         if case.path.endswith(":follow"):
             path["conversation_id"] = str(uuid.uuid4())
+        # After an erasure, the other calls would only be refused.
+        if case.path.endswith(":erase") or (case.method.upper(), list(path)) == ("DELETE", ["conversation_id"]):
+            path.update(dict.fromkeys(path, str(uuid.uuid4())))
 
     url, header = ready["listen"], f"Authorization: {session.headers['Authorization']}"
     try:

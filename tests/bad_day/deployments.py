@@ -141,7 +141,7 @@ class Deployment:
         account = self.accounts("administrator")[0]
         command = [FRONTDESK, "ctl", "-o", "json", "--target", self.targets[0], "--email", account["email"]]
         listed = run(*command, "conversations", "--limit", 500, env={"FRONTDESK_PASSWORD": account["password"]})
-        return json.loads(listed.stdout)["conversations"]
+        return json.loads(listed.stdout).get("conversations", [])
 
     def read_events(self, token, conversation):
         url = f"{self.targets[0]}/v1/conversations/{conversation}/transcript?format=json"

@@ -47,7 +47,7 @@ def expect_agent_can_read(deployment, tokens, chats):
 def play_full_store(stage, deployment, folder, logged_error):
     tokens = [deployment.sign_in(account) for account in deployment.accounts("agent")]
     load = Load(stage, deployment)
-    chats = [listed["conversationId"] for listed in deployment.list_conversations()]
+    chats = [listed["conversationId"] for listed in wait_until("a chat is listed", deployment.list_conversations)]
     with full_disk(folder):
         wait_until(f"the log contains {logged_error!r}", lambda: deployment.has_logged(logged_error), 40)
         time.sleep(FULL_SECONDS / 2)
