@@ -95,3 +95,20 @@ async fn changes_respect_capacity_accounts_and_queues() {
     let to_nobody = json!({ "conversationId": forms[1], "agentId": new_uuid() });
     expect_refusal(&sam, "AssignConversation", &to_nobody, "not found: agent").await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn conversation_of_a_disabled_assignee_goes_to_an_online_colleague() {
+    let server = ServerOptions::default().with_extra_agents(1).start_server().await;
+    let ((alex, _), (kim, _)) = (sign_in_agent(&server, 0).await, sign_in_agent(&server, 1).await);
+    let id = submit_form(&alex, "").await;
+    alex.call_json("PickConversation", json!({ "conversationId": id })).await;
+    let mut connection = server.connect_with_token(Transport::Grpc, &kim.token).await;
+    connection.set_status(AgentStatus::Online).await;
+
+    server.apply_document(
+        "queues: [{ name: general, round_robin_limit: 1 }]\n\
+         agents: [{ email: agent@demo.example, name: Alex, disabled: true }]",
+    );
+    let mine = kim.wait_for_list(json!({ "assignee": "me" }), 1).await;
+    assert_eq!(json!(mine.conversations[0].conversation_id), id);
+}
