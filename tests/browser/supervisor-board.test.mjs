@@ -51,7 +51,7 @@ test("an agent is sent to the console", async () => {
 
 test("an empty site lists no conversations", async () => {
   await signInOnPage(supervisor, frontdesk, "supervisor", frontdesk.supervisor);
-  await supervisor.page.getByText("There are no conversations.").waitFor();
+  await supervisor.page.getByText("There are no live chats.").waitFor();
   await supervisor.page.locator(".queues tbody tr").first().waitFor();
   await saveScreenshot(supervisor.page, "board-empty");
   await expectAccessible(supervisor);

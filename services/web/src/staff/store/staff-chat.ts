@@ -219,9 +219,10 @@ export class StaffChat {
     return waitingSince;
   }
 
-  /** Time of the latest event, in milliseconds since 1970. */
+  /** Time of the latest event other than an import, in milliseconds since 1970. */
   get lastEventAt(): number {
-    return parseTimestampMs(this.events.at(-1)?.at, this.startedAt);
+    const latest = this.events.findLast((event) => event.activity?.kind !== "imported");
+    return parseTimestampMs(latest?.at, this.startedAt);
   }
 
   setDraft(text: string): void {
