@@ -78,7 +78,14 @@ pub(crate) async fn load_visible_customer(
     customer_id: &str,
 ) -> Result<CustomerRecord, DeskError> {
     let visitor = parse_customer_id(call.site(), customer_id)?;
-    match load_customer(&call.desk.store, &*call.sessions, call.site(), visitor).await? {
+    let (store, sessions, site) = (&call.desk.store, &*call.sessions, call.site());
+    // Erased conversations keep their visitor's id, but they make no customer.
+    if store.find_customer(site, visitor).await?.is_none()
+        && list_latest_conversations(sessions, site, visitor, 20).await?.iter().all(|c| c.erased)
+    {
+        return Err(NO_CUSTOMER);
+    }
+    match load_customer(store, sessions, site, visitor).await? {
         Some(record) if may_see_customer(call, &record).await? => Ok(record),
         _ => Err(NO_CUSTOMER),
     }

@@ -151,7 +151,7 @@ async fn assign(call: &Call, id: ConversationId, agent: Option<AgentId>) -> Resu
     if account.profile.bot
         && deps.load_site(call.site()).await?.sign_in.is_integration_account(account.id)
     {
-        return Err(ApiError::InvalidState("the bot has no API key with the scope `send`".into()));
+        return Err(ApiError::InvalidState("an integration cannot be an assignee".into()));
     }
     audit_change(call, &summary).await?;
     let assignee = Participant::from_agent_profile(account.id, &account.profile);
