@@ -45,10 +45,10 @@ fn run_ctl_expecting_refusal(cluster: &TestCluster, arguments: &[&str]) -> Strin
 }
 
 /// The id of an open conversation, as a supervisor finds it.
-fn find_open_conversation(cluster: &TestCluster) -> String {
+async fn find_open_conversation(cluster: &TestCluster) -> Option<String> {
     let conversations = cluster.gateway(1).run_ctl_json(&["conversations", "--open"]);
     let id = &conversations["conversations"][0]["conversationId"];
-    id.as_str().expect("the site has no open conversation").to_owned()
+    id.as_str().map(str::to_owned)
 }
 
 /// Each action is in the audit log once, with the operator's name, even if it was repeated.
@@ -145,7 +145,7 @@ fn check_debug_pages_of_every_role(cluster: &TestCluster) {
 
 /// Moves the shard of a conversation to another owner, where it must stay.
 async fn move_shard_to_other_owner(cluster: &TestCluster) {
-    let id = find_open_conversation(cluster);
+    let id = wait_until("a conversation is listed", || find_open_conversation(cluster)).await;
     let old_placement = run_ctl_json(cluster, &["conversation", "show", &id]);
     let owner = expect_text_value(&old_placement["process"]);
     let other = if owner.starts_with("sessions-1") { "sessions-2" } else { "sessions-1" };

@@ -242,9 +242,10 @@ async fn api_key_works_within_its_scopes_and_wrong_keys_are_limited() {
 
 #[tokio::test]
 async fn pages_of_other_sites_can_call_no_method() {
-    let fixture = GatewayFixture::start().await;
-    let bearer = format!("Bearer {}", fixture.supervisor_token());
     for method in api_methods().unwrap() {
+        // So many refusals would use up the budget of one gateway.
+        let fixture = GatewayFixture::start().await;
+        let bearer = format!("Bearer {}", fixture.supervisor_token());
         let route = sample_route(method);
         let path = route.split_once(' ').unwrap().1;
         let origin = ("origin", "https://evil.example");

@@ -321,7 +321,7 @@ mod tests {
             ..DurationDistribution::default()
         };
         let row = StatisticsRow {
-            counts: [("arrivals".into(), 36), ("abandoned".into(), 6)].into(),
+            counts: [("live_arrivals".into(), 36), ("abandoned".into(), 6)].into(),
             durations: [
                 ("handling".into(), figure(30, 240)),
                 ("wait".into(), figure(30, 20)),

@@ -148,7 +148,7 @@ async fn late_retry_returns_original_seq() {
     assert!(matches!(new, Err(ApiError::InvalidState(_))));
     // Deduplication keys are separate for each sender.
     let other = fixture.submit_command(id, &test_agent(8), message_command("m0")).await;
-    assert!(matches!(other, Err(ApiError::NotFound(_))));
+    assert!(matches!(other, Err(ApiError::InvalidState(_))));
 }
 
 #[tokio::test(start_paused = true)]

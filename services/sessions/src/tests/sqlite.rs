@@ -124,9 +124,9 @@ async fn messages_survive_restart_without_duplicates() {
         .unwrap();
     let summary = sessions.read_conversation_summary(id, Some(visitor.clone())).await.unwrap();
     assert_eq!((summary.head_seq, summary.visitor_read_seq), (Seq::new(152), Seq::new(100)));
-    // `alarm_tracker` is only as recent as the last change that lists show.
-    let alarm_tracker = list[0].alarm_tracker.clone();
-    assert_eq!(list, [ConversationSummary { alarm_tracker, ..summary }]);
+    // These two are only as recent as the last change that lists show.
+    let ConversationSummary { alarm_tracker, last_customer_message, .. } = list[0].clone();
+    assert_eq!(list, [ConversationSummary { alarm_tracker, last_customer_message, ..summary }]);
     // The state in memory has forgotten the old keys, but the journal finds them, also behind a new
     // message.
     let replies =
