@@ -1,7 +1,7 @@
 //! Tests the operators' commands `frontdesk ctl` and `frontdesk doctor` on a cluster, while the
 //! load-test program checks running conversations.
 
-use crate::{TIME_BESIDE_PHASES, assert_passed, start_cluster, steady_scenario};
+use crate::{EXTRA_AGENT_COUNT, TIME_BESIDE_PHASES, assert_passed, start_cluster, steady_scenario};
 use frontdesk_tests::cluster::TestCluster;
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::load_test::LoadTest;
@@ -83,7 +83,8 @@ fn expect_text_value(value: &Value) -> &str {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn operators_move_shards_clients_and_voters_under_load() {
-    let cluster = start_cluster().await.allow_fault_warnings();
+    let arguments = ["--extra-agents", EXTRA_AGENT_COUNT, "--couriers", "1"];
+    let cluster = TestCluster::start(&arguments).await.allow_fault_warnings();
     let load = LoadTest::start_scenario(
         cluster.ready_json(),
         &cluster.gateway_urls(),
@@ -92,7 +93,7 @@ async fn operators_move_shards_clients_and_voters_under_load() {
     // By then the conversations have started.
     tokio::time::sleep(Duration::from_secs(6)).await;
 
-    assert_eq!(expect_list(&run_ctl_json(&cluster, &["nodes"])).len(), 9);
+    assert_eq!(expect_list(&run_ctl_json(&cluster, &["nodes"])).len(), 10);
     let has_chat = || async { run_ctl(&cluster, &["reservations"]).contains("chat").then_some(()) };
     wait_until("an agent has a chat", has_chat).await;
     check_debug_pages_of_every_role(&cluster);
