@@ -60,7 +60,7 @@ pub struct ConversationSummary {
     /// Agents with an unanswered invitation or mention.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub attention_requests: Vec<AttentionRequest>,
-    /// All agents whom a note has mentioned and who may still read.
+    /// All mentioned agents who may still read.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub mentioned_agents: Vec<AgentId>,
     /// The responsible agent, in any phase.

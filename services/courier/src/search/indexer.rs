@@ -72,7 +72,7 @@ impl SearchIndexer {
     async fn index_batch(&self, batch: &EventBatch) -> Result<(), ApiError> {
         let (index, summary) = (self.context.store.search_index(), &*batch.summary);
         let site = &summary.site;
-        // The index cannot tell which words a removed message had, so the entry begins anew.
+        // The index cannot tell which words a removed message had, so the entry starts over.
         let has_removal =
             batch.events.iter().any(|event| matches!(event.body, EventBody::MessageRemoved { .. }));
         if has_removal {

@@ -1,5 +1,5 @@
-//! Finds the conversations of a list. It reads all unresolved ones, because they are few. Of the
-//! resolved ones, it reads only those with the list's rarest term.
+//! Finds the conversations of a list. It reads all unresolved ones, because they are few.
+//! It reads only the resolved ones with the list's rarest term.
 
 use crate::store::DeskStore;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};

@@ -1,7 +1,7 @@
 //! The shares and sums of reports. The courier writes them, and the desk reads them.
 //!
 //! Nothing is ever added to a stored number, so every write may be repeated. Storing a share marks
-//! its periods as stale. Their sums are computed anew later, and until then readers use the shares.
+//! its periods as stale. The courier computes their sums later. Until then readers use the shares.
 
 #[cfg(test)]
 mod tests;
