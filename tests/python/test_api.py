@@ -60,7 +60,7 @@ async def test_site_wide_key_writes_into_a_live_chat_but_never_gets_it(frontdesk
         chat = await visitor.start("Hello")
         await api.call(schema.CreateMessageRequest(conversation_id=chat.id, text="Shipped"))
         assert (await anext(chat.messages())).text == "Shipped"
-        with pytest.raises(Refused, match="scope `send`"):
+        with pytest.raises(Refused, match="cannot be an assignee"):
             await api.call(schema.PickConversationRequest(conversation_id=chat.id))
 
 
