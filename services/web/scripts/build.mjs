@@ -46,10 +46,10 @@ async function buildTexts() {
 }
 
 /** Builds one page with its styles and scripts. The server offers it under `/NAME/`. */
-function buildPage(name) {
+function buildPage(name, folder = name) {
   return build({
     configFile: false,
-    root: `${root}/src/${name}`,
+    root: `${root}/src/${folder}`,
     // Relative addresses also work when a proxy serves Frontdesk below a path.
     base: "./",
     logLevel: "warn",
@@ -70,8 +70,8 @@ await buildScript("app", "src/widget/app.tsx", "es");
 await buildScript("invitations", "src/widget/invitations/inviter.ts", "es");
 await buildScript("markdown", fileURLToPath(import.meta.resolve("marked")), "es");
 await buildTexts();
-await buildPage("console");
-await buildPage("supervisor");
-await buildPage("admin");
+await buildPage("console", "workspace/inbox");
+await buildPage("supervisor", "workspace/live");
+await buildPage("admin", "workspace/settings");
 await buildPage("portal");
 await buildPage("demo");

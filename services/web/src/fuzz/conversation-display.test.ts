@@ -9,20 +9,20 @@ import type {
 } from "@frontdesk/client/staff";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it, vi } from "vitest";
-import { staffNoticeText } from "../staff/chat/staff-notices";
-import { formatWaitingTime } from "../staff/durations";
-import { alex } from "../staff/store/fake-browser";
-import { StaffChat } from "../staff/store/staff-chat";
+import { createThreadLines } from "../ui/thread-lines";
+import en from "../widget/texts/en.json";
+import { expectedWaitText, visitorNoticeText } from "../widget/visitor-notices";
+import { formatWaitingTime } from "../workspace/durations";
 import {
   calculateSiteTotals,
   filterConversations,
   formatPercent,
   NO_FILTER,
   sortAgentsByStatus,
-} from "../supervisor/board-data";
-import { createThreadLines } from "../ui/thread-lines";
-import en from "../widget/texts/en.json";
-import { expectedWaitText, visitorNoticeText } from "../widget/visitor-notices";
+} from "../workspace/live/board-data";
+import { alex } from "../workspace/store/fake-browser";
+import { StaffChat } from "../workspace/store/staff-chat";
+import { staffNoticeText } from "../workspace/thread/staff-notices";
 import {
   anyDamagedValue,
   anySchemaMessage,

@@ -6,16 +6,16 @@ import type { Welcome } from "@frontdesk/client/staff";
 import fc from "fast-check";
 import { type ComponentChild, render } from "preact";
 import { beforeEach, describe, expect, it, vi } from "vitest";
+import { ChatPanel } from "../widget/chat-panel";
+import { PanelStore } from "../widget/panel-store";
+import { StartForm } from "../widget/start-form";
+import en from "../widget/texts/en.json";
 import {
   connectAsParticipant,
   createFakeSession,
   installFakeBrowser,
   waitForSocket,
-} from "../staff/store/fake-browser";
-import { ChatPanel } from "../widget/chat-panel";
-import { PanelStore } from "../widget/panel-store";
-import { StartForm } from "../widget/start-form";
-import en from "../widget/texts/en.json";
+} from "../workspace/store/fake-browser";
 import {
   acceptClient,
   anyDamagedValue,
@@ -176,10 +176,10 @@ const TICKET_SETTINGS: Welcome = {
 
 describe("the staff pages", () => {
   it("render any server messages", async () => {
-    const { ConsoleView } = await import("../console/console-view");
-    const { ConsoleStore } = await import("../console/console-store");
-    const { BoardView } = await import("../supervisor/board-view");
-    const { BoardStore } = await import("../supervisor/board-store");
+    const { ConsoleView } = await import("../workspace/inbox/console-view");
+    const { ConsoleStore } = await import("../workspace/inbox/console-store");
+    const { BoardView } = await import("../workspace/live/board-view");
+    const { BoardStore } = await import("../workspace/live/board-store");
     await fc.assert(
       fc.asyncProperty(anyBatchTexts, async (texts) => {
         for (const [page, kind] of [

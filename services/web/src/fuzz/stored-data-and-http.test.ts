@@ -4,15 +4,19 @@
 import { HttpError } from "@frontdesk/client";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it, vi } from "vitest";
-import { ConsoleStore } from "../console/console-store";
-import { fetchProviderToken, fetchSignInMethods } from "../staff/account/provider-sign-in";
-import { StatusChoiceStore } from "../staff/agents/status-choice";
-import { Notifier } from "../staff/offers/notifier";
-import { createFakeSession, installFakeBrowser, waitForSocket } from "../staff/store/fake-browser";
-import { StaffRequestList } from "../staff/store/staff-requests";
-import { StaffSession } from "../staff/store/staff-session";
 import { PanelStore } from "../widget/panel-store";
 import { createVisitorLines } from "../widget/visitor-lines";
+import { fetchProviderToken, fetchSignInMethods } from "../workspace/account/provider-sign-in";
+import { StatusChoiceStore } from "../workspace/agents/status-choice";
+import { ConsoleStore } from "../workspace/inbox/console-store";
+import { Notifier } from "../workspace/offers/notifier";
+import {
+  createFakeSession,
+  installFakeBrowser,
+  waitForSocket,
+} from "../workspace/store/fake-browser";
+import { StaffRequestList } from "../workspace/store/staff-requests";
+import { StaffSession } from "../workspace/store/staff-session";
 import {
   anyDamagedValue,
   anyJson,

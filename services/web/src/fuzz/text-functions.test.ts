@@ -7,18 +7,6 @@ import fc from "fast-check";
 import type { VNode } from "preact";
 import { describe, expect, it, vi } from "vitest";
 import {
-  consumeSignInOutcome,
-  providerSignInUrl,
-  signInOutcomeText,
-} from "../staff/account/provider-sign-in";
-import {
-  findMentionedColleagueIds,
-  findMentionQuery,
-  searchColleagues,
-} from "../staff/composer/mentions";
-import { formatElapsedTime } from "../staff/durations";
-import { requestErrorText } from "../staff/store/request-error-texts";
-import {
   firstSupportedLanguage,
   formatDay,
   formatFileSize,
@@ -29,6 +17,18 @@ import {
 import { LinkedText } from "../ui/linked-text";
 import { parseWebAddress, splitTextAtLinks } from "../ui/links";
 import { chooseLanguage, fillPlaceholders } from "../widget/widget-texts";
+import {
+  consumeSignInOutcome,
+  providerSignInUrl,
+  signInOutcomeText,
+} from "../workspace/account/provider-sign-in";
+import {
+  findMentionedColleagueIds,
+  findMentionQuery,
+  searchColleagues,
+} from "../workspace/composer/mentions";
+import { formatElapsedTime } from "../workspace/durations";
+import { requestErrorText } from "../workspace/store/request-error-texts";
 import { anyText, FUZZ_RUNS, loadCorpus, toExamples } from "./client-test-helpers";
 
 const corpusTexts = loadCorpus("texts") as string[];

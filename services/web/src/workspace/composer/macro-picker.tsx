@@ -1,0 +1,143 @@
+// Suggests canned replies and macros after a slash. A canned reply goes into the text field. A macro
+// changes the chat, so the agent confirms it first.
+
+import { createRandomId, type Macro } from "@frontdesk/client/staff";
+import { useEffect, useState } from "preact/hooks";
+import { FormDialog } from "../dialog";
+import type { ChatProps } from "../store/chat-props";
+import type { StaffChat } from "../store/staff-chat";
+import type { StaffStore } from "../store/staff-store";
+import { t } from "../texts";
+import { ruleActionsText } from "../thread/staff-notices";
+import type { ComposerField } from "./composer-field";
+import { findMacroQuery, isCannedReply, searchMacros } from "./macros";
+import { SuggestionList, type Suggestions, useSuggestions } from "./suggestion-list";
+
+/** The counts only sort the list, so it does not wait longer for them. */
+const USES_TIMEOUT_MS = 5_000;
+
+export interface MacroPicker extends Suggestions<Macro> {
+  /** The agent asks for the list, but the site has no canned replies. */
+  isEmpty: boolean;
+  macroToConfirm: Macro | undefined;
+  closeDialog(): void;
+}
+
+export function useMacroPicker(
+  store: StaffStore,
+  chat: StaffChat,
+  field: ComposerField,
+): MacroPicker {
+  const caret = chat.activeMode === "reply" ? (field.caret ?? 0) : 0;
+  const query = findMacroQuery(chat.draft, caret);
+  const loaded = useMacros(store, chat, query !== undefined);
+  const [macroToConfirm, setMacroToConfirm] = useState<Macro>();
+  const allowed = (loaded?.macros ?? []).filter((macro) => chat.isOwn || isCannedReply(macro));
+  const suggestions = useSuggestions({
+    items: loaded && query !== undefined ? searchMacros(allowed, loaded.uses, query) : [],
+    query,
+    close: field.closeLists,
+    choose(macro) {
+      const slashIndex = caret - `/${query}`.length;
+      field.replaceText(isCannedReply(macro) ? (macro.text ?? "") : "", slashIndex);
+      if (isCannedReply(macro)) countUse(store, macro);
+      else setMacroToConfirm(macro);
+    },
+  });
+  return {
+    ...suggestions,
+    isEmpty: query === "" && loaded !== undefined && allowed.length === 0,
+    macroToConfirm,
+    closeDialog: () => setMacroToConfirm(undefined),
+    onKeyDown(event) {
+      // An agent who is faster than the list must not send "/refund" to the visitor.
+      if (event.key !== "Enter" || query === undefined || loaded)
+        return suggestions.onKeyDown(event);
+      event.preventDefault();
+      return true;
+    },
+  };
+}
+
+/** Loads the list each time that it opens, and shows the previous one meanwhile. */
+function useMacros(store: StaffStore, chat: StaffChat, isOpen: boolean) {
+  const [loaded, setLoaded] = useState<{ macros: Macro[]; uses: Record<string, number> }>();
+  useEffect(() => {
+    if (!isOpen) return;
+    void Promise.all([
+      store.actions.sendOrShowError({ listMacros: { conversationId: chat.id } }),
+      Promise.race([
+        store.session.call("GetCannedReplyUses", {}).catch(() => undefined),
+        new Promise<undefined>((resolve) => setTimeout(resolve, USES_TIMEOUT_MS)),
+      ]),
+    ]).then(([reply, counts]) =>
+      setLoaded((previous) => ({
+        macros: reply ? (reply.macroList?.macros ?? []) : (previous?.macros ?? []),
+        // The order stays while the chat is shown, so that no entry moves under the agent's hand.
+        uses: previous?.uses ?? counts?.uses ?? {},
+      })),
+    );
+  }, [store, chat, isOpen]);
+  return loaded;
+}
+
+function countUse(store: StaffStore, { name }: Macro): void {
+  void store.session.call("CountCannedReplyUse", { rule: name }).catch(() => undefined);
+}
+
+export function MacroList({ picker }: { picker: MacroPicker }) {
+  if (picker.isEmpty) {
+    return (
+      <p class="suggestion-list empty-suggestions muted popup" role="status">
+        {t("noCannedReplies")}
+      </p>
+    );
+  }
+  return (
+    <SuggestionList
+      label={t("cannedReplies")}
+      suggestions={picker}
+      renderItem={(macro) => (
+        <>
+          <b>/{macro.name}</b>
+          {!isCannedReply(macro) && <small> {ruleActionsText(macro.actions)}</small>}
+          <span class="muted truncated" dir="auto">
+            {macro.text}
+          </span>
+        </>
+      )}
+    />
+  );
+}
+
+interface MacroDialogProps extends ChatProps {
+  macro: Macro;
+  close(): void;
+}
+
+export function MacroDialog({ store, chat, macro, close }: MacroDialogProps) {
+  // A second attempt has the same id, so the macro runs once.
+  const [clientMsgId] = useState(createRandomId);
+  const submit = async () => {
+    const runMacro = { conversationId: chat.id, clientMsgId, name: macro.name };
+    const hasRun = (await store.actions.sendOrShowError({ runMacro })) !== undefined;
+    if (hasRun) countUse(store, macro);
+    return hasRun;
+  };
+  return (
+    <FormDialog
+      title={t("runMacroQuestion", { name: macro.name })}
+      submitLabel={t("runMacro")}
+      focusesSubmit
+      submit={submit}
+      close={close}
+    >
+      {macro.text && (
+        <p class="macro-text" dir="auto">
+          {macro.text}
+        </p>
+      )}
+      <p class="muted macro-actions">{ruleActionsText(macro.actions)}</p>
+    </FormDialog>
+  );
+}

@@ -1,0 +1,51 @@
+// A dialog that asks a colleague to join a chat as a guest.
+
+import { useState } from "preact/hooks";
+import { countExcessCharacters, MAX_TEXT_BYTES } from "../../ui/text-limit";
+import { ColleaguePicker, useAvailableTeam } from "../agents/colleague-picker";
+import { ExcessNotice } from "../composer/excess-notice";
+import { FormDialog } from "../dialog";
+import type { ChatDialogProps } from "../store/chat-props";
+import type { ConsoleStore } from "./console-store";
+import { t } from "./texts";
+
+export function InviteDialog({ store, chat, close }: ChatDialogProps<ConsoleStore>) {
+  const team = useAvailableTeam(store, close);
+  const [agentId, setAgentId] = useState<string>();
+  const [note, setNote] = useState("");
+  const excess = countExcessCharacters(note, MAX_TEXT_BYTES.invitationNote);
+  const submit = async () => {
+    if (!agentId || !(await store.actions.inviteColleague(chat.id, agentId, note.trim())))
+      return false;
+    store.showToast(t("invitationSent"));
+    return true;
+  };
+  return (
+    <FormDialog
+      title={t("inviteTitle", { name: chat.visitorName })}
+      close={close}
+      submitLabel={t("invite")}
+      canSubmit={Boolean(agentId) && excess === 0}
+      submit={submit}
+    >
+      <ColleaguePicker
+        legend={t("aColleague")}
+        store={store}
+        team={team}
+        excludedIds={chat.guests.map((guest) => guest.id)}
+        selectedId={agentId}
+        onSelect={setAgentId}
+      />
+      <label>
+        {t("noteForColleague")}
+        <textarea
+          rows={3}
+          dir="auto"
+          value={note}
+          onInput={(event) => setNote(event.currentTarget.value)}
+        />
+      </label>
+      <ExcessNotice excess={excess} />
+    </FormDialog>
+  );
+}

@@ -1,0 +1,154 @@
+// A dialog that transfers a chat to a colleague, a queue or anybody with certain skills. The agent
+// can stay in the chat until the colleague has joined.
+
+import type { TransferTarget } from "@frontdesk/client/staff";
+import { useState } from "preact/hooks";
+import { countExcessCharacters, MAX_TEXT_BYTES } from "../../ui/text-limit";
+import { ColleaguePicker, DialogRadioOption, useAvailableTeam } from "../agents/colleague-picker";
+import { ExcessNotice } from "../composer/excess-notice";
+import { FormDialog } from "../dialog";
+import type { ChatDialogProps } from "../store/chat-props";
+import type { ConsoleStore } from "./console-store";
+import { t } from "./texts";
+
+/** The server accepts no more skills in one transfer. */
+const MAX_TRANSFER_SKILLS = 8;
+
+export function TransferDialog({ store, chat, close }: ChatDialogProps<ConsoleStore>) {
+  const team = useAvailableTeam(store, close);
+  const [target, setTarget] = useState<TransferTarget>();
+  const [note, setNote] = useState("");
+  const excess = countExcessCharacters(note, MAX_TEXT_BYTES.transferNote);
+  const [warm, setWarm] = useState(false);
+  const submit = async () =>
+    target !== undefined && (await store.transferChat(chat, target, note.trim(), warm));
+  return (
+    <FormDialog
+      title={t("transferTitle", { name: chat.visitorName })}
+      close={close}
+      submitLabel={t("transfer")}
+      canSubmit={target !== undefined && excess === 0}
+      submit={submit}
+    >
+      <ColleaguePicker
+        legend={t("toColleague")}
+        store={store}
+        team={team}
+        selectedId={target !== undefined && "agentId" in target ? target.agentId : undefined}
+        onSelect={(agentId) => setTarget({ agentId })}
+      />
+      <fieldset class="option-group">
+        <legend>{t("toQueue")}</legend>
+        {(team?.queues ?? []).map((queue) => (
+          <DialogRadioOption
+            key={queue}
+            name={store.queueTitle(queue)}
+            status={undefined}
+            detail={queue === chat.queue ? t("currentQueue") : ""}
+            selected={target !== undefined && "queue" in target && target.queue === queue}
+            onSelect={() => setTarget({ queue })}
+          />
+        ))}
+      </fieldset>
+      <SkillPicker
+        availableSkills={team && (team.skills ?? {})}
+        target={target}
+        onSelect={setTarget}
+      />
+      <label>
+        {t("noteForNext")}
+        <textarea
+          rows={3}
+          dir="auto"
+          value={note}
+          onInput={(event) => setNote(event.currentTarget.value)}
+        />
+      </label>
+      <ExcessNotice excess={excess} />
+      <label class="checkbox-option">
+        <input
+          type="checkbox"
+          checked={warm}
+          onChange={(event) => setWarm(event.currentTarget.checked)}
+        />
+        <span>
+          {t("stay")}
+          <small class="muted">{t("stayHint")}</small>
+        </span>
+      </label>
+    </FormDialog>
+  );
+}
+
+interface SkillPickerProps {
+  /** Skills of the colleagues with their highest levels; absent until they are loaded. */
+  availableSkills: Record<string, number> | undefined;
+  target: TransferTarget | undefined;
+  onSelect(target: TransferTarget | undefined): void;
+}
+
+/** Chooses one or several skills, each with a minimum level. */
+function SkillPicker({ availableSkills, target, onSelect }: SkillPickerProps) {
+  const selectedSkills = (target && "skill" in target && target.skill.skills) || {};
+  const names = Object.keys(availableSkills ?? {}).sort();
+  const isFull = Object.keys(selectedSkills).length >= MAX_TRANSFER_SKILLS;
+  const setLevel = (skill: string, level: number | undefined) => {
+    const { [skill]: _, ...otherSkills } = selectedSkills;
+    const skills = level === undefined ? otherSkills : { ...otherSkills, [skill]: level };
+    onSelect(Object.keys(skills).length > 0 ? { skill: { skills } } : undefined);
+  };
+  return (
+    <fieldset class="option-group">
+      <legend>{t("toSkills")}</legend>
+      {availableSkills && names.length === 0 && <p class="muted">{t("noSkills")}</p>}
+      {names.map((skill) => (
+        <SkillOption
+          key={skill}
+          name={skill}
+          highestLevel={availableSkills?.[skill] ?? 1}
+          level={selectedSkills[skill]}
+          disabled={isFull && selectedSkills[skill] === undefined}
+          onLevelChange={(level) => setLevel(skill, level)}
+        />
+      ))}
+    </fieldset>
+  );
+}
+
+interface SkillOptionProps {
+  name: string;
+  highestLevel: number;
+  /** The minimum level; absent when any level is enough. */
+  level: number | undefined;
+  disabled: boolean;
+  onLevelChange(level: number | undefined): void;
+}
+
+function SkillOption({ name, highestLevel, level, disabled, onLevelChange }: SkillOptionProps) {
+  const levels = Array.from({ length: highestLevel }, (_, index) => index + 1);
+  return (
+    <div class="radio-option skill-option">
+      <label>
+        <input
+          type="checkbox"
+          checked={level !== undefined}
+          disabled={disabled}
+          onChange={(event) => onLevelChange(event.currentTarget.checked ? 1 : undefined)}
+        />
+        <span>{name}</span>
+      </label>
+      <select
+        aria-label={t("levelOf", { skill: name })}
+        disabled={disabled}
+        value={level ?? 1}
+        onChange={(event) => onLevelChange(Number(event.currentTarget.value))}
+      >
+        {levels.map((optionLevel) => (
+          <option key={optionLevel} value={optionLevel}>
+            {t(optionLevel < 5 ? "levelOrMore" : "level", { level: optionLevel })}
+          </option>
+        ))}
+      </select>
+    </div>
+  );
+}

@@ -1,0 +1,77 @@
+// The supervisor's dialogs. One changes the priority of a chat; the other takes a chat from its
+// agent, with a reason.
+
+import { useState } from "preact/hooks";
+import { Button } from "../../ui/buttons";
+import { agentName } from "../agents/agent-name";
+import { FormDialog } from "../dialog";
+import type { ChatDialogProps } from "../store/chat-props";
+import { priorityText } from "../tickets/ticket-texts";
+import type { BoardStore } from "./board-store";
+import { t } from "./texts";
+
+/** The server accepts up to a day in both directions. */
+const MAX_EXTRA_PRIORITY_MINUTES = 1440;
+const PRIORITY_PRESET_MINUTES = [-10, 5, 10, 30, 60];
+
+export function PriorityDialog({ store, chat, close }: ChatDialogProps<BoardStore>) {
+  const [minutes, setMinutes] = useState(chat.extraPriorityMinutes);
+  const named = (store.welcome?.priorities ?? []).flatMap((priority) => priority.minutes || []);
+  const presets = named.length > 0 ? named : PRIORITY_PRESET_MINUTES;
+  const isAllowed = Number.isInteger(minutes) && Math.abs(minutes) <= MAX_EXTRA_PRIORITY_MINUTES;
+  return (
+    <FormDialog
+      title={t("priorityOf", { name: chat.visitorName })}
+      close={close}
+      submitLabel={t("set")}
+      canSubmit={isAllowed}
+      submit={() => store.actions.setPriority(chat.id, minutes)}
+    >
+      <p class="muted">{t("priorityHint")}</p>
+      <label>
+        {t("extraMinutes")}
+        <input
+          type="number"
+          required
+          min={-MAX_EXTRA_PRIORITY_MINUTES}
+          max={MAX_EXTRA_PRIORITY_MINUTES}
+          value={Number.isNaN(minutes) ? "" : minutes}
+          onInput={(event) => setMinutes(event.currentTarget.valueAsNumber)}
+        />
+      </label>
+      <div class="priority-presets">
+        {presets.map((preset) => (
+          <Button key={preset} aria-pressed={preset === minutes} onClick={() => setMinutes(preset)}>
+            {priorityText(store.welcome, preset)}
+          </Button>
+        ))}
+        <Button onClick={() => setMinutes(0)}>{t("normal")}</Button>
+      </div>
+    </FormDialog>
+  );
+}
+
+export function ReleaseDialog({ store, chat, close }: ChatDialogProps<BoardStore>) {
+  const [reason, setReason] = useState("");
+  // Keep the agent from when the dialog was opened, even if another agent takes over meanwhile.
+  const [agent] = useState(chat.agent);
+  return (
+    <FormDialog
+      title={t("releaseQuestion", { name: agentName(agent) })}
+      close={close}
+      submitLabel={t("putBack")}
+      submit={() => store.actions.releaseFromAgent(chat.id, agent?.id, reason.trim())}
+    >
+      <p class="muted">{t("releaseHint", { queue: store.queueTitle(chat.queue) })}</p>
+      <label>
+        {t("reason")}
+        <input
+          maxLength={65}
+          value={reason}
+          placeholder={t("forAuditLog")}
+          onInput={(event) => setReason(event.currentTarget.value)}
+        />
+      </label>
+    </FormDialog>
+  );
+}

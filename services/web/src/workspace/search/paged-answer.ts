@@ -1,0 +1,79 @@
+// Loads the answers of a search page by page.
+
+import type { ApiRequest, ApiResponse } from "@frontdesk/client/api";
+import { useEffect, useRef, useState } from "preact/hooks";
+import type { StaffSession } from "../store/staff-session";
+
+type SearchMethod = "SearchConversations" | "ListCustomers";
+
+const TYPING_PAUSE_MS = 200;
+const INCOMPLETE_RELOAD_MS = 3_000;
+
+export interface PagedAnswer<Page> {
+  /** The pages of the previous request stay until the first new one has arrived. */
+  pages: Page[];
+  status: "loading" | "loaded" | "failed";
+  isIncomplete: boolean;
+  /** Absent after the last page. */
+  loadMore: (() => void) | undefined;
+  reload(): void;
+}
+
+/** The server allows a person only two searches at once, so they wait for each other. */
+let latestCall: Promise<unknown> = Promise.resolve();
+
+export function usePagedAnswer<Method extends SearchMethod>(
+  session: StaffSession,
+  method: Method,
+  request: ApiRequest<Method>,
+): PagedAnswer<ApiResponse<Method>> {
+  type Page = ApiResponse<Method>;
+  const [pages, setPages] = useState<Page[]>([]);
+  const [status, setStatus] = useState<PagedAnswer<Page>["status"]>("loading");
+  /** Only the newest load may call the server and show its answer. */
+  const newestLoad = useRef(0);
+
+  const load = (earlierPages: Page[]) => {
+    const number = ++newestLoad.current;
+    const isNewest = () => number === newestLoad.current;
+    const pageToken = earlierPages.at(-1)?.nextPageToken ?? "";
+    latestCall = latestCall
+      .then(async () => {
+        if (!isNewest()) return;
+        const page = await session.call(method, { ...request, pageToken });
+        if (!isNewest()) return;
+        setPages([...earlierPages, page]);
+        setStatus("loaded");
+      })
+      .catch(() => isNewest() && setStatus("failed"));
+  };
+  const loadVisibly = (earlierPages: Page[]) => {
+    setStatus("loading");
+    load(earlierPages);
+  };
+
+  useEffect(() => {
+    setStatus("loading");
+    const timer = setTimeout(load, newestLoad.current === 0 ? 0 : TYPING_PAUSE_MS, []);
+    return () => {
+      clearTimeout(timer);
+      newestLoad.current++;
+    };
+  }, [JSON.stringify(request)]);
+
+  const isIncomplete = pages.some((page) => "incomplete" in page && page.incomplete);
+  useEffect(() => {
+    if (!isIncomplete || pages.length > 1 || status !== "loaded") return;
+    const timer = setTimeout(load, INCOMPLETE_RELOAD_MS, []);
+    return () => clearTimeout(timer);
+  }, [pages, status]);
+
+  const loadMore = () => status === "loaded" && loadVisibly(pages);
+  return {
+    pages: status === "failed" ? [] : pages,
+    status,
+    isIncomplete,
+    loadMore: status !== "failed" && pages.at(-1)?.nextPageToken ? loadMore : undefined,
+    reload: () => loadVisibly([]),
+  };
+}

@@ -1,0 +1,130 @@
+// Editors of lists: of short texts, and of items with their own fields.
+
+import type { ComponentChildren } from "preact";
+import { useRef, useState } from "preact/hooks";
+import { Button, IconButton } from "../../../ui/buttons";
+import { CloseIcon } from "../../../ui/icons";
+import { DownIcon, PlusIcon, TrashIcon, UpIcon } from "../admin-icons";
+import { t } from "../texts";
+import { Field, type FieldProps } from "./field";
+
+interface StringListFieldProps extends FieldProps<string[]> {
+  addLabel?: string;
+  placeholder?: string;
+  /** Turns the typed text into the stored one. */
+  normalize?(text: string): string;
+}
+
+export function StringListField(props: StringListFieldProps) {
+  const { value: entries = [], onChange, placeholder, normalize = (text) => text } = props;
+  const [typed, setTyped] = useState("");
+  const input = useRef<HTMLInputElement>(null);
+  const add = () => {
+    if (typed.trim()) onChange([...new Set([...entries, normalize(typed.trim())])]);
+    setTyped("");
+  };
+  const remove = (entry: string) => {
+    const rest = entries.filter((other) => other !== entry);
+    onChange(rest.length > 0 ? rest : undefined);
+    input.current?.focus();
+  };
+  const onKeyDown = (event: KeyboardEvent) => {
+    if (event.key !== "Enter" || event.isComposing) return;
+    event.preventDefault();
+    add();
+  };
+  return (
+    <Field {...props}>
+      {(control) => (
+        <>
+          <div class="input-with-button">
+            <input
+              ref={input}
+              {...{ ...control, placeholder, onKeyDown }}
+              value={typed}
+              onInput={(event) => setTyped(event.currentTarget.value)}
+              // People type an entry and then click Save.
+              onBlur={add}
+            />
+            <Button onClick={add}>{props.addLabel ?? t("add")}</Button>
+          </div>
+          {entries.length > 0 && (
+            <ul class="entry-chips">
+              {entries.map((entry) => (
+                <li key={entry}>
+                  <span>{entry}</span>
+                  <IconButton
+                    Icon={CloseIcon}
+                    label={t("removeItem", { name: entry })}
+                    onClick={() => remove(entry)}
+                  />
+                </li>
+              ))}
+            </ul>
+          )}
+        </>
+      )}
+    </Field>
+  );
+}
+
+interface ListEditorProps<Item> {
+  value: readonly Item[] | undefined;
+  onChange(items: Item[]): void;
+  renderItem(item: Item, index: number): ComponentChildren;
+  /** Names the item in the labels of its buttons. */
+  itemLabel(item: Item, index: number): string;
+  createItem?(): Item;
+  addLabel?: string;
+  sortable?: boolean;
+}
+
+export function ListEditor<Item>(props: ListEditorProps<Item>) {
+  const { value: items = [], onChange, createItem } = props;
+  const without = (index: number) => items.filter((_, other) => other !== index);
+  const move = (item: Item, from: number, to: number) => {
+    if (to < 0 || to >= items.length) return;
+    const moved = without(from);
+    moved.splice(to, 0, item);
+    onChange(moved);
+  };
+  const renderItem = (item: Item, index: number) => {
+    const name = props.itemLabel(item, index);
+    return (
+      <li key={index}>
+        <div class="list-editor-fields">{props.renderItem(item, index)}</div>
+        <div class="list-editor-buttons">
+          {props.sortable && items.length > 1 && (
+            <>
+              <IconButton
+                Icon={UpIcon}
+                label={t("moveUp", { name })}
+                onClick={() => move(item, index, index - 1)}
+              />
+              <IconButton
+                Icon={DownIcon}
+                label={t("moveDown", { name })}
+                onClick={() => move(item, index, index + 1)}
+              />
+            </>
+          )}
+          <IconButton
+            Icon={TrashIcon}
+            label={t("removeItem", { name })}
+            onClick={() => onChange(without(index))}
+          />
+        </div>
+      </li>
+    );
+  };
+  return (
+    <div class="list-editor">
+      {items.length > 0 && <ul>{items.map(renderItem)}</ul>}
+      {createItem && (
+        <Button onClick={() => onChange([...items, createItem()])}>
+          <PlusIcon /> {props.addLabel ?? t("add")}
+        </Button>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,33 @@
+// Asks for the name of a new item.
+
+import { useState } from "preact/hooks";
+import { FormDialog } from "../../dialog";
+import { t } from "../texts";
+import { TextField } from "./text-fields";
+
+interface NameDialogProps {
+  title: string;
+  example: string;
+  add(name: string): void;
+  close(): void;
+}
+
+export function NameDialog({ title, example, add, close }: NameDialogProps) {
+  const [typed, setTyped] = useState<string>();
+  const name = typed?.trim() ?? "";
+  const submit = async () => {
+    add(name);
+    return true;
+  };
+  return (
+    <FormDialog submitLabel={t("add")} canSubmit={name !== ""} {...{ title, submit, close }}>
+      <TextField
+        label={t("field.title")}
+        placeholder={example}
+        maxLength={80}
+        value={typed}
+        onChange={setTyped}
+      />
+    </FormDialog>
+  );
+}

@@ -1,0 +1,67 @@
+// Whether mail can leave, and a test mail.
+
+import type { ApiResponse } from "@frontdesk/client/api";
+import { useState } from "preact/hooks";
+import { PAGE_LANGUAGE } from "../../page-language";
+import { useAdmin } from "../admin-store";
+import { Badge, Card, LoadFailure, ProblemText, TextField } from "../kit";
+import { useAdminCall } from "../use-admin-call";
+import { t } from "./texts";
+import { useMailSending } from "./use-mail-sending";
+
+type ServerStatus = ApiResponse<"GetMailServerStatus">;
+
+export function ServerCard() {
+  const { baseUrl } = useAdmin();
+  const call = useAdminCall("GetMailServerStatus", {});
+  const status = call.data;
+  const hasServer = status?.hasSmtpServer || status?.usesDevMailbox;
+  return (
+    <Card title={t("server")} actions={!call.error && <ServerBadge status={status} />}>
+      <LoadFailure {...call} />
+      {status && !hasServer && <p class="muted">{t("notSetHelp")}</p>}
+      {status?.smtpError && <ProblemText>{status.smtpError}</ProblemText>}
+      {status?.usesDevMailbox && (
+        <p class="muted">
+          {t("trialHelp")}{" "}
+          <a href={`${baseUrl}/mailbox/`} target="_blank" rel="noopener">
+            {t("openMailbox")}
+          </a>
+        </p>
+      )}
+      {hasServer && <TestMailForm />}
+    </Card>
+  );
+}
+
+function ServerBadge({ status }: { status: ServerStatus | undefined }) {
+  if (!status) return <Badge>{t("checking")}</Badge>;
+  if (status.usesDevMailbox) return <Badge>{t("trial")}</Badge>;
+  if (!status.hasSmtpServer) return <Badge tone="warning">{t("notSet")}</Badge>;
+  if (status.smtpError) return <Badge tone="bad">{t("unreachable")}</Badge>;
+  return <Badge tone="good">{t("connected")}</Badge>;
+}
+
+function TestMailForm() {
+  const admin = useAdmin();
+  const [email, setEmail] = useState<string>();
+  const { send, isBusy, result } = useMailSending();
+  if (!admin.document.saved.mail?.sender_address)
+    return <p class="muted">{t("testNeedsSender")}</p>;
+  const submit = (event: SubmitEvent) => {
+    event.preventDefault();
+    if (email)
+      void send(email, () => admin.call("SendTestMail", { email, language: PAGE_LANGUAGE }));
+  };
+  return (
+    <>
+      <form class="mail-inline-form" onSubmit={submit}>
+        <TextField label={t("testTo")} type="email" required value={email} onChange={setEmail} />
+        <button type="submit" class="secondary" aria-disabled={isBusy}>
+          {t("sendTest")}
+        </button>
+      </form>
+      {result}
+    </>
+  );
+}

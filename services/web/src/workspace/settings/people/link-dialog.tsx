@@ -1,0 +1,75 @@
+// Creates the link of an invitation or a reset, and shows it once.
+
+import { fetchSignInMethods } from "../../account/provider-sign-in";
+import { PAGE_LANGUAGE } from "../../page-language";
+import type { AdminStore } from "../admin-store";
+import { useAdmin } from "../admin-store";
+import type { DocumentAgent } from "../document/site-document";
+import { Button, CopyField, Dialog } from "../kit";
+import { useMailSending } from "../mail/use-mail-sending";
+import { formatEnd } from "./format-end";
+import { t } from "./texts";
+
+export type LinkPurpose = "PASSWORD_LINK_PURPOSE_INVITATION" | "PASSWORD_LINK_PURPOSE_RESET";
+
+export interface CreatedLink {
+  person: DocumentAgent;
+  purpose: LinkPurpose;
+  url: string;
+  /** Absent together with `expiresAt`. */
+  token?: string;
+  /** Absent if the link only leads to the sign-in through an OpenID provider. */
+  expiresAt?: string;
+}
+
+/** Rejects with `HttpError`. */
+export async function createLink(
+  admin: AdminStore,
+  person: DocumentAgent,
+  purpose: LinkPurpose,
+): Promise<CreatedLink> {
+  const url = `${admin.baseUrl}/console/`;
+  if (!(await fetchSignInMethods()).password) return { person, purpose, url };
+  const { token, link } = await admin.call("CreatePasswordLink", {
+    account: person.email,
+    purpose,
+  });
+  return { person, purpose, url: `${url}#link=${token}`, token, expiresAt: link?.expiresAt };
+}
+
+export function LinkDialog({ link, close }: { link: CreatedLink; close(): void }) {
+  const { person, purpose, url, token, expiresAt } = link;
+  const admin = useAdmin();
+  const { send, isBusy, result } = useMailSending();
+  const sendLink = () =>
+    send(person.email, () => admin.call("MailPasswordLink", { token, language: PAGE_LANGUAGE }));
+  const values = { name: person.name, site: admin.document.saved.title ?? "Frontdesk" };
+  const [subject, greeting] =
+    purpose === "PASSWORD_LINK_PURPOSE_INVITATION"
+      ? [t("invitationSubject", values), t("invitationMail", values)]
+      : [t("resetSubject", values), t("resetMail", values)];
+  const recipient = person.email.split("@").map(encodeURIComponent).join("@");
+  const body = encodeURIComponent(`${greeting}\r\n\r\n${url}\r\n`);
+  const help = expiresAt ? t("linkHelp", { time: formatEnd(expiresAt) }) : t("providerLinkHelp");
+  return (
+    <Dialog title={t("linkTitle", values)} close={close}>
+      <CopyField label={t("link")} value={url} help={help} />
+      <p class="mail-result">
+        <a href={`mailto:${recipient}?subject=${encodeURIComponent(subject)}&body=${body}`}>
+          {t("openMailProgram")}
+        </a>
+      </p>
+      {result}
+      <div class="actions">
+        {token && admin.document.saved.mail?.sender_address && (
+          <Button aria-disabled={isBusy} onClick={sendLink}>
+            {t("sendByMail")}
+          </Button>
+        )}
+        <Button class="primary" onClick={close}>
+          {t("done")}
+        </Button>
+      </div>
+    </Dialog>
+  );
+}

@@ -1,0 +1,121 @@
+// The page People: the team, and the blocked visitors.
+
+import "./people.css";
+import type { PasswordLink } from "@frontdesk/client/api";
+import { useState } from "preact/hooks";
+import { Avatar } from "../../../ui/avatar";
+import { InviteIcon } from "../../../ui/icons";
+import { ForwardIcon } from "../admin-icons";
+import { useAdmin } from "../admin-store";
+import type { DocumentAgent } from "../document/site-document";
+import { Badge, Button, Card, Page, SwitchField, TextField } from "../kit";
+import { pageHref } from "../routing";
+import { t as common } from "../texts";
+import { useAdminCall } from "../use-admin-call";
+import { BlockedVisitors } from "./blocked-visitors";
+import { InviteDialog } from "./invite-dialog";
+import { PersonPage } from "./person-page";
+import { t } from "./texts";
+
+const PEOPLE_PER_STEP = 50;
+/** A shorter list is read faster than it is searched. */
+const MIN_SEARCHED_PEOPLE = 10;
+
+export const PEOPLE_TITLE = t("people");
+
+export function PeoplePage({ rest: email }: { rest: string }) {
+  const { document } = useAdmin();
+  const { data, reload } = useAdminCall("ListPasswordLinks", {}, [document.version, email]);
+  const invitations = new Map(
+    (data?.links ?? [])
+      .filter(({ purpose }) => purpose === "PASSWORD_LINK_PURPOSE_INVITATION")
+      .map((link) => [link.email, link]),
+  );
+  const [isInviting, setInviting] = useState(false);
+  if (email) return <PersonPage key={email} email={email} isInvited={invitations.has(email)} />;
+  const invite = (
+    <Button class="primary" onClick={() => setInviting(true)}>
+      <InviteIcon /> {t("invite")}
+    </Button>
+  );
+  return (
+    <Page title={PEOPLE_TITLE} description={t("peopleDescription")} actions={invite}>
+      <TeamList people={document.draft.agents ?? []} invitations={invitations} />
+      <Card title={t("reading")}>
+        <SwitchField
+          label={common("field.limit_agents_to_own_queues")}
+          help={t("ownQueuesHelp")}
+          {...document.bindSwitch(["limit_agents_to_own_queues"])}
+        />
+      </Card>
+      <Card title={t("access")}>
+        <SwitchField
+          label={common("field.require_second_factor")}
+          help={t("requireFactorHelp")}
+          {...document.bindSwitch(["require_second_factor"])}
+        />
+      </Card>
+      <BlockedVisitors />
+      {isInviting && <InviteDialog onInvited={reload} close={() => setInviting(false)} />}
+    </Page>
+  );
+}
+
+interface TeamListProps {
+  people: readonly DocumentAgent[];
+  invitations: ReadonlyMap<string | undefined, PasswordLink>;
+}
+
+function TeamList({ people, invitations }: TeamListProps) {
+  const [query, setQuery] = useState<string>();
+  const [shownCount, setShownCount] = useState(PEOPLE_PER_STEP);
+  const words = (query ?? "").trim().toLowerCase();
+  const found = people
+    .filter(({ name, email }) => `${name} ${email}`.toLowerCase().includes(words))
+    .sort((a, b) => Number(a.disabled ?? false) - Number(b.disabled ?? false));
+  return (
+    <Card title={t("team")}>
+      {people.length >= MIN_SEARCHED_PEOPLE && (
+        <TextField
+          type="search"
+          label={t("search")}
+          placeholder={t("search")}
+          hideLabel
+          value={query}
+          onChange={setQuery}
+        />
+      )}
+      {found.length === 0 && <p class="muted">{t("nobodyFound")}</p>}
+      <ul class="people-list">
+        {found.slice(0, shownCount).map((person) => (
+          <li key={person.email}>
+            <a href={pageHref(`people/${person.email}`)}>
+              <Avatar name={person.name} />
+              <span class="row-text">
+                <strong>{person.name}</strong>
+                <span class="muted">{person.email}</span>
+              </span>
+              <span class="person-badges">
+                <AccessBadge person={person} invitation={invitations.get(person.email)} />
+                <Badge tone={person.role ? "good" : "neutral"}>
+                  {person.bot ? t("bot") : t(`role.${person.role ?? "agent"}`)}
+                </Badge>
+              </span>
+              <ForwardIcon />
+            </a>
+          </li>
+        ))}
+      </ul>
+      {found.length > shownCount && (
+        <Button onClick={() => setShownCount(shownCount + PEOPLE_PER_STEP)}>{t("showMore")}</Button>
+      )}
+    </Card>
+  );
+}
+
+function AccessBadge(props: { person: DocumentAgent; invitation: PasswordLink | undefined }) {
+  const { person, invitation } = props;
+  if (person.disabled) return <Badge tone="bad">{t("disabled")}</Badge>;
+  if (!invitation) return null;
+  return <Badge tone="warning">{invitation.usable ? t("invited") : t("invitationEnded")}</Badge>;
+}

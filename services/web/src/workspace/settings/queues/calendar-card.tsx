@@ -1,0 +1,134 @@
+// One calendar: its week, its time zone, its holidays, and what visitors meet outside of it.
+
+import { useMemo, useState } from "preact/hooks";
+import { PAGE_LANGUAGE } from "../../page-language";
+import { TrashIcon } from "../admin-icons";
+import { useAdmin } from "../admin-store";
+import { type DocumentPath, formatPath, isSameJson } from "../document/document-path";
+import { type DocumentCalendar, queueTitle } from "../document/site-document";
+import { Card, FieldRow, IconButton, ProblemText, SelectField, TextField } from "../kit";
+import { FieldGroup } from "../kit/field";
+import { t as common } from "../texts";
+import { calendarTitle } from "./calendar-title";
+import { describeDate, isDate } from "./opening-hours";
+import { removeCalendar } from "./queue-edits";
+import { t } from "./texts";
+import { DayRow, WeekEditor } from "./week-editor";
+
+export function CalendarCard({ calendar, index }: { calendar: DocumentCalendar; index: number }) {
+  const { document } = useAdmin();
+  const path = ["calendars", index];
+  const title = calendarTitle(calendar.name);
+  const users = (document.draft.queues ?? []).filter(({ hours }) => hours === calendar.name);
+  const queues = new Intl.ListFormat(PAGE_LANGUAGE).format(users.map(queueTitle));
+  const problem = document.problems.find(({ field }) => field === formatPath(path));
+  const zones = useMemo(listTimeZones, []);
+  const remove = () => document.set([], removeCalendar(document.draft, calendar.name));
+  return (
+    <Card
+      title={title}
+      description={users.length > 0 ? t("appliesTo", { queues }) : t("appliesToNone")}
+      actions={
+        <IconButton
+          Icon={TrashIcon}
+          label={common("removeItem", { name: title })}
+          onClick={remove}
+        />
+      }
+    >
+      {problem && <ProblemText>{problem.reason}</ProblemText>}
+      <WeekEditor path={[...path, "week"]} />
+      <FieldRow>
+        <SelectField
+          label={common("field.zone")}
+          options={zones}
+          {...document.bind<string>([...path, "zone"])}
+        />
+        {users.length > 0 && <WhenClosedField calendarName={calendar.name} />}
+      </FieldRow>
+      <Holidays path={[...path, "holidays"]} />
+    </Card>
+  );
+}
+
+function listTimeZones() {
+  const zones = new Set(["UTC", ...Intl.supportedValuesOf("timeZone")]);
+  return [...zones].map((value) => ({
+    value,
+    label: value.replaceAll("_", " ").replaceAll("/", " / "),
+  }));
+}
+
+/** Sets all queues of the calendar at once. */
+function WhenClosedField({ calendarName }: { calendarName: string }) {
+  const { document } = useAdmin();
+  const queues = document.draft.queues ?? [];
+  const [first, ...others] = queues.filter(({ hours }) => hours === calendarName);
+  const policy = first?.when_closed;
+  const isShared =
+    typeof policy !== "object" && others.every((queue) => isSameJson(queue.when_closed, policy));
+  const options = [
+    { value: "", label: common("value.form") },
+    { value: "callback", label: common("value.callback") },
+    { value: "wait", label: common("value.wait") },
+    ...(isShared ? [] : [{ value: "differs", label: t("setInEachQueue") }]),
+  ];
+  const choose = (chosen: string | undefined) => {
+    for (const [index, { hours }] of queues.entries())
+      if (hours === calendarName) document.set(["queues", index, "when_closed"], chosen);
+  };
+  return (
+    <SelectField
+      label={common("field.when_closed")}
+      options={options}
+      value={isShared ? policy : "differs"}
+      onChange={choose}
+    />
+  );
+}
+
+function Holidays({ path }: { path: DocumentPath }) {
+  const { document } = useAdmin();
+  const dates = Object.keys(document.get<object>(path) ?? {}).sort();
+  const [date = "", setDate] = useState<string>();
+  const add = (event: SubmitEvent) => {
+    event.preventDefault();
+    if (!isDate(date)) return;
+    if (!dates.includes(date)) document.set([...path, date], []);
+    setDate(undefined);
+  };
+  return (
+    <FieldGroup label={common("field.holidays")} help={t("holidaysHelp")}>
+      {dates.length > 0 && (
+        <ul class="day-rows holiday-rows">
+          {dates.map((holiday) => {
+            const name = describeDate(holiday, PAGE_LANGUAGE);
+            const remove = () => document.set([...path, holiday], undefined);
+            return (
+              <DayRow key={holiday} name={name} path={[...path, holiday]} closedValue={[]}>
+                <IconButton
+                  Icon={TrashIcon}
+                  label={common("removeItem", { name })}
+                  onClick={remove}
+                />
+              </DayRow>
+            );
+          })}
+        </ul>
+      )}
+      <form class="input-with-button" onSubmit={add}>
+        <TextField
+          type="date"
+          label={t("holidayDate")}
+          hideLabel
+          required
+          value={date}
+          onChange={setDate}
+        />
+        <button type="submit" class="secondary">
+          {t("addHoliday")}
+        </button>
+      </form>
+    </FieldGroup>
+  );
+}

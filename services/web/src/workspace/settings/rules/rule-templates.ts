@@ -1,0 +1,123 @@
+// Rules and questions that most shops want. Their texts are in the language of the page, so that
+// no translation stays behind when somebody changes one. Pure.
+
+import { TEXTS_LANGUAGE } from "../../page-language";
+import type { DocumentPath } from "../document/document-path";
+import fiveQuestions from "./five-questions.json";
+import {
+  createSurveyRule,
+  hasTarget,
+  type LocalizedText,
+  type MailTemplate,
+  type Question,
+  type Rule,
+  type RuleContext,
+  type RuleSections,
+} from "./rule-document";
+import { t } from "./texts";
+
+export interface RuleTemplate extends RuleSections {
+  title: string;
+  description: string;
+  /** Settings that the rules need. One that the site has already stays as it is. */
+  defaults?: [DocumentPath, unknown][];
+}
+
+export const inPageLanguage = (text: string): LocalizedText => ({ [TEXTS_LANGUAGE]: text });
+
+type MailName = "rateTomorrow" | "followUp" | "discount";
+type TemplateName = MailName | "late" | "unanswered" | "stars" | "score" | "badRating" | "escalate";
+
+export const createMailTemplate = (name: MailName | "newMail"): MailTemplate => ({
+  subject: inPageLanguage(t(`sampleSubject.${name}`)),
+  text: inPageLanguage(t(`sampleMail.${name}`)),
+});
+
+function createTemplate(name: TemplateName, rule: Omit<Rule, "name">, questions: Question[] = []) {
+  const title = t(`template.${name}`);
+  const description = t(`templateHelp.${name}`);
+  return { title, description, rules: [{ name: title, ...rule }], questions };
+}
+
+function createSurveyTemplate(kind: "stars" | "score", name: string, site: RuleSections) {
+  const rule = createSurveyRule(name, site.rules);
+  return createTemplate(kind, rule, [{ name, kind, text: inPageLanguage(t(`sample.${kind}`)) }]);
+}
+
+/** A rule that sends a mail of its own some time after the chat. */
+function createFollowUpTemplate(
+  name: MailName,
+  mail: string,
+  rule: Omit<Rule, "name" | "on">,
+  questions: Question[] = [],
+): RuleTemplate {
+  const actions = [...(rule.do ?? []), { mail }];
+  return {
+    ...createTemplate(name, { on: "resolved", ...rule, do: actions }, questions),
+    defaults: [[["mail", "templates", mail], createMailTemplate(name)]],
+  };
+}
+
+function createDiscountTemplate(site: RuleSections): RuleTemplate {
+  const choices = (["yes", "no"] as const).map((name) => ({
+    name,
+    label: inPageLanguage(t(name)),
+  }));
+  const template = createFollowUpTemplate(
+    "discount",
+    "discount",
+    { after: "21d", when: { chats: "2..", agreed: "offers" } },
+    [{ name: "offers", kind: "choice", text: inPageLanguage(t("sample.offers")), choices }],
+  );
+  const consent = { name: t("askAboutOffers"), ...createSurveyRule("offers", site.rules) };
+  return { ...template, rules: [...template.rules, consent] };
+}
+
+/** A site without any target gets one, because the rule could never fire otherwise. */
+function createEscalationTemplate({ queues, priorities = [] }: RuleContext): RuleTemplate {
+  const [highest] = [...priorities].sort((a, b) => b.minutes - a.minutes);
+  const priority = highest && highest.minutes > 0 ? highest.name : "1h";
+  const template = createTemplate("escalate", { on: "due", do: [{ priority }, "notify"] });
+  if (queues.some(hasTarget)) return template;
+  return {
+    ...template,
+    description: t("escalateWithTarget"),
+    defaults: queues.map((_, index) => [["queues", index, "reply_within"], "4h"]),
+  };
+}
+
+export const listRuleTemplates = (site: RuleContext): RuleTemplate[] => [
+  createTemplate("late", { on: "late", after: "2m", do: [{ ask: "email" }, "notify"] }, [
+    { name: "email", kind: "email", text: inPageLanguage(t("sample.email")) },
+  ]),
+  createSurveyTemplate("stars", "rating", site),
+  createTemplate("unanswered", {
+    on: "unanswered",
+    after: "3m",
+    do: [{ message: inPageLanguage(t("sample.unanswered")) }, "notify"],
+  }),
+  createTemplate("badRating", {
+    on: "rated",
+    when: { rating: "..2" },
+    do: [{ message: inPageLanguage(t("sample.badRating")) }, { tag: t("sample.badRatingTag") }],
+  }),
+  createFollowUpTemplate(
+    "rateTomorrow",
+    "rate-us",
+    { after: "1d", when: { served: true, rated: false }, do: [{ ask: "rating" }] },
+    [{ name: "rating", kind: "stars", text: inPageLanguage(t("sample.stars")) }],
+  ),
+  createFollowUpTemplate("followUp", "follow-up", { after: "10d", when: { served: true } }),
+  createDiscountTemplate(site),
+  createEscalationTemplate(site),
+];
+
+export const listQuestionTemplates = (site: RuleSections): RuleTemplate[] => [
+  {
+    ...(fiveQuestions as RuleSections),
+    title: t("template.five"),
+    description: t("templateHelp.five"),
+  },
+  createSurveyTemplate("stars", "rating", site),
+  createSurveyTemplate("score", "nps", site),
+];

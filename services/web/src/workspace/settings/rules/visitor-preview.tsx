@@ -1,0 +1,74 @@
+// Shows a greeting, a message or a question in the real widget.
+
+import { useState } from "preact/hooks";
+import { WidgetPreview } from "../../../widget/preview-frame";
+import { TEXTS_LANGUAGE } from "../../page-language";
+import { useAdmin } from "../admin-store";
+import { languageName } from "../kit/languages";
+import { type LocalizedText, type MailTemplate, pickText, type Question } from "./rule-document";
+import { t } from "./texts";
+
+const SAMPLE_VISITOR_NAME = "Emma";
+
+interface VisitorPreviewProps {
+  invitation?: LocalizedText;
+  /** A question, or a plain message if it has no kind. */
+  message?: Partial<Question> | undefined;
+  mail?: MailTemplate | undefined;
+}
+
+export function VisitorPreview({ invitation, message, mail }: VisitorPreviewProps) {
+  const { widget = {} } = useAdmin().document.draft;
+  const [chosen, setChosen] = useState(TEXTS_LANGUAGE);
+  const languages = Object.keys(invitation ?? message?.text ?? mail?.text ?? {});
+  const language = languages.includes(chosen) ? chosen : (languages[0] ?? chosen);
+  const show = (text: LocalizedText | undefined) => pickText(text, language) || "…";
+  const showWithName = (text: LocalizedText | undefined) =>
+    show(text).replaceAll("{name}", SAMPLE_VISITOR_NAME);
+  const choices = message?.choices?.map(({ label }) => show(label));
+  const question = message && {
+    text: showWithName(message.text),
+    ...(message.kind && { kind: message.kind }),
+    ...(choices && { choices }),
+  };
+  return (
+    <section class="visitor-preview" data-tall={message?.kind !== undefined}>
+      <div class="visitor-preview-heading">
+        <h2>{t("preview")}</h2>
+        {languages.length > 1 && (
+          <select
+            aria-label={t("previewLanguage")}
+            value={language}
+            onChange={(event) => setChosen(event.currentTarget.value)}
+          >
+            {languages.map((tag) => (
+              <option key={tag} value={tag}>
+                {languageName(tag)}
+              </option>
+            ))}
+          </select>
+        )}
+      </div>
+      {mail && (
+        <div class="mail-preview" lang={language} dir="auto">
+          <h3>{showWithName(mail.subject)}</h3>
+          <p>{showWithName(mail.text)}</p>
+          <p class="muted" lang={TEXTS_LANGUAGE}>
+            {t("mailLinkNote")}
+          </p>
+        </div>
+      )}
+      {invitation || question ? (
+        <WidgetPreview
+          title={t("preview")}
+          document={widget}
+          language={language}
+          invitation={invitation && show(invitation)}
+          question={question}
+        />
+      ) : (
+        !mail && <p>{t("previewNothing")}</p>
+      )}
+    </section>
+  );
+}

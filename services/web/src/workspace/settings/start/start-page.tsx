@@ -1,0 +1,120 @@
+// The five steps from the first start to the first chat.
+
+import "./start.css";
+import type { SetupStatus } from "@frontdesk/client/api";
+import { useState } from "preact/hooks";
+import { CheckIcon, ChevronDownIcon } from "../../../ui/icons";
+import { useAdmin } from "../admin-store";
+import { Badge, Card, LoadFailure, Page } from "../kit";
+import { pageHref } from "../routing";
+import { ScriptTagField } from "../sites/script-tag-field";
+import { SeenSites, useSetupStatus } from "../sites/seen-sites";
+import { findDoneSteps, SETUP_STEPS, type SetupStep } from "./setup-steps";
+import { TestChat } from "./test-chat";
+import { t } from "./texts";
+
+const STEP_PAGES = { hours: "queues", people: "people", greeting: "greetings" };
+
+export function StartPage() {
+  const { me } = useAdmin();
+  const status = useSetupStatus();
+  return (
+    <Page title={t("welcome", { name: me.name })} description={t("intro")}>
+      <LoadFailure {...status} />
+      {status.data && <Steps status={status.data} />}
+      <Card
+        title={t("lookTitle")}
+        description={t("lookText")}
+        actions={
+          <a class="secondary" href={pageHref("widget")}>
+            {t("lookAction")}
+          </a>
+        }
+      />
+    </Page>
+  );
+}
+
+function Steps({ status }: { status: SetupStatus }) {
+  const done = findDoneSteps(useAdmin().document.saved, status);
+  const total = SETUP_STEPS.length;
+  const next = SETUP_STEPS.find((step) => !done.includes(step));
+  return (
+    <Card
+      title={next ? t("progress", { done: done.length, total }) : t("allDone")}
+      actions={
+        <span class="setup-progress" aria-hidden="true">
+          {SETUP_STEPS.map((step, index) => (
+            <i key={step} data-done={index < done.length} />
+          ))}
+        </span>
+      }
+    >
+      <ul class="disclosure-list setup-steps card-rows">
+        {SETUP_STEPS.map((step) => (
+          <Step
+            key={step}
+            {...{ step, status }}
+            isDone={done.includes(step)}
+            isNext={step === next}
+          />
+        ))}
+      </ul>
+    </Card>
+  );
+}
+
+interface StepProps {
+  step: SetupStep;
+  status: SetupStatus;
+  isDone: boolean;
+  isNext: boolean;
+}
+
+function Step({ step, status, isDone, isNext }: StepProps) {
+  // A step stays open when it becomes done, so that people see the result.
+  const [wantsOpen, setOpen] = useState<boolean>();
+  const isOpen = wantsOpen ?? isNext;
+  return (
+    <li data-done={isDone}>
+      <details open={isOpen} onToggle={(event) => setOpen(event.currentTarget.open)}>
+        <summary>
+          <span class="step-number" aria-hidden="true">
+            {isDone ? <CheckIcon /> : SETUP_STEPS.indexOf(step) + 1}
+          </span>
+          <span class="disclosure-title">
+            <strong>{t(`title.${step}`)}</strong>
+            <span class="muted">{t(`summary.${step}`)}</span>
+          </span>
+          {isDone && <Badge tone="good">{t("done")}</Badge>}
+          <ChevronDownIcon />
+        </summary>
+        {isOpen && (
+          <div class="disclosure-body">
+            <StepContent {...{ step, status }} />
+          </div>
+        )}
+      </details>
+    </li>
+  );
+}
+
+function StepContent({ step, status }: Pick<StepProps, "step" | "status">) {
+  const { widgetKey = "", seenOrigins } = status;
+  if (step === "chat") return <TestChat widgetKey={widgetKey} />;
+  if (step === "install")
+    return (
+      <>
+        <ScriptTagField widgetKey={widgetKey} />
+        <SeenSites origins={seenOrigins} />
+      </>
+    );
+  return (
+    <>
+      <p>{t(`text.${step}`)}</p>
+      <a class="primary" href={pageHref(STEP_PAGES[step])}>
+        {t(`action.${step}`)}
+      </a>
+    </>
+  );
+}

@@ -1,0 +1,144 @@
+// The actions on a saved webhook: test, retry, skip, replay and a new secret. They apply at once.
+
+import type { WebhookStatus } from "@frontdesk/client/api";
+import { useState } from "preact/hooks";
+import { CheckIcon } from "../../../ui/icons";
+import { useAdmin } from "../admin-store";
+import { Button, ConfirmDialog, FormDialog, ProblemText, SwitchField, TextField } from "../kit";
+import { SecretDialog } from "../sites/secret-dialog";
+import { t } from "./texts";
+import { describeDeliveryError } from "./webhook-document";
+
+type OpenDialog = "rotate" | "replay" | "skip";
+/** `error` is empty after a success. */
+type TestResult = "running" | { error: string };
+
+interface DialogProps {
+  name: string;
+  close(): void;
+}
+
+export function WebhookActions({ status, reload }: { status: WebhookStatus; reload(): void }) {
+  const admin = useAdmin();
+  const { name = "", state } = status;
+  const [dialog, setDialog] = useState<OpenDialog>();
+  const [secret, setSecret] = useState<string>();
+  const [test, setTest] = useState<TestResult>();
+  const close = () => {
+    setDialog(undefined);
+    reload();
+  };
+  const createSecret = async (expirePreviousIn?: string) => {
+    setSecret(
+      (await admin.attempt(() => admin.call("CreateWebhookSecret", { name, expirePreviousIn })))
+        ?.secret,
+    );
+    reload();
+  };
+  const sendTest = async () => {
+    if (test === "running") return;
+    setTest("running");
+    const result = await admin.attempt(() => admin.call("TestWebhook", { name }));
+    setTest(result && { error: result.error ?? "" });
+  };
+  const retry = async () => {
+    if (await admin.attempt(() => admin.call("RetryWebhook", { name })))
+      admin.showToast(t("retried"));
+    reload();
+  };
+  const button = (label: string, onClick: () => unknown, look = "secondary") => (
+    <Button class={look} onClick={onClick}>
+      {label}
+    </Button>
+  );
+  const needsSecret = state === "WEBHOOK_STATE_NO_SECRET";
+  const hasFailed = state === "WEBHOOK_STATE_FAILING" || state === "WEBHOOK_STATE_STUCK";
+  return (
+    <div>
+      <div class="section-actions">
+        {hasFailed && button(t("retry"), retry, "primary")}
+        {hasFailed && button(t("skip"), () => setDialog("skip"))}
+        {needsSecret
+          ? button(t("createSecret"), () => createSecret(), "primary")
+          : button(t("test"), sendTest)}
+        {!needsSecret && button(t("replay"), () => setDialog("replay"))}
+        {!needsSecret && button(t("rotate"), () => setDialog("rotate"))}
+      </div>
+      <div class="webhook-test" role="status">
+        {test && <TestOutcome test={test} />}
+      </div>
+      {dialog === "rotate" && <RotateDialog {...{ createSecret, close }} />}
+      {dialog === "replay" && <ReplayDialog {...{ name, close }} />}
+      {dialog === "skip" && <SkipDialog {...{ name, close }} />}
+      {secret && !dialog && (
+        <SecretDialog label={t("secret")} secret={secret} close={() => setSecret(undefined)} />
+      )}
+    </div>
+  );
+}
+
+function TestOutcome({ test }: { test: TestResult }) {
+  if (test === "running") return <p class="muted">{t("testing")}</p>;
+  if (test.error) return <ProblemText>{describeDeliveryError(test.error)}</ProblemText>;
+  return (
+    <p class="webhook-test-passed">
+      <CheckIcon /> {t("testPassed")}
+    </p>
+  );
+}
+
+function RotateDialog(props: { createSecret(overlap?: string): Promise<void>; close(): void }) {
+  const [endsAtOnce, setEndsAtOnce] = useState(false);
+  return (
+    <ConfirmDialog
+      title={t("rotate")}
+      confirmLabel={t("createSecret")}
+      confirm={() => props.createSecret(endsAtOnce ? "0s" : undefined)}
+      close={props.close}
+    >
+      <p>{t("rotateText")}</p>
+      <SwitchField label={t("endAtOnce")} value={endsAtOnce} onChange={setEndsAtOnce} />
+    </ConfirmDialog>
+  );
+}
+
+function ReplayDialog({ name, close }: DialogProps) {
+  const admin = useAdmin();
+  const [date, setDate] = useState<string>();
+  // Without an offset, this is midnight in the browser's time zone.
+  const start = Date.parse(`${date}T00:00`);
+  const submit = async () => {
+    const from = new Date(start).toISOString();
+    const answer = await admin.attempt(() => admin.call("ReplayWebhook", { name, from }));
+    if (answer) admin.showToast(t("replayStarted"));
+    return answer !== undefined;
+  };
+  return (
+    <FormDialog
+      title={t("replay")}
+      submitLabel={t("replay")}
+      canSubmit={start >= 0 && start <= Date.now()}
+      {...{ submit, close }}
+    >
+      <TextField
+        label={t("replayFrom")}
+        help={t("replayHelp")}
+        type="date"
+        value={date}
+        onChange={setDate}
+      />
+    </FormDialog>
+  );
+}
+
+function SkipDialog({ name, close }: DialogProps) {
+  const admin = useAdmin();
+  const [allEvents, setAllEvents] = useState(false);
+  const confirm = () => admin.attempt(() => admin.call("SkipWebhook", { name, allEvents }));
+  return (
+    <ConfirmDialog title={t("skip")} confirmLabel={t("skip")} danger {...{ confirm, close }}>
+      <p>{t("skipText")}</p>
+      <SwitchField label={t("skipAll")} value={allEvents} onChange={setAllEvents} />
+    </ConfirmDialog>
+  );
+}

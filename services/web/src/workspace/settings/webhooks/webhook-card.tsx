@@ -1,0 +1,95 @@
+// One webhook: how its deliveries are going, its actions, and its settings.
+
+import type { WebhookStatus } from "@frontdesk/client/api";
+import { useState } from "preact/hooks";
+import { ChevronDownIcon } from "../../../ui/icons";
+import { useAdmin } from "../admin-store";
+import type { DocumentWebhook } from "../document/site-document";
+import { Badge } from "../kit";
+import { describeTime } from "../kit/dates";
+import { t } from "./texts";
+import { WebhookActions } from "./webhook-actions";
+import { describeDeliveryError, webhooksOf } from "./webhook-document";
+import { WebhookSettings } from "./webhook-settings";
+
+const STATE_BADGES = {
+  WEBHOOK_STATE_UNSPECIFIED: { tone: "neutral", text: "state.unknown" },
+  WEBHOOK_STATE_NO_SECRET: { tone: "warning", text: "state.noSecret" },
+  WEBHOOK_STATE_WORKING: { tone: "good", text: "state.working" },
+  WEBHOOK_STATE_FAILING: { tone: "warning", text: "state.failing" },
+  WEBHOOK_STATE_STUCK: { tone: "bad", text: "state.stuck" },
+} as const;
+
+interface WebhookCardProps {
+  webhook: DocumentWebhook;
+  index: number;
+  /** Absent until the webhook is saved. */
+  status: WebhookStatus | undefined;
+  eventTypes: readonly string[];
+  reload(): void;
+}
+
+export function WebhookCard({ webhook, index, status, eventTypes, reload }: WebhookCardProps) {
+  const { document } = useAdmin();
+  const isSaved = webhooksOf(document.saved).some(({ name }) => name === webhook.name);
+  const [wantsOpen, setOpen] = useState(!isSaved);
+  const isOpen = wantsOpen || document.problemsAt(["webhooks", index]).length > 0;
+  const badge = status && STATE_BADGES[status.state ?? "WEBHOOK_STATE_UNSPECIFIED"];
+  return (
+    <section class="card webhook" aria-label={webhook.name}>
+      <div class="webhook-heading">
+        <div class="row-text">
+          <h2>{webhook.name}</h2>
+          <span class="muted">{status?.url ?? webhook.url}</span>
+        </div>
+        {badge && <Badge tone={badge.tone}>{t(badge.text)}</Badge>}
+      </div>
+      {!isSaved && <p class="muted">{t("saveFirst")}</p>}
+      {status && <DeliveryState status={status} />}
+      {status && <WebhookActions {...{ status, reload }} />}
+      <ul class="disclosure-list card-rows">
+        <li>
+          <details open={isOpen} onToggle={(event) => setOpen(event.currentTarget.open)}>
+            <summary>
+              <span class="disclosure-title">
+                <strong>{t("settings")}</strong>
+                <span class="muted">{describeEvents(webhook)}</span>
+              </span>
+              <ChevronDownIcon />
+            </summary>
+            <WebhookSettings {...{ webhook, index, eventTypes }} />
+          </details>
+        </li>
+      </ul>
+    </section>
+  );
+}
+
+function describeEvents({ events, only_from_rules }: DocumentWebhook): string {
+  if (only_from_rules) return t("mode.rules");
+  return events?.map((type) => t.optional(`event.${type}`) ?? type).join(", ") ?? t("mode.all");
+}
+
+function DeliveryState({ status }: { status: WebhookStatus }) {
+  const { state, pending = 0, failing = 0, stuck = 0, previousSecretExpiresAt } = status;
+  const isStuck = state === "WEBHOOK_STATE_STUCK";
+  return (
+    <>
+      {state === undefined && <p class="muted">{t("courierAway")}</p>}
+      {state === "WEBHOOK_STATE_NO_SECRET" && <p>{t("needsSecret")}</p>}
+      {failing + stuck > 0 && (
+        <div class="webhook-failure" data-stuck={isStuck}>
+          <strong>{describeDeliveryError(status.lastError ?? "")}</strong>
+          <p>
+            {t("failingSince", { count: failing + stuck, time: describeTime(status.failingSince) })}{" "}
+            {t(isStuck ? "stuckText" : "failingText")}
+          </p>
+        </div>
+      )}
+      {pending > 0 && <p class="muted">{t("pending", { count: pending })}</p>}
+      {previousSecretExpiresAt && (
+        <p class="muted">{t("previousSecret", { time: describeTime(previousSecretExpiresAt) })}</p>
+      )}
+    </>
+  );
+}
