@@ -24,8 +24,10 @@ use crate::principal::UserRole;
 use crate::queue::routes::{MAX_ROUTES, QueueRoute};
 use crate::rules::SiteRules;
 use crate::site::agents::AgentSettings;
+use crate::site::language::Language;
 use crate::site::opening_hours::{CalendarList, OpeningHours};
 use crate::site::privacy::PrivacySettings;
+use crate::site::schema::{Format, MapKeys};
 use crate::site::widget::WidgetSettings;
 use crate::tickets::TicketSettings;
 use crate::time::{Millis, Timestamp};
@@ -62,6 +64,14 @@ pub struct SiteConfig {
     /// The name of the site in mails and pages. Stays as it is if absent.
     #[schemars(extend("default" = null))]
     pub title: String,
+    /// The languages in which the site writes to customers. The templates of the settings pages add
+    /// texts only in these. The administrator's own language if absent.
+    #[schemars(length(max = 64), extend("uniqueItems" = true))]
+    pub languages: Vec<Language>,
+    /// The settings pages note here which translations an edit has left behind: the checksum of
+    /// each text, with its language. Customers still get these texts.
+    #[schemars(transform = MapKeys(Format::Id, 10_000), transform = Format::LanguageTag)]
+    pub outdated_translations: BTreeMap<String, String>,
     /// Pages that may show the widget, besides those of the gateway itself.
     // Each call compares its page with all of them.
     #[schemars(length(max = 1_000))]
@@ -116,6 +126,8 @@ impl Default for SiteConfig {
             widget_key: String::new(),
             sign_in: SignInSettings::default(),
             title: String::new(),
+            languages: Vec::new(),
+            outdated_translations: BTreeMap::new(),
             origins: Vec::new(),
             default_queue: queue.id.clone(),
             widget: WidgetSettings::default(),

@@ -88,6 +88,8 @@ fn any_document() -> impl Strategy<Value = Value> {
             "title": text,
             "origins": ["HTTPS://Shop.Example/", "*"],
             "default_queue": "b",
+            "languages": ["de", "en"],
+            "outdated_translations": { "1e3": "no" },
             "widget": { "color": "#ABCDEF", "position": "left", "theme": "dark",
                 "logo": "1".repeat(32), "team_picture": "0e".repeat(16), "show_typing_text": true,
                 "texts": { "no": { "chatTitle": text } } },
