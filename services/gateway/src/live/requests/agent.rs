@@ -91,6 +91,7 @@ pub(super) fn list_transfer_targets(
     Ok(RequestExecution::Concurrent(Box::pin(async move {
         let agents = agent_lookup::list_connected_agents(&client).await?;
         let site = agent_lookup::load_own_site(&client).await?;
+        let offline_agents = agent_lookup::list_offline_people(&client, &agents).await;
         let other_agents =
             agents.iter().filter(|agent| agent.id.as_uuid() != client.principal().id);
         let mut skills: HashMap<String, u32> = HashMap::new();
@@ -100,6 +101,7 @@ pub(super) fn list_transfer_targets(
         }
         Ok(Some(Frame::Team(v1::Team {
             skills,
+            offline_agents,
             agents: agents.iter().map(|agent| agent_view_to_agent_state(agent)).collect(),
             queues: site.queues.iter().map(|q| q.id.to_string()).collect(),
         })))
