@@ -1,0 +1,64 @@
+// Shows menus and tooltips beside their buttons. They go to the browser's top layer, so no
+// scrolling box or dialog cuts them off. Floating UI keeps them on the screen.
+
+import { autoUpdate, computePosition, flip, offset, type Placement, shift } from "@floating-ui/dom";
+
+const TOOLTIP_DELAY_MS = 450;
+
+/** Returns a function that stops following the anchor. */
+export function floatBeside(anchor: Element, panel: HTMLElement, placement: Placement): () => void {
+  const middleware = [offset(6), flip({ padding: 8 }), shift({ padding: 8, crossAxis: true })];
+  panel.popover = "manual";
+  // Safari 16 has no popovers. The panel is then an ordinary fixed box.
+  panel.showPopover?.();
+  return autoUpdate(anchor, panel, async () => {
+    if (!anchor.isConnected) panel.hidden = true;
+    const { x, y } = await computePosition(anchor, panel, {
+      placement,
+      middleware,
+      strategy: "fixed",
+    });
+    Object.assign(panel.style, { left: `${Math.round(x)}px`, top: `${Math.round(y)}px` });
+  });
+}
+
+/** Gives every element with `data-tooltip` its tooltip, so that a long list pays nothing for them. */
+export function installTooltips(): void {
+  let anchor: HTMLElement | null = null;
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  let removeTooltip: (() => void) | undefined;
+  const hide = () => {
+    clearTimeout(timer);
+    removeTooltip?.();
+    removeTooltip = undefined;
+  };
+  const aimAt = (target: Element) => {
+    const next = target.closest<HTMLElement>("[data-tooltip]");
+    if (next === anchor) return;
+    hide();
+    anchor = next;
+    if (!next?.dataset.tooltip) return;
+    timer = setTimeout(() => {
+      removeTooltip = showTooltip(next);
+    }, TOOLTIP_DELAY_MS);
+  };
+  addEventListener(
+    "pointerover",
+    (event) => event.pointerType === "mouse" && aimAt(event.target as Element),
+  );
+  addEventListener("keyup", (event) => event.key === "Tab" && aimAt(event.target as Element));
+  for (const type of ["pointerdown", "keydown", "blur"]) addEventListener(type, hide, true);
+}
+
+function showTooltip(anchor: HTMLElement): () => void {
+  const { tooltip: text = "", keys = "", tooltipSide = "bottom" } = anchor.dataset;
+  const tooltip = document.body.appendChild(document.createElement("div"));
+  // Screen readers have the anchor's own label.
+  Object.assign(tooltip, { className: "tooltip", textContent: text, ariaHidden: "true" });
+  if (keys) tooltip.dataset.keys = keys;
+  const stopFollowing = floatBeside(anchor, tooltip, tooltipSide as Placement);
+  return () => {
+    stopFollowing();
+    tooltip.remove();
+  };
+}

@@ -1,0 +1,19 @@
+// The design system: the parts from which all pages of the workspace are made.
+
+export { Button } from "../../ui/buttons";
+export { Avatar } from "./avatar";
+export { IconButton, Keys, Labeled, SearchField, Segments, Switch, Tabs } from "./controls";
+export { ConfirmDialog, Dialog, FormDialog } from "./dialog";
+export {
+  Badge,
+  EmptyState,
+  LoadFailure,
+  Loading,
+  Notice,
+  ProblemText,
+  type Tone,
+} from "./feedback";
+export { Card, FieldRow, FoldingSection, Page, Table } from "./layout";
+export { Menu, type MenuEntry, type MenuItem } from "./menu";
+export { OptionList, Picker, type PickerOption } from "./picker";
+export { Popover } from "./popover";
