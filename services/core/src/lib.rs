@@ -25,6 +25,7 @@ pub mod site;
 pub mod statistics;
 #[cfg(test)]
 mod test_support;
+pub mod text;
 pub mod tickets;
 pub mod time;
 pub mod webhooks;

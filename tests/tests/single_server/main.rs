@@ -51,6 +51,7 @@ mod visitor_data;
 mod visitor_facts;
 mod webhooks;
 mod whole_conversation;
+mod widget_home;
 
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::server_frame::Frame;

@@ -60,12 +60,13 @@ pub(crate) async fn answer_question(
 async fn example_for_shops_offers_a_chat_only_after_its_quick_replies() {
     let server = start_server_with_rules(FIVE_QUESTIONS).await;
     let mut browsing = server.connect_visitor(Transport::WebSocketJson).await;
-    let state = browsing.start_conversation("Hello").await;
+    let state = browsing.request_or_panic(StartConversation::default()).await;
     assert!(state.in_quick_replies && state.queue_position.is_none(), "{state:?}");
     answer_question(&mut browsing, "common-questions", "shipping", "").await;
 
     let mut agent = server.connect_online_agent(Transport::WebSocketProtobuf, 0).await;
-    let (mut visitor, id) = server.start_chat(Transport::Grpc, "Hello").await;
+    let mut visitor = server.connect_visitor(Transport::Grpc).await;
+    let id = visitor.request_or_panic(StartConversation::default()).await.conversation_id;
     // A client that knows no questions replies with the number of a choice.
     visitor.send_message(&id, "1").await;
     answer_question(&mut visitor, "order-number", "A-17", "").await;
@@ -76,8 +77,8 @@ async fn example_for_shops_offers_a_chat_only_after_its_quick_replies() {
             .any(|frame| matches!(frame, Frame::Offer(o) if o.conversation_id != id))
     );
     let texts = message_texts(&agent.read_history(&id).await);
-    assert!(texts[1].starts_with("Hello! How can we help?\n1. Where is my order?"), "{texts:?}");
-    assert_eq!((&*texts[2], &*texts[4]), ("Where is my order?", "A-17"));
+    assert!(texts[0].starts_with("Hello! How can we help?\n1. Where is my order?"), "{texts:?}");
+    assert_eq!((&*texts[1], &*texts[3]), ("Where is my order?", "A-17"));
 
     answer_question(&mut browsing, "common-questions", "person", "").await;
     agent.wait_for_offer(&state.conversation_id).await;

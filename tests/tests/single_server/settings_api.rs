@@ -65,6 +65,7 @@ async fn widget_gets_its_look_and_its_page_is_seen() {
         || http.build_request(Method::GET, &path).header("origin", "https://shop.example");
     let answer = http.send_request(from_shop(), Bytes::new()).await.expect_ok();
     assert_eq!(answer.header("access-control-allow-origin"), "*");
+    assert_eq!(answer.header("cache-control"), "no-cache");
     let document: Value = answer.parse_json_body();
     assert_eq!((&document["color"], &document["logo"]), (&json!("#7a1fa2"), &logo));
     assert_eq!(document["texts"], widget["texts"]);

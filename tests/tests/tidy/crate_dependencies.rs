@@ -13,7 +13,7 @@ const ROLE_CRATES: [&str; 7] =
 /// Dependencies that `core` may have. They only process data, without waiting, clocks, random
 /// numbers or input and output. `jiff` is built with its own time zones and without access to those
 /// of the machine.
-const PURE_DEPENDENCIES: [&str; 15] = [
+const PURE_DEPENDENCIES: [&str; 16] = [
     "base64",
     "derive_more",
     "hashlink",
@@ -27,6 +27,7 @@ const PURE_DEPENDENCIES: [&str; 15] = [
     "strum",
     "thiserror",
     "unicode-normalization",
+    "unicode-segmentation",
     "url",
     "uuid",
 ];

@@ -44,6 +44,7 @@ demo shop is not unless it is asked for.
 - frontdesk.v1.SignInService
 - frontdesk.v1.StatisticsService
 - frontdesk.v1.WebhookService
+- frontdesk.v1.WidgetService
 {{- end }}
 
 {{/* The name in the certificate that gateways show to the proxy; a pattern is no name. */}}

@@ -8,6 +8,7 @@ use crate::conversation::{
 use crate::ids::QueueId;
 use crate::site::SiteConfig;
 use crate::site::opening_hours::NamedTimeZone;
+use crate::text::cut_to_bytes;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use url::{Url, form_urlencoded};
@@ -115,7 +116,7 @@ impl PageInputCorrector {
     pub fn correct_visitor_name(&mut self, name: &str) -> Arc<str> {
         let Some((end, _)) = name.char_indices().nth(MAX_NAME_CHARS) else { return name.into() };
         self.warn("the visitor's name was cut to 80 characters".into());
-        name[..end].into()
+        cut_to_bytes(name, end).into()
     }
 
     fn warn(&mut self, warning: String) {
@@ -135,11 +136,6 @@ fn without_credentials(location: &str) -> String {
         }
         _ => location.to_owned(),
     }
-}
-
-fn cut_to_bytes(text: &str, max_bytes: usize) -> &str {
-    let end = (0..=max_bytes.min(text.len())).rfind(|end| text.is_char_boundary(*end));
-    &text[..end.unwrap_or(0)]
 }
 
 #[cfg(test)]

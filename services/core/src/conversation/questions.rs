@@ -8,6 +8,7 @@ use super::limits::{MAX_ANSWER_BYTES, MAX_CODE_BYTES, MAX_RATING_COMMENT_BYTES};
 use super::state::{Conversation, ConversationPhase};
 use crate::ids::{ClientMsgId, QuestionId, Seq};
 use crate::rules::{PERSON_CHOICE, Question, QuestionKind, TALK_TO_A_PERSON, built_in_text};
+use crate::text::fold_words;
 use serde::{Deserialize, Serialize};
 use std::ops::RangeInclusive;
 use std::sync::Arc;
@@ -154,10 +155,15 @@ impl Conversation {
     /// number may mean anything.
     pub(super) fn choice_from_plain_text(&self, text: &str) -> Option<AnswerInput> {
         let (ask_seq, ask) = self.open_question().filter(|_| self.has_no_agent_yet())?;
-        let (text, number) = (text.trim(), text.trim().parse::<usize>().ok());
-        let mut choices = ask.choices.iter().zip(1..);
-        let (choice, _) =
-            choices.find(|(c, n)| number == Some(*n) || c.label.eq_ignore_ascii_case(text))?;
+        let text = text.trim();
+        let find_folded = || {
+            let folded = fold_words(text);
+            ask.choices.iter().find(|choice| fold_words(&choice.label) == folded)
+        };
+        // The exact label comes first, because it may be a number.
+        let exact = ask.choices.iter().find(|choice| choice.label.trim() == text);
+        let numbered = text.parse::<usize>().ok().and_then(|n| ask.choices.get(n.checked_sub(1)?));
+        let choice = exact.or(numbered).or_else(find_folded)?;
         Some(AnswerInput { ask_seq, value: choice.value.clone(), comment: Arc::from("") })
     }
 

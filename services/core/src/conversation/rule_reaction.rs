@@ -201,6 +201,8 @@ impl<'a> RuleReaction<'a> {
     fn fire_rules(&mut self, rules: &[&Rule]) {
         for rule in rules {
             let source = ActionSource::Rule(rule.trigger);
+            let mut actions = rule.actions.iter().collect::<Vec<_>>();
+            actions.retain(|action| !self.is_needless_menu(rule, action));
             let has_effect = |action: &RuleAction| match action {
                 RuleAction::Notify => !self.conversation.is_resolved(),
                 action if action.is_for_courier() => !self.has_resolved(),
@@ -212,15 +214,36 @@ impl<'a> RuleReaction<'a> {
                 && self.conversation.contact_status == ContactStatus::Provided;
             if !self.conversation.has_fired_late_rule(&rule.name)
                 && !ends_callback
-                && rule.actions.iter().any(has_effect)
+                && actions.iter().copied().any(has_effect)
             {
                 self.append_event(source, FiredRule::from_rule(rule).into_event());
-                self.run_actions(source, &rule.actions);
+                self.run_actions(source, actions);
             }
         }
     }
 
-    fn run_actions(&mut self, source: ActionSource<'_>, actions: &[RuleAction]) {
+    /// A mail has no buttons. A visitor who starts with a question needs none, unless the rule is
+    /// about its words.
+    fn is_needless_menu(&self, rule: &Rule, action: &RuleAction) -> bool {
+        let conversation = &*self.conversation;
+        let is_needless = match rule.trigger {
+            RuleTrigger::Started if !conversation.phase.is_live() => true,
+            RuleTrigger::Started => {
+                conversation.has_preview() && rule.conditions.visit.text.is_empty()
+            }
+            RuleTrigger::Message => conversation.delivery_for_answer().is_some(),
+            _ => false,
+        };
+        let asked =
+            action.asked_question().and_then(|q| self.engine?.site_rules().find_question(q));
+        is_needless && asked.is_some_and(|question| question.kind == QuestionKind::Choice)
+    }
+
+    fn run_actions<'r>(
+        &mut self,
+        source: ActionSource<'_>,
+        actions: impl IntoIterator<Item = &'r RuleAction>,
+    ) {
         for action in actions {
             for body in self.events_for_action(source, action) {
                 self.append_event(source, body);
@@ -322,6 +345,7 @@ impl Conversation {
         // from.
         let begins_quick_replies = matches!(source, ActionSource::Rule(RuleTrigger::Started))
             && self.phase == ConversationPhase::Waiting
+            && !self.has_preview()
             && question.kind == QuestionKind::Choice;
         let prompt = question.text.text_for_language(&self.language);
         let prompt = fill_in_name(&prompt, &escape_markdown(&self.visitor.name));

@@ -439,6 +439,6 @@ impl Conversation {
 pub(super) fn truncate_preview(text: &Arc<str>) -> Arc<str> {
     match text.len() <= MAX_PREVIEW_BYTES {
         true => text.clone(),
-        false => Arc::from(&text[..text.floor_char_boundary(MAX_PREVIEW_BYTES)]),
+        false => Arc::from(crate::text::cut_to_bytes(text, MAX_PREVIEW_BYTES)),
     }
 }

@@ -215,13 +215,6 @@ impl SiteRules {
         self.enabled_rules().filter(|rule| rule.trigger == RuleTrigger::Hand)
     }
 
-    /// Whether a new conversation may begin with choices.
-    pub fn has_quick_replies(&self) -> bool {
-        let starting = self.enabled_rules().filter(|rule| rule.trigger == RuleTrigger::Started);
-        let asked = starting.flat_map(|rule| &rule.actions).filter_map(RuleAction::asked_question);
-        asked.filter_map(|name| self.find_question(name)).any(|q| q.kind == QuestionKind::Choice)
-    }
-
     /// The queue's alarms, one for lost visitors if it has none, and an alarm without actions for
     /// each further time at which a rule may fire.
     pub fn extend_queue_alarms(&self, queue: &QueueConfig) -> Vec<AlarmRule> {

@@ -3,7 +3,7 @@
 use super::query::SearchedState;
 use super::term::{Mark, Term, TermKind};
 use super::tokenizer::{MinPrefixChars, for_each_indexed_word, is_address_text};
-use crate::conversation::{ConversationSummary, EMAIL_ATTRIBUTE, Event, EventBody};
+use crate::conversation::{ConversationSummary, EMAIL_ATTRIBUTE, Event, EventBody, QuestionPart};
 use crate::ids::{AgentId, ConversationId, QueueId, SiteId};
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -66,9 +66,15 @@ pub fn visitor_addresses(summary: &ConversationSummary) -> Vec<VisitorAddress<'_
     addresses
 }
 
-/// The text that a person or a bot has written in this event.
+/// The text that a person or a bot has written in this event. A question does not count, because
+/// its choices would match every conversation that was asked it.
 pub fn searchable_text(body: &EventBody) -> Option<&str> {
     match body {
+        EventBody::Message { question: Some(part), .. }
+            if matches!(**part, QuestionPart::Ask(_)) =>
+        {
+            None
+        }
         EventBody::Message { text, .. }
         | EventBody::Note { text, .. }
         | EventBody::Whisper { text, .. }

@@ -62,7 +62,7 @@ impl Term {
     }
 
     pub(super) fn of_tag(site: &SiteId, tag: &str) -> Self {
-        Self::of_value(site, TermKind::Tag, tag.trim().to_lowercase())
+        Self::of_value(site, TermKind::Tag, crate::text::fold_words(tag.trim()))
     }
 
     /// Whether the term stays true whatever happens to the conversation later.

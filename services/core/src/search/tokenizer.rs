@@ -1,8 +1,9 @@
 //! Splits texts into the words that the index knows. Case and accents make no difference. Scripts
 //! without spaces become pairs of characters. The time is proportional to the length of the text.
 
+use crate::text::fold_char;
 use std::ops::Range;
-use unicode_normalization::char::{decompose_compatible, is_combining_mark};
+use unicode_normalization::char::is_combining_mark;
 
 /// Only the beginning of a longer word counts.
 const MAX_WORD_CHARS: usize = 64;
@@ -133,44 +134,11 @@ fn is_unspaced(c: char) -> bool {
         | '\u{3400}'..='\u{9fff}' | '\u{f900}'..='\u{faff}' | '\u{20000}'..='\u{3ffff}')
 }
 
-/// Accents, Hebrew and Arabic vowel signs, and invisible characters inside words.
-fn is_ignored(c: char) -> bool {
-    matches!(c, '\u{ad}' | '\u{300}'..='\u{36f}' | '\u{5b0}'..='\u{5bd}' | '\u{640}'
-        | '\u{64b}'..='\u{65f}' | '\u{200c}' | '\u{200d}' | '\u{fe00}'..='\u{fe0f}')
-}
-
 fn fold_text(text: &str) -> Vec<FoldedChar> {
     let mut folded = Vec::with_capacity(text.len());
     for (start, original) in text.char_indices() {
-        let mut push =
-            |value| folded.push(FoldedChar { value, bytes: start..start + original.len_utf8() });
-        if original.is_ascii() {
-            push(original.to_ascii_lowercase());
-            continue;
-        }
-        decompose_compatible(original, |part| {
-            for lower in part.to_lowercase().filter(|c| !is_ignored(*c)) {
-                match plain_letters(lower) {
-                    Some(letters) => letters.chars().for_each(&mut push),
-                    None => push(lower),
-                }
-            }
-        });
+        let bytes = start..start + original.len_utf8();
+        fold_char(original, |value| folded.push(FoldedChar { value, bytes: bytes.clone() }));
     }
     folded
-}
-
-/// For letters that Unicode does not split into a base and an accent.
-fn plain_letters(letter: char) -> Option<&'static str> {
-    Some(match letter {
-        'ß' => "ss",
-        'æ' => "ae",
-        'œ' => "oe",
-        'ø' => "o",
-        'ł' => "l",
-        'đ' => "d",
-        'ı' => "i",
-        'ς' => "σ",
-        _ => return None,
-    })
 }

@@ -11,6 +11,7 @@ mod queue;
 pub mod queue_limit;
 pub mod schema;
 pub mod widget;
+pub mod widget_home;
 
 pub use queue::QueueConfig;
 

@@ -43,6 +43,10 @@ pub struct WidgetSettings {
     /// Texts that replace the widget's own, by language and key. Together at most 6 KiB.
     #[schemars(transform = MapKeys(Format::LanguageCode, 256), transform = replaceable_texts)]
     pub texts: BTreeMap<String, BTreeMap<String, String>>,
+    /// The home screen shows no pictures and first names of agents.
+    pub hide_team: bool,
+    /// The home screen does not say how soon the team usually replies.
+    pub hide_reply_time: bool,
     /// Agents see what a visitor types before it is sent. Mention this in your privacy notice.
     pub show_typing_text: bool,
 }

@@ -3,6 +3,7 @@
 
 mod group_names;
 mod recorded_arrivals;
+mod reply_times;
 pub(crate) mod report;
 pub(crate) mod rule_counts;
 mod rule_trial;
@@ -16,7 +17,7 @@ use crate::service::DeskService;
 use async_trait::async_trait;
 use frontdesk_core::ids::{QueueId, SiteId};
 use frontdesk_core::rules::counts::RuleCount;
-use frontdesk_core::time::Timestamp;
+use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_proto::convert::timestamp_from_proto;
 use frontdesk_proto::{protobuf_time, v1};
 use frontdesk_rpc::{
@@ -68,6 +69,13 @@ impl Statistics for StatisticsService {
         site: &SiteId,
     ) -> Result<HashMap<QueueId, QueueDayCounts>, ApiError> {
         Ok(self.count_today_by_queue(site).await?)
+    }
+
+    async fn read_usual_reply_times(
+        &self,
+        site: &SiteId,
+    ) -> Result<HashMap<QueueId, Millis>, ApiError> {
+        Ok(self.measure_reply_times(site).await?)
     }
 
     async fn add_rule_counts(&self, site: &SiteId, counts: Vec<RuleCount>) -> Result<(), ApiError> {

@@ -32,6 +32,7 @@ pub(crate) struct ApiState {
     pub(crate) methods: &'static [ApiMethod],
     handlers: Handlers,
     rule_counter: RuleCounter,
+    site_teams: handlers::widget::SiteTeams,
 }
 
 impl ApiState {
@@ -39,7 +40,8 @@ impl ApiState {
     pub(crate) fn start(pages: Arc<PagesState>) -> Result<Arc<Self>, SchemaError> {
         let methods = api_methods()?;
         let handlers = Handlers::for_methods(methods)?;
-        let api = Arc::new(Self { pages, methods, handlers, rule_counter: RuleCounter::default() });
+        let (rule_counter, site_teams) = Default::default();
+        let api = Arc::new(Self { pages, methods, handlers, rule_counter, site_teams });
         spawn_tracked(&api.tasks, "gateway.rule_counts", flush_rule_counts_regularly(api.clone()));
         Ok(api)
     }

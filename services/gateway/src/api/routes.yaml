@@ -119,7 +119,7 @@ paths:
       summary: Returns the public settings of a site's widget
       description: >-
         `key` is the site's public key. Any page may read the settings. The gateway notes the origin
-        of the page, and nothing about the visitor. Browsers may cache the answer for a minute.
+        of the page, and nothing about the visitor. Browsers check their copy on each page.
       responses:
         "200":
           description: At most 16 KiB. The section `widget` of the site's document, and its greetings.

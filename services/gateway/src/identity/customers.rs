@@ -7,7 +7,7 @@ use crate::deps::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
 use crate::identity::IdentityState;
 use crate::identity::auth::issue_token_with_lifetime;
 use crate::identity::identity_secrets::derive_valid_secrets;
-use crate::identity::identity_token::{IdentityKeys, verify_identity_token};
+use crate::identity::identity_token::{IdentityKeys, VerifiedIdentity, verify_identity_token};
 use crate::identity::session_basis::SessionBasis;
 use crate::identity::tokens::TokenContent;
 use frontdesk_core::conversation::{Command, ConversationPhase, CustomerSignIn};
@@ -29,20 +29,19 @@ pub(crate) fn check_anonymous_visitors_allowed(site: &SiteConfig) -> Result<(), 
     }
 }
 
-/// Issues a token that expires with the JWT. The caller must have verified `anonymous_visitor`.
-pub(crate) async fn issue_customer_token(
+/// Verifies the JWT, and counts one request of its customer.
+pub(crate) fn admit_customer(
     shared: &IdentityState,
     peer: PeerAddress,
     site: &SiteConfig,
     jwt: &str,
-    anonymous_visitor: Option<VisitorId>,
-) -> Result<v1::Token, CallRefusal> {
+) -> Result<(Principal, VerifiedIdentity), CallRefusal> {
     let now = shared.now();
     let secrets = derive_valid_secrets(&shared.token_issuer, site, now);
     let public_keys = &site.identity.public_keys.iter().map(|key| key.0).collect::<Vec<_>>();
     let keys = IdentityKeys { site: &site.id, secrets: &secrets, public_keys };
     let identity = verify_identity_token(jwt, &keys, now)?;
-    let customer = Arc::new(identity.customer);
+    let customer = &identity.customer;
     let visitor = customer_visitor_id(&site.id, &customer.id);
     let principal = Principal {
         site: site.id.clone(),
@@ -53,6 +52,20 @@ pub(crate) async fn issue_customer_token(
     };
     // A customer does not depend on the budget that a flood of new visitors uses up.
     shared.limiter.spend(Resource::Requests, &peer.signed_in_requester(&principal), 1)?;
+    Ok((principal, identity))
+}
+
+/// Issues a token that expires with the JWT. The caller must have verified `anonymous_visitor`.
+pub(crate) async fn issue_customer_token(
+    shared: &IdentityState,
+    peer: PeerAddress,
+    site: &SiteConfig,
+    jwt: &str,
+    anonymous_visitor: Option<VisitorId>,
+) -> Result<v1::Token, CallRefusal> {
+    let now = shared.now();
+    let (principal, identity) = admit_customer(shared, peer, site, jwt)?;
+    let (visitor, customer) = (VisitorId::from_uuid(principal.id), Arc::new(identity.customer));
     if let Some(anonymous_visitor) = anonymous_visitor {
         let sign_in = CustomerSignIn { anonymous_visitor, visitor, customer: customer.clone() };
         move_open_conversations(shared, &site.id, &sign_in).await?;

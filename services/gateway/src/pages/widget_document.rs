@@ -39,9 +39,6 @@ struct WidgetDocument<'s> {
     #[serde(flatten)]
     settings: &'s WidgetSettings,
     invitations: Vec<PublicInvitation>,
-    /// Whether a chat may start without a first message.
-    #[serde(rename = "quick_replies")]
-    has_quick_replies: bool,
 }
 
 impl<'s> WidgetDocument<'s> {
@@ -49,7 +46,6 @@ impl<'s> WidgetDocument<'s> {
         Self {
             settings: &site.widget,
             invitations: site.rules.public_invitations(&site.calendars, now),
-            has_quick_replies: site.rules.has_quick_replies(),
         }
     }
 }
@@ -122,16 +118,12 @@ pub(crate) async fn serve_widget_document(
     if let Some(page) = &page {
         report_origin(&shared, &site.id, &page.origin);
     }
-    // A person who tries a change on their own machine must see it at once.
-    let caching = match page {
-        Some(page) if !page.origin.is_loopback() => "max-age=60, stale-while-revalidate=60",
-        _ => "no-cache",
-    };
     let document = shared.widget_documents.find_or_encode(&site, shared.now())?;
     let answer_headers = [
         (header::CONTENT_TYPE, "application/json"),
         (header::ETAG, document.etag.as_str()),
-        (header::CACHE_CONTROL, caching),
+        // A saved change must show on the next page.
+        (header::CACHE_CONTROL, "no-cache"),
     ];
     Ok(match has_matching_etag(&headers, &document.etag) {
         true => (StatusCode::NOT_MODIFIED, answer_headers).into_response(),

@@ -6,6 +6,7 @@ use crate::calls::role_calls;
 use crate::remote::RemoteDesk;
 use frontdesk_core::ids::{QueueId, SiteId};
 use frontdesk_core::rules::counts::RuleCount;
+use frontdesk_core::time::Millis;
 use frontdesk_proto::v1;
 use serde::{Deserialize, Serialize};
 use std::collections::HashMap;
@@ -35,6 +36,10 @@ role_calls! {
         /// Today's counts of each queue, at most some seconds old.
         async fn read_today_queue_counts(&site: SiteId) -> HashMap<QueueId, QueueDayCounts>
             => any_desk_route().with_deadline(READ_DEADLINE);
+
+        /// The median first response of last week's live chats, for each queue that had enough.
+        async fn read_usual_reply_times(&site: SiteId) -> HashMap<QueueId, Millis>
+            => any_desk_route();
 
         /// Adds to today's counts. Repeating the call counts twice.
         async fn add_rule_counts(&site: SiteId, counts: Vec<RuleCount>) -> () => any_desk_route();

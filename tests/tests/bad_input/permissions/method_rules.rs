@@ -26,7 +26,8 @@ fn assert_only(names: &str, is_selected: impl Fn(&ApiMethod) -> bool) {
 fn few_methods_are_open_to_strangers_and_visitors() {
     assert_only(
         "IssueVisitorToken IssueVisitorChallenge SignIn CountInvitation OpenConversationLink \
-         RequestPasswordReset ReadPasswordLink UsePasswordLink SetUpSite",
+         RequestPasswordReset ReadPasswordLink UsePasswordLink SetUpSite DescribeWidgetHome \
+         CheckUnseenConversation",
         |method| method.rules.callers() == Callers::Anybody,
     );
 }

@@ -2,7 +2,7 @@
 
 use super::rule_fixture::*;
 use super::*;
-use crate::rules::{Rule, RuleTrigger};
+use crate::rules::{Rule, RuleEngine, RuleTrigger};
 
 fn received_mail(id: &str) -> ReceivedMessage {
     ReceivedMessage {
@@ -51,6 +51,18 @@ fn first_mail_starts_a_conversation_once() {
     assert_eq!(conversation.run_command(&visitor, &command, 2), []);
     conversation.run_command(&visitor, &contact_command("bob@customer.example"), 3);
     assert!(!conversation.summary().is_address_proven);
+}
+
+#[test]
+fn mail_gets_no_menu() {
+    let menus = [RuleTrigger::Started, RuleTrigger::Message].map(|on| asking_rule(on, "topic"));
+    let engine = RuleEngine::new(rules_with_questions(menus.into()), BTreeMap::new());
+    let mail = ReceivedMessage { start: Some(start_request()), ..received_mail("m1") };
+    let (id, mail) = (ConversationId::from_uuid(Uuid::nil()), Command::ReceiveMessage(mail.into()));
+    let (by, rules) = (visitor_origin(), Some(&engine));
+    let started =
+        Conversation::start_with_rules(id, Default::default(), &by, &mail, rules, at_secs(1));
+    assert_eq!(started.unwrap().0.open_question(), None);
 }
 
 #[test]

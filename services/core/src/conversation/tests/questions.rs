@@ -16,8 +16,8 @@ const NO_ALARMS: QueueAlarmSettings<'static> = QueueAlarmSettings {
     hours: None,
 };
 
-fn chat_in_quick_replies(first_message: Option<&str>) -> ChatWithRules {
-    ChatWithRules::start(vec![asking_rule(RuleTrigger::Started, "topic")], first_message)
+fn chat_in_quick_replies() -> ChatWithRules {
+    ChatWithRules::start(vec![asking_rule(RuleTrigger::Started, "topic")], None)
 }
 
 fn is_queued(chat: &ChatWithRules) -> bool {
@@ -35,7 +35,7 @@ fn due_actions(chat: &ChatWithRules, secs: u64) -> Vec<DueAction> {
 
 #[test]
 fn chat_in_quick_replies_disturbs_no_agent_and_is_not_abandoned() {
-    let mut chat = chat_in_quick_replies(Some("Hello"));
+    let mut chat = chat_in_quick_replies();
     assert_eq!(chat.described_events().last().unwrap(), &format!("topic?\n{CHOICES}"));
     let again = format!("Can we help with anything else?\n{CHOICES}");
     assert_eq!(chat.answer_question("hours"), ["hours", "9 to 5", again.as_str()]);
@@ -53,7 +53,7 @@ fn wait_begins_when_the_visitor_leaves_the_quick_replies() {
         (&["2"], "support"),
         (&["1", "I need help"], "sales"),
     ] {
-        let mut chat = chat_in_quick_replies(None);
+        let mut chat = chat_in_quick_replies();
         chat.now_secs = 150;
         for text in texts {
             assert!(!is_queued(&chat));
@@ -69,16 +69,36 @@ fn wait_begins_when_the_visitor_leaves_the_quick_replies() {
 
 #[test]
 fn last_answer_of_a_chain_leads_to_the_queue() {
-    let mut chat = chat_in_quick_replies(None);
+    let mut chat = chat_in_quick_replies();
     assert_eq!(chat.answer_question("order"), ["order", "code?"]);
     assert_eq!(due_actions(&chat, 160), [DueAction::EndQuickReplies]);
     assert_eq!(chat.answer_question("A-17"), ["A-17", "sales: QuickReplies"]);
 }
 
 #[test]
-fn visitor_who_wrote_and_clicks_nothing_is_queued_after_a_minute() {
-    assert!(due_actions(&chat_in_quick_replies(None), 9_999).is_empty());
-    let mut chat = chat_in_quick_replies(Some("Hello"));
+fn typed_question_joins_the_queue_at_once() {
+    let mut rule = asking_rule(RuleTrigger::Started, "topic");
+    let chat = ChatWithRules::start(vec![rule.clone()], Some("A refund?"));
+    assert_eq!(chat.described_events(), ["Started", "A refund?", "sales: Started"]);
+    assert!(is_queued(&chat));
+    rule.conditions.visit.text = vec!["refund".into()];
+    let chat = ChatWithRules::start(vec![rule], Some("A refund?"));
+    assert!(is_queued(&chat) && chat.conversation.open_question().is_some());
+}
+
+#[test]
+fn only_the_chosen_button_is_searchable() {
+    let mut chat = chat_in_quick_replies();
+    chat.send_as_visitor("HOÙRS");
+    let texts = chat.events.iter().filter_map(|event| crate::search::searchable_text(&event.body));
+    assert_eq!(texts.collect::<Vec<_>>(), ["hours", "9 to 5"]);
+}
+
+#[test]
+fn visitor_who_leaves_a_field_empty_is_queued_after_a_minute() {
+    assert!(due_actions(&chat_in_quick_replies(), 9_999).is_empty());
+    let mut chat = chat_in_quick_replies();
+    chat.answer_question("order");
     chat.now_secs = 159;
     assert!(due_actions(&chat, 159).is_empty());
     assert!(chat.run_command(&Origin::System, &Command::EndQuickReplies).is_empty());
@@ -161,7 +181,7 @@ fn erasure_removes_answers_and_keeps_scores() {
 
 #[test]
 fn question_of_a_choice_survives_its_move_to_a_queue() {
-    let mut chat = chat_in_quick_replies(None);
+    let mut chat = chat_in_quick_replies();
     let mut rules = chat.engine.site_rules().clone();
     rules.questions[0].choices[1].actions.insert(0, ask_action("topic"));
     chat.engine = RuleEngine::new(Arc::new(rules), BTreeMap::new());
@@ -171,7 +191,7 @@ fn question_of_a_choice_survives_its_move_to_a_queue() {
 
 #[test]
 fn chat_in_quick_replies_ends_even_if_its_queue_keeps_lost_visitors() {
-    let mut chat = chat_in_quick_replies(None);
+    let mut chat = chat_in_quick_replies();
     let mut observed = ObservedConversation::new(&chat.conversation.summary(), at_secs(100));
     observed.alarm_inputs.alarm_tracker.visitor_connection =
         Some(VisitorConnection::Disconnected { since: at_secs(100) });

@@ -104,7 +104,7 @@ proptest! {
         commands in any_command_sequence(),
         likely_steps in prop::collection::vec(0..14_usize, 120),
     ) {
-        let mut chat = ChatWithRules::start(rules.clone(), Some("a"));
+        let mut chat = ChatWithRules::start(rules.clone(), (likely_steps[0] < 7).then_some("a"));
         check_append(&chat, &chat.events)?;
         for ((origin, command, secs), kind) in commands.into_iter().zip(likely_steps) {
             chat.now_secs = 1_000 + secs;

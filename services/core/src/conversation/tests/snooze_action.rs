@@ -63,7 +63,7 @@ fn snoozed_conversation_begins_no_quick_replies() {
         Rule::new("wait", RuleTrigger::Started, snooze),
         asking_rule(RuleTrigger::Started, "topic"),
     ];
-    let chat = ChatWithRules::start(rules, Some("hi"));
-    assert!(snooze_terms(&chat).is_some() && chat.conversation.open_question().is_some());
+    let chat = ChatWithRules::start(rules, None);
+    assert!(snooze_terms(&chat).is_some());
     assert!(!chat.conversation.is_in_quick_replies());
 }

@@ -69,7 +69,7 @@ pub struct RouteConditions {
     /// Values by the name of an attribute. `*` matches any value that is present.
     #[schemars(transform = alternatives_by_name)]
     pub attributes: BTreeMap<String, Vec<String>>,
-    /// Words of the message, in upper or lower case.
+    /// Words of the message. Case and accents make no difference.
     #[schemars(transform = alternatives)]
     pub text: Vec<String>,
     /// How the visitor comes, such as `web`.

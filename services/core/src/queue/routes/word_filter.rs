@@ -1,7 +1,8 @@
 //! Finds the phrases that a text may contain, in one pass and without allocating. It never misses a
 //! phrase that `WordIndex` finds. It may report others.
 
-use super::word_index::{continues_word, fold_case_of_char};
+use super::word_index::continues_word;
+use crate::text::fold_char;
 
 /// With 2,000 phrases, about one word in 30 passes the bits and needs a search.
 const FILTER_BITS: usize = 1 << 16;
@@ -64,7 +65,7 @@ fn for_each_word(text: &str, mut report: impl FnMut(u32, u32)) {
             (length, hash) = (length + 1, extend_hash(hash, c.to_ascii_lowercase()));
             continue;
         }
-        let mut add_char = |c: char| {
+        fold_char(c, |c| {
             if continues_word(c) {
                 (length, hash) = (length + 1, extend_hash(hash, c));
                 return;
@@ -73,8 +74,7 @@ fn for_each_word(text: &str, mut report: impl FnMut(u32, u32)) {
                 report(std::mem::take(&mut length), std::mem::take(&mut hash));
             }
             report(u32::from(c != ' '), extend_hash(0, c));
-        };
-        if c.is_ascii() { add_char(c) } else { fold_case_of_char(c).for_each(add_char) }
+        });
     }
     if length > 0 {
         report(length, hash);
@@ -104,7 +104,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn filter_misses_no_phrase(text in "[aAΣςİ1退? ]{0,12}", phrase in "[aσİ1退? ]{1,3}") {
+        fn filter_misses_no_phrase(text in "[aAΣςİ1退가각é\u{301}? ]{0,12}", phrase in "[aσİ1退가e? ]{1,3}") {
             let mut filter = WordFilter::default();
             filter.add_phrase(&phrase, 7);
             if WordIndex::new(&text).contains_words(&phrase) {

@@ -1,6 +1,7 @@
-//! Finds whole words in a text, in upper or lower case. The text is read once, however many words
-//! are looked up, because a visitor chooses the text and a site may have thousands of words.
+//! Finds whole words in a text, whatever their case and accents. The text is read once, however many
+//! words are looked up, because a visitor chooses the text and a site may have thousands of words.
 
+use crate::text::fold_words;
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
 
@@ -11,7 +12,7 @@ pub(crate) struct WordIndex<'t> {
 }
 
 struct IndexedText {
-    lower_case: String,
+    folded: String,
     /// The byte offsets at which each word begins.
     word_offsets: BTreeMap<Box<str>, Vec<usize>>,
 }
@@ -23,7 +24,7 @@ impl<'t> WordIndex<'t> {
 
     /// Whether the text contains these words as whole words: `tax` is not in `taxi`.
     pub(crate) fn contains_words(&self, words: &str) -> bool {
-        let (text, words) = (&self.indexed_text().lower_case, fold_case(words));
+        let (text, words) = (&self.indexed_text().folded, fold_words(words));
         self.candidate_offsets(&words).any(|start| {
             let end = start + words.len();
             text.get(start..end) == Some(words.as_str())
@@ -32,7 +33,7 @@ impl<'t> WordIndex<'t> {
         })
     }
 
-    /// The offsets at which the lower-case words may begin, judged by the rarest of them.
+    /// The offsets at which the folded words may begin, judged by the rarest of them.
     fn candidate_offsets(&self, words: &str) -> impl Iterator<Item = usize> {
         let word_offsets = &self.indexed_text().word_offsets;
         let occurrences = split_words(words)
@@ -43,31 +44,21 @@ impl<'t> WordIndex<'t> {
 
     fn indexed_text(&self) -> &IndexedText {
         self.indexed.get_or_init(|| {
-            let lower_case = fold_case(self.text);
+            let folded = fold_words(self.text);
             let mut word_offsets: BTreeMap<Box<str>, Vec<usize>> = BTreeMap::new();
-            for (offset, word) in split_words(&lower_case) {
+            for (offset, word) in split_words(&folded) {
                 word_offsets.entry(word.into()).or_default().push(offset);
             }
-            IndexedText { lower_case, word_offsets }
+            IndexedText { folded, word_offsets }
         })
     }
-}
-
-/// Converts each character by itself. `str::to_lowercase` examines the neighbours of every `Σ` to
-/// choose between `σ` and `ς`, which is slow. Here both become `σ`.
-fn fold_case(text: &str) -> String {
-    text.chars().flat_map(fold_case_of_char).collect()
-}
-
-pub(super) fn fold_case_of_char(c: char) -> impl Iterator<Item = char> {
-    c.to_lowercase().map(|c| if c == 'ς' { 'σ' } else { c })
 }
 
 pub(super) fn continues_word(c: char) -> bool {
     c.is_lowercase() || c.is_numeric()
 }
 
-/// Splits a lower-case text at every word border. Each part comes with its byte offset.
+/// Splits a folded text at every word border. Each part comes with its byte offset.
 fn split_words(text: &str) -> impl Iterator<Item = (usize, &str)> {
     let ends = text.char_indices().map(|(offset, c)| offset + c.len_utf8());
     ends.filter(move |end| is_word_border(text, *end)).scan(0, move |next_start, end| {
@@ -76,11 +67,16 @@ fn split_words(text: &str) -> impl Iterator<Item = (usize, &str)> {
     })
 }
 
-/// Whether the lower-case text has no word that continues across this position. Scripts without
+/// Whether the folded text has no word that continues across this position. Scripts without
 /// lower-case letters have a border everywhere, because many of them join words: Chinese has no
 /// spaces, and Arabic adds the article to the word.
 fn is_word_border(text: &str, at: usize) -> bool {
-    !(text[..at].ends_with(continues_word) && text[at..].starts_with(continues_word))
+    // Folding splits Korean syllables and voiced kana into parts.
+    let continues_syllable =
+        |c: char| matches!(c, '\u{1160}'..='\u{11ff}' | '\u{3099}' | '\u{309a}');
+    let (before, after) = text.split_at(at);
+    let is_in_word = before.ends_with(continues_word) && after.starts_with(continues_word);
+    !is_in_word && (before.is_empty() || !after.starts_with(continues_syllable))
 }
 
 #[cfg(test)]
@@ -105,6 +101,14 @@ mod tests {
     }
 
     #[test]
+    fn words_are_folded_as_in_search() {
+        assert!(contains_words("une re\u{301}clamation", "réclamation"));
+        assert!(contains_words("İADE", "iade") && contains_words("STRASSE", "Straße"));
+        assert!(contains_words("my Kettle™", "kettle") && contains_words("환불해 주세요", "환불"));
+        assert!(!contains_words("각", "가") && !contains_words("が", "か"));
+    }
+
+    #[test]
     fn long_text_is_not_searched_again_for_each_rule() {
         for text in ["Σ".repeat(15_000), "my ".repeat(10_000)] {
             let index = WordIndex::new(&text);
@@ -117,11 +121,11 @@ mod tests {
     proptest! {
         #[test]
         fn index_agrees_with_full_search(text in "[aAΣ退 ]{0,12}", words in "[aσ退 ]{1,4}") {
-            let lower_case = fold_case(&text);
-            let is_found = lower_case.char_indices().any(|(at, _)| {
-                lower_case[at..].starts_with(&words)
-                    && is_word_border(&lower_case, at)
-                    && is_word_border(&lower_case, at + words.len())
+            let folded = fold_words(&text);
+            let is_found = folded.char_indices().any(|(at, _)| {
+                folded[at..].starts_with(&words)
+                    && is_word_border(&folded, at)
+                    && is_word_border(&folded, at + words.len())
             });
             prop_assert_eq!(contains_words(&text, &words), is_found);
         }

@@ -2,6 +2,7 @@
 //! lost question costs more than a repeated answer.
 
 use frontdesk_core::files::file_name::changes_text_direction;
+use frontdesk_core::text::cut_to_bytes;
 
 /// One of these is in the line with which a mail program introduces a quotation.
 const ATTRIBUTION_WORDS: [&str; 14] = [
@@ -83,7 +84,7 @@ pub(super) fn clean_mail_line(text: &str, max_bytes: usize) -> String {
     let words = text.split(|c: char| c.is_control() || c.is_whitespace());
     let mut line = words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ");
     line.retain(|c| !changes_text_direction(c));
-    line[..line.floor_char_boundary(max_bytes)].trim().to_owned()
+    cut_to_bytes(&line, max_bytes).trim().to_owned()
 }
 
 /// The new words of a reply, or all of it if none would remain. `is_marker` recognises the first

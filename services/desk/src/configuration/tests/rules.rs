@@ -237,6 +237,6 @@ fn documented_examples_are_accepted() {
     let examples = pages.split("```yaml").skip(1);
     let to_site = |example: &str| check_text(example.split_once("```").unwrap().0).unwrap();
     let sites: Vec<_> = examples.map(to_site).collect();
-    assert!(sites[0].rules.has_quick_replies());
+    assert!(!sites[0].rules.questions.is_empty());
     assert!(sites.iter().any(|site| site.rules.delayed_rules().count() == 3));
 }

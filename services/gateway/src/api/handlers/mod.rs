@@ -14,6 +14,7 @@ mod rule_counts;
 mod setup;
 mod setup_status;
 mod visitor_export;
+pub(super) mod widget;
 
 use super::calls::{Call, PublicCall};
 use super::streams::AnswerStream;
@@ -54,6 +55,7 @@ impl Handlers {
         setup::add_handlers(&mut handlers);
         setup_status::add_handlers(&mut handlers);
         visitor_export::add_handlers(&mut handlers);
+        widget::add_handlers(&mut handlers);
         for ApiMethod { descriptor, grpc_path: path, rules, .. } in methods {
             if handlers.public.find_handler(path).is_some() != (rules.callers() == Callers::Anybody)
             {

@@ -277,7 +277,9 @@ pub(super) fn list_conversations(
             .take(limit as usize);
         let mut conversations = Vec::new();
         for summary in listed {
-            conversations.push(client.visible_conversation_state(summary).await);
+            let state = client.visible_conversation_state(summary).await;
+            conversations
+                .push(v1::ConversationState { preview: summary.preview.to_string(), ..state });
         }
         fit_list_into_one_reply(&mut conversations);
         Ok(Some(Frame::ConversationList(v1::ConversationList { conversations })))
