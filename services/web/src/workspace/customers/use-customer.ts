@@ -1,0 +1,43 @@
+// Reads a customer's record. The cached one shows at once, and the server's replaces it.
+
+import { HttpError } from "@frontdesk/client/api";
+import { useEffect, useState } from "preact/hooks";
+import { useStore } from "../../ui/observable-store";
+import type { StaffStore } from "../store/staff-store";
+import { useWorkspace } from "../store/use-workspace";
+import { customerCache } from "./customer-name";
+
+/** The audit log records each read, so the parts of one page share a call. */
+const runningReads = new Map<string, Promise<void>>();
+
+/** `id` is that of the record, or of one of its visitors. */
+export function useCustomer(id: string | undefined) {
+  const store = useWorkspace();
+  const [failure, setFailure] = useState<{ id: string; error: unknown }>();
+  const reload = () => {
+    if (!id) return;
+    const read = runningReads.get(id) ?? readCustomer(store, id).finally(() => runningReads.delete(id));
+    runningReads.set(id, read);
+    read.then(() => setFailure(undefined), (error) => setFailure({ id, error }));
+  };
+  useEffect(reload, [id, store.welcome]);
+  const error = failure?.id === id ? failure?.error : undefined;
+  return { customer: useStore(customerCache).get(id), error, isMissing: isMissing(error), reload };
+}
+
+async function readCustomer(store: StaffStore, customerId: string): Promise<void> {
+  store.ended.addEventListener("abort", customerCache.clear);
+  const cached = customerCache.get(customerId);
+  try {
+    const customer = await store.call("GetCustomer", { customerId });
+    const isEditedMeanwhile = customerCache.get(customerId) !== cached;
+    if (!isEditedMeanwhile && !store.ended.aborted) customerCache.add(customer, customerId);
+  } catch (error) {
+    if (isMissing(error)) customerCache.remove(cached);
+    throw error;
+  }
+}
+
+function isMissing(error: unknown): boolean {
+  return error instanceof HttpError && [400, 403, 404].includes(error.status);
+}
