@@ -160,6 +160,7 @@ pub fn agent_view_to_agent_state(view: &AgentView) -> v1::AgentState {
         connection_count: view.gateways.iter().map(|(_, n)| n).sum(),
         languages: view.profile.languages.iter().map(ToString::to_string).collect(),
         missed_offers: view.missed_offers,
+        on_call: view.on_call,
         ..Default::default()
     }
 }

@@ -18,6 +18,7 @@ pub mod messages;
 pub mod planning;
 pub mod presence;
 pub mod principal;
+pub mod push;
 pub mod queue;
 pub mod rules;
 pub mod search;

@@ -12,6 +12,7 @@ mod delayed_rules;
 mod follow;
 mod inbox;
 mod mail;
+mod push;
 mod reports;
 mod search;
 mod service;

@@ -6,6 +6,7 @@ use crate::follow::{Follower, Subject};
 use crate::inbox::InboxSubject;
 use crate::mail::incoming::IncomingMailService;
 use crate::mail::outgoing::OutgoingMailService;
+use crate::push::PushSubject;
 use crate::reports::ReportSumRenewal;
 use crate::search::SearchService;
 use crate::webhooks::WebhookService;
@@ -38,6 +39,7 @@ pub fn start_courier(
     let subjects: Vec<Arc<dyn Subject>> = vec![
         Arc::new(AssignmentSubject(context.clone())),
         webhooks.clone(),
+        Arc::new(PushSubject { context: context.clone(), sender: webhooks.sender.clone() }),
         search.clone(),
         Arc::new(ReportSumRenewal(context.clone())),
         Arc::new(InboxSubject(context.clone())),

@@ -40,10 +40,10 @@ pub struct CourierSettings {
     /// Set only by `frontdesk dev`, which learns its own address after the courier has started.
     #[serde(skip)]
     pub dev_url: Option<Arc<OnceLock<String>>>,
-    /// Networks that webhooks may reach although they are not public. If it is absent, `dev` allows
-    /// this machine and a cluster allows none.
+    /// Networks that webhooks and pushes may reach although they are not public. If it is absent,
+    /// `dev` allows this machine and a cluster allows none.
     pub webhook_allowed_networks: Option<Vec<NetworkRange>>,
-    /// An HTTP proxy for webhooks. It must refuse names that have private addresses.
+    /// An HTTP proxy for webhooks and pushes. It must refuse names that have private addresses.
     pub webhook_proxy_url: Option<String>,
 }
 

@@ -22,6 +22,7 @@ mod import;
 mod inbox;
 mod mail_server;
 mod metrics;
+mod push;
 mod rule_results;
 mod search;
 mod seen_origins;
@@ -75,6 +76,7 @@ pub const DESK_SCHEMAS: &[Schema] = &[
     schema!("seen_origins"),
     schema!("setup"),
     schema!("sign_in"),
+    schema!("push"),
     schema!("statistics"),
     schema!("visitor_data"),
 ];
@@ -93,6 +95,7 @@ const FEATURES: &[fn(&mut api::Handlers)] = &[
     import::add_handlers,
     inbox::add_handlers,
     mail_server::add_handlers,
+    push::add_handlers,
     rule_results::add_handlers,
     search::add_handlers,
     sign_in::open_sign_ins::add_handlers,

@@ -6,6 +6,7 @@ use crate::api_keys::unknown_key_error;
 use crate::attachments::store::AttachmentListQuery;
 use crate::audit::unknown_author;
 use crate::error::DeskError;
+use crate::push::store::delete_endpoint_statement;
 use crate::validate;
 use async_trait::async_trait;
 use frontdesk_core::audit::{AuditAuthor, AuditEntry};
@@ -15,6 +16,7 @@ use frontdesk_core::identity::password_link::{LinkPurpose, LinkTokenHash};
 use frontdesk_core::identity::sign_in_settings::{ApiKeyRevocations, IdentitySecretRecord};
 use frontdesk_core::ids::VisitorId;
 use frontdesk_core::ids::{AgentId, AttachmentId, ConversationId, SiteId};
+use frontdesk_core::push::{PushRecipients, PushSubscription};
 use frontdesk_core::site::images::ImageKey;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::v1;
@@ -339,5 +341,24 @@ impl Desk for DeskService {
         ids: Vec<AttachmentId>,
     ) -> Result<(), ApiError> {
         Ok(self.store.remove_attachment_records(site, &ids).await.map_err(DeskError::from)?)
+    }
+
+    async fn list_push_subscriptions(
+        &self,
+        site: &SiteId,
+        recipients: PushRecipients,
+        now: Timestamp,
+    ) -> Result<Vec<PushSubscription>, ApiError> {
+        let found = self.store.find_push_subscriptions(site, recipients, now).await;
+        Ok(found.map_err(DeskError::from)?)
+    }
+
+    async fn remove_push_subscription(
+        &self,
+        site: &SiteId,
+        endpoint: &str,
+    ) -> Result<(), ApiError> {
+        let delete = delete_endpoint_statement(site, endpoint);
+        Ok(self.store.execute(delete).await.map_err(DeskError::from)?)
     }
 }

@@ -6,7 +6,6 @@ use crate::site_group::{CHECK_DELAY, MAX_CHECK_INTERVAL, SiteGroup};
 use crate::site_state::SiteState;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId};
-use frontdesk_core::presence::AgentStatus;
 use frontdesk_core::queue::{DueAction, QueueAlarmSettings};
 use frontdesk_core::time::Timestamp;
 use std::time::Duration;
@@ -78,7 +77,7 @@ impl SiteState {
             now,
             max_conversations,
             |queue| self.queue_alarm_settings(queue),
-            |agent| self.is_agent_online_and_connected(agent),
+            |agent| self.is_agent_online(agent),
         );
         self.alarm_schedule = alarm_schedule;
         due_actions
@@ -95,12 +94,7 @@ impl SiteState {
         })
     }
 
-    /// Whether the agent is online and connected.
-    fn is_agent_online_and_connected(&self, agent: AgentId) -> bool {
-        let is_available = |agent: &AgentId| {
-            let view = self.find_agent(*agent)?;
-            Some(view.status == AgentStatus::Online && !view.gateways.is_empty())
-        };
-        is_available(&agent).unwrap_or(false)
+    fn is_agent_online(&self, agent: AgentId) -> bool {
+        self.find_agent(agent).is_some_and(|view| view.is_online())
     }
 }

@@ -18,8 +18,8 @@ pub(super) struct CandidateState<'a> {
     pub(super) has_saved_slots: bool,
 }
 
-/// The agent with the smallest rank is asked first.
-pub(super) type CandidateRank = (usize, [u64; 3], AgentId);
+/// The agent with the smallest rank is asked first. Agents without a connection come last.
+pub(super) type CandidateRank = (bool, usize, [u64; 3], AgentId);
 
 impl<'a> CandidateState<'a> {
     pub(super) fn new(candidate: &'a AgentCandidate) -> Self {
@@ -29,7 +29,7 @@ impl<'a> CandidateState<'a> {
         Self {
             agent,
             pending_queues: &candidate.pending_queues,
-            is_online: agent.status == AgentStatus::Online && !agent.gateways.is_empty(),
+            is_online: agent.is_online(),
             taken_slots: u64::from(agent.used_slots) + u64::from(candidate.pending_slots),
             free_slots: agent.free_slots().saturating_sub(candidate.pending_slots),
             open_offers: u32::try_from(open_offers.count() + candidate.pending_queues.len())
@@ -93,7 +93,7 @@ impl<'a> CandidateState<'a> {
                 [u64::from(self.open_offers), agent.last_assigned_at.as_millis(), load]
             }
         };
-        (queue_rank, by_policy, agent.id)
+        (agent.gateways.is_empty(), queue_rank, by_policy, agent.id)
     }
 }
 

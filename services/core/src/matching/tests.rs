@@ -89,6 +89,15 @@ fn least_loaded_then_longest_idle_is_chosen() {
 }
 
 #[test]
+fn agent_on_call_is_asked_after_connected_agents() {
+    let mut on_call = agent_view(1, 3, 0, AgentStatus::Online);
+    (on_call.on_call, on_call.gateways) = (true, vec![]);
+    let candidates = [candidate_from_view(on_call), online_candidate(2, 3, 2)];
+    let requests = [waiting_request(1, 1), waiting_request(2, 2)];
+    assert_eq!(agents_chosen_for(&requests, &candidates), [agent_id(2), agent_id(1)]);
+}
+
+#[test]
 fn longest_idle_policy_ignores_load() {
     let mut idle = agent_view(1, 4, 2, AgentStatus::Online);
     idle.idle_since = at_secs(1);

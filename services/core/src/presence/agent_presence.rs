@@ -7,7 +7,7 @@ use super::command::{AgentKey, PresenceRefusal};
 use super::limits::{
     DISCONNECT_GRACE, MAX_AGENT_CONNECTIONS, MAX_AGENT_LANGUAGES, MAX_AGENT_QUEUES, MAX_CAPACITY,
     MAX_EXPIRED_RESERVATIONS, MAX_NAME_CHARS, MAX_RESERVATION_TIME, MAX_STATUS_REASON_BYTES,
-    MAX_WRAP_UP, MIN_CAPACITY,
+    MAX_WRAP_UP, MIN_CAPACITY, ON_CALL_GRACE,
 };
 use crate::ids::{ConnectionId, ConversationId, NodeId};
 use crate::time::{Millis, Timestamp};
@@ -64,6 +64,7 @@ impl AgentPresence {
                 idle_since: now,
                 last_assigned_at: Timestamp::ZERO,
                 missed_offers: 0,
+                on_call: false,
                 gateways: Vec::new(),
                 revision: 0,
             }),
@@ -141,7 +142,8 @@ impl AgentPresence {
             return false;
         }
         if self.connections.is_empty() && self.view.status != AgentStatus::Offline {
-            self.grace_until = Some(now + DISCONNECT_GRACE);
+            let grace = if self.view.on_call { ON_CALL_GRACE } else { DISCONNECT_GRACE };
+            self.grace_until = Some(now + grace);
         }
         self.update_derived_fields();
         true
@@ -165,6 +167,15 @@ impl AgentPresence {
         Ok(())
     }
 
+    pub(super) fn set_on_call(&mut self, on_call: bool) -> Result<(), PresenceRefusal> {
+        if self.connections.is_empty() {
+            return Err(PresenceRefusal::NotConnected);
+        }
+        Arc::make_mut(&mut self.view).on_call = on_call;
+        self.update_derived_fields();
+        Ok(())
+    }
+
     fn change_status(&mut self, status: AgentStatus, reason: Arc<str>, now: Timestamp) {
         let view = Arc::make_mut(&mut self.view);
         view.status_reason = reason;
@@ -173,6 +184,7 @@ impl AgentPresence {
         }
         view.status = status;
         view.status_since = now;
+        view.on_call &= status != AgentStatus::Offline;
         match status {
             AgentStatus::Online => view.idle_since = now,
             // An offline agent cannot answer offers.
@@ -384,7 +396,7 @@ impl AgentPresence {
     /// Checks whether the agent has `weight` free slots. `reusable_slots` are taken, but become
     /// free.
     fn check_free_slots(&self, weight: u32, reusable_slots: u32) -> Result<(), PresenceRefusal> {
-        if self.connections.is_empty() {
+        if !self.view.is_reachable() {
             return Err(PresenceRefusal::NotConnected);
         }
         if self.view.status != AgentStatus::Online {

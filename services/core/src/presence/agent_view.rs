@@ -94,6 +94,9 @@ pub struct AgentView {
     /// Missed offers in a row, if they are counted.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub missed_offers: u32,
+    /// Pushes reach the agent, who therefore gets offers during a longer grace period.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub on_call: bool,
     /// Gateways to which the agent is connected, with the number of connections.
     pub gateways: Vec<(NodeId, u32)>,
     /// Rises with every change of this agent.
@@ -105,13 +108,18 @@ fn is_zero(number: &u32) -> bool {
 }
 
 impl AgentView {
-    /// Slots free for new chats; 0 unless the agent is online and connected.
+    /// Whether an offer can reach the agent.
+    pub fn is_reachable(&self) -> bool {
+        self.on_call || !self.gateways.is_empty()
+    }
+
+    pub fn is_online(&self) -> bool {
+        self.status == AgentStatus::Online && self.is_reachable()
+    }
+
+    /// Slots free for new chats; 0 unless the agent is online.
     pub fn free_slots(&self) -> u32 {
-        if self.status == AgentStatus::Online && !self.gateways.is_empty() {
-            self.profile.capacity.saturating_sub(self.used_slots)
-        } else {
-            0
-        }
+        if self.is_online() { self.profile.capacity.saturating_sub(self.used_slots) } else { 0 }
     }
 
     pub fn serves_queue(&self, queue: &QueueId) -> bool {

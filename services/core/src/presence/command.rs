@@ -115,6 +115,8 @@ pub enum PresenceAction {
         /// At most `MAX_STATUS_REASON_BYTES`.
         reason: Arc<str>,
     },
+    /// Chooses the grace period of a connected agent.
+    SetOnCall { key: AgentKey, on_call: bool },
     /// Reserves slots for an offer, or renews the reservation.
     Reserve {
         key: AgentKey,

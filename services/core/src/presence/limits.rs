@@ -4,6 +4,8 @@ use crate::time::Millis;
 
 /// How long an agent without a connection keeps its status.
 pub const DISCONNECT_GRACE: Millis = Millis::from_secs(30);
+/// The same for an agent who is on call.
+pub const ON_CALL_GRACE: Millis = Millis::from_mins(10);
 
 /// In slots.
 pub const MIN_CAPACITY: u32 = 1;

@@ -209,6 +209,11 @@ impl PresenceState {
                     agent.set_status(status, reason, now).map(|()| true)
                 })
             }
+            PresenceAction::SetOnCall { key, on_call } => {
+                self.change_agent(key, changed_agents, |agent| {
+                    agent.set_on_call(on_call).map(|()| true)
+                })
+            }
             PresenceAction::Reserve { key, conversation, weight, expires_at, queue_limit } => self
                 .change_agent(key, changed_agents, |agent| {
                     agent
@@ -346,6 +351,7 @@ fn choose_reply_content(action: &PresenceAction) -> ReplyContent {
         PresenceAction::Connect { key, .. }
         | PresenceAction::Disconnect { key, .. }
         | PresenceAction::SetStatus { key, .. }
+        | PresenceAction::SetOnCall { key, .. }
         | PresenceAction::Reserve { key, .. }
         | PresenceAction::Confirm { key, .. }
         | PresenceAction::Release { key, .. } => ReplyContent::Agent(key.clone()),

@@ -3,7 +3,7 @@
 
 use super::wait_estimate::QueueChatSlots;
 use crate::ids::QueueId;
-use crate::presence::{AgentStatus, AgentView};
+use crate::presence::AgentView;
 use std::collections::{BTreeMap, HashMap};
 
 /// The slots of online agents, for some queues.
@@ -38,7 +38,7 @@ struct AgentQueuesAndSlots {
 impl AgentQueuesAndSlots {
     /// `None` if the agent is not online.
     fn from_online_agent(agent: &AgentView) -> Option<Self> {
-        if agent.status != AgentStatus::Online || agent.gateways.is_empty() {
+        if !agent.is_online() {
             return None;
         }
         let mut queues = agent.profile.queues.clone();

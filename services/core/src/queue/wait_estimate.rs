@@ -1,7 +1,7 @@
 //! Estimates how long a conversation will wait, from the duration of recent chats. Chats at the
 //! same hour of the week count most.
 
-use crate::presence::{AgentStatus, AgentView};
+use crate::presence::AgentView;
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -50,7 +50,7 @@ impl QueueChatSlots {
     /// Adds the slots of one more agent.
     pub fn add_agent_slots(&mut self, agent: &AgentView, weight: u32) {
         let weight = weight.max(1);
-        if agent.status == AgentStatus::Online && !agent.gateways.is_empty() {
+        if agent.is_online() {
             self.online += agent.profile.capacity / weight;
             self.free += agent.free_slots() / weight;
         }

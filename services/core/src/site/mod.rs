@@ -22,6 +22,7 @@ use crate::ids::{AgentId, AttachmentId, CalendarId, ConversationId, QueueId, Sit
 use crate::mail::MailSettings;
 use crate::presence::AgentProfile;
 use crate::principal::UserRole;
+use crate::push::PushKey;
 use crate::queue::routes::{MAX_ROUTES, QueueRoute};
 use crate::rules::SiteRules;
 use crate::site::agents::AgentSettings;
@@ -62,6 +63,9 @@ pub struct SiteConfig {
     pub widget_key: String,
     #[schemars(skip)]
     pub sign_in: SignInSettings,
+    /// Absent until somebody of the staff turns pushes on.
+    #[schemars(skip)]
+    pub push_key: Option<PushKey>,
     /// The name of the site in mails and pages. Stays as it is if absent.
     #[schemars(extend("default" = null))]
     pub title: String,
@@ -126,6 +130,7 @@ impl Default for SiteConfig {
             id: "default".parse().expect("the name is valid"),
             widget_key: String::new(),
             sign_in: SignInSettings::default(),
+            push_key: None,
             title: String::new(),
             languages: Vec::new(),
             outdated_translations: BTreeMap::new(),
@@ -152,7 +157,7 @@ impl SiteConfig {
     /// Takes over from the configuration in force what no document contains.
     pub fn inherit_hidden_fields(&mut self, current: &Self, now: Timestamp) {
         (self.id, self.widget_key) = (current.id.clone(), current.widget_key.clone());
-        self.sign_in = current.sign_in.clone();
+        (self.sign_in, self.push_key) = (current.sign_in.clone(), current.push_key.clone());
         for webhook in &mut self.webhooks {
             let stored = current.webhooks.iter().find(|stored| stored.id == webhook.id);
             webhook.secrets = stored.map(|stored| stored.secrets.clone()).unwrap_or_default();
@@ -163,7 +168,7 @@ impl SiteConfig {
 
     /// Whether the courier must be notified of every event, not only of changed summaries.
     pub fn has_prompt_subscribers(&self) -> bool {
-        !self.webhooks.is_empty()
+        !self.webhooks.is_empty() || self.push_key.is_some()
     }
 
     pub fn find_queue(&self, id: &QueueId) -> Option<&QueueConfig> {

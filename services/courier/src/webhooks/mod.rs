@@ -2,7 +2,7 @@
 
 mod name_lookups;
 mod request;
-mod sender;
+pub(crate) mod sender;
 mod subscriber;
 #[cfg(test)]
 mod tests;
@@ -25,7 +25,7 @@ use tokio::time::Instant;
 
 pub(crate) struct WebhookService {
     context: CourierContext,
-    sender: Arc<WebhookSender>,
+    pub(crate) sender: Arc<WebhookSender>,
 }
 
 impl WebhookService {

@@ -12,7 +12,7 @@ use frontdesk_rpc::{Clock, NetworkRange};
 use frontdesk_store::desk::{DeskDatabase, UnreadableSecret};
 use reqwest::dns::{Addrs, Name, Resolve, Resolving};
 use reqwest::redirect::Policy;
-use reqwest::{Client, Proxy, Response};
+use reqwest::{Client, Proxy, RequestBuilder, Response};
 use std::error::Error;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -28,7 +28,7 @@ const MAX_CAUSE_CHARS: usize = 200;
 
 /// The admin pages recognise these texts, to translate them.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub(super) enum DeliveryError {
+pub(crate) enum DeliveryError {
     #[error("the receiver answered with status {0}")]
     Status(u16),
     #[error("the receiver did not answer within {REQUEST_TIMEOUT:?}")]
@@ -98,7 +98,7 @@ impl Resolve for AddressFilter {
     }
 }
 
-pub(super) struct WebhookSender {
+pub(crate) struct WebhookSender {
     client: Client,
     filter: AddressFilter,
     pub(super) database: DeskDatabase,
@@ -137,15 +137,19 @@ impl WebhookSender {
         self.clock.now()
     }
 
+    pub(crate) fn start_request(&self, url: Url) -> Result<RequestBuilder, DeliveryError> {
+        if !self.filter.allows_host_of(&url) {
+            return Err(DeliveryError::RefusedAddress);
+        }
+        Ok(self.client.post(url))
+    }
+
     pub(super) async fn send(
         &self,
         webhook: &WebhookConfig,
         WebhookRequest { id, payload }: WebhookRequest,
     ) -> Result<(), DeliveryError> {
-        let url = parse_webhook_url(&webhook.url)?;
-        if !self.filter.allows_host_of(&url) {
-            return Err(DeliveryError::RefusedAddress);
-        }
+        let request = self.start_request(parse_webhook_url(&webhook.url)?)?;
         let body =
             serde_json::to_vec(&payload).map_err(|e| DeliveryError::Encoding(e.to_string()))?;
         let now = self.now();
@@ -158,7 +162,7 @@ impl WebhookSender {
         if signatures.is_empty() {
             return Err(UnreadableSecret.into());
         }
-        let mut request = (self.client.post(url))
+        let mut request = request
             .header("content-type", "application/json")
             .header("webhook-id", id)
             .header("webhook-timestamp", unix_seconds)
@@ -167,11 +171,15 @@ impl WebhookSender {
             let context = webhook.header_encryption_context();
             request = request.header(name, self.database.decrypt_secret(&context, &value.0)?);
         }
-        let answer = request.body(body).send().await?;
-        let status = answer.status();
-        discard_body(answer).await;
-        if status.is_success() { Ok(()) } else { Err(DeliveryError::Status(status.as_u16())) }
+        send_request(request.body(body)).await
     }
+}
+
+pub(crate) async fn send_request(request: RequestBuilder) -> Result<(), DeliveryError> {
+    let answer = request.send().await?;
+    let status = answer.status();
+    discard_body(answer).await;
+    if status.is_success() { Ok(()) } else { Err(DeliveryError::Status(status.as_u16())) }
 }
 
 /// The client would ignore a proxy of another kind, and connect without the address filter.

@@ -223,7 +223,7 @@ impl SagaRunner {
         {
             Ok(()) => self.confirm_reservation(site, view.id, conversation).await.map(|()| false),
             Err(e) if e.is_retryable() => Err(e),
-            Err(_) if view.status == AgentStatus::Online && !view.gateways.is_empty() => {
+            Err(_) if view.is_online() => {
                 tracing::warn!(
                     event = "routing.capacity_lost",
                     %conversation,

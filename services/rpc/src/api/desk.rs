@@ -13,6 +13,7 @@ use frontdesk_core::identity::password_link::LinkTokenHash;
 use frontdesk_core::identity::sign_in_settings::{ApiKeyRevocations, IdentitySecretRecord};
 use frontdesk_core::ids::{AgentId, AttachmentId, CalendarId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::presence::NodeRole;
+use frontdesk_core::push::{PushRecipients, PushSubscription};
 use frontdesk_core::rules::SiteRules;
 use frontdesk_core::site::images::ImageKey;
 use frontdesk_core::site::opening_hours::OpeningHours;
@@ -228,5 +229,14 @@ role_calls! {
         /// Removes files from the list. Their bytes must have been deleted before.
         async fn remove_attachment_records(&site: SiteId, ids: Vec<AttachmentId>) -> ()
             => any_desk_route();
+
+        /// Only those whose sign-in is still open.
+        async fn list_push_subscriptions(
+            &site: SiteId,
+            recipients: PushRecipients,
+            now: Timestamp,
+        ) -> Vec<PushSubscription> => any_desk_route();
+
+        async fn remove_push_subscription(&site: SiteId, &endpoint: str) -> () => any_desk_route();
     }
 }

@@ -68,6 +68,14 @@ pub trait Presence: Send + Sync + 'static {
         reason: &str,
     ) -> Result<AgentView, ApiError>;
 
+    /// Sets `AgentView::on_call` of a connected agent.
+    async fn set_on_call(
+        &self,
+        site: &SiteId,
+        agent: AgentId,
+        on_call: bool,
+    ) -> Result<AgentView, ApiError>;
+
     /// Reserves capacity. `InvalidState` when the agent has too little or is not online.
     async fn reserve_capacity(&self, request: ReserveRequest) -> Result<(), ApiError>;
 

@@ -133,6 +133,16 @@ impl<P: PresenceBackend> Presence for P {
         propose_and_return_agent(self, PresenceAction::SetStatus { key, status, reason }).await
     }
 
+    async fn set_on_call(
+        &self,
+        site: &SiteId,
+        agent: AgentId,
+        on_call: bool,
+    ) -> Result<AgentView, ApiError> {
+        let key = agent_key(site, agent);
+        propose_and_return_agent(self, PresenceAction::SetOnCall { key, on_call }).await
+    }
+
     async fn reserve_capacity(&self, request: ReserveRequest) -> Result<(), ApiError> {
         let action = PresenceAction::Reserve {
             key: AgentKey { site: request.site, agent: request.agent },

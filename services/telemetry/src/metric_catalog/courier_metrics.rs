@@ -7,6 +7,8 @@ declare_metrics! {
         "frontdesk_courier_batches_total", labels [SUBSCRIBER_KIND, BATCH_OUTCOME];
     /// Attempts to send a mail, by content and result. delayed: the courier tries again.
     COURIER_MAILS: Counter = "frontdesk_courier_mails_total", labels [MAIL_KIND, MAIL_STATE];
+    /// Pushes to the staff's devices, by result. gone: the browser has ended its subscription.
+    COURIER_PUSHES: Counter = "frontdesk_courier_pushes_total", labels [PUSH_OUTCOME];
     /// Incoming mails, by result. postponed: the mail is received again later.
     COURIER_INCOMING_MAILS: Counter =
         "frontdesk_courier_incoming_mails_total", labels [INCOMING_MAIL_OUTCOME];

@@ -102,6 +102,10 @@ pub(super) fn request_about(method: &ApiMethod, subjects: &[(FieldDescriptor, Va
         "ListConversations" => json!({ "includeMessages": true }),
         "ReplayWebhook" => json!({ "from": "2020-01-01T00:00:00Z" }),
         "UpdateCustomer" => json!({ "name": "Ada" }),
+        "SetOwnPushSubscription" => {
+            let (key, secret) = ("A".repeat(87), "A".repeat(22));
+            json!({ "endpoint": "http://127.0.0.1:1", "publicKey": key, "authSecret": secret })
+        }
         "SetWebhookHeaders" => json!({ "headers": { "X-Key": "secret" } }),
         "UsePasswordLink" => json!({ "password": new_password }),
         _ => request_about_nothing(method),

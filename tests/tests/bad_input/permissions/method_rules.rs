@@ -39,7 +39,8 @@ fn few_methods_are_open_to_agents_and_their_bots() {
     assert_only(reading, |method| method.rules.scope() == ApiKeyScope::Read);
     assert_only(sending, |method| method.rules.scope() == ApiKeyScope::Send);
     let own = "ChangeOwnProfile ChangeOwnPassword ListOwnSignIns EndOwnSignIn GetOwnSecondFactor \
-               SetUpOwnSecondFactor RemoveOwnSecondFactor";
+               SetUpOwnSecondFactor RemoveOwnSecondFactor EnsurePushKey SetOwnPushSubscription \
+               DeleteOwnPushSubscription SetOnCall";
     let all = format!(
         "{reading} {sending} {own} {READ_CONVERSATIONS} {WRITE_CONVERSATIONS} \
          {READ_CUSTOMERS} {WRITE_CUSTOMERS}"
@@ -75,7 +76,8 @@ fn site_wide_scopes_open_only_their_own_methods() {
 fn changes_and_reads_of_messages_are_audited() {
     let without_effect = "ExplainQueueChoice TryRules RebuildIndexes SendTestMail";
     // An image counts once a document names it, a link has its own entry, and a count is anonymous.
-    let harmless = "UploadImage MailPasswordLink CountCannedReplyUse";
+    // On call is part of the status, which the log does not record.
+    let harmless = "SetOnCall UploadImage MailPasswordLink CountCannedReplyUse";
     // Searched names could never be erased from the log. Opening a result is logged.
     let searches = "SearchConversations";
     let shows_messages = [

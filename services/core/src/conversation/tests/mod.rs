@@ -20,6 +20,7 @@ mod guests;
 mod inbox;
 mod lifecycle;
 mod proptests;
+mod pushes;
 mod questions;
 mod random_commands;
 mod rule_fixture;

@@ -59,6 +59,17 @@ fn expired_grace_drops_offers_and_keeps_chats() {
 }
 
 #[test]
+fn agent_on_call_gets_offers_for_ten_minutes_without_a_connection() {
+    let mut log = PresenceLogFixture::with_online_agent(3);
+    log.apply_action(0, PresenceAction::SetOnCall { key: agent_key(0), on_call: true });
+    log.disconnect_agent(0, 0);
+    assert_eq!(refusal_of(&log.reserve_slots(599_999, 0, 1, 630_000)), None);
+    log.expire_agents(600_000);
+    let view = log.agent_view();
+    assert_eq!((view.status, view.on_call, view.used_slots), (AgentStatus::Offline, false, 0));
+}
+
+#[test]
 fn new_gateway_incarnation_drops_old_connections() {
     let mut log = PresenceLogFixture::with_online_agent(3);
     log.connect_agent(0, 3, 1);

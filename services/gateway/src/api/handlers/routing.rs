@@ -16,6 +16,7 @@ use std::sync::Arc;
 
 pub(super) fn add_handlers(handlers: &mut Handlers) {
     handlers.signed_in.add(list_agents);
+    handlers.signed_in.add(set_on_call);
     handlers.signed_in.add(list_queues);
     handlers.signed_in.add(get_waiting_count);
     handlers.signed_in.add(explain_assignment);
@@ -43,6 +44,14 @@ async fn list_agents(
         ..agents.get(&id).map_or_else(offline, |agent| agent_view_to_agent_state(agent))
     };
     Ok(v1::ListAgentsResponse { agents: accounts.into_iter().map(describe).collect() })
+}
+
+async fn set_on_call(
+    call: Call,
+    request: v1::SetOnCallRequest,
+) -> Result<v1::AgentState, ApiError> {
+    let change = call.deps.presence.set_on_call(call.site(), call.author.id, request.on_call);
+    Ok(agent_view_to_agent_state(&with_deadline(CALL_DEADLINE, "presence", change).await?))
 }
 
 async fn list_queues(

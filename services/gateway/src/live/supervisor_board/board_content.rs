@@ -68,7 +68,7 @@ fn build_board_queue(view: &QueueView, data: &BoardData) -> v1::BoardQueue {
     let counts = data.day_counts.get(id).copied().unwrap_or_default();
     let count_agents = |status: AgentStatus| {
         let has_status =
-            |agent: &&Arc<AgentView>| is_agent_connected(agent) && agent.status == status;
+            |agent: &&Arc<AgentView>| is_agent_present(agent) && agent.status == status;
         saturating_u32(
             data.agents.iter().filter(has_status).filter(|agent| agent.serves_queue(id)).count(),
         )
@@ -88,8 +88,8 @@ fn build_board_queue(view: &QueueView, data: &BoardData) -> v1::BoardQueue {
     }
 }
 
-fn is_agent_connected(agent: &AgentView) -> bool {
-    agent.status != AgentStatus::Offline && !agent.gateways.is_empty()
+fn is_agent_present(agent: &AgentView) -> bool {
+    agent.status != AgentStatus::Offline && agent.is_reachable()
 }
 
 /// The number of chats that the agents of a queue could still take.

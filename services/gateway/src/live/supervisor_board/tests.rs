@@ -297,6 +297,7 @@ fn agent_view(
         revision: 1,
         last_assigned_at: Timestamp::ZERO,
         missed_offers: 0,
+        on_call: false,
     })
 }
 

@@ -1,0 +1,119 @@
+//! Web Push: follows the conversations of a site from the first subscription of its staff on. Other
+//! sites pay nothing.
+
+mod protocol;
+mod sender;
+
+use crate::CourierContext;
+use crate::follow::{
+    BatchOutcome, EventBatch, NextCall, Pace, Subject, Subscriber, SubscriberProfile,
+    SubscriberStart,
+};
+use crate::webhooks::sender::WebhookSender;
+use async_trait::async_trait;
+use frontdesk_core::ids::{QueueId, Seq, SiteId};
+use frontdesk_core::presence::AgentView;
+use frontdesk_core::push::{PushKey, PushPlanner, PushRecipients};
+use frontdesk_rpc::{ApiError, SiteConfig, with_deadline};
+use parking_lot::Mutex;
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::Instant;
+
+const CALL_DEADLINE: Duration = Duration::from_secs(5);
+const MAX_CONCURRENT_CONVERSATIONS: usize = 32;
+/// A busy site asks `presence` once in this time, and not for each message.
+const AGENT_LIST_LIFETIME: Duration = Duration::from_secs(1);
+/// Anybody can start conversations, so a whole queue's devices ring only once in this time.
+const QUEUE_PUSH_INTERVAL: Duration = Duration::from_secs(60);
+
+type AgentList = Arc<[Arc<AgentView>]>;
+
+pub(crate) struct PushSubject {
+    pub(crate) context: CourierContext,
+    pub(crate) sender: Arc<WebhookSender>,
+}
+
+impl Subject for PushSubject {
+    fn subscribers_of_site(&self, site: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
+        let Some(key) = site.push_key.clone() else { return Vec::new() };
+        vec![Arc::new(PushSubscriber {
+            context: self.context.clone(),
+            sender: self.sender.clone(),
+            key,
+            cached_agents: Mutex::default(),
+            last_queue_pushes: Mutex::default(),
+        })]
+    }
+}
+
+struct PushSubscriber {
+    context: CourierContext,
+    sender: Arc<WebhookSender>,
+    key: PushKey,
+    cached_agents: Mutex<Option<(Instant, AgentList)>>,
+    last_queue_pushes: Mutex<HashMap<QueueId, Instant>>,
+}
+
+#[async_trait]
+impl Subscriber for PushSubscriber {
+    fn profile(&self) -> SubscriberProfile {
+        SubscriberProfile {
+            name: "push".into(),
+            kind: "push",
+            pace: Pace::Prompt,
+            start: SubscriberStart::At(self.key.created_at),
+            max_concurrency: MAX_CONCURRENT_CONVERSATIONS,
+        }
+    }
+
+    async fn handle_events(&self, batch: &EventBatch) -> BatchOutcome {
+        let result = self.send_due_pushes(batch).await;
+        result.unwrap_or_else(|error| BatchOutcome::done_or_retried(batch, Err(error)))
+    }
+}
+
+impl PushSubscriber {
+    async fn send_due_pushes(&self, batch: &EventBatch) -> Result<BatchOutcome, ApiError> {
+        let (site, agents) = (&batch.site, self.list_agents(&batch.site.id).await?);
+        let planner =
+            PushPlanner { site, summary: &batch.summary, agents: &agents, now: batch.now };
+        let mut plan = planner.plan_pushes(&batch.events);
+        if !plan.pushes.is_empty() {
+            // The batch may lack the staff's read position.
+            let call = self.context.sessions.read_conversation_summary(batch.summary.id, None);
+            let summary = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+            plan = PushPlanner { summary: &summary, ..planner }.plan_pushes(&batch.events);
+        }
+        for push in &plan.pushes {
+            self.send_push(batch, push).await?;
+        }
+        Ok(BatchOutcome {
+            cursor: plan.first_postponed.map_or(batch.last_seq(), |seq| Seq::new(seq.get() - 1)),
+            next: plan.plan_again_at.map_or(NextCall::OnNewEvents, NextCall::At),
+        })
+    }
+
+    async fn list_agents(&self, site: &SiteId) -> Result<AgentList, ApiError> {
+        let cached = self.cached_agents.lock().clone();
+        if let Some((_, agents)) = cached.filter(|(at, _)| at.elapsed() < AGENT_LIST_LIFETIME) {
+            return Ok(agents);
+        }
+        let call = self.context.presence.list_agents(Some(site));
+        let agents = AgentList::from(with_deadline(CALL_DEADLINE, "presence", call).await?);
+        *self.cached_agents.lock() = Some((Instant::now(), agents.clone()));
+        Ok(agents)
+    }
+
+    /// Returns whether the recipients may get a push now.
+    fn take_turn(&self, recipients: &PushRecipients) -> bool {
+        let PushRecipients::Queue(queue) = recipients else { return true };
+        let mut last_pushes = self.last_queue_pushes.lock();
+        let is_due = last_pushes.get(queue).is_none_or(|at| at.elapsed() >= QUEUE_PUSH_INTERVAL);
+        if is_due {
+            last_pushes.insert(queue.clone(), Instant::now());
+        }
+        is_due
+    }
+}

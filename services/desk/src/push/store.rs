@@ -1,0 +1,123 @@
+//! The statements about subscriptions. No list may contain one whose sign-in has ended.
+
+use crate::store::DeskStore;
+use frontdesk_core::identity::open_sign_ins::SignInId;
+use frontdesk_core::ids::{AgentId, SiteId};
+use frontdesk_core::presence::AgentProfile;
+use frontdesk_core::push::{PushRecipients, PushSubscription};
+use frontdesk_core::time::Timestamp;
+use frontdesk_store::desk::{Statement, StoreResult};
+use frontdesk_store::sql;
+
+const MAX_DEVICES_OF_ACCOUNT: u32 = 10;
+/// Keeps a list below 1 MB.
+const MAX_DEVICES_FOR_PUSH: usize = 200;
+const SELECT_SUBSCRIPTIONS: &str =
+    "SELECT p.endpoint, p.public_key, p.auth_secret, a.profile FROM push_subscriptions p
+    JOIN sign_ins s ON s.account = p.account AND s.id = p.sign_in
+    JOIN accounts a ON a.id = p.account AND a.generation = s.generation
+    WHERE p.site = $1 AND s.expires_at > $2";
+
+impl DeskStore {
+    /// Takes the endpoint from any other sign-in, because a browser has one user at a time.
+    pub(super) async fn put_push_subscription(
+        &self,
+        site: &SiteId,
+        account: AgentId,
+        sign_in: SignInId,
+        new: &PushSubscription,
+    ) -> StoreResult<()> {
+        let insert = sql!(
+            "INSERT INTO push_subscriptions (site, account, sign_in, endpoint, public_key, auth_secret)
+            VALUES ($1, $2, $3, $4, $5, $6) ON CONFLICT (account, sign_in)
+            DO UPDATE SET endpoint = $4, public_key = $5, auth_secret = $6",
+            site,
+            account,
+            sign_in.0,
+            new.endpoint,
+            new.public_key,
+            new.auth_secret,
+        );
+        let trim = sql!(
+            "DELETE FROM push_subscriptions WHERE site = $1 AND account = $2
+            AND sign_in <= (SELECT sign_in FROM push_subscriptions WHERE account = $2
+                ORDER BY sign_in DESC LIMIT 1 OFFSET {MAX_DEVICES_OF_ACCOUNT})",
+            site,
+            account,
+        );
+        let take_endpoint = delete_endpoint_statement(site, &new.endpoint);
+        self.transaction(vec![take_endpoint, insert, trim]).await.map(drop)
+    }
+
+    pub(crate) async fn find_push_subscriptions(
+        &self,
+        site: &SiteId,
+        recipients: PushRecipients,
+        now: Timestamp,
+    ) -> StoreResult<Vec<PushSubscription>> {
+        let select = match &recipients {
+            PushRecipients::Agent(id) => {
+                sql!("{SELECT_SUBSCRIPTIONS} AND a.id = $3", site, now, id)
+            }
+            PushRecipients::Queue(_) => sql!("{SELECT_SUBSCRIPTIONS}", site, now),
+        };
+        let found = self.fetch_all(select, |row| {
+            let (endpoint, public_key, auth_secret) = (row.read()?, row.read()?, row.read()?);
+            let queues = row.read_json::<AgentProfile>()?.queues;
+            Ok((PushSubscription { endpoint, public_key, auth_secret }, queues))
+        });
+        let mut found = found.await?;
+        if let PushRecipients::Queue(queue) = recipients {
+            found.retain(|(_, queues)| queues.is_empty() || queues.contains(&queue));
+        }
+        Ok(found.into_iter().map(|(device, _)| device).take(MAX_DEVICES_FOR_PUSH).collect())
+    }
+}
+
+pub(crate) fn delete_endpoint_statement(site: &SiteId, endpoint: &str) -> Statement {
+    sql!("DELETE FROM push_subscriptions WHERE site = $1 AND endpoint = $2", site, endpoint)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::accounts::store::revoke_tokens_statement;
+    use crate::accounts::store_tests::{add_account, sample_account};
+    use crate::store::TestStore;
+    use frontdesk_rpc::NewSignIn;
+    use frontdesk_store::conformance::desk::add_sites;
+
+    frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; subscription_ends_with_its_sign_in);
+
+    async fn subscription_ends_with_its_sign_in(desk: &mut TestStore) {
+        add_sites(desk, &["one"]).await;
+        let mut kim = sample_account("one", 1, "a@b");
+        kim.profile.queues = vec!["sales".parse().unwrap()];
+        add_account(desk, &kim).await.unwrap();
+        let new = NewSignIn {
+            site: kim.site.clone(),
+            account: kim.id,
+            token_generation: 0,
+            with_provider: false,
+            origin: crate::tests::sign_in_origin(),
+            user_agent: String::new(),
+            expires_at: Timestamp::from_millis(99),
+        };
+        for endpoint in ["laptop", "telephone", "telephone"].map(String::from) {
+            let device = PushSubscription { endpoint, public_key: vec![4], auth_secret: vec![1] };
+            let sign_in = desk.add_sign_in(&new).await.unwrap();
+            desk.put_push_subscription(&kim.site, kim.id, sign_in, &device).await.unwrap();
+        }
+        let count = async |recipients: PushRecipients, now: u64| {
+            let now = Timestamp::from_millis(now);
+            desk.find_push_subscriptions(&kim.site, recipients, now).await.unwrap().len()
+        };
+        let queue = |name: &str| PushRecipients::Queue(name.parse().unwrap());
+        assert_eq!((count(queue("sales"), 0).await, count(queue("other"), 0).await), (2, 0));
+        assert_eq!(count(PushRecipients::Agent(kim.id), 99).await, 0, "expired");
+        desk.execute(sql!("DELETE FROM sign_ins WHERE id = 1")).await.unwrap();
+        assert_eq!(count(PushRecipients::Agent(kim.id), 0).await, 1, "signed out");
+        desk.execute(revoke_tokens_statement(&kim.site, kim.id)).await.unwrap();
+        assert_eq!(count(PushRecipients::Agent(kim.id), 0).await, 0, "new password");
+    }
+}
