@@ -122,8 +122,8 @@ class Documents(unittest.TestCase):
         for name, values in chart.chart_cases().items():
             with self.subTest(case=name):
                 notes = chart.render_templates(values)["frontdesk/templates/NOTES.txt"]
-                self.assertIn("/console/", notes)
-                self.assertEqual("/admin/#setup=" in notes, name != "declared site")
+                self.assertIn("Agents sign in at", notes)
+                self.assertEqual("/#setup=" in notes, name != "declared site")
                 for deployment in re.findall(r"deployment/(\S+)", notes):
                     names = [o["metadata"]["name"] for o in chart.find_objects(chart.render_objects(values), "Deployment")]
                     self.assertIn(deployment, names)
@@ -138,7 +138,7 @@ class Documents(unittest.TestCase):
         self.assertIn("NOTE: presence.voterHooks.enabled is false", alone)
         warned = chart.render_templates(chart.chart_cases()["no certificates"])["frontdesk/templates/NOTES.txt"]
         self.assertIn("WARNING: internalTls.mode is none", warned)
-        self.assertIn("https://chat.example.com/console/", chart.render_templates(chart.example_values("production"))["frontdesk/templates/NOTES.txt"])
+        self.assertIn("sign in at https://chat.example.com/.", chart.render_templates(chart.example_values("production"))["frontdesk/templates/NOTES.txt"])
 
     def test_dockerfile_matches_the_chart(self):
         text = (chart.REPOSITORY_FOLDER / "Dockerfile").read_text()

@@ -16,8 +16,8 @@ pub struct ServerReadyMessage {
     pub health: Option<SocketAddr>,
     /// URL of the demo shop.
     pub demo: String,
-    /// URL of the agents' console.
-    pub console: String,
+    /// URL of the staff's workspace.
+    pub workspace: String,
     pub site: String,
     pub site_key: String,
     pub agents: Vec<StaffAccount>,

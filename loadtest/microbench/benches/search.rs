@@ -32,7 +32,7 @@ const FIRST_START_MILLIS: u64 = 1_700_000_000_000;
 const DAY_MILLIS: u64 = 86_400_000;
 const PERIOD_MILLIS: u64 = 730 * DAY_MILLIS;
 const ENTRIES_PER_WRITE: u64 = 5_000;
-/// A page of the console, and one more match that shows whether it is the last.
+/// A page of the workspace, and one more match that shows whether it is the last.
 const PAGE_LIMIT: u32 = 26;
 
 /// Rank 1 is the most frequent word. Frequent words are short, as in a real language.

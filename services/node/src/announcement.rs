@@ -33,9 +33,7 @@ pub(crate) struct DevAnnouncement<'a> {
     /// The address of the health listener.
     health: SocketAddr,
     demo: String,
-    console: String,
-    supervisor: String,
-    admin: String,
+    workspace: String,
     /// Absent if an SMTP server is set.
     #[serde(skip_serializing_if = "Option::is_none")]
     mailbox: Option<String>,
@@ -58,9 +56,7 @@ impl<'a> DevAnnouncement<'a> {
         Self {
             event: "ready",
             demo: format!("{listen}/demo/"),
-            console: format!("{listen}/console/"),
-            supervisor: format!("{listen}/supervisor/"),
-            admin: format!("{listen}/admin/"),
+            workspace: format!("{listen}/"),
             mailbox: None,
             listen,
             health,
@@ -89,9 +85,10 @@ impl<'a> DevAnnouncement<'a> {
     fn print_dev_announcement_text(&self) {
         println!("\n  Frontdesk is running.\n");
         println!("  Demo shop      {}", self.demo);
-        println!("  Agent console  {}", self.console);
-        println!("  Board          {}", self.supervisor);
-        println!("  Settings       {}   (start here; sign in as the administrator)", self.admin);
+        println!(
+            "  Workspace      {}   (start here; sign in as the administrator)",
+            self.workspace
+        );
         if let Some(mailbox) = &self.mailbox {
             println!("  Mailbox        {mailbox}   (mails end here)");
         }

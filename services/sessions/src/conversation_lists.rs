@@ -52,7 +52,7 @@ pub(crate) fn list_query_from_filter(
     })
 }
 
-/// Converts a row of the journal. Only agents' consoles and the search for a visitor's address need
+/// Converts a row of the journal. Only agents' workspaces and the search for a visitor's address need
 /// the attributes.
 fn row_to_list_entry(
     row: ConversationSummary,

@@ -1,5 +1,5 @@
-//! The web pages of Frontdesk, embedded in the binary: the visitors' widget, the agents' console,
-//! the supervisors' board and the demo shop. `npm run build` creates them in `dist`.
+//! The web pages of Frontdesk, embedded in the binary: the visitors' widget, the staff's
+//! workspace, the portal and the demo shop. `npm run build` creates them in `dist`.
 //!
 //! This crate only returns files. The gateway handles routes, caching headers and the content
 //! security policy.
@@ -16,6 +16,8 @@ struct EmbeddedFiles;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct WebFile {
     pub bytes: Cow<'static, [u8]>,
+    /// The build compresses text files, so that no request costs a compression.
+    pub gzipped_bytes: Option<Cow<'static, [u8]>>,
     /// Value of `Content-Type`; text files include a charset.
     pub media_type: &'static str,
     /// A strong entity tag in quotes, derived from the contents.
@@ -26,7 +28,7 @@ pub struct WebFile {
 }
 
 /// Finds a file by its path without a leading slash, such as `widget/loader.js` or
-/// `console/index.html`. An empty path or one that ends with a slash means the `index.html` in that
+/// `portal/index.html`. An empty path or one that ends with a slash means the `index.html` in that
 /// folder.
 pub fn find_web_file(path: &str) -> Option<WebFile> {
     let path: Cow<'_, str> = if path.is_empty() || path.ends_with('/') {
@@ -40,12 +42,13 @@ pub fn find_web_file(path: &str) -> Option<WebFile> {
         media_type: media_type_for_path(&path),
         is_immutable: has_hashed_name(&path),
         bytes: file.data,
+        gzipped_bytes: EmbeddedFiles::get(&format!("{path}.gz")).map(|file| file.data),
     })
 }
 
 /// The paths of all files in any order. Empty when the pages were not built before the crate.
 pub fn web_file_paths() -> impl Iterator<Item = Cow<'static, str>> {
-    EmbeddedFiles::iter()
+    EmbeddedFiles::iter().filter(|path| path.rsplit('.').next() != Some("gz"))
 }
 
 /// The first half of the SHA-256 hash is enough to distinguish builds.
@@ -71,6 +74,7 @@ fn media_type_for_path(path: &str) -> &'static str {
         Some("js") => "text/javascript; charset=utf-8",
         Some("css") => "text/css; charset=utf-8",
         Some("json") => "application/json",
+        Some("webmanifest") => "application/manifest+json",
         Some("svg") => "image/svg+xml",
         Some("png") => "image/png",
         Some("woff2") => "font/woff2",
@@ -100,7 +104,7 @@ mod tests {
 
     #[test]
     fn folder_path_finds_its_index() {
-        assert_eq!(find_web_file("console/"), find_web_file("console/index.html"));
+        assert_eq!(find_web_file("portal/"), find_web_file("portal/index.html"));
         assert_eq!(find_web_file(""), find_web_file("index.html"));
     }
 
@@ -115,9 +119,9 @@ mod tests {
 
     #[test]
     fn only_hashed_names_are_immutable() {
-        assert!(has_hashed_name("console/assets/index-CFuxWluL.js"));
+        assert!(has_hashed_name("assets/index-CFuxWluL.js"));
         assert!(!has_hashed_name("widget/loader.js"));
-        assert!(!has_hashed_name("console/index.html"));
+        assert!(!has_hashed_name("portal/index.html"));
         assert!(!has_hashed_name("assets"));
         assert!(!has_hashed_name("assets/deeper/index.js"));
     }

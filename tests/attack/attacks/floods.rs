@@ -52,7 +52,7 @@ pub(super) async fn flood_with_padded_batches(attacker: &Attacker) -> Result<(),
 pub(super) async fn flood_with_page_requests(attacker: &Attacker) -> Result<(), Refusal> {
     let client = &attacker.client;
     let download = async |number: usize| {
-        let path = ["/openapi.json", "/widget/loader.js", "/console/"][number % 3];
+        let path = ["/openapi.json", "/widget/loader.js", "/"][number % 3];
         let request = client.build_request(Method::GET, path, "").header("accept-encoding", "gzip");
         client.call(request, "").await.map(drop)
     };

@@ -81,8 +81,8 @@ async fn paths_cannot_escape_served_folders() {
     let token_key =
         std::fs::read(server.data_folder().join("token-key")).expect("cannot read the token key");
     for path in [
-        "/console/../../token-key",
-        "/console/..%2f..%2ftoken-key",
+        "/assets/../../token-key",
+        "/assets/..%2f..%2ftoken-key",
         "/demo/%2e%2e/%2e%2e/token-key",
         "/widget//etc/passwd",
         "/widget/..\\..\\token-key",

@@ -114,7 +114,7 @@ async fn gateway_serves_health_api_description_and_pages() {
             "the API description does not contain {path}"
         );
     }
-    for page in [&server.ready_message().demo, &server.ready_message().console] {
+    for page in [&server.ready_message().demo, &server.ready_message().workspace] {
         let path = page.strip_prefix(server.base_url()).expect("the page is on another host");
         let page = http.get(path).await.expect_ok();
         assert!(page.header("content-type").starts_with("text/html"), "{path}");

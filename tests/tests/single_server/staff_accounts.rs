@@ -21,7 +21,7 @@ pub(crate) async fn call(
 
 fn create_link_token(server: &TestServer, command: &str, email: &str) -> String {
     let link = server.run_ctl(&["agents", command, email]);
-    link.trim().split_once("/console/#link=").expect("the output is no link").1.to_owned()
+    link.trim().split_once("/#link=").expect("the output is no link").1.to_owned()
 }
 
 async fn sign_in_status(server: &TestServer, email: &str, password: &str) -> u16 {

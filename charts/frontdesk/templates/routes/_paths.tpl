@@ -10,9 +10,10 @@ demo shop is not unless it is asked for.
 - { type: Prefix, path: /auth }
 - { type: Prefix, path: /widget }
 - { type: Prefix, path: /portal }
-- { type: Prefix, path: /console }
-- { type: Prefix, path: /supervisor }
-- { type: Prefix, path: /admin }
+- { type: Prefix, path: /assets }
+- { type: Prefix, path: /icons }
+- { type: Exact, path: /manifest.webmanifest }
+- { type: Exact, path: /service-worker.js }
 {{- if .Values.routes.demo }}
 - { type: Prefix, path: /demo }
 {{- end }}

@@ -33,7 +33,7 @@ async fn search_conversations(
         filter.customer = Some((record.visitors.into_iter().collect(), addresses));
     }
     let found = call.courier.search.search_conversations(&call.caller, filter, page).await?;
-    // The console asks for the customer of each chat that an agent accepts.
+    // The workspace asks for the customer of each chat that an agent accepts.
     let caller = call.caller.id.to_string();
     let is_own =
         |hit: &v1::SearchHit| hit.last_agent.as_ref().is_some_and(|agent| agent.id == caller);

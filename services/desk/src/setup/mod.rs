@@ -31,7 +31,7 @@ const ADMINISTRATOR_CAPACITY: u32 = 4;
 #[debug("SetupSettings {{ site: {site:?}, .. }}")]
 #[serde(default, deny_unknown_fields)]
 pub struct SetupSettings {
-    /// Makes the link `/admin/#setup=TOKEN` work once. At least 24 letters and digits.
+    /// Makes the link `/#setup=TOKEN` work once. At least 24 letters and digits.
     /// `frontdesk serve` makes its own.
     pub token: Option<String>,
     /// Creates the site and its administrator at the first start, without a link.

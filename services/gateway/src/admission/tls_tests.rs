@@ -102,7 +102,7 @@ async fn tls_gateway_sends_hsts_header() {
     let (fixture, folder) = start_tls_gateway().await;
     let connector = connector_trusting(folder.path(), b"http/1.1");
     let mut stream = connect_tls(&connector, fixture.gateway.local_addr()).await.unwrap();
-    let request = b"GET /console/ HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
+    let request = b"GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
     stream.write_all(request).await.unwrap();
     let answer = String::from_utf8_lossy(&read_until_closed(&mut stream).await).to_lowercase();
     assert!(answer.starts_with("http/1.1 200"), "{answer}");

@@ -179,10 +179,6 @@ paths:
       summary: Sends a browser to the OpenID provider
       description: Starts the authorization code flow with PKCE. A cookie keeps its state for 10 minutes.
       parameters:
-        - name: page
-          in: query
-          description: The page to which the browser returns after the sign-in.
-          schema: {type: string, enum: [console, supervisor, admin]}
         - {name: site, in: query, description: Allows only this site., schema: {type: string}}
       responses:
         "303":
@@ -235,10 +231,7 @@ paths:
       responses:
         "200": {description: A JSON Schema., content: *json}
   /:
-    get:
-      summary: Redirects to the demo shop if there is one, otherwise to the agent console
-      responses:
-        "307": {description: The header Location contains the address.}
+    get: {summary: The workspace, responses: &page {"200": {description: The page., content: {text/html: {}}}, "304": *unchanged}}
   /demo/config.json:
     get:
       summary: Returns the configuration of the demo shop's widget
@@ -246,17 +239,13 @@ paths:
         "200": {description: The site's public key., content: *json}
   /widget/{path}:
     get: &page_file {summary: A file of a page, responses: {"200": {description: The file.}, "304": *unchanged}}
-  /console/:
-    get: {summary: The agent console, responses: &page {"200": {description: The page., content: {text/html: {}}}, "304": *unchanged}}
-  /console/{path}:
+  /assets/{path}:
     get: *page_file
-  /supervisor/:
-    get: {summary: The supervisor board, responses: *page}
-  /supervisor/{path}:
+  /icons/{path}:
     get: *page_file
-  /admin/:
-    get: {summary: The settings of a site, responses: *page}
-  /admin/{path}:
+  /manifest.webmanifest:
+    get: *page_file
+  /service-worker.js:
     get: *page_file
   /portal/:
     get: {summary: The page that the link in a mail opens, responses: *page}

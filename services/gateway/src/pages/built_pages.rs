@@ -3,64 +3,25 @@
 use crate::admission::http_error::{HttpError, json_response};
 use crate::pages::PagesState;
 use axum::body::Body;
-use axum::extract::{Path, State};
-use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
-use axum::response::{IntoResponse, Redirect, Response};
+use axum::extract::State;
+use axum::http::{HeaderMap, HeaderValue, StatusCode, Uri, header};
+use axum::response::{IntoResponse, Response};
 use frontdesk_rpc::ApiError;
-use std::future::{Ready, ready};
 use std::sync::Arc;
 
 /// Pages load resources only from the gateway and connect only to it.
 const PAGE_CSP: &str = "default-src 'none'; script-src 'self'; style-src 'self'; \
     img-src 'self' blob: data:; font-src 'self'; media-src 'self' blob: data:; \
-    connect-src 'self'; frame-src 'self'; manifest-src 'self'; \
+    connect-src 'self'; frame-src 'self'; manifest-src 'self'; worker-src 'self'; \
     base-uri 'none'; form-action 'none'; object-src 'none'";
-
-/// The name of an app is that of its folder.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::Display)]
-#[strum(serialize_all = "lowercase")]
-pub(crate) enum EmbeddedWebApp {
-    /// The widget, which is embedded in pages of other sites.
-    Widget,
-    Console,
-    Supervisor,
-    Admin,
-    Portal,
-    Demo,
-}
-
-impl EmbeddedWebApp {
-    /// The sites that may frame these pages.
-    fn frame_ancestors(self) -> &'static str {
-        match self {
-            // The widget is part of the page that embeds it and needs no frame.
-            Self::Widget | Self::Console | Self::Supervisor | Self::Admin | Self::Portal => {
-                "'none'"
-            }
-            Self::Demo => "'self'",
-        }
-    }
-}
-
-/// The target is relative, because a proxy may serve the gateway below a path.
-pub(crate) async fn redirect_to_start_page(State(shared): State<Arc<PagesState>>) -> Redirect {
-    Redirect::temporary(if shared.settings.demo.is_some() { "demo/" } else { "console/" })
-}
-
-/// The handler for the files of an app. A route without a path gets the app's start page.
-pub(crate) fn serve_app(
-    app: EmbeddedWebApp,
-) -> impl Fn(Option<Path<String>>, HeaderMap) -> Ready<Response> + Clone + Send + Sync + 'static {
-    move |path: Option<Path<String>>, headers: HeaderMap| ready(serve_web_file(app, path, &headers))
-}
 
 pub(crate) async fn serve_demo_file(
     State(shared): State<Arc<PagesState>>,
-    path: Option<Path<String>>,
+    uri: Uri,
     headers: HeaderMap,
 ) -> Response {
     match &shared.settings.demo {
-        Some(_) => serve_web_file(EmbeddedWebApp::Demo, path, &headers),
+        Some(_) => serve_web_file(uri, headers).await,
         None => page_not_found(),
     }
 }
@@ -85,17 +46,17 @@ fn page_not_found() -> Response {
     HttpError::from(ApiError::NotFound("this page".into())).into_response()
 }
 
-fn serve_web_file(
-    section: EmbeddedWebApp,
-    path: Option<Path<String>>,
-    headers: &HeaderMap,
-) -> Response {
-    let path = path.map(|Path(path)| path).unwrap_or_default();
-    let Some(page) = frontdesk_web::find_web_file(&format!("{section}/{path}")) else {
+/// A file has the same path in the build as in its address.
+pub(crate) async fn serve_web_file(uri: Uri, headers: HeaderMap) -> Response {
+    let path = uri.path().trim_start_matches('/');
+    let Some(page) = frontdesk_web::find_web_file(path) else {
         return page_not_found();
     };
-    let unchanged = has_matching_etag(headers, &page.etag);
-    let body = if unchanged { Body::empty() } else { Body::from(page.bytes) };
+    let unchanged = has_matching_etag(&headers, &page.etag);
+    let gzipped_bytes = page.gzipped_bytes.filter(|_| accepts_gzip(&headers));
+    let is_gzipped = gzipped_bytes.is_some();
+    let body =
+        if unchanged { Body::empty() } else { Body::from(gzipped_bytes.unwrap_or(page.bytes)) };
     let mut response = Response::new(body);
     if unchanged {
         *response.status_mut() = StatusCode::NOT_MODIFIED;
@@ -103,22 +64,36 @@ fn serve_web_file(
     let out = response.headers_mut();
     let caching =
         if page.is_immutable { "public, max-age=31536000, immutable" } else { "no-cache" };
-    let policy = format!("{PAGE_CSP}; frame-ancestors {}", section.frame_ancestors());
+    let frame_ancestors = if path.starts_with("demo/") { "'self'" } else { "'none'" };
+    let policy = format!("{PAGE_CSP}; frame-ancestors {frame_ancestors}");
     let mut set = |name, value: &str| {
         if let Ok(value) = HeaderValue::from_str(value) {
             out.insert(name, value);
         }
     };
     set(header::CONTENT_TYPE, page.media_type);
-    set(header::ETAG, &page.etag);
+    // The tag is weak, because both encodings share it.
+    set(header::ETAG, &format!("W/{}", page.etag));
+    set(header::VARY, "accept-encoding");
+    if is_gzipped && !unchanged {
+        set(header::CONTENT_ENCODING, "gzip");
+    }
     set(header::CACHE_CONTROL, caching);
     set(header::CONTENT_SECURITY_POLICY, &policy);
-    if section == EmbeddedWebApp::Widget {
+    if path.starts_with("widget/") {
         // Browsers load module scripts of other origins only with CORS headers.
         set(header::ACCESS_CONTROL_ALLOW_ORIGIN, "*");
         set(header::HeaderName::from_static("cross-origin-resource-policy"), "cross-origin");
     }
     response
+}
+
+fn accepts_gzip(headers: &HeaderMap) -> bool {
+    let encodings = headers.get(header::ACCEPT_ENCODING).and_then(|value| value.to_str().ok());
+    encodings.unwrap_or_default().split(',').any(|encoding| {
+        let (name, weight) = encoding.split_once(';').unwrap_or((encoding, "q=1"));
+        name.trim() == "gzip" && weight.contains(|digit: char| matches!(digit, '1'..='9'))
+    })
 }
 
 /// Whether the caller already has the content with this tag.

@@ -57,7 +57,7 @@ pub(crate) fn build_mailbox_page(view: &MailboxView<'_>) -> Response {
                     p {
                         "Leave an e-mail address in the " a href="../demo/" { "demo shop" }
                         " and close its tab. Then answer in the "
-                        a href="../console/" { "console" } ". The unread answer arrives here."
+                        a href="../" { "workspace" } ". The unread answer arrives here."
                     }
                 }
             }
@@ -115,7 +115,7 @@ fn new_mail_form(key: &str, incoming_addresses: &[&str]) -> Markup {
     html! {
         h2 { "New mail" }
         @if incoming_addresses.is_empty() {
-            p { "First add an incoming address on the page Mail of the " a href="../admin/" { "settings" } "." }
+            p { "First add an incoming address on the page Mail of the " a href="../#/settings/mail" { "settings" } "." }
         } @else {
             form method="post" action="./" {
                 input type="hidden" name="key" value=(key);

@@ -13,7 +13,7 @@ pub(crate) mod widget_document;
 
 use crate::admission::route_list::RouteList;
 use crate::live::LiveState;
-use built_pages::{EmbeddedWebApp, serve_app};
+use built_pages::serve_web_file;
 use files::attachments;
 use images::ImageCache;
 use std::ops::Deref;
@@ -56,17 +56,15 @@ pub(crate) fn routes(shared: Arc<PagesState>) -> RouteList {
         .add_get_route("/mailbox/", mailbox::serve_mailbox)
         .add_post_route("/mailbox/", mailbox::serve_mailbox_form);
     RouteList::untraced()
-        .add_get_route("/", built_pages::redirect_to_start_page)
+        .add_get_route("/", serve_web_file)
+        .add_get_route("/manifest.webmanifest", serve_web_file)
+        .add_get_route("/service-worker.js", serve_web_file)
+        .add_get_route("/assets/{*path}", serve_web_file)
+        .add_get_route("/icons/{*path}", serve_web_file)
+        .add_get_route("/widget/{*path}", serve_web_file)
+        .add_get_route("/portal/", serve_web_file)
+        .add_get_route("/portal/{*path}", serve_web_file)
         .add_get_route("/demo/config.json", built_pages::serve_demo_config)
-        .add_get_route("/widget/{*path}", serve_app(EmbeddedWebApp::Widget))
-        .add_get_route("/console/", serve_app(EmbeddedWebApp::Console))
-        .add_get_route("/console/{*path}", serve_app(EmbeddedWebApp::Console))
-        .add_get_route("/supervisor/", serve_app(EmbeddedWebApp::Supervisor))
-        .add_get_route("/supervisor/{*path}", serve_app(EmbeddedWebApp::Supervisor))
-        .add_get_route("/admin/", serve_app(EmbeddedWebApp::Admin))
-        .add_get_route("/admin/{*path}", serve_app(EmbeddedWebApp::Admin))
-        .add_get_route("/portal/", serve_app(EmbeddedWebApp::Portal))
-        .add_get_route("/portal/{*path}", serve_app(EmbeddedWebApp::Portal))
         .add_get_route("/demo/", built_pages::serve_demo_file)
         .add_get_route("/demo/{*path}", built_pages::serve_demo_file)
         .merge(for_all_origins)

@@ -13,7 +13,7 @@ use base64::engine::general_purpose::STANDARD;
 use frontdesk_rpc::ApiError;
 use ring::digest::{SHA256, digest};
 
-const PAGE_FOLDERS: [&str; 6] = ["admin", "console", "demo", "mailbox", "portal", "supervisor"];
+const PAGE_FOLDERS: [&str; 3] = ["demo", "mailbox", "portal"];
 
 const PAGE_STYLE: &str = ":root{color-scheme:light dark}\
     body{font:1rem/1.6 system-ui,sans-serif;max-width:30rem;margin:20vh auto;padding:0 1.5rem}";
@@ -51,10 +51,8 @@ fn not_found_page(depth: usize) -> Response {
         "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\">\
          <meta name=\"viewport\" content=\"width=device-width,initial-scale=1\">\
          <title>Page not found · Frontdesk</title><style>{PAGE_STYLE}</style><main>\
-         <h1>Page not found</h1><p>Frontdesk has no page at this address. Try one of these:</p><ul>\
-         <li><a href=\"{root}console/\">Console</a>: answer chats</li>\
-         <li><a href=\"{root}supervisor/\">Board</a>: watch queues and agents</li>\
-         <li><a href=\"{root}admin/\">Settings</a>: set up the desk</li></ul></main></html>"
+         <h1>Page not found</h1><p>Frontdesk has no page at this address.</p>\
+         <p><a href=\"./{root}\">Open the workspace</a></p></main></html>"
     );
     let style_hash = STANDARD.encode(digest(&SHA256, PAGE_STYLE.as_bytes()));
     let policy =

@@ -271,18 +271,16 @@ async fn transcript_refuses_unknown_and_repeated_parameters_by_name() {
 }
 
 #[tokio::test]
-async fn operator_routes_and_root_answer() {
+async fn operator_routes_answer() {
     let fixture = GatewayFixture::start().await;
     for path in ["/livez", "/readyz", "/openapi.json", "/schemas/site.json"] {
         assert_eq!(send_get(&fixture, path, &[]).await.status, StatusCode::OK, "{path}");
     }
-    assert_eq!(send_get(&fixture, "/", &[]).await.header("location"), "console/");
     assert_eq!(send_get(&fixture, "/demo/config.json", &[]).await.status, StatusCode::NOT_FOUND);
     assert_eq!(send_get(&fixture, "/nothing", &[]).await.status, StatusCode::NOT_FOUND);
     assert_eq!(send_get(&fixture, "/v1/ws", &[]).await.status, StatusCode::UPGRADE_REQUIRED);
 
     let fixture = start_with_demo().await;
-    assert_eq!(send_get(&fixture, "/", &[]).await.header("location"), "demo/");
     let config = send_get(&fixture, "/demo/config.json", &[]).await;
     assert_eq!(config.json()["siteKey"], SITE_KEY);
 }
@@ -290,7 +288,7 @@ async fn operator_routes_and_root_answer() {
 #[tokio::test]
 async fn address_without_its_last_slash_redirects() {
     let fixture = GatewayFixture::start().await;
-    for (path, target) in [("/console", "console/"), ("/admin?site=a", "admin/?site=a")] {
+    for (path, target) in [("/demo", "demo/"), ("/portal?site=a", "portal/?site=a")] {
         assert_eq!(send_get(&fixture, path, &[]).await.header("location"), target);
     }
 }
@@ -298,7 +296,7 @@ async fn address_without_its_last_slash_redirects() {
 #[tokio::test]
 async fn wrong_address_is_a_page_for_browsers_and_json_for_programs() {
     let fixture = GatewayFixture::start().await;
-    for (path, link) in [("/nothing", "\"console/\""), ("/console/a/b", "\"../../console/\"")] {
+    for (path, link) in [("/nothing", "\"./\""), ("/assets/a/b", "\"./../../\"")] {
         let page = send_get(&fixture, path, &[("accept", "text/html,*/*")]).await;
         assert_eq!(page.status, StatusCode::NOT_FOUND);
         assert!(String::from_utf8_lossy(&page.body).contains(link), "{path}");
@@ -307,11 +305,17 @@ async fn wrong_address_is_a_page_for_browsers_and_json_for_programs() {
 }
 
 #[tokio::test]
-async fn pages_have_strict_csp_and_revalidate() {
+async fn pages_are_compressed_have_strict_csp_and_revalidate() {
     let fixture = start_with_demo().await;
     for path in frontdesk_web::web_file_paths().map(|p| format!("/{p}")).collect::<Vec<_>>() {
-        let page = send_get(&fixture, &path, &[]).await;
-        assert_eq!(page.status, StatusCode::OK, "{path}");
+        let path = path.replace("index.html", "");
+        let page = send_get(&fixture, &path, &[("accept-encoding", "gzip;q=0")]).await;
+        assert_eq!((page.status, page.header("content-encoding")), (StatusCode::OK, ""), "{path}");
+        if page.header("content-type").starts_with("text/") {
+            let gzipped = send_get(&fixture, &path, &[("accept-encoding", "br, gzip")]).await;
+            assert_eq!(gzipped.header("content-encoding"), "gzip", "{path}");
+            assert!(gzipped.body.starts_with(&[0x1f, 0x8b]), "{path}");
+        }
         let policy = page.header("content-security-policy");
         assert!(policy.starts_with("default-src 'none'"), "{path}");
         assert!(!policy.contains("unsafe"), "{path}");

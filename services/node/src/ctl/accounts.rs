@@ -56,7 +56,7 @@ async fn print_password_link(
             let (email, end) = (&link.email, format_time(link.expires_at.as_ref()));
             eprintln!("Send this link to {email}. It works once, until {end}.");
         }
-        println!("{gateway}/console/#link={}", created.token);
+        println!("{gateway}/#link={}", created.token);
     })
 }
 

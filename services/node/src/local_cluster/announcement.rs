@@ -67,9 +67,7 @@ impl<'a> ClusterAnnouncement<'a> {
             println!("  Gateway        {gateway}");
         }
         println!("  Demo shop      {}/demo/", self.listen);
-        println!("  Agent console  {}/console/", self.listen);
-        println!("  Board          {}/supervisor/", self.listen);
-        println!("  Settings       {}/admin/", self.listen);
+        println!("  Workspace      {}/", self.listen);
         println!("  Site           {}   (key {})", self.site, self.site_key);
         println!("  Widget         {}", widget_script_tag(&self.listen, self.site_key));
         for account in self.agents {

@@ -103,7 +103,7 @@ pub(crate) async fn run_serve(
     let token = if desk.is_set_up().await? { None } else { settings.desk.setup.token.as_ref() };
     let announcement = ServeAnnouncement {
         event: "ready",
-        setup: token.map(|token| format!("{url}/admin/#setup={token}")),
+        setup: token.map(|token| format!("{url}/#setup={token}")),
         url: url.into(),
         listen: listeners.gateway.local_addr(),
         health: listeners.health_address,
@@ -143,7 +143,7 @@ impl ServeAnnouncement {
     fn to_text(&self) -> String {
         let Self { url, setup, listen, health, data, .. } = self;
         let mut text = format!("\n  Frontdesk is running on {listen}.\n\n");
-        text += &format!("  Agent console  {url}/console/\n  Settings       {url}/admin/\n");
+        text += &format!("  Workspace      {url}/\n");
         text += &format!("  Metrics        http://{health}/metrics\n");
         text += &format!("  Data           {}\n", data.display());
         if let Some(link) = setup {

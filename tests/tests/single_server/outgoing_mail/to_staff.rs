@@ -17,7 +17,7 @@ async fn request_reset(server: &TestServer, email: &str) -> (u16, Value) {
 }
 
 async fn describe_link(server: &TestServer, raw_mail: &str) -> (u16, Value) {
-    let token = ReadMail::parse(raw_mail).word_after("/console/#link=").to_owned();
+    let token = ReadMail::parse(raw_mail).word_after("/#link=").to_owned();
     call(server, "", "ReadPasswordLink", json!({ "token": token })).await
 }
 

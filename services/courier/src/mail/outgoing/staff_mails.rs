@@ -93,7 +93,7 @@ impl Mailer {
             LinkPurpose::Invitation => (texts.invitation_subject, texts.invitation_text),
             LinkPurpose::Reset => (texts.reset_subject, texts.reset_text),
         };
-        let url = self.public_link(&format!("console/#link={}", link.token))?;
+        let url = self.public_link(&format!("#link={}", link.token))?;
         let mut draft = MailDraft::from_program(texts, fill_in_site(subject, &site.title));
         draft.content.introduction = text.into();
         draft.content.button = Some(MailLink { label: texts.choose_password, url });

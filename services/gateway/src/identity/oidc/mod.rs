@@ -51,33 +51,12 @@ const MAX_CODE_BYTES: usize = 4 * 1024;
 const PENDING_SIGN_IN_PURPOSE: &str = "handshake";
 const TICKET_PURPOSE: &str = "pass";
 
-/// The page that starts a sign-in. Browsers are only ever sent back to one of these.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub(crate) enum SignInPage {
-    #[default]
-    Console,
-    Supervisor,
-    Admin,
-}
-
-impl SignInPage {
-    pub(crate) fn page_path(self) -> &'static str {
-        match self {
-            Self::Console => "/console/",
-            Self::Supervisor => "/supervisor/",
-            Self::Admin => "/admin/",
-        }
-    }
-}
-
 /// The cookie content while the person is at the provider.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 struct PendingSignIn {
     state: String,
     nonce: String,
     verifier: String,
-    page: SignInPage,
     site: Option<SiteId>,
     expires_at: Timestamp,
 }
@@ -154,7 +133,6 @@ impl OidcClient {
     /// Returns the address to which the browser is sent, and the cookie it must keep.
     pub(crate) async fn begin_sign_in(
         &self,
-        page: SignInPage,
         site: Option<SiteId>,
         now: Timestamp,
     ) -> Result<(String, String), SignInRefusal> {
@@ -163,7 +141,6 @@ impl OidcClient {
             state: random_id(),
             nonce: random_id(),
             verifier: random_id(),
-            page,
             site,
             expires_at: now + PENDING_SIGN_IN_LIFETIME,
         };
@@ -179,13 +156,6 @@ impl OidcClient {
             ("code_challenge_method", "S256"),
         ]);
         Ok((url, self.seal_cookie(PENDING_SIGN_IN_PURPOSE, &pending)?))
-    }
-
-    /// The page that started the sign-in, or the default when the cookie is invalid.
-    pub(crate) fn requesting_page(&self, cookie: &str) -> SignInPage {
-        let pending: Option<PendingSignIn> =
-            self.cookie_sealer.open_sealed_value(PENDING_SIGN_IN_PURPOSE, cookie);
-        pending.map_or_else(SignInPage::default, |pending| pending.page)
     }
 
     /// Exchanges the returned code for a person verified by the provider. `origin` is the browser's

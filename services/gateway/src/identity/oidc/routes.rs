@@ -6,7 +6,7 @@ use crate::admission::peer_address::PeerAddress;
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::IdentityState;
 use crate::identity::oidc::{
-    CallbackQuery, OidcClient, PENDING_SIGN_IN_LIFETIME, SignInPage, SignInProblem, SignInRefusal,
+    CallbackQuery, OidcClient, PENDING_SIGN_IN_LIFETIME, SignInProblem, SignInRefusal,
     TICKET_LIFETIME,
 };
 use crate::identity::page_origins::{CallingPage, refuse_embedded_request};
@@ -94,8 +94,6 @@ pub(crate) async fn serve_sign_in_methods(State(shared): State<Arc<IdentityState
 /// The parameters with which a page starts a sign-in.
 #[derive(Debug, Default, Deserialize)]
 pub(crate) struct SignInStartQuery {
-    #[serde(default)]
-    page: SignInPage,
     site: Option<SiteId>,
 }
 
@@ -107,18 +105,18 @@ pub(crate) async fn serve_sign_in_start(
 ) -> Result<Response, HttpError> {
     refuse_embedded_request(&headers)?;
     let oidc = require_oidc_client(&shared)?;
-    let Query(SignInStartQuery { page, site }) =
+    let Query(SignInStartQuery { site }) =
         query.map_err(|e| ApiError::InvalidArgument(e.body_text()))?;
     if spend_sign_in_step(&shared, address).is_err() {
-        return Ok(redirect_rate_limited(oidc, page));
+        return Ok(redirect_rate_limited(oidc));
     }
-    Ok(match oidc.begin_sign_in(page, site, shared.now()).await {
+    Ok(match oidc.begin_sign_in(site, shared.now()).await {
         Ok((url, pending)) => {
             let lifetime = PENDING_SIGN_IN_LIFETIME;
             let cookie = PENDING_SIGN_IN_COOKIE.build_set_cookie_header(oidc, &pending, lifetime);
             build_redirect(&url, &[cookie])
         }
-        Err(refusal) => redirect_with_result(oidc, page, Err(&refusal), &[]),
+        Err(refusal) => redirect_with_result(oidc, Err(&refusal), &[]),
     })
 }
 
@@ -131,13 +129,12 @@ pub(crate) async fn serve_provider_callback(
     refuse_embedded_request(&headers)?;
     let oidc = require_oidc_client(&shared)?;
     let cookie = PENDING_SIGN_IN_COOKIE.read_cookie_value(oidc, &headers);
-    let page = oidc.requesting_page(cookie);
     let returned = query.map(|Query(returned)| returned).unwrap_or_default();
     let address = peer.0;
     if spend_sign_in_step(&shared, address).is_err()
         || shared.login_throttle.begin_attempt(address).is_err()
     {
-        return Ok(redirect_rate_limited(oidc, page));
+        return Ok(redirect_rate_limited(oidc));
     }
     let signed_in = complete_sign_in(&shared, oidc, peer, (cookie, returned)).await;
     if !signed_in.as_ref().is_err_and(|refusal| refusal.problem.counts_as_failed_attempt()) {
@@ -149,9 +146,9 @@ pub(crate) async fn serve_provider_callback(
     Ok(match signed_in {
         Ok(ticket) => {
             let cookie = TICKET_COOKIE.build_set_cookie_header(oidc, &ticket, TICKET_LIFETIME);
-            redirect_with_result(oidc, page, Ok(()), &[clear_cookie, cookie])
+            redirect_with_result(oidc, Ok(()), &[clear_cookie, cookie])
         }
-        Err(refusal) => redirect_with_result(oidc, page, Err(&refusal), &[clear_cookie]),
+        Err(refusal) => redirect_with_result(oidc, Err(&refusal), &[clear_cookie]),
     })
 }
 
@@ -217,20 +214,18 @@ fn require_oidc_client(shared: &IdentityState) -> Result<&OidcClient, ApiError> 
 }
 
 /// Sends a browser back because its address has made too many attempts.
-fn redirect_rate_limited(oidc: &OidcClient, page: SignInPage) -> Response {
+fn redirect_rate_limited(oidc: &OidcClient) -> Response {
     metric_catalog::GATEWAY_SIGN_INS.with_labels(["limited"]).increment(1);
-    build_redirect(&sign_in_result_url(oidc, page, SignInProblem::Busy.into()), &[])
+    build_redirect(&sign_in_result_url(oidc, SignInProblem::Busy.into()), &[])
 }
 
-fn sign_in_result_url(oidc: &OidcClient, page: SignInPage, result_code: &str) -> String {
-    let (gateway, path) = (&oidc.settings.public_address, page.page_path());
-    format!("{gateway}{path}#sign-in={result_code}")
+fn sign_in_result_url(oidc: &OidcClient, result_code: &str) -> String {
+    format!("{}/#sign-in={result_code}", oidc.settings.public_address)
 }
 
-/// Sends a browser back to one of our pages, with the result as one word.
+/// Sends a browser back to the workspace, with the result as one word.
 fn redirect_with_result(
     oidc: &OidcClient,
-    page: SignInPage,
     result: Result<(), &SignInRefusal>,
     cookies: &[Option<(HeaderName, HeaderValue)>],
 ) -> Response {
@@ -254,7 +249,7 @@ fn redirect_with_result(
             problem
         }
     };
-    build_redirect(&sign_in_result_url(oidc, page, result_code), cookies)
+    build_redirect(&sign_in_result_url(oidc, result_code), cookies)
 }
 
 fn build_redirect(url: &str, cookies: &[Option<(HeaderName, HeaderValue)>]) -> Response {

@@ -2,7 +2,7 @@
 //! follows them.
 
 use crate::deps::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
-use crate::identity::queue_limit::check_queue_limit;
+use crate::identity::queue_limit::{check_queue_limit, load_readable_summary};
 use crate::live::LiveState;
 use crate::live::connection::ConnectedClient;
 use crate::live::delivery::reader_cursor::ReaderCursor;
@@ -19,6 +19,8 @@ use tokio::sync::Semaphore;
 
 /// Conversations that are attached again at the same time.
 const MAX_PARALLEL_ATTACHES: usize = 256;
+/// Subscriptions that one request checks for one that may end. Each costs a call.
+const MAX_CHECKED_SUBSCRIPTIONS: usize = 32;
 
 /// Makes the reader follow a conversation after `cursor`. The owner checks whether it may. A reader
 /// that follows already continues from `cursor`; if the owner refuses, nothing changes.
@@ -50,6 +52,10 @@ async fn attach_and_follow(
 ) -> Result<GatewayAttachReply, ApiError> {
     let cursor = reader_cursor.seq;
     let was_following = shared.registry.is_following(id, reader);
+    if !was_following {
+        with_deadline(CALL_DEADLINE, "sessions", make_room_for_subscription(shared, reader))
+            .await?;
+    }
     // Join before attaching, so that events published during the owner's answer are noticed.
     let attach_lock = shared.registry.add_follower(id, reader, cursor).map_err(|_| {
         ApiError::InvalidState("this connection follows too many conversations".into())
@@ -85,6 +91,23 @@ async fn attach_and_follow(
             Err(error)
         }
     }
+}
+
+/// At the limit, ends the oldest subscription that is not to a live chat. An agent whose client
+/// never unsubscribes would otherwise get no more chats.
+async fn make_room_for_subscription(
+    shared: &Arc<LiveState>,
+    reader: &ReaderConnection,
+) -> Result<(), ApiError> {
+    for _ in 0..MAX_CHECKED_SUBSCRIPTIONS {
+        let Some(oldest) = reader.rotate_subscriptions_if_full() else { break };
+        match load_readable_summary(&shared.deps, &reader.principal, oldest).await {
+            Ok(summary) if summary.phase.is_live() => {}
+            Err(error) if error.is_retryable() => return Err(error),
+            _ => unfollow_conversation(shared, reader, oldest),
+        }
+    }
+    Ok(())
 }
 
 pub(crate) fn unfollow_conversation(
@@ -213,11 +236,30 @@ async fn acquire_attach_lock(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::live::delivery::registry::MAX_FOLLOWED_CONVERSATIONS;
     use crate::testing::{Fault, GatewayFixture, new_reader};
-    use frontdesk_core::principal::UserRole;
+    use frontdesk_core::conversation::Command;
+    use frontdesk_core::principal::{Origin, UserRole};
     use std::time::Duration;
     use tokio::time::sleep;
     use uuid::Uuid;
+
+    #[tokio::test]
+    async fn oldest_resolved_conversation_makes_room_for_a_new_chat() {
+        let fixture = GatewayFixture::start().await;
+        let (sessions, shared) = (&fixture.sessions, &fixture.gateway.shared.live);
+        let visitor = new_reader(UserRole::Visitor, Uuid::now_v7()).principal.clone();
+        let reader = new_reader(UserRole::Supervisor, Uuid::now_v7());
+        let [live, resolved, new] = [(); 3].map(|()| sessions.start_conversation(&visitor));
+        sessions.apply_command(resolved, &Origin::Client(visitor), &Command::Resolve).unwrap();
+        let others = std::iter::repeat_with(|| ConversationId::from_uuid(Uuid::now_v7()));
+        for id in [live, resolved].into_iter().chain(others).take(MAX_FOLLOWED_CONVERSATIONS) {
+            shared.registry.add_follower(id, &reader, Seq::ZERO).unwrap();
+        }
+        follow_conversation(shared, &reader, new, Seq::ZERO).await.unwrap();
+        let followed = [live, resolved, new].map(|id| shared.registry.is_following(id, &reader));
+        assert_eq!(followed, [true, false, true]);
+    }
 
     #[tokio::test(start_paused = true)]
     async fn gateway_attaches_until_the_new_owner_answers() {

@@ -6,7 +6,10 @@ use crate::live::connection::ConnectedClient;
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::{Command, MAX_REASON_BYTES};
 use frontdesk_core::ids::{ConversationId, OfferId};
-use frontdesk_proto::convert::{agent_status_from_proto, agent_view_to_agent_state};
+use frontdesk_proto::convert::{
+    agent_status_from_proto, agent_view_to_agent_state, field_definition_to_proto,
+    named_priorities_to_proto,
+};
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::ApiError;
 use std::collections::HashMap;
@@ -99,7 +102,11 @@ pub(super) fn list_transfer_targets(
             let best_level = skills.entry(skill.to_string()).or_default();
             *best_level = u32::from(level.as_number()).max(*best_level);
         }
+        let titles = site.queues.iter().filter_map(|q| Some((q.id.to_string(), q.title.clone()?)));
         Ok(Some(Frame::Team(v1::Team {
+            queue_titles: titles.collect(),
+            priorities: named_priorities_to_proto(&site.tickets.priorities),
+            fields: site.tickets.fields.iter().map(field_definition_to_proto).collect(),
             skills,
             offline_agents,
             agents: agents.iter().map(|agent| agent_view_to_agent_state(agent)).collect(),

@@ -20,6 +20,7 @@ use frontdesk_telemetry::tasks;
 use futures::TryFutureExt as _;
 use parking_lot::Mutex;
 use std::collections::HashMap;
+use std::hash::{DefaultHasher, Hasher as _};
 use std::sync::Arc;
 use tokio::sync::Notify;
 
@@ -56,7 +57,15 @@ pub(crate) fn start_watching_inbox(shared: &Arc<LiveState>, reader: &Arc<ReaderC
 
 async fn load_inbox_push(live: &LiveState, site: &SiteId) -> Result<Frame, ApiError> {
     let change = live.deps.desk.read_last_inbox_change(site);
-    with_deadline(CALL_DEADLINE, "desk", change).await.map(Frame::Inbox)
+    let mut push = with_deadline(CALL_DEADLINE, "desk", change).await?;
+    let site = live.deps.load_site(site).await?;
+    let titles: Vec<_> = site.queues.iter().map(|queue| (&queue.id, &queue.title)).collect();
+    let mut hasher = DefaultHasher::new();
+    hasher.write(
+        format!("{:?}", (titles, &site.tickets.priorities, &site.tickets.fields)).as_bytes(),
+    );
+    push.definitions_tag = format!("{:x}", hasher.finish());
+    Ok(Frame::Inbox(push))
 }
 
 impl BoardWatchers {

@@ -45,8 +45,7 @@ async fn refused_provider_sign_ins_throttle_the_address() {
 async fn started_sign_ins_are_limited_per_address() {
     let (provider, fixture) = start_provider_and_gateway().await;
     let begin = async || {
-        let answer =
-            Browser::default().send_get(&fixture, "/auth/oidc/start?page=supervisor").await;
+        let answer = Browser::default().send_get(&fixture, "/auth/oidc/start").await;
         answer.location().to_owned()
     };
     assert!(begin().await.starts_with(&provider.issuer));
@@ -58,7 +57,7 @@ async fn started_sign_ins_are_limited_per_address() {
         assert!(begun < 1_000, "the attempts are not limited");
     }
     assert!(begun >= 500, "an office must be able to sign in: {begun}");
-    assert_eq!(begin().await, "http://127.0.0.1:8080/supervisor/#sign-in=busy");
+    assert_eq!(begin().await, "http://127.0.0.1:8080/#sign-in=busy");
     tokio::time::advance(std::time::Duration::from_secs(1)).await;
     assert!(begin().await.starts_with(&provider.issuer));
 }

@@ -25,10 +25,10 @@ async fn sign_in_works_across_gateways() {
     let provider = HostileProvider::start().await;
     let (one, two) = (start_gateway(&provider).await, start_gateway(&provider).await);
     let mut browser = Browser::default();
-    let start = browser.send_get(&one, "/auth/oidc/start?page=supervisor&site=demo").await;
+    let start = browser.send_get(&one, "/auth/oidc/start?site=demo").await;
     let back = callback_path(&provider.sign_person_in(start.location()));
     let page = browser.send_get(&two, &back).await;
-    assert_eq!(page.location(), "http://127.0.0.1:8080/supervisor/#sign-in=ok");
+    assert_eq!(page.location(), "http://127.0.0.1:8080/#sign-in=ok");
     assert_eq!(browser.cookies.len(), 1, "only the ticket is left");
     let token = browser.fetch_token(&one).await;
     assert_eq!(token.status, StatusCode::OK);
@@ -215,8 +215,8 @@ async fn missing_claims_are_read_from_userinfo() {
 async fn failing_provider_is_reported_as_unavailable() {
     let (provider, fixture) = start_provider_and_gateway().await;
     provider.behaviour().error_status = Some(StatusCode::BAD_GATEWAY);
-    let start = Browser::default().send_get(&fixture, "/auth/oidc/start?page=supervisor").await;
-    assert_eq!(start.location(), "http://127.0.0.1:8080/supervisor/#sign-in=unavailable");
+    let start = Browser::default().send_get(&fixture, "/auth/oidc/start").await;
+    assert_eq!(start.location(), "http://127.0.0.1:8080/#sign-in=unavailable");
     let (provider, fixture) = start_provider_and_gateway().await;
     let mut browser = Browser::default();
     let back = browser.sign_in_at_provider(&fixture, &provider).await;
@@ -245,7 +245,7 @@ async fn untrusted_discovery_is_refused() {
         provider.behaviour().discovery =
             Box::new(move |document| override_fields(document, &overrides));
         let start = Browser::default().send_get(&fixture, "/auth/oidc/start").await;
-        assert_eq!(start.location(), format!("{ORIGIN}/console/#sign-in=refused"), "{wrong_value}");
+        assert_eq!(start.location(), format!("{ORIGIN}/#sign-in=refused"), "{wrong_value}");
     }
 }
 
@@ -275,7 +275,7 @@ async fn foreign_issuer_and_denial_give_different_results() {
 async fn requests_cannot_choose_redirects_or_steal_tokens() {
     let (provider, fixture) = start_provider_and_gateway().await;
     let mut browser = Browser::default();
-    for odd in ["page=https://evil.example", "page=//evil.example", "site=%2F%2Fevil"] {
+    for odd in ["site=https://evil.example", "site=%2F%2Fevil"] {
         let answer = browser.send_get(&fixture, &format!("/auth/oidc/start?{odd}")).await;
         assert_eq!(answer.status, StatusCode::BAD_REQUEST, "{odd}");
     }
@@ -330,7 +330,7 @@ async fn sign_in_works_below_a_path() {
     assert!(start.location().contains("%2Fchat%2Fauth%2Foidc%2Fcallback"), "{}", start.location());
     let back = callback_path(&provider.sign_person_in(start.location()));
     let answer = browser.send_get(&fixture, &back).await;
-    assert_eq!(answer.location(), format!("{public_address}/console/#sign-in=ok"));
+    assert_eq!(answer.location(), format!("{public_address}/#sign-in=ok"));
     let own = [("origin", ORIGIN), ("host", "10.0.0.1")];
     let answer = browser.send_request(&fixture, Method::POST, "/auth/oidc/token", &own).await;
     assert_eq!(answer.status, StatusCode::OK);

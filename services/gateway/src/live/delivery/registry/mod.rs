@@ -28,7 +28,7 @@ use tokio::sync::Semaphore;
 const CONVERSATION_MAP_LOCKS: usize = 16;
 
 /// Maximum number of conversations that a connection may follow.
-const MAX_FOLLOWED_CONVERSATIONS: usize = 1_000;
+pub(super) const MAX_FOLLOWED_CONVERSATIONS: usize = 1_000;
 
 pub(crate) struct ReaderConnection {
     pub(crate) connection_id: ConnectionId,
@@ -48,6 +48,16 @@ impl ReaderConnection {
 
     pub(crate) fn is_visitor(&self) -> bool {
         self.principal.role == UserRole::Visitor
+    }
+
+    /// The oldest subscription, if there is no room for another. It then counts as the newest.
+    pub(super) fn rotate_subscriptions_if_full(&self) -> Option<ConversationId> {
+        let mut followed = self.followed_conversations.lock();
+        if followed.len() < MAX_FOLLOWED_CONVERSATIONS {
+            return None;
+        }
+        followed.rotate_left(1);
+        followed.last().copied()
     }
 
     /// The events that this reader may see.
