@@ -1,0 +1,228 @@
+// The conversations whose events this tab receives: the agent's own, those on the screen, and the
+// last ones opened. It unsubscribes from all others, so that a tab can stay open for weeks.
+
+import type { ConversationEvent, ConversationState, ServerFrame } from "@frontdesk/client/staff";
+import { t } from "../texts";
+import { serialTask } from "./serial-task";
+import { isVisitorMessage, StaffChat } from "./staff-chat";
+import type { StaffStore } from "./staff-store";
+
+/** With the live chats, these two stay below the 100 conversations that a Hello can resume. */
+const MAX_RECENT_CHATS = 30;
+const MAX_OWN_INBOX_CHATS = 50;
+/** Leaves most of a person's 30 requests a second to the page. */
+const BACKGROUND_FOLLOW_INTERVAL_MS = 200;
+/** Only newer messages cause a notification. */
+const MAX_NOTIFIED_MESSAGE_AGE_MS = 7_000;
+/** Longer conversations are loaded from near their end. Older events are loaded on demand. */
+const MAX_FULLY_LOADED_EVENTS = 200;
+const RECENT_EVENTS_TO_LOAD = 100;
+
+export class FollowedChats {
+  readonly #store: StaffStore;
+  /** The one that was opened last comes last. */
+  readonly #chats = new Map<string, StaffChat>();
+  readonly #heldChats: StaffChat[] = [];
+  /** Own conversations that are not followed yet. */
+  #backlog: Pick<ConversationState, "conversationId" | "headSeq">[] = [];
+  selected: StaffChat | undefined;
+
+  constructor(store: StaffStore) {
+    this.#store = store;
+  }
+
+  get(id: string | undefined): StaffChat | undefined {
+    return this.#chats.get(id ?? "");
+  }
+
+  get all(): StaffChat[] {
+    return [...this.#chats.values()];
+  }
+
+  /** The open conversations of which the agent is the assignee or a guest, the oldest first. */
+  get own(): StaffChat[] {
+    return this.all.filter(takesPart).sort((a, b) => a.startedAt - b.startedAt);
+  }
+
+  /** Follows any conversation. A `state` from a list may be old, so it only fills an empty chat. */
+  open(id: string, state?: ConversationState): StaffChat {
+    const chat = this.#getOrCreate(id);
+    this.#chats.delete(id);
+    this.#chats.set(id, chat);
+    chat.isWatching = true;
+    if (chat.isInaccessible) return chat;
+    if (state && !chat.phase) chat.applyConversationState(state);
+    this.#subscribe(chat, state?.headSeq);
+    return chat;
+  }
+
+  /** Applies the state in an answer, unless newer events have overtaken it, and follows from there. */
+  follow(state: ConversationState): void {
+    const chat = this.#getOrCreate(state.conversationId);
+    this.#renewDoubtfulSubscription(chat);
+    if ((state.headSeq ?? Infinity) >= lastSeq(chat)) chat.applyConversationState(state);
+    this.#subscribe(chat, state.headSeq);
+    this.#store.notifyChange();
+  }
+
+  /** Follows a conversation at least until the returned function is called. */
+  hold(id: string): () => void {
+    const chat = this.open(id);
+    this.#renewDoubtfulSubscription(chat);
+    this.#heldChats.push(chat);
+    this.#store.notifyChange();
+    return () => void this.#heldChats.splice(this.#heldChats.indexOf(chat), 1);
+  }
+
+  /** The conversation is on the screen until the returned function is called. */
+  select(chat: StaffChat): () => void {
+    const release = this.hold(chat.id);
+    this.selected = chat;
+    this.markSelectedRead();
+    return () => {
+      release();
+      if (this.selected === chat) this.selected = undefined;
+      this.#store.notifyChange();
+    };
+  }
+
+  markSelectedRead(): void {
+    const chat = this.selected;
+    if (!chat?.canReply || document.hidden || lastSeq(chat) <= chat.ownReadSeq) return;
+    chat.ownReadSeq = lastSeq(chat);
+    this.#store.client.markRead(chat.id, chat.ownReadSeq);
+    this.#store.notifyChange();
+  }
+
+  // ---- Messages from the server -------------------------------------------
+
+  async loadOwnChats(): Promise<void> {
+    const { actions, offerList, me } = this.#store;
+    const reply = await actions.sendUntilAnswered({ listConversations: { limit: 100 } });
+    for (const state of reply?.conversationList?.conversations ?? []) {
+      if (state.offer) offerList.addOffer(state.offer);
+      if ([state.agent, ...(state.guests ?? [])].some((one) => one?.id === me.id)) this.follow(state);
+      else if (state.phase === "CONVERSATION_PHASE_INBOX") this.#backlog.push(state);
+    }
+    void this.#followBacklog();
+    this.#store.notifyChange();
+  }
+
+  handleState(state: ConversationState): void {
+    const chat = this.#getOrCreate(state.conversationId);
+    chat.applyConversationState(state);
+    // Only this state is sure to have it; those in lists are not.
+    chat.setVisitorLeftAt(state.visitorLeftAt);
+    this.markSelectedRead();
+    this.#store.notifyChange();
+  }
+
+  handleEvent(event: ConversationEvent): void {
+    const store = this.#store;
+    const chat = this.#getOrCreate(event.conversationId);
+    const isNew = event.seq > chat.ownReadSeq && isVisitorMessage(event);
+    chat.applyEvent(event);
+    const isRecent = store.serverTimeMs() - Date.parse(event.at) < MAX_NOTIFIED_MESSAGE_AGE_MS;
+    if (isNew && isRecent && (chat.isOwn || takesPart(chat))) {
+      const isSeen = this.selected === chat && document.hasFocus();
+      store.notifier.notifyAboutMessage(event.seq, isSeen, {
+        title: chat.visitorName,
+        body: event.message?.text || t("sentFile"),
+        tag: chat.id,
+        onClick: () => store.openConversation(chat.id, "mine"),
+      });
+    }
+    // A history arrives as many events at once, and needs only one report.
+    queueMicrotask(() => this.markSelectedRead());
+  }
+
+  handlePush({ typing, readReceipt, visitorPresence, assignment, inbox }: ServerFrame): void {
+    if (typing) this.get(typing.conversationId)?.applyTypingPush(typing);
+    if (readReceipt) this.get(readReceipt.conversationId)?.applyReadReceipt(readReceipt);
+    this.get(visitorPresence?.conversationId)?.setVisitorLeftAt(visitorPresence?.leftAt);
+    if (inbox && this.selected) this.#renewDoubtfulSubscription(this.selected);
+    if (!assignment?.conversationId) return;
+    this.#backlog.unshift({ conversationId: assignment.conversationId });
+    void this.#followBacklog();
+  }
+
+  handleAccessLost(id: string): void {
+    const chat = this.get(id);
+    if (chat) chat.isInaccessible = true;
+    this.#store.notifyChange();
+  }
+
+  handleReplay(id: string): void {
+    const chat = this.get(id);
+    if (chat) chat.events = [];
+  }
+
+  // ---- Subscriptions ------------------------------------------------------
+
+  readonly #followBacklog = serialTask(async () => {
+    this.#backlog = this.#backlog.slice(0, MAX_OWN_INBOX_CHATS);
+    const next = this.#backlog.shift();
+    if (!next) return;
+    const chat = this.#getOrCreate(next.conversationId);
+    this.#renewDoubtfulSubscription(chat);
+    this.#subscribe(chat, next.headSeq);
+    await new Promise((resolve) => setTimeout(resolve, BACKGROUND_FOLLOW_INTERVAL_MS));
+    void this.#followBacklog();
+  });
+
+  /** Does nothing if the conversation is followed. */
+  #subscribe(chat: StaffChat, headSeq = 0): void {
+    const isCut = chat.events.length === 0 && headSeq > MAX_FULLY_LOADED_EVENTS;
+    const seq = isCut ? headSeq - RECENT_EVENTS_TO_LOAD : lastSeq(chat);
+    this.#store.client.follower.followConversation(chat.id, seq);
+    if (isCut) void this.#store.actions.loadStartEvent(chat);
+  }
+
+  /** The server silently ends an agent's subscription when a colleague gets the conversation. */
+  #renewDoubtfulSubscription(chat: StaffChat): void {
+    const mayHaveEnded = !this.#store.isSupervisor && !takesPart(chat) && chat.events.length > 0;
+    if (!mayHaveEnded && !chat.isInaccessible) return;
+    this.#store.client.follower.unfollowConversation(chat.id);
+    this.#subscribe(chat);
+  }
+
+  #getOrCreate(id: string): StaffChat {
+    const known = this.get(id);
+    if (known) return known;
+    this.#forgetOldChats();
+    const store = this.#store;
+    const chat = new StaffChat(id, {
+      me: () => store.me,
+      onChange: () => store.notifyChange(),
+      sendTyping: (typing) => store.client.sendTyping(id, typing),
+      uploadFile: (file, options) => store.fileTransfer.upload(id, file, options),
+      fileRules: () => store.welcome,
+    });
+    store.drafts.restoreDraft(chat);
+    this.#chats.set(id, chat);
+    return chat;
+  }
+
+  #forgetOldChats(): void {
+    const idle = this.all.filter((chat) => !this.#heldChats.includes(chat) && !hasDraft(chat));
+    for (const { id } of [
+      ...idle.filter((chat) => !takesPart(chat)).slice(0, -MAX_RECENT_CHATS),
+      ...idle.filter((chat) => takesPart(chat) && chat.isInInbox).slice(0, -MAX_OWN_INBOX_CHATS),
+    ]) {
+      this.#chats.delete(id);
+      this.#store.client.unfollowConversation(id);
+    }
+  }
+}
+
+function takesPart({ isOpen, role }: StaffChat): boolean {
+  return isOpen && (role === "assignee" || role === "guest");
+}
+
+function hasDraft({ draft, uploads }: StaffChat): boolean {
+  return draft !== "" || uploads.isUploading || uploads.uploadedAttachments.length > 0;
+}
+
+function lastSeq(chat: StaffChat): number {
+  return chat.events.at(-1)?.seq ?? 0;
+}
