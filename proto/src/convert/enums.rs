@@ -10,7 +10,6 @@ use frontdesk_core::conversation::{
 use frontdesk_core::presence::AgentStatus;
 use frontdesk_core::principal::{Audience, ParticipantKind};
 use frontdesk_core::rules::QuestionKind;
-use frontdesk_core::statistics::EpisodeEnd;
 use frontdesk_core::tickets::{FieldKind, Target};
 
 pub(super) trait WireEnum: Copy {
@@ -69,11 +68,6 @@ wire_enum!(Target: Answer, Reply, Resolve);
 wire_enum!(UnservedReason: OutOfHours, QueueFull, WaitedTooLong);
 wire_enum!(WakesOn: Time, Reply);
 wire_enum!(ResolvedReason: ByVisitor, ByAgent, ByRule, VisitorLost, Blocked, Erased;
-    OutOfHours = Unserved(UnservedReason::OutOfHours),
-    QueueFull = Unserved(UnservedReason::QueueFull),
-    WaitedTooLong = Unserved(UnservedReason::WaitedTooLong)
-);
-wire_enum!(EpisodeEnd: ByVisitor, ByStaff, VisitorLost;
     OutOfHours = Unserved(UnservedReason::OutOfHours),
     QueueFull = Unserved(UnservedReason::QueueFull),
     WaitedTooLong = Unserved(UnservedReason::WaitedTooLong)

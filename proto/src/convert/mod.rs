@@ -8,7 +8,6 @@ mod alarm;
 mod channels;
 mod client_views;
 mod consent;
-mod conversation_record;
 mod customer;
 mod enums;
 mod envelope;
@@ -26,7 +25,6 @@ pub use client_views::{
     summary_to_conversation_state,
 };
 pub use consent::consent_text_to_proto;
-pub use conversation_record::{conversation_record_from_proto, conversation_record_to_proto};
 pub use customer::{customer_address_to_proto, customer_record_to_proto, customer_to_proto};
 pub use envelope::{
     decode_command_envelope, encode_command_envelope, id_from_proto, id_to_proto,

@@ -56,6 +56,7 @@ pub use service::DeskService;
 pub use settings::{DeskSettings, PasswordCost};
 pub use setup::SetupSettings;
 pub use statistics::StatisticsService;
+pub use statistics::staffing::{plan_expected_load, simulate_staffing_row};
 pub use visitor_data::VisitorDataService;
 
 use frontdesk_store::desk::Schema;

@@ -1,14 +1,11 @@
 //! Converts the roles' types into the public Protobuf schema for supervisors, and back.
 
-use crate::{AgentAccount, PasswordLinkWithAccount, QueueView, RoutingExplanation};
+use crate::{PasswordLinkWithAccount, QueueView, RoutingExplanation};
 use frontdesk_core::identity::password_link::LinkPurpose;
 use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
-use frontdesk_core::ids::{QueueId, SiteId};
-use frontdesk_core::matching::skills::Skills;
-use frontdesk_core::presence::{AgentProfile, AgentView};
-use frontdesk_core::principal::UserRole;
+use frontdesk_core::presence::AgentView;
 use frontdesk_core::time::Timestamp;
-use frontdesk_proto::convert::{ConvertError, millis_to_proto, timestamp_to_proto};
+use frontdesk_proto::convert::{millis_to_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -53,64 +50,6 @@ pub fn queue_view_to_proto(view: &QueueView) -> v1::QueueState {
         agents_online: view.agents_online,
         title: view.title.clone().unwrap_or_default(),
     }
-}
-
-pub fn agent_account_to_proto(account: &AgentAccount) -> v1::RecordedAgent {
-    let profile = &account.profile;
-    let skills =
-        profile.skills.iter().map(|(skill, level)| (skill.to_string(), level.as_number().into()));
-    v1::RecordedAgent {
-        agent_id: account.id.to_string(),
-        email: account.email.clone(),
-        name: profile.name.to_string(),
-        supervisor: profile.supervisor,
-        capacity: profile.capacity,
-        queues: profile.queues.iter().map(ToString::to_string).collect(),
-        skills: skills.collect(),
-        disabled: account.disabled,
-        languages: profile.languages.iter().map(ToString::to_string).collect(),
-        queue_limits: profile
-            .queue_limits
-            .iter()
-            .map(|(queue, cap)| (queue.to_string(), *cap))
-            .collect(),
-    }
-}
-
-/// `site` must be the caller's own site, not a value from the message.
-pub fn agent_account_from_proto(
-    recorded: &v1::RecordedAgent,
-    site: &SiteId,
-) -> Result<AgentAccount, ConvertError> {
-    let skills = recorded.skills.iter().map(|(skill, level)| {
-        let level = u8::try_from(*level).ok()?.try_into().ok()?;
-        Some((skill.parse().ok()?, level))
-    });
-    let skills: Option<Skills> = skills.collect();
-    let languages: Option<_> = recorded.languages.iter().map(|tag| tag.parse().ok()).collect();
-    let queue = |name: &str| -> Result<QueueId, ConvertError> {
-        name.parse().map_err(|_| ConvertError::InvalidField("queue"))
-    };
-    let caps = recorded.queue_limits.iter().map(|(name, cap)| Ok((queue(name)?, *cap)));
-    Ok(AgentAccount {
-        id: recorded.agent_id.parse().map_err(|_| ConvertError::InvalidField("agent_id"))?,
-        site: site.clone(),
-        email: recorded.email.clone(),
-        role: if recorded.supervisor { UserRole::Supervisor } else { UserRole::Agent },
-        profile: AgentProfile {
-            name: Arc::from(recorded.name.as_str()),
-            capacity: recorded.capacity,
-            queues: recorded.queues.iter().map(|name| queue(name)).collect::<Result<_, _>>()?,
-            supervisor: recorded.supervisor,
-            skills: skills.ok_or(ConvertError::InvalidField("skills"))?,
-            languages: languages.ok_or(ConvertError::InvalidField("languages"))?,
-            queue_limits: caps.collect::<Result<_, ConvertError>>()?,
-            bot: false,
-        },
-        disabled: recorded.disabled,
-        token_generation: 0,
-        sign_ins: Default::default(),
-    })
 }
 
 pub fn scope_to_proto(scope: ApiKeyScope) -> v1::ApiKeyScope {

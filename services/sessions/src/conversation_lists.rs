@@ -44,8 +44,6 @@ pub(crate) fn list_query_from_filter(
         ConversationFilter::InQueue(queue) => {
             ConversationListQuery::InQueue(require_site()?, queue)
         }
-        ConversationFilter::InAnyQueue => ConversationListQuery::InAnyQueue(require_site()?),
-        ConversationFilter::AllAssigned => ConversationListQuery::AllAssigned(require_site()?),
         ConversationFilter::WithIds(ids) => ConversationListQuery::WithIds(require_site()?, ids),
         ConversationFilter::AllOfSite => ConversationListQuery::AllOfSite(require_site()?),
         ConversationFilter::AllOpen => ConversationListQuery::AllOpen,
@@ -84,15 +82,8 @@ impl SessionsService {
         let rows =
             with_journal_timeout(self.journal.list_conversation_summaries(query.clone(), limit))
                 .await?;
-        let is_current_in_journal = matches!(
-            query,
-            ConversationListQuery::AllOpen
-                | ConversationListQuery::InAnyQueue(_)
-                | ConversationListQuery::AllAssigned(_)
-        );
-        if is_current_in_journal {
-            // Reconcilers and boards use only fields that are always current in the journal's
-            // lists.
+        if matches!(query, ConversationListQuery::AllOpen) {
+            // Reconcilers use only fields that are always current in the journal's lists.
             return Ok(rows.into_iter().map(Arc::unwrap_or_clone).collect());
         }
         let refreshed =
@@ -191,9 +182,7 @@ fn still_matches_query(summary: &ConversationSummary, query: &ConversationListQu
         | ConversationListQuery::OpenChangedSince { .. }
         | ConversationListQuery::OpenOfVisitor(..)
         | ConversationListQuery::Tickets(..)
-        | ConversationListQuery::OfVisitorChangedSince { .. }
-        | ConversationListQuery::InAnyQueue(_)
-        | ConversationListQuery::AllAssigned(_) => true,
+        | ConversationListQuery::OfVisitorChangedSince { .. } => true,
         ConversationListQuery::InQueue(_, queue) => {
             summary.queue == *queue
                 && matches!(

@@ -195,10 +195,6 @@ pub enum ConversationListQuery {
     },
     /// Conversations that wait in a queue or are offered from it.
     InQueue(SiteId, QueueId),
-    /// Conversations that wait in any queue of a site or are offered from it.
-    InAnyQueue(SiteId),
-    /// Conversations that agents of a site have.
-    AllAssigned(SiteId),
     /// Those of these conversations that belong to a site, in any order.
     WithIds(SiteId, Vec<ConversationId>),
     /// All conversations of a site.
@@ -321,7 +317,7 @@ pub trait Journal: Send + Sync + 'static {
 
     /// Lists at most `limit` conversations, like `load_conversation_summary`. They contain the
     /// latest saved read cursors, except in lists that are not for a reader: `AllOpen`,
-    /// `OpenChangedSince`, `InAnyQueue`, `AllAssigned`, `ChangedSince`, `OpenOfVisitor`,
+    /// `OpenChangedSince`, `ChangedSince`, `OpenOfVisitor`,
     /// `OfVisitorChangedSince`, `Tickets`.
     async fn list_conversation_summaries(
         &self,

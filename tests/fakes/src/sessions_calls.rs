@@ -33,10 +33,6 @@ fn is_selected(summary: &ConversationSummary, filter: &ConversationFilter) -> bo
         ConversationFilter::OfVisitor(visitor) => summary.visitor.id == visitor.as_uuid(),
         ConversationFilter::OfAgent { agent, .. } => summary.working_agent() == Some(*agent),
         ConversationFilter::InQueue(queue) => is_queued && summary.queue == *queue,
-        ConversationFilter::InAnyQueue => is_queued,
-        ConversationFilter::AllAssigned => {
-            matches!(summary.phase, ConversationPhase::Assigned { .. })
-        }
         ConversationFilter::WithIds(ids) => ids.contains(&summary.id),
         ConversationFilter::AllOfSite => true,
         ConversationFilter::AllOpen => summary.phase.is_live(),

@@ -64,8 +64,29 @@ async fn import_is_silent_and_the_next_reply_is_not() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn dev_imports_its_whole_sample_week() {
-    let samples = include_str!("../../../services/node/src/single_server/sample_week.jsonl");
+async fn each_figure_of_the_sample_week_lists_its_conversations() {
     let server = ServerOptions::default().with_sample_week().start_server().await;
-    wait_for_list(&server, samples.lines().count()).await;
+    let (supervisor, from) = (server.supervisor().await, "2020-01-01T00:00:00Z");
+    for (figure, filter) in [
+        ("abandoned", "channel=web"),
+        ("answers_in_time", "tag=delivery"),
+        ("promoters", "queue=general"),
+        ("arrivals", "weekday=2"),
+    ] {
+        // The courier may still be counting.
+        wait_until(format!("the list of {figure} is as long as the figure"), || async {
+            let mut request = json!({ "from": from, "filters": [filter] });
+            let report = supervisor.call_json("GetStatistics", request.clone()).await;
+            (request["figure"], request["pageToken"]) = (figure.into(), "".into());
+            let mut listed = 0;
+            while request["pageToken"].is_string() {
+                let page = supervisor.call_json("ListCountedConversations", request.clone()).await;
+                listed += page["conversations"].as_array()?.len();
+                request["pageToken"] = page["nextPageToken"].clone();
+            }
+            let is_filtered = report["conversationCount"] != listed;
+            (is_filtered && report["rows"][0]["counts"][figure] == listed).then_some(())
+        })
+        .await;
+    }
 }

@@ -64,6 +64,7 @@ async fn statistics_count_conversations_and_work() {
     assert_eq!(statistics["agentNames"][id], "Alex");
 
     let csv = server.run_ctl(&["statistics", "--from", "1h", "--by", "agent", "--format", "csv"]);
+    assert!(csv.starts_with("\u{feff}agent,"), "Excel needs the byte-order mark");
     let mut lines = csv.lines().map(|line| line.split(',').collect::<Vec<_>>());
     let header = lines.next().expect("the CSV has no heading");
     let lines: Vec<_> = lines.collect();
@@ -78,7 +79,7 @@ async fn statistics_count_conversations_and_work() {
     let staffing = staffing.as_array().expect("the staffing report is not a JSON list");
     assert!(staffing.iter().any(|hour| hour["withoutAbandonment"]["agents"] == 1), "{staffing:?}");
     assert!(
-        staffing.iter().any(|hour| hour["handlingByConcurrency"][0]["concurrency"] == 1),
+        staffing.iter().any(|hour| hour["handlingByConcurrency"][0]["conversationsAtOnce"] == 1),
         "{staffing:?}"
     );
     assert_eq!(
@@ -117,16 +118,10 @@ async fn replay_applies_other_routing_rules() {
             .iter()
             .find(|both| both["queue"] == queue)
             .expect("the report has no such queue");
-        found[version]["arrivals"].clone()
+        found[version]["arrivals"].as_u64().unwrap_or(0)
     };
-    assert_eq!(
-        (count_arrivals("general", "real"), count_arrivals("general", "replayed")),
-        (2.into(), 0.into())
-    );
-    assert_eq!(
-        (count_arrivals("other", "real"), count_arrivals("other", "replayed")),
-        (0.into(), 2.into())
-    );
+    assert_eq!((count_arrivals("general", "real"), count_arrivals("general", "replayed")), (2, 0));
+    assert_eq!((count_arrivals("other", "real"), count_arrivals("other", "replayed")), (0, 2));
     assert_eq!(total["replayed"]["served"], 1, "{report}");
     let table = server.run_ctl(&["replay", "--from", "1h", "--rules", &rules]);
     assert!(table.contains("other") && table.contains("2 conversations, 1 agent,"), "{table}");

@@ -2,10 +2,11 @@
 
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::server_frame::Frame;
-use frontdesk_proto::v1::{AgentStatus, BoardPush, BoardQueue, ConversationPhase, WatchBoard};
+use frontdesk_proto::v1::{AgentStatus, BoardPush, BoardQueue, WatchBoard};
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::TestConnection;
+use serde_json::json;
 use std::time::Duration;
 
 /// The day's statistics are calculated every 15 s. The rest is tolerance.
@@ -35,39 +36,24 @@ fn count_waiting(board: &BoardPush) -> u32 {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn board_shows_queues_agents_and_conversations() {
+async fn board_shows_queues_and_agents() {
     let server = TestServer::start().await;
     let mut supervisor = server.connect_supervisor(Transport::WebSocketJson).await;
     supervisor.request_or_panic(WatchBoard { enabled: true }).await;
     let first_board = wait_for_board(&mut supervisor, "the first board", |_| true).await;
-    assert_eq!((count_waiting(&first_board), first_board.conversations.len()), (0, 0));
+    assert_eq!(count_waiting(&first_board), 0);
     assert!(general_queue(&first_board).is_open && general_queue(&first_board).free_slots == 0);
 
     let (_visitor, id) = server.start_chat(Transport::Grpc, "Hello").await;
-    let has_waiting_conversation =
-        |board: &BoardPush| count_waiting(board) == 1 && !board.conversations.is_empty();
-    let waiting_board =
-        wait_for_board(&mut supervisor, "a waiting visitor on the board", has_waiting_conversation)
-            .await;
-    let waiting_conversation = &waiting_board.conversations[0];
-    assert_eq!(
-        (&waiting_conversation.conversation_id, waiting_conversation.phase()),
-        (&id, ConversationPhase::Waiting)
-    );
-    assert!(waiting_conversation.waiting_since.is_some());
+    wait_for_board(&mut supervisor, "a waiting visitor", |board| count_waiting(board) == 1).await;
 
     let mut alex =
         server.connect_staff(Transport::WebSocketProtobuf, &server.agent_account(0)).await;
     let capacity = alex.set_status(AgentStatus::Online).await.capacity;
     alex.wait_for_offer_and_accept(&id).await;
     let is_assigned = |board: &BoardPush| {
-        let is_shown_assigned =
-            board.conversations.first().is_some_and(|c| c.phase() == ConversationPhase::Assigned);
         let has_busy_agent = board.agents.iter().any(|agent| agent.conversation_count == 1);
-        is_shown_assigned
-            && has_busy_agent
-            && general_queue(board).assigned == 1
-            && count_waiting(board) == 0
+        has_busy_agent && general_queue(board).assigned == 1 && count_waiting(board) == 0
     };
     let assigned_board =
         wait_for_board(&mut supervisor, "the assignment to Alex on the board", is_assigned).await;
@@ -82,11 +68,9 @@ async fn board_shows_queues_agents_and_conversations() {
     };
     let unwrap_state =
         |state: Option<serde_json::Value>| state.expect("the board's entry has no state");
-    let board_queues =
-        assigned_board.queues.iter().map(|q| q.state.as_ref().map(|s| serde_json::json!(s)));
+    let board_queues = assigned_board.queues.iter().map(|q| q.state.as_ref().map(|s| json!(s)));
     assert_eq!(board_queues.map(unwrap_state).collect::<Vec<_>>(), list_entries(&queues, "queues"));
-    let mut board_agents: Vec<_> =
-        assigned_board.agents.iter().map(|a| serde_json::json!(a.state)).collect();
+    let mut board_agents: Vec<_> = assigned_board.agents.iter().map(|a| json!(a.state)).collect();
     let mut listed_agents = list_entries(&agents, "agents");
     // The list also has addresses, and accounts that have never connected.
     listed_agents.retain(|agent| agent["statusSince"].is_string());
@@ -100,7 +84,7 @@ async fn board_shows_queues_agents_and_conversations() {
     supervisor.set_timeout(STATISTICS_TIMEOUT);
     let is_counted = |board: &BoardPush| {
         let queue = general_queue(board);
-        board.conversations.is_empty() && (queue.arrivals, queue.served) == (1, 1)
+        (queue.arrivals, queue.served) == (1, 1)
     };
     let final_board =
         wait_for_board(&mut supervisor, "the day's statistics on the board", is_counted).await;
@@ -119,8 +103,14 @@ async fn chat_accepted_at_once_but_answered_late_is_not_in_time() {
     let mut agent = server.connect_online_agent(Transport::Grpc, 0).await;
     let (_visitor, id) = server.start_chat(Transport::Grpc, "Hello").await;
     agent.wait_for_offer_and_accept(&id).await;
-    tokio::time::sleep(Duration::from_secs(3)).await;
+    let caller = server.supervisor().await;
+    let is_late = || async {
+        let page = caller.call_json("ListConversations", json!({ "needsAttention": true })).await;
+        page["totalSize"] == 1
+    };
+    wait_until("the chat is late", || async { is_late().await.then_some(()) }).await;
     agent.send_message(&id, "Sorry").await;
+    wait_until("the chat is answered", || async { (!is_late().await).then_some(()) }).await;
     agent.resolve_conversation(&id).await;
     let row = wait_until("the chat in the report", || async {
         let row = server.run_ctl_json(&["statistics"])["rows"][0].clone();

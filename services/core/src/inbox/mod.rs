@@ -7,7 +7,7 @@ mod filter;
 
 pub use filter::{InboxFilter, InboxReader};
 
-use crate::conversation::{ConversationPhase, ConversationSummary};
+use crate::conversation::{AlarmInputs, ConversationPhase, ConversationSummary};
 use crate::ids::{AgentId, ConversationId, QueueId, Seq, VisitorId};
 use crate::search::hash_bytes;
 use crate::time::Timestamp;
@@ -66,6 +66,20 @@ impl ListFact {
     pub fn with_value(self, value: impl ToString) -> ListTerm {
         ListTerm(self as u64 * TERM_HASHES + hash_bytes(value.to_string().as_bytes()) % TERM_HASHES)
     }
+}
+
+impl ListTerm {
+    /// All nine digits for facts are taken, so this is a third value of the fact about targets.
+    pub fn needs_attention() -> Self {
+        ListFact::HasMetTargets.with_value("attention")
+    }
+}
+
+fn needs_attention(summary: &ConversationSummary) -> bool {
+    let ticket = &summary.ticket;
+    ticket.due_times.iter().any(|due| ticket.missed_targets.contains(&due.target))
+        || summary.alarm_tracker.flagged_by_rule.is_some()
+        || !AlarmInputs::inputs_from_summary(summary).alarm_kinds_for_supervisors().is_empty()
 }
 
 fn flags_of_terms(terms: &[ListTerm]) -> u64 {
@@ -155,6 +169,7 @@ fn terms_of_summary(summary: &ConversationSummary) -> Vec<ListTerm> {
     terms.extend(summary.tags.iter().map(|tag| ListFact::Tag.with_value(tag)));
     terms.extend((minutes != 0).then(|| ListFact::Priority.with_value(minutes)));
     terms.extend(summary.ticket.has_met_targets.map(|met| ListFact::HasMetTargets.with_value(met)));
+    terms.extend(needs_attention(summary).then(ListTerm::needs_attention));
     terms.sort_unstable();
     terms.dedup();
     terms

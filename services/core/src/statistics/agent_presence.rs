@@ -43,7 +43,7 @@ impl AgentActivity {
 }
 
 /// Sorts the ranges and joins those with less than `gap` between them.
-pub(super) fn merge_close_ranges(mut ranges: Vec<TimeRange>, gap: Millis) -> Vec<TimeRange> {
+pub(crate) fn merge_close_ranges(mut ranges: Vec<TimeRange>, gap: Millis) -> Vec<TimeRange> {
     ranges.sort_unstable();
     let mut merged: Vec<TimeRange> = Vec::new();
     for (from, to) in ranges {

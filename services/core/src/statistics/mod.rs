@@ -20,6 +20,7 @@ mod table;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use agent_presence::merge_close_ranges;
 pub use agent_presence::{ABSENT_AFTER, AgentActivity, AgentConcurrency, TimeRange};
 pub use definitions::{CountStatistic, DurationStatistic, compute_shares};
 pub use periods::{SUM_SPANS, SumPeriod, SumSource, grouping_code, plan_reads, stored_groupings};

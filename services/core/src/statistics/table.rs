@@ -2,6 +2,7 @@
 
 use super::cells::{CellValues, read_chunk, values_in_key, write_key_part};
 use super::row::{StatisticsRow, copy_arrivals};
+use crate::inbox::ListFact;
 use crate::site::opening_hours::TIME_ZONES;
 use crate::time::{Millis, Timestamp};
 use jiff::tz::TimeZone;
@@ -56,7 +57,8 @@ impl Dimension {
         }
     }
 
-    fn format_value(self, value: &[u8]) -> Option<String> {
+    fn format_value(self, key: &[u8]) -> Option<String> {
+        let Some(value) = values_in_key(key, self).next() else { return Some(String::new()) };
         Some(match self {
             Self::Agent => Uuid::from_slice(value).ok()?.to_string(),
             Self::Tag => u64::from_be_bytes(value.try_into().ok()?).to_string(),
@@ -81,6 +83,9 @@ pub type RowKey = Vec<String>;
 /// A table that is being filled. Its methods return `None` for damaged cells.
 pub struct StatisticsTable {
     dimensions: Vec<Dimension>,
+    /// The keys of rows have so many of the dimensions. The others serve only the filters.
+    shown_dimensions: usize,
+    filters: Vec<(Dimension, String)>,
     time_zone: TimeZone,
     /// Rows get the agents' busy periods, which only shares have.
     pub has_workload: bool,
@@ -89,7 +94,33 @@ pub struct StatisticsTable {
 
 impl StatisticsTable {
     pub fn new(dimensions: Vec<Dimension>) -> Self {
-        Self { dimensions, time_zone: TimeZone::UTC, has_workload: false, groups: HashMap::new() }
+        Self {
+            shown_dimensions: dimensions.len(),
+            dimensions,
+            filters: Vec::new(),
+            time_zone: TimeZone::UTC,
+            has_workload: false,
+            groups: HashMap::new(),
+        }
+    }
+
+    /// Counts only cells with this value. An empty value selects the cells that have none.
+    pub fn add_filter(&mut self, dimension: Dimension, value: &str) {
+        if !self.dimensions.contains(&dimension) {
+            self.dimensions.push(dimension);
+        }
+        let value = match dimension {
+            Dimension::Tag if !value.is_empty() => ListFact::Tag.with_value(value).0.to_string(),
+            _ => value.to_owned(),
+        };
+        self.filters.push((dimension, value));
+    }
+
+    /// The figures of one share that pass the filters. The table must not be grouped.
+    pub fn read_single_share(&mut self, at: Timestamp, cells: &[u8]) -> Option<StatisticsRow> {
+        self.groups.clear();
+        self.add_cells(at, cells)?;
+        self.rows().next().map_or_else(|| Some(StatisticsRow::default()), |row| Some(row?.1))
     }
 
     /// Sets the zone of hours and days. `None` if the IANA database has no such name.
@@ -142,6 +173,11 @@ impl StatisticsTable {
     }
 
     fn add_to_group(&mut self, key: &[u8], figures: &[u8], busy_periods: &[u8]) -> Option<()> {
+        for (dimension, value) in &self.filters {
+            if dimension.format_value(key)? != *value {
+                return Some(());
+            }
+        }
         let group = match self.groups.get_mut(key) {
             Some(group) => group,
             None => self.groups.entry(key.to_vec()).or_default(),
@@ -201,11 +237,9 @@ impl StatisticsTable {
     /// In no particular order. A row takes about 20 KB, so each is made when it is needed.
     pub fn rows(&self) -> impl Iterator<Item = Option<(RowKey, StatisticsRow)>> {
         self.groups.iter().map(|(key, group)| {
-            let shown = self.dimensions.iter().filter(|one| **one != Dimension::OnlyArrivals);
-            let values = shown.map(|dimension| {
-                let value = values_in_key(key, *dimension).next();
-                value.map_or(Some(String::new()), |value| dimension.format_value(value))
-            });
+            let shown = self.dimensions[..self.shown_dimensions].iter();
+            let shown = shown.filter(|one| **one != Dimension::OnlyArrivals);
+            let values = shown.map(|dimension| dimension.format_value(key));
             let row = StatisticsRow::decode_row(&group.figures, &group.busy_periods)?;
             Some((values.collect::<Option<_>>()?, row))
         })

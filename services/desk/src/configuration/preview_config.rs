@@ -1,4 +1,4 @@
-//! Calculates the effect of a document on given accounts, without a store. `frontdesk ctl replay`
+//! Calculates the effect of a document on given accounts, without a store. A replay of chats
 //! uses it. It must not change the configuration.
 
 use super::accounts_of_document;

@@ -42,6 +42,10 @@ impl Importer<'_> {
             tags: given.tags.iter().map(|tag| tag.as_str().into()).collect(),
             rating: (score != 0 || !comment.is_empty()).then(|| (score, comment.as_str().into())),
             resolved_at: given.resolved_at.as_ref().and_then(timestamp_from_proto),
+            was_live: given.live,
+            accepted_at: given.accepted_at.as_ref().and_then(timestamp_from_proto),
+            answer_due_at: given.answer_due_at.as_ref().and_then(timestamp_from_proto),
+            nps: given.nps,
             snoozed_until: given.snoozed_until.as_ref().and_then(timestamp_from_proto),
         })
     }

@@ -27,6 +27,9 @@ async fn refused_conversation_leaves_no_customer() {
         (json!({ "messages": [] }), "no message"),
         (json!({ "messages": [{ "at": at, "text": "Hi", "note": true }] }), "needs an agent"),
         (json!({ "rating": 261 }), "1 to 5"),
+        (json!({ "nps": 11 }), "0 to 10"),
+        (json!({ "live": true }), "must be resolved"),
+        (json!({ "answerDueAt": at }), "before the first message"),
         (json!({ "queue": "missing" }), "does not exist"),
     ] {
         let result = import(&api, "demo", fields).await;

@@ -21,7 +21,7 @@ use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_proto::v1::{self, event::Body};
 use frontdesk_rpc::{ApiError, ConversationFilter, Desk as _, resolve_page_limit};
 use serde_json::json;
-use store::{InboxList, InboxPage};
+use store::InboxList;
 
 const DEFAULT_PAGE_SIZE: u32 = 50;
 const MAX_PAGE_SIZE: u32 = 100;
@@ -46,7 +46,8 @@ async fn list_conversations(
         None => list.find_page(after, size).await?,
     };
     let reader = list.filter.reader.as_ref();
-    let mut summaries = load_summaries(&call, &page).await?;
+    let mut summaries =
+        load_summaries(&call, page.rows.iter().map(|(_, id)| *id).collect()).await?;
     summaries.retain(|summary| {
         (!summary.erased || since.is_some()) && reader.is_none_or(|r| r.may_list(summary))
     });
@@ -101,12 +102,11 @@ async fn open_list<'a>(
     Ok(InboxList { store, site, filter, order, now: call.author.at })
 }
 
-/// In the order of the page, and without attributes.
-async fn load_summaries(
+/// In the order of `ids`, and without attributes.
+pub(crate) async fn load_summaries(
     call: &Call,
-    page: &InboxPage,
+    ids: Vec<ConversationId>,
 ) -> Result<Vec<ConversationSummary>, ApiError> {
-    let ids: Vec<ConversationId> = page.rows.iter().map(|(_, id)| *id).collect();
     let (mut summaries, mut missing) = (Vec::new(), ids.clone());
     // A list of `sessions` ends at a number of bytes.
     while !missing.is_empty() {
@@ -123,7 +123,7 @@ async fn load_summaries(
     Ok(summaries)
 }
 
-fn summary_to_list_entry(summary: &ConversationSummary) -> v1::ConversationState {
+pub(crate) fn summary_to_list_entry(summary: &ConversationSummary) -> v1::ConversationState {
     v1::ConversationState {
         preview: summary.preview.to_string(),
         waiting_since: customer_waiting_since(summary).map(timestamp_to_proto),

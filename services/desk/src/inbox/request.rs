@@ -3,7 +3,7 @@
 use super::store::ListPosition;
 use crate::api::parse_optional;
 use frontdesk_core::ids::{AgentId, PriorityId};
-use frontdesk_core::inbox::{InboxFilter, ListFact, ListedPhase};
+use frontdesk_core::inbox::{InboxFilter, ListFact, ListTerm, ListedPhase};
 use frontdesk_core::search::hash_bytes;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_proto::convert::timestamp_from_proto;
@@ -52,6 +52,7 @@ pub(super) fn parse_filter(
         minutes.filter(|n| *n != 0).map(|minutes| ListFact::Priority.with_value(minutes)),
         (!request.queue.is_empty()).then(|| ListFact::Queue.with_value(&request.queue)),
         (!request.channel.is_empty()).then(|| ListFact::Channel.with_value(&request.channel)),
+        request.needs_attention.then(ListTerm::needs_attention),
         matches!(request.sla(), SlaState::Met | SlaState::Missed)
             .then(|| ListFact::HasMetTargets.with_value(request.sla() == SlaState::Met)),
     ];

@@ -1,12 +1,14 @@
-//! Reports from the sums that the courier keeps, and recorded conversations for simulations. Stores
+//! Reports from the sums that the courier keeps, and the plans that follow from them. Stores
 //! only the counts of invitations and canned replies, which conversations do not record.
 
+mod counted_conversations;
 mod group_names;
-mod recorded_arrivals;
+mod replay;
 mod reply_times;
 pub(crate) mod report;
 pub(crate) mod rule_counts;
 mod rule_trial;
+pub(crate) mod staffing;
 mod store;
 #[cfg(test)]
 mod store_tests;
@@ -19,16 +21,10 @@ use frontdesk_core::ids::{QueueId, SiteId};
 use frontdesk_core::rules::counts::RuleCount;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_proto::convert::timestamp_from_proto;
-use frontdesk_proto::{protobuf_time, v1};
-use frontdesk_rpc::{
-    ApiError, Clock, ConversationPageStart, Desk as _, QueueDayCounts, RecordedConversationsPage,
-    Sessions, SiteConfig, Statistics,
-};
+use frontdesk_proto::protobuf_time;
+use frontdesk_rpc::{ApiError, Clock, Desk as _, QueueDayCounts, Sessions, SiteConfig, Statistics};
 use std::collections::HashMap;
 use std::sync::Arc;
-
-/// Number of conversations in a page.
-const RECORDS_PER_PAGE: u32 = 500;
 
 pub struct StatisticsService {
     desk: Arc<DeskService>,
@@ -80,14 +76,5 @@ impl Statistics for StatisticsService {
 
     async fn add_rule_counts(&self, site: &SiteId, counts: Vec<RuleCount>) -> Result<(), ApiError> {
         self.store_rule_counts(site, counts).await
-    }
-
-    async fn list_recorded_conversations(
-        &self,
-        site: &SiteId,
-        request: &v1::ListRecordedArrivalsRequest,
-        page_start: Option<ConversationPageStart>,
-    ) -> Result<RecordedConversationsPage, ApiError> {
-        self.read_page_of_recorded_conversations(site, request, page_start).await
     }
 }

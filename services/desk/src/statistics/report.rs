@@ -1,4 +1,4 @@
-//! Reads the figures of a period, for reports and for the supervisors' board.
+//! Reads the figures of a period, for reports and for the page Live.
 
 use super::StatisticsService;
 use super::group_names::name_and_sort_groups;
@@ -23,9 +23,12 @@ const MAX_REPORT_ROWS: usize = 20_000;
 
 pub(crate) fn add_handlers(handlers: &mut Handlers) {
     handlers.add(get_statistics);
+    handlers.add(super::counted_conversations::list_counted_conversations);
+    handlers.add(super::replay::replay_chats);
+    handlers.add(super::staffing::plan_staffing);
 }
 
-async fn get_statistics(
+pub(super) async fn get_statistics(
     call: Call,
     request: v1::GetStatisticsRequest,
 ) -> Result<v1::GetStatisticsResponse, DeskError> {
@@ -77,21 +80,37 @@ impl StatisticsService {
 fn create_tables(request: &v1::GetStatisticsRequest) -> Result<Vec<StatisticsTable>, ApiError> {
     let group_by = parse_dimensions("group_by", &request.group_by, MAX_REPORT_DIMENSIONS)?;
     let breakdowns = parse_dimensions("breakdowns", &request.breakdowns, MAX_BREAKDOWNS)?;
-    let zone = if request.time_zone.is_empty() { "UTC" } else { &request.time_zone };
-    let groupings = [vec![], group_by].into_iter().chain(breakdowns.iter().map(|one| vec![*one]));
-    let tables = groupings.map(|mut dimensions| {
+    let mut tables = vec![StatisticsTable::new(Vec::new())];
+    for mut dimensions in [group_by].into_iter().chain(breakdowns.iter().map(|one| vec![*one])) {
         if request.only_arrivals && dimensions.iter().any(|one| one.time_format().is_some()) {
             dimensions.push(Dimension::OnlyArrivals);
         }
-        let mut table = StatisticsTable::new(dimensions);
-        table.has_workload = request.workload;
-        table.in_time_zone(zone)
-    });
-    tables.collect::<Option<_>>().ok_or_else(|| {
+        tables.push(create_filtered_table(dimensions, &request.time_zone, &request.filters)?);
+    }
+    tables.iter_mut().for_each(|table| table.has_workload = request.workload);
+    Ok(tables)
+}
+
+pub(super) fn create_filtered_table(
+    dimensions: Vec<Dimension>,
+    zone: &str,
+    filters: &[String],
+) -> Result<StatisticsTable, ApiError> {
+    let zone = if zone.is_empty() { "UTC" } else { zone };
+    let mut table = StatisticsTable::new(dimensions).in_time_zone(zone).ok_or_else(|| {
         ApiError::InvalidArgument(format!(
             "unknown time zone {zone:?}: use a name of the IANA database, such as Europe/Berlin"
         ))
-    })
+    })?;
+    let invalid = || ApiError::invalid_field("filters", "takes at most 4, such as queue=sales");
+    if filters.len() > MAX_REPORT_DIMENSIONS {
+        return Err(invalid());
+    }
+    for filter in filters {
+        let (name, value) = filter.split_once('=').ok_or_else(invalid)?;
+        table.add_filter(name.parse().map_err(|_| invalid())?, value);
+    }
+    Ok(table)
 }
 
 fn parse_dimensions(

@@ -1,13 +1,14 @@
-//! Tests recorded conversations and the trial of rules.
+//! Tests the checks of requests, and the trial of rules.
 
 use super::StatisticsService;
+use crate::test_api::TestApi;
 use crate::test_chats::TestChats;
 use crate::tests::{demo_site_id, start_demo_desk};
 use frontdesk_core::ids::VisitorId;
 use frontdesk_fakes::at_minute;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
-use frontdesk_rpc::Statistics as _;
+use frontdesk_rpc::ApiError;
 use std::sync::Arc;
 use uuid::Uuid;
 
@@ -18,34 +19,27 @@ async fn start_statistics() -> (StatisticsService, TestChats, tempfile::TempDir)
 }
 
 #[tokio::test]
-async fn recorded_arrivals_cover_their_period() {
-    let (statistics, sessions, _folder) = start_statistics().await;
-    let accounts = statistics.desk.list_accounts(&demo_site_id()).await.unwrap().len();
-    let visitor = VisitorId::from_uuid(Uuid::now_v7());
-    for minute in 1..=5 {
-        sessions.clock.set(at_minute(minute));
-        sessions.start_conversation(visitor, "");
+async fn unusable_field_is_named() {
+    let (api, from) = (TestApi::start().await, Some(timestamp_to_proto(at_minute(1))));
+    let list = |figure: &str, filter: &str, token: &str| v1::ListCountedConversationsRequest {
+        from,
+        figure: figure.into(),
+        filters: vec![filter.into()],
+        page_token: token.into(),
+        ..Default::default()
+    };
+    let plan = v1::PlanStaffingRequest { from, shrinkage: f64::NAN, ..Default::default() };
+    let replay = v1::ReplayChatsRequest { from, to: from, extra_agents: 501, ..Default::default() };
+    for (field, error) in [
+        ("figure", api.call(list("stars", "tag=a", "")).await.err()),
+        ("filters", api.call(list("rated", "colour=red", "")).await.err()),
+        ("page_token", api.call(list("wait", "tag=", "7")).await.err()),
+        ("shrinkage", api.call(plan).await.err()),
+        ("extra_agents", api.call(replay).await.err()),
+    ] {
+        let Some(ApiError::InvalidFields(problems)) = error else { panic!("{field}: {error:?}") };
+        assert_eq!(problems[0].field, field);
     }
-    sessions.clock.set(at_minute(10));
-
-    let minute_to_proto = |minute: u64| Some(timestamp_to_proto(at_minute(minute)));
-    let request =
-        v1::ListRecordedArrivalsRequest { from: minute_to_proto(2), to: minute_to_proto(5) };
-    let (mut page_start, mut found, mut agents) = (None, 0, Vec::new());
-    loop {
-        assert!(agents.is_empty(), "accounts come with the last page");
-        let arrivals = statistics
-            .list_recorded_conversations(&demo_site_id(), &request, page_start)
-            .await
-            .unwrap();
-        found += arrivals.page.conversations.len();
-        agents = arrivals.page.agents;
-        page_start = arrivals.next_page;
-        if page_start.is_none() {
-            break;
-        }
-    }
-    assert_eq!((found, agents.len()), (3, accounts));
 }
 
 #[tokio::test]

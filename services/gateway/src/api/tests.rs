@@ -193,13 +193,13 @@ async fn grpc_refuses_unknown_fields_and_other_media_types() {
 async fn audit_rule_is_carried_out_before_the_call() {
     let fixture = GatewayFixture::start().await;
     let token = fixture.supervisor_token();
-    let route = "GET /v1/recordedArrivals?from=1970-01-01T00:00:01Z";
-    call(&fixture, &token, route, "").await;
+    let (route, body) = ("POST /v1/statistics:replay", r#"{"from":"1970-01-01T00:00:01Z"}"#);
+    call(&fixture, &token, route, body).await;
     let entry = fixture.desk.audit_entries().remove(0);
-    assert_eq!((entry.action.as_str(), entry.author.id), ("read_arrivals", test_supervisor_id()));
+    assert_eq!((entry.action.as_str(), entry.author.id), ("replay_chats", test_supervisor_id()));
     assert_eq!(&*entry.details, r#"{"from":"1970-01-01T00:00:01Z","to":null}"#);
     fixture.calls.inject("record_audit_entry", Fault::Unavailable);
-    assert_eq!(call(&fixture, &token, route, "").await.status, 503);
+    assert_eq!(call(&fixture, &token, route, body).await.status, 503);
 }
 
 #[tokio::test]

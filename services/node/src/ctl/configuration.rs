@@ -5,7 +5,6 @@ use super::{ApiClient, CtlError, print_answer};
 use crate::chat::terminal::replace_control_characters;
 use crate::cli::{ApplyArgs, ConfigCommand, OutputFormat};
 use crate::plural::format_count;
-use frontdesk_desk::SiteConfigProblem;
 use frontdesk_proto::grpc_error::error_of_status;
 use frontdesk_proto::method::UnaryRequest;
 use frontdesk_proto::v1;
@@ -113,17 +112,6 @@ fn print_problem(file_name: &str, (line, column): (u64, u64), field: &str, reaso
     let position = if line == 0 { String::new() } else { format!(":{line}:{column}") };
     let field = if field.is_empty() { String::new() } else { format!(" ({field})") };
     eprintln!("{file_name}{position}: {}", replace_control_characters(&format!("{reason}{field}")));
-}
-
-/// Prints the problems of a document.
-pub(super) fn print_problems_and_build_error(
-    name: &str,
-    problems: &[SiteConfigProblem],
-) -> CtlError {
-    for problem in problems {
-        print_problem(name, (problem.line, problem.column), &problem.field, &problem.reason);
-    }
-    CtlError::Document { file: name.to_owned(), problems: problems.len() }
 }
 
 /// Reads a file, or standard input for `-`. Returns the name to show in problems, and the text.

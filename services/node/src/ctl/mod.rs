@@ -14,7 +14,6 @@ mod debug_pages;
 mod explain;
 mod health_requests;
 mod import;
-mod new_agent_shifts;
 mod replay;
 mod rules;
 mod search;

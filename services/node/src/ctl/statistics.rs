@@ -11,7 +11,7 @@ use jiff::civil::Date;
 use jiff::tz::{TimeZone, TimeZoneDatabase};
 use std::time::Duration;
 
-const STATISTICS_TIMEOUT: Duration = Duration::from_secs(70);
+pub(super) const STATISTICS_TIMEOUT: Duration = Duration::from_secs(70);
 
 pub(super) async fn print_statistics(
     api: &ApiClient,
@@ -27,7 +27,7 @@ pub(super) async fn print_statistics(
         time_zone,
         ..period
     };
-    let answer = fetch_statistics(api, request).await?;
+    let answer = api.with_deadline(STATISTICS_TIMEOUT).call(request).await?;
     match (format, output) {
         (Some(StatisticsFormat::Csv), _) => print!("{}", format_statistics_csv(&by, &answer)),
         (None, OutputFormat::Json) => print_json(&answer)?,
@@ -46,14 +46,6 @@ pub(super) fn statistics_request_for_period(
     let from = Some(parse_date_time_or_age(from, &zone)?);
     let to = to.map(|to| parse_date_time_or_age(to, &zone)).transpose()?;
     Ok(GetStatisticsRequest { from, to, ..Default::default() })
-}
-
-/// Requests the statistics, which may take a while.
-pub(super) async fn fetch_statistics(
-    api: &ApiClient,
-    query: GetStatisticsRequest,
-) -> Result<GetStatisticsResponse, CtlError> {
-    Ok(api.with_deadline(STATISTICS_TIMEOUT).call(query).await?)
 }
 
 /// Finds a time zone by name, such as Europe/Berlin.
@@ -170,7 +162,8 @@ fn format_statistics_csv(dimensions: &[String], answer: &GetStatisticsResponse) 
         ["answered_in_time", "sla_met", "csat", "rating", "concurrency", "occupancy", "nps"]
             .map(str::to_owned),
     );
-    let mut lines = vec![format_csv_line(&heading)];
+    // Without the byte-order mark, Excel does not read the names as UTF-8.
+    let mut lines = vec!["\u{feff}".to_owned(), format_csv_line(&heading)];
     for row in &answer.rows {
         let mut cells = row.key.clone();
         if has_agent_dimension {

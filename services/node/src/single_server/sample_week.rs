@@ -1,7 +1,9 @@
 //! Imports the sample conversations of `frontdesk dev`, moved into the last seven days.
 
+use super::sample_routine::generate_routine_conversations;
 use super::{SingleServer, SingleServerError, build_gateway_deps};
 use crate::operator_identity::current_operator;
+use frontdesk_core::conversation::MAX_IMPORTS_PER_CALL;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::Principal;
 use frontdesk_proto::api_methods::api_methods;
@@ -13,24 +15,39 @@ use prost_reflect::prost::Message as _;
 
 /// The present in the file: 2026-01-08T00:00:00Z.
 const FILE_END_SECONDS: i64 = 1_767_830_400;
-const DAY_SECONDS: i64 = 86_400;
+pub(super) const DAY_SECONDS: i64 = 86_400;
 
 pub(super) async fn import_sample_week(
     server: &SingleServer,
     site: &SiteId,
 ) -> Result<(), SingleServerError> {
-    let (author, mut conversations) = (current_operator(), Vec::new());
+    let now = timestamp_to_proto(current_operator().at).seconds;
+    let mut conversations = Vec::new();
     for line in include_str!("sample_week.jsonl").lines() {
         let mut sample: ImportedConversation = serde_json::from_str(line)?;
         let times = sample.messages.iter_mut().flat_map(|message| &mut message.at);
+        let times = times.chain(&mut sample.accepted_at).chain(&mut sample.answer_due_at);
         for time in times.chain(&mut sample.resolved_at).chain(&mut sample.snoozed_until) {
             // The last hours lead up to now. Earlier days keep their hours, so the nights are quiet.
             let is_recent = time.seconds > FILE_END_SECONDS - DAY_SECONDS / 4;
-            let shift = timestamp_to_proto(author.at).seconds - FILE_END_SECONDS;
+            let shift = now - FILE_END_SECONDS;
             time.seconds += if is_recent { shift } else { shift - shift.rem_euclid(DAY_SECONDS) };
         }
         conversations.push(sample);
     }
+    conversations.extend(generate_routine_conversations(now)?);
+    for batch in conversations.chunks(MAX_IMPORTS_PER_CALL) {
+        import_samples(server, site, batch.to_vec()).await?;
+    }
+    Ok(())
+}
+
+async fn import_samples(
+    server: &SingleServer,
+    site: &SiteId,
+    conversations: Vec<ImportedConversation>,
+) -> Result<(), SingleServerError> {
+    let author = current_operator();
     let (id, role, name) = (author.id.as_uuid(), author.role, author.name.clone());
     let path = ImportConversationsRequest::PATH;
     let method = api_methods().into_iter().flatten().find(|method| method.grpc_path == path);

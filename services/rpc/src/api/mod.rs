@@ -68,7 +68,7 @@ pub use sign_in::{
     NewSignIn, PasswordSignIn, ProviderSignIn, SecondFactorProof, SecondFactorRefusal,
     SecondFactorStep, SignInTimeAndAddress, TokenRevocations,
 };
-pub use statistics::{QueueDayCounts, RecordedConversationsPage, Statistics};
+pub use statistics::{QueueDayCounts, Statistics};
 pub use visitor_data::VisitorData;
 pub use voter::{
     ClusterUpdate, MembershipChange, PresenceGroupStatus, Voter, VoterId, VoterStatus,

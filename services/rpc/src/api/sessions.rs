@@ -182,12 +182,6 @@ pub enum ConversationFilter {
     },
     /// Conversations that wait in a queue or are offered from it.
     InQueue(QueueId),
-    /// Conversations that wait in any queue of the site or are offered from one, longest wait
-    /// first. Head, last event and read positions may be outdated.
-    InAnyQueue,
-    /// Conversations of the site that agents have. Head, last event and read positions may be
-    /// outdated.
-    AllAssigned,
     /// Those of these conversations that belong to the site.
     WithIds(Vec<ConversationId>),
     /// All conversations of the site.

@@ -1,13 +1,11 @@
 //! Statistics of a site.
 
-use super::ConversationPageStart;
 use super::desk::any_desk_route;
 use crate::calls::role_calls;
 use crate::remote::RemoteDesk;
 use frontdesk_core::ids::{QueueId, SiteId};
 use frontdesk_core::rules::counts::RuleCount;
 use frontdesk_core::time::Millis;
-use frontdesk_proto::v1;
 use serde::{Deserialize, Serialize};
 use std::collections::HashMap;
 use std::time::Duration;
@@ -19,13 +17,6 @@ pub struct QueueDayCounts {
     pub served: u32,
     pub abandoned: u32,
     pub answered_in_time: Option<f64>,
-}
-
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct RecordedConversationsPage {
-    pub page: v1::RecordedArrivalsPage,
-    /// `None` after the last page.
-    pub next_page: Option<ConversationPageStart>,
 }
 
 const READ_DEADLINE: Duration = Duration::from_secs(20);
@@ -43,13 +34,5 @@ role_calls! {
 
         /// Adds to today's counts. Repeating the call counts twice.
         async fn add_rule_counts(&site: SiteId, counts: Vec<RuleCount>) -> () => any_desk_route();
-
-        /// A page of recorded conversations, starting at `from`; `None` selects the first page. A
-        /// conversation that changes in the meantime may appear twice.
-        async fn list_recorded_conversations(
-            &site: SiteId,
-            &request: v1::ListRecordedArrivalsRequest,
-            from: Option<ConversationPageStart>,
-        ) -> RecordedConversationsPage => any_desk_route().with_deadline(READ_DEADLINE);
     }
 }

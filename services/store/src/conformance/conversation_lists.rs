@@ -180,42 +180,6 @@ pub async fn queue_list_begins_with_longest_wait(subject: &mut dyn JournalSubjec
     assert_eq!(list_conversation_ids(&*journal, general).await, [being_offered, late]);
 }
 
-/// The waiting conversations of all queues of a site, longest wait first, and those that agents
-/// have.
-pub async fn site_lists_have_all_waiting_or_assigned(subject: &mut dyn JournalSubject) {
-    let journal = subject.journal();
-    let [late, early, being_offered, with_agent, with_other_agent, already_resolved, on_other_site] =
-        [(); 7].map(|()| new_conversation_id());
-    let summary_of = |id, at, since, name: &str, phase| ConversationSummary {
-        waiting_since: Timestamp::from_millis(since),
-        queue: queue_id(name),
-        phase,
-        ..waiting_summary(id, visitor_id(1), at)
-    };
-    for summary in [
-        summary_of(late, 50, 9, "general", ConversationPhase::Waiting),
-        summary_of(early, 60, 1, "sales", ConversationPhase::Waiting),
-        summary_of(being_offered, 40, 5, "general", offered_phase(&sample_agent(1))),
-        summary_of(with_agent, 30, 2, "general", assigned_phase(&sample_agent(1))),
-        summary_of(with_other_agent, 70, 3, "sales", assigned_phase(&sample_agent(2))),
-        summary_of(already_resolved, 80, 4, "general", resolved_phase()),
-        on_second_site(summary_of(on_other_site, 10, 0, "general", ConversationPhase::Waiting)),
-    ] {
-        append_with_summary(&*journal, 0, summary).await;
-    }
-    let waiting = ConversationListQuery::InAnyQueue(site_id("one"));
-    assert_eq!(
-        list_conversation_ids(&*journal, waiting.clone()).await,
-        [early, being_offered, late]
-    );
-    let first = journal.list_conversation_summaries(waiting, 1).await.expect("readable");
-    assert_eq!(*first[0], summary_of(early, 60, 1, "sales", ConversationPhase::Waiting));
-    assert_eq!(
-        list_conversation_ids(&*journal, ConversationListQuery::AllAssigned(site_id("one"))).await,
-        [with_other_agent, with_agent]
-    );
-}
-
 /// In the order of their last change, page by page.
 pub async fn changed_conversations_are_paged_by_change_time(subject: &mut dyn JournalSubject) {
     let journal = subject.journal();

@@ -87,7 +87,6 @@ macro_rules! journal_conformance {
             changed_conversations_are_paged_by_change_time,
             agent_list_has_current_and_optionally_resolved,
             queue_list_begins_with_longest_wait,
-            site_lists_have_all_waiting_or_assigned,
             open_list_includes_all_sites,
             ticket_lists_are_paged_in_the_order_of_their_filter,
             snoozed_conversations_are_not_listed_as_open,

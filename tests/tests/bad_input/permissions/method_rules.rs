@@ -58,12 +58,13 @@ fn keys_for_configuration_and_mail_reach_no_conversations_or_secrets() {
 
 #[test]
 fn site_wide_scopes_open_only_their_own_methods() {
+    let supervising = "FollowConversation ListCountedConversations ReplayChats";
     for (scope, names) in [
-        (ApiKeyScope::ConversationsRead, &*format!("{READ_CONVERSATIONS} FollowConversation")),
+        (ApiKeyScope::ConversationsRead, &*format!("{READ_CONVERSATIONS} {supervising}")),
         (ApiKeyScope::ConversationsWrite, WRITE_CONVERSATIONS),
         (ApiKeyScope::CustomersRead, READ_CUSTOMERS),
         (ApiKeyScope::CustomersWrite, WRITE_CUSTOMERS),
-        (ApiKeyScope::Reports, "GetStatistics GetRuleCounts"),
+        (ApiKeyScope::Reports, "GetStatistics PlanStaffing GetRuleCounts"),
         (ApiKeyScope::Agents, "ListAgents CreateAgent"),
         (ApiKeyScope::Privacy, "ExportCustomer EraseCustomer RemoveMessage RemoveConversation"),
         (ApiKeyScope::Import, "ImportConversations"),
@@ -74,7 +75,7 @@ fn site_wide_scopes_open_only_their_own_methods() {
 
 #[test]
 fn changes_and_reads_of_messages_are_audited() {
-    let without_effect = "ExplainQueueChoice TryRules RebuildIndexes SendTestMail";
+    let without_effect = "ExplainQueueChoice PlanStaffing TryRules RebuildIndexes SendTestMail";
     // An image counts once a document names it, a link has its own entry, and a count is anonymous.
     // On call is part of the status, which the log does not record.
     let harmless = "SetOnCall UploadImage MailPasswordLink CountCannedReplyUse";
@@ -85,7 +86,7 @@ fn changes_and_reads_of_messages_are_audited() {
         "ListEvents",
         "ListConversations",
         "FollowConversation",
-        "ListRecordedArrivals",
+        "ListCountedConversations",
     ];
     assert_only(&format!("{without_effect} {harmless} {searches}"), |method| {
         let needs_entry =

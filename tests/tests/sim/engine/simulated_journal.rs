@@ -168,10 +168,6 @@ impl SimulatedJournalData {
             ConversationListQuery::InQueue(site, queue) => {
                 row.site == *site && row.queue == *queue && is_waiting(row)
             }
-            ConversationListQuery::InAnyQueue(site) => row.site == *site && is_waiting(row),
-            ConversationListQuery::AllAssigned(site) => {
-                row.site == *site && matches!(row.phase, ConversationPhase::Assigned { .. })
-            }
             ConversationListQuery::WithIds(site, ids) => row.site == *site && ids.contains(&row.id),
             ConversationListQuery::AllOfSite(site) => row.site == *site,
             ConversationListQuery::ChangedSince { site, changed_since, after_id } => {
@@ -186,7 +182,7 @@ impl SimulatedJournalData {
         let mut rows: Vec<Arc<ConversationSummary>> =
             self.content.summaries.values().filter(is_wanted).cloned().collect();
         match query {
-            ConversationListQuery::InQueue(..) | ConversationListQuery::InAnyQueue(_) => {
+            ConversationListQuery::InQueue(..) => {
                 rows.sort_by_key(|row| row.waiting_since);
             }
             ConversationListQuery::ChangedSince { .. }

@@ -6,13 +6,15 @@
 use super::command_rules::events_for_start;
 use super::input_checks::check_message_content;
 use super::{
-    Activity, AppliedCommand, CommandError, CommandOutcome, Conversation, ConversationSummary,
-    Event, EventBody, MAX_SNOOZE_TIME, QueuedReason, ResolvedReason, StartRequest, WakesOn,
+    Activity, AnswerInput, AppliedCommand, CommandError, CommandOutcome, Conversation,
+    ConversationSummary, Event, EventBody, GivenAnswer, MAX_SNOOZE_TIME, QuestionPart,
+    QueuedReason, ResolvedReason, StartRequest, WakesOn,
 };
 use crate::ids::{ClientMsgId, ConversationId, Seq};
 use crate::principal::{Origin, Participant};
-use crate::tickets::ConversationReference;
-use crate::time::Timestamp;
+use crate::rules::QuestionKind;
+use crate::tickets::{ConversationReference, DueTime, Target};
+use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -36,6 +38,10 @@ pub struct ConversationHistory {
     pub rating: Option<(u8, Arc<str>)>,
     pub resolved_at: Option<Timestamp>,
     pub snoozed_until: Option<Timestamp>,
+    pub was_live: bool,
+    pub accepted_at: Option<Timestamp>,
+    pub answer_due_at: Option<Timestamp>,
+    pub nps: Option<u32>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -75,6 +81,10 @@ impl ConversationHistory {
             "the times are out of order: the oldest message comes first, and resolved_at last"
         } else if self.snoozed_until.and(self.resolved_at).is_some() {
             "a resolved conversation cannot be snoozed"
+        } else if self.was_live && self.resolved_at.is_none() {
+            "a live chat must be resolved"
+        } else if self.accepted_at.into_iter().chain(self.answer_due_at).any(|at| at < times[0]) {
+            "accepted_at or answer_due_at is before the first message"
         } else {
             return Ok((times[0], times[times.len() - 1]));
         }))
@@ -103,19 +113,17 @@ impl ConversationHistory {
             events.extend(body.map(|body| state.create_and_apply_event(by.clone(), body, at)));
         };
         add(&visitor, at, self.start.customer.clone().map(EventBody::CustomerIdentified));
-        for (index, message) in self.messages.iter().enumerate() {
-            let author = message.agent.as_ref().unwrap_or(&visitor);
-            add(author, message.at, Some(message.to_event_body()?));
-            if index == 0 {
-                let (queue, reason) = (self.start.queue.clone(), QueuedReason::Started);
-                add(&visitor, at, Some(EventBody::MovedToInbox { queue, reason }));
-                let assigned = |agent| EventBody::AssigneeChanged { assignee: Some(agent) };
-                add(&system, at, self.assignee.clone().map(assigned));
-            }
+        for (by, at, body) in self.list_timeline(&visitor, (at, end), now)? {
+            add(&by, at, Some(body));
         }
         add(&system, end, tags);
-        add(self.assignee.as_ref().unwrap_or(&system), end, self.event_for_state(now));
+        add(
+            self.assignee.as_ref().unwrap_or(if self.was_live { &visitor } else { &system }),
+            end,
+            self.event_for_state(now),
+        );
         add(&visitor, end, rating);
+        add(&visitor, end, self.nps.map(event_for_nps).transpose()?);
         let channel = self.reply_channel.as_deref().unwrap_or_default();
         let data = [("external_id", self.external_id.as_str()), ("reply_channel", channel)];
         let text = "Imported from another system";
@@ -124,13 +132,76 @@ impl ConversationHistory {
         Ok((state, AppliedCommand { events, outcome: CommandOutcome::Done }))
     }
 
+    /// The messages, with the events of the queue and of the SLA target between them.
+    fn list_timeline(
+        &self,
+        visitor: &Participant,
+        (start, end): (Timestamp, Timestamp),
+        now: Timestamp,
+    ) -> Result<Vec<(Participant, Timestamp, EventBody)>, CommandError> {
+        let by_system = |at, body| (Participant::system_participant(), at, body);
+        let (queue, reason) = (self.start.queue.clone(), QueuedReason::Started);
+        let arrival = match self.was_live {
+            true => EventBody::Queued { queue, reason },
+            false => EventBody::MovedToInbox { queue, reason },
+        };
+        let mut timeline = vec![(visitor.clone(), start, arrival)];
+        let answer = self.messages.iter().find(|one| one.agent.is_some() && !one.is_note);
+        timeline.extend(self.assignee.clone().map(|agent| {
+            if !self.was_live {
+                return by_system(start, EventBody::AssigneeChanged { assignee: Some(agent) });
+            }
+            let latest = answer.map_or(end, |answer| answer.at);
+            by_system(self.accepted_at.unwrap_or(latest).min(latest), EventBody::Assigned { agent })
+        }));
+        let set_due =
+            |due_times| EventBody::DueTimesChanged { due_times, paused_for: Millis::ZERO };
+        let due = self.answer_due_at.map(|at| DueTime { at, target: Target::Answer });
+        timeline.extend(due.map(|due| by_system(start, set_due(vec![due]))));
+        for (index, message) in self.messages.iter().enumerate() {
+            let author = message.agent.as_ref().unwrap_or(visitor).clone();
+            let position = if index == 0 { 0 } else { timeline.len() };
+            timeline.insert(position, (author, message.at, message.to_event_body()?));
+        }
+        match (due, answer) {
+            (Some(_), Some(answer)) => timeline.push(by_system(answer.at, set_due(Vec::new()))),
+            // Otherwise a timer would report the miss, and rules would see it.
+            (Some(DueTime { at, target }), None) if at < self.resolved_at.unwrap_or(now) => {
+                timeline.push(by_system(at.min(end), EventBody::TargetMissed { target }));
+            }
+            _ => {}
+        }
+        // Events of the same moment keep their order.
+        timeline.sort_by_key(|(_, at, _)| *at);
+        Ok(timeline)
+    }
+
     fn event_for_state(&self, now: Timestamp) -> Option<EventBody> {
         if self.resolved_at.is_some() {
-            return Some(EventBody::Resolved { reason: ResolvedReason::ByAgent });
+            let gave_up = self.was_live && self.assignee.is_none();
+            let reason = if gave_up { ResolvedReason::ByVisitor } else { ResolvedReason::ByAgent };
+            return Some(EventBody::Resolved { reason });
         }
         let until = Some(self.snoozed_until.filter(|at| *at > now)?.min(now + MAX_SNOOZE_TIME));
         Some(EventBody::Snoozed { assignee: self.assignee.clone(), until, wakes_on: WakesOn::Time })
     }
+}
+
+fn event_for_nps(score: u32) -> Result<EventBody, CommandError> {
+    if score > 10 {
+        return Err(CommandError::Invalid("nps must be from 0 to 10"));
+    }
+    let input =
+        AnswerInput { ask_seq: Seq::ZERO, value: score.to_string().into(), comment: "".into() };
+    let (question, kind) = ("nps".parse().expect("a slug"), QuestionKind::Score);
+    Ok(EventBody::Message {
+        client_msg_id: "import-nps".parse().expect("a message id"),
+        text: format!("{score}/10").into(),
+        attachments: Vec::new(),
+        question: Some(Box::new(QuestionPart::Answer(GivenAnswer { question, kind, input }))),
+        origin: None,
+        delivery: None,
+    })
 }
 
 impl HistoricMessage {

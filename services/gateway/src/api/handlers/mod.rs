@@ -8,7 +8,6 @@ mod conversation_links;
 mod conversations;
 mod identity_secrets;
 mod passwords;
-mod recorded_arrivals;
 mod routing;
 mod rule_counts;
 mod setup;
@@ -49,7 +48,6 @@ impl Handlers {
         conversations::add_handlers(&mut handlers);
         identity_secrets::add_handlers(&mut handlers);
         passwords::add_handlers(&mut handlers);
-        recorded_arrivals::add_handlers(&mut handlers);
         routing::add_handlers(&mut handlers);
         rule_counts::add_handlers(&mut handlers);
         setup::add_handlers(&mut handlers);

@@ -1,14 +1,10 @@
 //! Builds a board from the data of the other roles, without a clock or any calls. Its size is
 //! bounded, however large the site is.
 
-use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::QueueId;
 use frontdesk_core::presence::{AgentStatus, AgentView, ReservationState};
-use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Timestamp;
-use frontdesk_proto::convert::{
-    agent_view_to_agent_state, summary_to_conversation_state, timestamp_to_proto,
-};
+use frontdesk_proto::convert::{agent_view_to_agent_state, timestamp_to_proto};
 use frontdesk_proto::v1;
 use frontdesk_rpc::{
     QueueConfig, QueueDayCounts, QueueView, SiteConfig, convert::queue_view_to_proto,
@@ -18,13 +14,10 @@ use std::cmp::Reverse;
 use std::collections::HashMap;
 use std::sync::Arc;
 
-/// Maximum number of conversations on a board.
-pub(super) const MAX_BOARD_CONVERSATIONS: usize = 500;
 /// Maximum number of agents on a board. Available agents come first.
 const MAX_BOARD_AGENTS: usize = 2_000;
 /// Maximum size of a board in bytes. Even three times as much, which JSON may need, stays below the
-/// hard limit of an outbox. 500 conversations of 300 bytes and 2,000 agents of 130 bytes take 410
-/// KB.
+/// hard limit of an outbox. 2,000 agents of 130 bytes take 260 KB.
 const MAX_BOARD_BYTES: usize = 512 * 1024;
 
 /// The data of the other roles about a site.
@@ -33,28 +26,16 @@ pub(super) struct BoardData {
     pub(super) config: Arc<SiteConfig>,
     pub(super) queues: Vec<QueueView>,
     pub(super) agents: Vec<Arc<AgentView>>,
-    /// Longest wait first. Contains one more conversation than a board shows if there are more.
-    pub(super) waiting: Vec<ConversationSummary>,
-    /// Newest activity first. Contains one more conversation than a board shows if there are more.
-    pub(super) assigned: Vec<ConversationSummary>,
     pub(super) day_counts: Arc<HashMap<QueueId, QueueDayCounts>>,
 }
 
 pub(super) fn build_board(data: BoardData) -> v1::BoardPush {
     let queues = data.queues.iter().map(|view| build_board_queue(view, &data)).collect();
-    let (conversations, has_more_conversations) =
-        select_board_conversations(&data.waiting, &data.assigned);
     let mut board = v1::BoardPush {
         at: Some(timestamp_to_proto(data.loaded_at)),
         queues,
         agents: build_board_agents(data.agents),
-        conversations,
-        has_more_conversations,
     };
-    while board.encoded_len() > MAX_BOARD_BYTES && !board.conversations.is_empty() {
-        board.conversations.truncate(board.conversations.len() / 2);
-        board.has_more_conversations = true;
-    }
     while board.encoded_len() > MAX_BOARD_BYTES && !board.agents.is_empty() {
         board.agents.truncate(board.agents.len() / 2);
     }
@@ -118,34 +99,6 @@ fn build_board_agents(mut agent_views: Vec<Arc<AgentView>>) -> Vec<v1::BoardAgen
         conversation_count: saturating_u32(count_conversations(agent)),
     });
     board_agents.collect()
-}
-
-/// Selects the conversations to show. Each kind gets at least half of the room if it needs it. The
-/// flag is `true` when some were left out.
-fn select_board_conversations(
-    waiting: &[ConversationSummary],
-    assigned: &[ConversationSummary],
-) -> (Vec<v1::ConversationState>, bool) {
-    let max_waiting = MAX_BOARD_CONVERSATIONS - assigned.len().min(MAX_BOARD_CONVERSATIONS / 2);
-    let shown_waiting = waiting.len().min(max_waiting);
-    let shown_assigned = assigned.len().min(MAX_BOARD_CONVERSATIONS - shown_waiting);
-    let has_more = shown_waiting < waiting.len() || shown_assigned < assigned.len();
-    let waiting = waiting[..shown_waiting].iter().map(|summary| v1::ConversationState {
-        waiting_since: Some(timestamp_to_proto(summary.waiting_since)),
-        ..board_conversation_state(summary)
-    });
-    (
-        waiting.chain(assigned[..shown_assigned].iter().map(board_conversation_state)).collect(),
-        has_more,
-    )
-}
-
-fn board_conversation_state(summary: &ConversationSummary) -> v1::ConversationState {
-    let attributes = HashMap::new();
-    v1::ConversationState {
-        attributes,
-        ..summary_to_conversation_state(summary, Audience::Internal)
-    }
 }
 
 fn saturating_u32(count: usize) -> u32 {

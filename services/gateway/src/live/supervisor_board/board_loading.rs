@@ -1,19 +1,16 @@
 //! Collects the data of a board, with one call to each role.
 
-use super::board_content::{self, BoardData, MAX_BOARD_CONVERSATIONS};
+use super::board_content::{self, BoardData};
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::live::LiveState;
 use frontdesk_core::ids::{QueueId, SiteId};
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, ConversationFilter, QueueDayCounts};
+use frontdesk_rpc::{ApiError, QueueDayCounts};
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::sleep;
-
-/// One more than a board shows, to detect that there are more.
-const CONVERSATION_LIST_LIMIT: u32 = MAX_BOARD_CONVERSATIONS as u32 + 1;
 
 /// The interval between reads of today's counts.
 const DAY_COUNTS_INTERVAL: Duration = Duration::from_secs(15);
@@ -43,20 +40,13 @@ pub(super) async fn load_board(
     day_counts: &DayCountsSender,
 ) -> Result<v1::BoardPush, ApiError> {
     let deps = &shared.deps;
-    let list_conversations = |filter| {
-        let (sessions, site) = (&deps.sessions, Some(site.clone()));
-        let call = sessions.list_conversation_summaries(site, filter, CONVERSATION_LIST_LIMIT);
-        with_deadline(CALL_DEADLINE, "sessions", call)
-    };
-    let (config, queues, agents, waiting, assigned) = tokio::try_join!(
+    let (config, queues, agents) = tokio::try_join!(
         deps.find_site(site),
         with_deadline(CALL_DEADLINE, "queueing", deps.queueing.list_site_queues(site)),
         with_deadline(CALL_DEADLINE, "presence", deps.presence.list_agents(Some(site))),
-        list_conversations(ConversationFilter::InAnyQueue),
-        list_conversations(ConversationFilter::AllAssigned),
     )?;
     let config = config.ok_or_else(|| ApiError::NotFound("site".into()))?;
     let (loaded_at, day_counts) = (shared.now(), day_counts.borrow().clone());
-    let data = BoardData { loaded_at, config, queues, agents, waiting, assigned, day_counts };
+    let data = BoardData { loaded_at, config, queues, agents, day_counts };
     Ok(board_content::build_board(data))
 }

@@ -1,6 +1,6 @@
 //! Tests the timing and recipients of boards, and that a board agrees with the lists.
 
-use super::board_content::{self, BoardData, MAX_BOARD_CONVERSATIONS};
+use super::board_content::{self, BoardData};
 use super::board_updates::BoardUpdater;
 use super::{BoardWatchers, SiteId};
 use crate::live::delivery::registry::ReaderConnection;
@@ -8,14 +8,11 @@ use crate::live::frames::codec::WireFormat;
 use crate::live::frames::outbox::FrameDurability;
 use crate::live::metrics::GatewayMetrics;
 use crate::testing::*;
-use frontdesk_core::conversation::{
-    Command, Conversation, ConversationPhase, ConversationSummary, StartRequest,
-};
 use frontdesk_core::ids::{AgentId, ConversationId};
 use frontdesk_core::presence::{
     AgentProfile, AgentStatus, AgentView, Reservation, ReservationState,
 };
-use frontdesk_core::principal::{Origin, Participant, UserRole};
+use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_proto::convert::agent_view_to_agent_state;
 use frontdesk_proto::v1::{self, ErrorCode, client_frame::Request, server_frame::Frame};
@@ -229,7 +226,6 @@ async fn only_supervisors_may_watch_board() {
     for client in [&mut visitor, &mut agent] {
         assert_eq!(client.refusal_of(watch(true)).await, ErrorCode::PermissionDenied);
     }
-    let started_id = visitor.start_conversation().await;
     for json in [true, false] {
         let (mut supervisor, _) =
             TestClient::connect_and_sign_in(&fixture, json, fixture.supervisor_token(), vec![])
@@ -241,22 +237,11 @@ async fn only_supervisors_may_watch_board() {
                 break board;
             }
         };
-        assert_eq!(board.conversations[0].conversation_id, started_id);
         assert_eq!(board.agents.len(), 2);
         assert!(matches!(supervisor.send_and_wait(watch(false)).await, Frame::Done(_)));
     }
     // This also waits for the collecting task.
     fixture.gateway.stop().await;
-}
-
-fn conversation_summary(n: u128, phase: &ConversationPhase) -> ConversationSummary {
-    let visitor = Origin::Client(test_principal(UserRole::Visitor, Uuid::max()));
-    let attributes = [("tier".into(), "gold".into())].into();
-    let start = Command::Start(StartRequest { attributes, ..start_request("sales") });
-    let opened =
-        Conversation::start_conversation(conversation_id(n + 1), &visitor, &start, system_time());
-    let (opened, _) = opened.unwrap();
-    ConversationSummary { phase: phase.clone(), ..opened.summary() }
 }
 
 fn agent_view(
@@ -320,7 +305,7 @@ fn any_agents() -> impl Strategy<Value = Vec<Arc<AgentView>>> {
     })
 }
 
-fn board_data(agents: Vec<Arc<AgentView>>, waiting: usize, assigned: usize) -> BoardData {
+fn board_data(agents: Vec<Arc<AgentView>>) -> BoardData {
     let config = Arc::new(TestSite::default().config);
     let key = QueueKey { site: demo_site(), queue: "sales".parse().unwrap() };
     let view = QueueView {
@@ -334,21 +319,11 @@ fn board_data(agents: Vec<Arc<AgentView>>, waiting: usize, assigned: usize) -> B
         assigned: 4,
         estimated_wait_p90: Some(Millis::from_secs(120)),
     };
-    let phase = ConversationPhase::Assigned {
-        agent: Participant::agent_participant(AgentId::from_uuid(Uuid::from_u128(1)), "Ana"),
-        since: Timestamp::ZERO,
-    };
-    let summaries =
-        |count: usize, from: u128, phase: &ConversationPhase| -> Vec<ConversationSummary> {
-            (from..).take(count).map(|n| conversation_summary(n, phase)).collect()
-        };
     BoardData {
         loaded_at: system_time(),
         config,
         queues: vec![view],
         agents,
-        waiting: summaries(waiting, 0, &ConversationPhase::Waiting),
-        assigned: summaries(assigned, 10_000, &phase),
         day_counts: Arc::default(),
     }
 }
@@ -357,7 +332,7 @@ proptest! {
     /// The board must contain the same values as `ListQueues` and `ListAgents`, and their sums.
     #[test]
     fn board_matches_queue_and_agent_lists(agents in any_agents()) {
-        let data = board_data(agents.clone(), 2, 2);
+        let data = board_data(agents.clone());
         let queues: Vec<_> = data.queues.iter().map(queue_view_to_proto).collect();
         let board = board_content::build_board(data);
         let states: Vec<_> = board.queues.iter().map(|q| q.state.clone().unwrap()).collect();
@@ -387,44 +362,11 @@ proptest! {
 }
 
 #[tokio::test]
-async fn waiting_and_assigned_conversations_share_board_space() {
-    for (waiting, assigned, shown, more) in [
-        (0, 0, (0, 0), false),
-        (3, 4, (3, 4), false),
-        (300, 200, (300, 200), false),
-        (501, 501, (250, 250), true),
-        (501, 10, (490, 10), true),
-        (10, 501, (10, 490), true),
-        (501, 0, (500, 0), true),
-        (260, 250, (250, 250), true),
-    ] {
-        let board = board_content::build_board(board_data(Vec::new(), waiting, assigned));
-        let is_waiting = |c: &&v1::ConversationState| c.phase() == v1::ConversationPhase::Waiting;
-        let waiting_count = board.conversations.iter().filter(is_waiting).count();
-        assert_eq!(
-            (waiting_count, board.conversations.len() - waiting_count),
-            shown,
-            "{waiting} {assigned}"
-        );
-        assert_eq!(board.has_more_conversations, more, "{waiting} {assigned}");
-        assert!(board.conversations.len() <= MAX_BOARD_CONVERSATIONS);
-        assert!(board.conversations.iter().all(|c| c.attributes.is_empty()));
-        let has_waiting_since = |c: &v1::ConversationState| c.waiting_since.is_some();
-        assert!(board.conversations.iter().take(waiting_count).all(has_waiting_since));
-    }
-}
-
-#[tokio::test]
 async fn largest_board_fits_into_outbox() {
     let agents: Vec<_> =
         (0..5_000).map(|n| agent_view(n, AgentStatus::Online, 4, 4, &[])).collect();
-    let mut data = board_data(agents, 501, 501);
-    for summary in data.waiting.iter_mut().chain(&mut data.assigned) {
-        summary.tags = (0..20).map(|n| Arc::from(format!("{n:050}"))).collect();
-    }
-    let board = board_content::build_board(data);
+    let board = board_content::build_board(board_data(agents));
     assert_eq!(board.agents.len(), 2_000);
-    assert!(board.has_more_conversations && !board.conversations.is_empty());
     let reader = new_watcher();
     let frame = crate::live::frames::codec::build_push_frame(Frame::Board(board));
     let encoded_frame = crate::live::frames::codec::encode_frame(WireFormat::Json, &frame);

@@ -156,6 +156,25 @@ impl DeskDatabase {
         }
     }
 
+    /// The next shares before a position, the latest first. Empty if none is left since `from`.
+    pub async fn list_report_shares(
+        &self,
+        site: &SiteId,
+        from: Timestamp,
+        before: (Timestamp, Uuid),
+    ) -> StoreResult<Vec<(Timestamp, ConversationId, Vec<u8>)>> {
+        let select = sql!(
+            "SELECT began_at, conversation, cells FROM report_shares
+            WHERE site = $1 AND (began_at, conversation) < ($2, $3) AND began_at >= $4
+            ORDER BY began_at DESC, conversation DESC LIMIT {SHARES_PER_READ}",
+            site,
+            before.0,
+            before.1,
+            from
+        );
+        self.fetch_all(select.long_read(), |row| Ok((row.read()?, row.read()?, row.read()?))).await
+    }
+
     /// The stale periods of all sites that have ended, the shortest first. A year has 9,148 periods.
     pub async fn list_stale_report_periods(&self, now: Timestamp) -> StoreResult<Vec<StalePeriod>> {
         let select = sql!(

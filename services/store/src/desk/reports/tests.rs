@@ -72,6 +72,10 @@ async fn sums_equal_their_shares(desk: &mut TestDatabase<DeskDatabase>) {
     assert!(list_stale().await.is_empty());
     assert_reports_match(desk, &old).await;
 
+    let first = desk.list_report_shares(&site_id("one"), START, (END, Uuid::nil())).await.unwrap();
+    let position = (first[999].0, first[999].1.as_uuid());
+    assert_eq!(desk.list_report_shares(&site_id("one"), START, position).await.unwrap().len(), 250);
+
     for shares in [&new, &new, &old] {
         store_shares(desk, shares).await;
     }

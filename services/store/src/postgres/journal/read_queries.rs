@@ -73,14 +73,6 @@ const SELECT_SUMMARIES_BY_AGENT_WITH_RESOLVED: &str = "SELECT summary FROM (
     ORDER BY updated_at DESC LIMIT $3";
 const SELECT_SUMMARIES_WAITING_IN_QUEUE: &str = "SELECT summary FROM conversations
     WHERE site = $1 AND queue = $2 AND phase < 2 ORDER BY waiting_since LIMIT $3";
-const SELECT_SUMMARIES_WAITING_ON_SITE: &str = "SELECT summary FROM conversations
-    WHERE site = $1 AND phase < 2 ORDER BY waiting_since LIMIT $2";
-/// Finds the rows first and sorts them afterwards. An index in the order of the result would lead
-/// through every conversation that was ever resolved.
-const SELECT_SUMMARIES_ASSIGNED_ON_SITE: &str =
-    "WITH assigned AS MATERIALIZED (SELECT summary, updated_at
-        FROM conversations WHERE site = $1 AND agent IS NOT NULL AND phase = 2)
-    SELECT summary FROM assigned ORDER BY updated_at DESC LIMIT $2";
 const SELECT_SUMMARIES_WITH_IDS: &str =
     "SELECT summary FROM conversations WHERE site = $1 AND id = ANY($2) LIMIT $3";
 const SELECT_TIMERS: &str = "SELECT summary FROM conversations
@@ -260,12 +252,6 @@ pub(super) async fn list_conversation_summaries(
             )
             .await
         }
-        ConversationListQuery::InAnyQueue(site) => {
-            pool.query_rows(SELECT_SUMMARIES_WAITING_ON_SITE, &[&site.as_str(), &limit]).await
-        }
-        ConversationListQuery::AllAssigned(site) => {
-            pool.query_rows(SELECT_SUMMARIES_ASSIGNED_ON_SITE, &[&site.as_str(), &limit]).await
-        }
         ConversationListQuery::WithIds(site, ids) => {
             let ids: Vec<Uuid> = ids.iter().map(|id| id.as_uuid()).collect();
             pool.query_rows(SELECT_SUMMARIES_WITH_IDS, &[&site.as_str(), &ids, &limit]).await
@@ -305,8 +291,6 @@ pub(super) async fn list_conversation_summaries(
             | ConversationListQuery::Tickets(..)
             | ConversationListQuery::OfVisitorChangedSince { .. }
             | ConversationListQuery::OpenChangedSince { .. }
-            | ConversationListQuery::InAnyQueue(_)
-            | ConversationListQuery::AllAssigned(_)
             | ConversationListQuery::ChangedSince { .. }
     );
     if shows_read_cursors {

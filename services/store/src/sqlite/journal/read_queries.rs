@@ -54,16 +54,6 @@ const SELECT_SUMMARIES_BY_AGENT_WITH_RESOLVED: &str = "SELECT summary FROM (
     ORDER BY updated_at DESC LIMIT ?3";
 const SELECT_SUMMARIES_WAITING_IN_QUEUE: &str = "SELECT summary FROM conversations
     WHERE site = ?1 AND queue = ?2 AND phase < 2 ORDER BY waiting_since LIMIT ?3";
-/// Reads whole rows only of conversations that are listed. 20,000 waiting conversations take 90 ms.
-const SELECT_SUMMARIES_WAITING_ON_SITE: &str = "SELECT summary FROM conversations WHERE id IN
-        (SELECT id FROM conversations WHERE site = ?1 AND phase < 2
-            ORDER BY waiting_since LIMIT ?2)
-    ORDER BY waiting_since";
-/// Does not use the index by time, which would lead through every conversation that was ever
-/// resolved.
-const SELECT_SUMMARIES_ASSIGNED_ON_SITE: &str =
-    "SELECT summary FROM conversations INDEXED BY conversations_of_agent
-    WHERE site = ?1 AND agent IS NOT NULL AND phase = 2 ORDER BY updated_at DESC LIMIT ?2";
 /// The `+` keeps SQLite from reading the index of the whole site.
 const SELECT_SUMMARIES_WITH_IDS: &str = "SELECT summary FROM conversations
     WHERE +site = ?1 AND id IN (SELECT unhex(value, '-') FROM json_each(?2)) LIMIT ?3";
@@ -317,18 +307,6 @@ pub(super) fn list_conversation_summaries(
         ),
         ConversationListQuery::AllOfSite(site) => {
             query_summaries(cached(SELECT_SUMMARIES_BY_SITE)?, params![site.as_str(), limit])
-        }
-        ConversationListQuery::InAnyQueue(site) => {
-            return query_summaries(
-                cached(SELECT_SUMMARIES_WAITING_ON_SITE)?,
-                params![site.as_str(), limit],
-            );
-        }
-        ConversationListQuery::AllAssigned(site) => {
-            return query_summaries(
-                cached(SELECT_SUMMARIES_ASSIGNED_ON_SITE)?,
-                params![site.as_str(), limit],
-            );
         }
         // These lists are not for readers, so read cursors do not matter.
         ConversationListQuery::Tickets(filter, after) => {

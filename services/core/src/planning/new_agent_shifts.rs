@@ -1,12 +1,12 @@
 //! Working hours for new agents in a replay. They have no recorded presence, so each is assumed to
 //! work whenever one of its queues is open.
 
-use frontdesk_core::planning::simulator::SimulatedAgent;
-use frontdesk_core::presence::AgentProfile;
-use frontdesk_core::site::opening_hours::{OpeningHours, OpeningState};
-use frontdesk_core::statistics::TimeRange;
-use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::SiteConfig;
+use crate::planning::simulator::SimulatedAgent;
+use crate::presence::AgentProfile;
+use crate::site::SiteConfig;
+use crate::site::opening_hours::{OpeningHours, OpeningState};
+use crate::statistics::{TimeRange, merge_close_ranges};
+use crate::time::{Millis, Timestamp};
 
 /// An agent who works during the opening hours of its queues, within a period.
 pub(super) fn simulated_agent_from_opening_hours(
@@ -14,9 +14,8 @@ pub(super) fn simulated_agent_from_opening_hours(
     profile: &AgentProfile,
     period: TimeRange,
 ) -> SimulatedAgent {
-    let serves = |queue: &frontdesk_core::ids::QueueId| {
-        profile.queues.is_empty() || profile.queues.contains(queue)
-    };
+    let serves =
+        |queue: &crate::ids::QueueId| profile.queues.is_empty() || profile.queues.contains(queue);
     let mut shifts = Vec::new();
     for queue in site.queues.iter().filter(|queue| serves(&queue.id)) {
         match site.opening_hours_of_queue(queue) {
@@ -24,10 +23,7 @@ pub(super) fn simulated_agent_from_opening_hours(
             None => shifts.push(period),
         }
     }
-    SimulatedAgent {
-        profile: profile.clone(),
-        shifts: merge_overlapping_or_adjacent_periods(shifts),
-    }
+    SimulatedAgent { profile: profile.clone(), shifts: merge_close_ranges(shifts, Millis::ZERO) }
 }
 
 /// The opening times within a period.
@@ -48,23 +44,9 @@ fn opening_periods(hours: &OpeningHours, (from, to): TimeRange) -> Vec<TimeRange
     periods
 }
 
-/// Merges overlapping periods.
-fn merge_overlapping_or_adjacent_periods(mut periods: Vec<TimeRange>) -> Vec<TimeRange> {
-    periods.sort_unstable();
-    let mut merged: Vec<TimeRange> = Vec::new();
-    for (from, to) in periods {
-        match merged.last_mut() {
-            Some(last) if from <= last.1 => last.1 = last.1.max(to),
-            _ => merged.push((from, to)),
-        }
-    }
-    merged
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use frontdesk_core::time::Millis;
 
     /// In hours after the epoch, which was a Thursday.
     fn period((from, to): (u64, u64)) -> TimeRange {
@@ -85,11 +67,5 @@ mod tests {
         let expected = [(10, 12), (13, 17), (33, 36), (37, 41), (105, 108), (109, 113)];
         assert_eq!(periods, expected.map(period));
         assert_eq!(opening_periods(&OpeningHours::new_always_closed(), period((0, 50))), []);
-    }
-
-    #[test]
-    fn overlapping_periods_are_merged() {
-        let all = [(4, 8), (1, 3), (2, 4), (9, 10)].map(period).to_vec();
-        assert_eq!(merge_overlapping_or_adjacent_periods(all), [(1, 8), (9, 10)].map(period));
     }
 }

@@ -1,0 +1,166 @@
+//! Lists the conversations behind a figure. It reads the same shares as a report, so the two agree.
+
+use super::report::create_filtered_table;
+use crate::api::Call;
+use crate::error::DeskError;
+use crate::inbox::{load_summaries, summary_to_list_entry};
+use frontdesk_core::conversation::{EventBody, QuestionPart};
+use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_core::principal::Audience;
+use frontdesk_core::rules::QuestionKind;
+use frontdesk_core::statistics::{CountStatistic, DurationStatistic, StatisticsRow};
+use frontdesk_core::time::Timestamp;
+use frontdesk_proto::convert::{event_from_proto, millis_to_proto, timestamp_to_proto};
+use frontdesk_proto::v1;
+use frontdesk_rpc::{ApiError, resolve_page_limit};
+use frontdesk_store::desk::damaged_report_error;
+use serde_json::json;
+use uuid::Uuid;
+
+const DEFAULT_PAGE_SIZE: u32 = 25;
+const MAX_PAGE_SIZE: u32 = 100;
+/// A read has 1,000 shares. The page of a rare figure ends after these, also if it is not full.
+const MAX_READS_PER_PAGE: usize = 50;
+
+struct CountedEpisode {
+    conversation: ConversationId,
+    began_at: Timestamp,
+    figures: StatisticsRow,
+}
+
+pub(super) async fn list_counted_conversations(
+    call: Call,
+    request: v1::ListCountedConversationsRequest,
+) -> Result<v1::ListCountedConversationsResponse, DeskError> {
+    let (episodes, next_page_token) = find_counted_episodes(&call, &request).await?;
+    let ids = Vec::from_iter(episodes.iter().map(|episode| episode.conversation));
+    if request.include_surveys && !ids.is_empty() {
+        call.audit(call.site(), json!({ "conversations": ids })).await?;
+    }
+    let mut summaries = load_summaries(&call, ids).await?;
+    summaries.retain(|summary| !summary.erased);
+    call.desk.store.apply_customer_names(call.site(), &mut summaries).await?;
+    let mut conversations = Vec::new();
+    for episode in &episodes {
+        let Some(summary) = summaries.iter().find(|one| one.id == episode.conversation) else {
+            continue;
+        };
+        let mut counted = v1::CountedConversation {
+            conversation: Some(summary_to_list_entry(summary)),
+            began_at: Some(timestamp_to_proto(episode.began_at)),
+            ..Default::default()
+        };
+        for (name, statistic) in DurationStatistic::with_names() {
+            let times = episode.figures.duration_distribution(statistic, request.business_hours);
+            if times.count > 0 {
+                counted.durations.insert(name.into(), millis_to_proto(times.mean));
+            }
+        }
+        if request.include_surveys {
+            add_survey_results(&call, episode, &mut counted).await?;
+        }
+        conversations.push(counted);
+    }
+    Ok(v1::ListCountedConversationsResponse { conversations, next_page_token })
+}
+
+/// `None` if no figure has this name.
+fn adds_to_figure(row: &StatisticsRow, figure: &str) -> Option<bool> {
+    if let Some((_, count)) = CountStatistic::with_names().find(|(name, _)| *name == figure) {
+        return Some(row.count_of(count) > 0);
+    }
+    let (_, duration) = DurationStatistic::with_names().find(|(name, _)| *name == figure)?;
+    Some(row.duration_distribution(duration, false).count > 0)
+}
+
+fn parse_share_position(token: &str) -> Option<(Timestamp, Uuid)> {
+    let (millis, id) = token.split_once('_')?;
+    Some((Timestamp::from_millis(millis.parse().ok()?), id.parse().ok()?))
+}
+
+/// Returns a page, and the token of the next.
+async fn find_counted_episodes(
+    call: &Call,
+    request: &v1::ListCountedConversationsRequest,
+) -> Result<(Vec<CountedEpisode>, String), DeskError> {
+    let size = resolve_page_limit(request.page_size, DEFAULT_PAGE_SIZE, MAX_PAGE_SIZE)?;
+    let (from, to) =
+        call.statistics.parse_statistics_period(request.from.as_ref(), request.to.as_ref())?;
+    let mut table = create_filtered_table(Vec::new(), &request.time_zone, &request.filters)?;
+    let is_wanted = |row: &StatisticsRow| {
+        let unknown = |field: &str| ApiError::invalid_field(field, "is no count and no duration");
+        let adds = adds_to_figure(row, &request.figure).ok_or_else(|| unknown("figure"))?;
+        let is_left_out = !request.without.is_empty()
+            && adds_to_figure(row, &request.without).ok_or_else(|| unknown("without"))?;
+        Ok::<_, ApiError>(adds && !is_left_out)
+    };
+    // This refuses an unknown name also in a period without conversations.
+    is_wanted(&StatisticsRow::default())?;
+    let (mut episodes, mut position) = (Vec::new(), (to, Uuid::nil()));
+    if !request.page_token.is_empty() {
+        let invalid = || ApiError::invalid_field("page_token", "is not from an earlier page");
+        position = position.min(parse_share_position(&request.page_token).ok_or_else(invalid)?);
+    }
+    'page: for _ in 0..MAX_READS_PER_PAGE {
+        let shares = call.desk.store.list_report_shares(call.site(), from, position).await?;
+        if shares.is_empty() {
+            return Ok((episodes, String::new()));
+        }
+        for (began_at, conversation, cells) in shares {
+            let figures =
+                table.read_single_share(began_at, &cells).ok_or_else(damaged_report_error)?;
+            if is_wanted(&figures)? {
+                if episodes.len() == size as usize {
+                    break 'page;
+                }
+                episodes.push(CountedEpisode { conversation, began_at, figures });
+            }
+            position = (began_at, conversation.as_uuid());
+        }
+    }
+    Ok((episodes, format!("{}_{}", position.0.as_millis(), position.1)))
+}
+
+/// Comments come from the journal, so an erasure reaches them.
+async fn add_survey_results(
+    call: &Call,
+    episode: &CountedEpisode,
+    counted: &mut v1::CountedConversation,
+) -> Result<(), ApiError> {
+    let to_result = |score: u8, comment: &str| v1::SurveyResult {
+        score: score.into(),
+        comment: comment.into(),
+    };
+    let mut next_page = Some(Seq::ZERO);
+    while let Some(after) = next_page {
+        let page =
+            call.sessions.scan_event_page(episode.conversation, Audience::Internal, after).await?;
+        for event in page.events {
+            let event = event_from_proto(event, Seq::ZERO)
+                .map_err(|error| ApiError::Internal(error.to_string()))?;
+            match &event.body {
+                _ if event.at < episode.began_at => {}
+                EventBody::Reopened
+                    if event.at > episode.began_at && event.by.agent_id().is_none() =>
+                {
+                    return Ok(());
+                }
+                EventBody::Rated { score, comment } => {
+                    counted.rating = Some(to_result(*score, comment))
+                }
+                EventBody::Message { question: Some(part), .. } => {
+                    if let QuestionPart::Answer(answer) = &**part
+                        && answer.kind == QuestionKind::Score
+                    {
+                        counted.nps = answer
+                            .survey_number()
+                            .map(|score| to_result(score, &answer.input.comment));
+                    }
+                }
+                _ => {}
+            }
+        }
+        next_page = page.next_page;
+    }
+    Ok(())
+}
