@@ -3,11 +3,14 @@
 //   widget/app.js, widget/texts/*.js  modules that the loader imports
 //   widget/invitations.js             a module for sites that have invitations
 //   widget/markdown.js                a module that the app imports for the first Markdown
-//   console/, admin/ and others       pages with hashed assets
+//   index.html, assets/               the workspace
+//   portal/, demo/                    further pages with hashed assets
+//   *.gz                              a compressed copy of each text file
 // The widget's files have fixed names, so that a page that stays open finds them after an upgrade.
 
 import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
+import { gzipSync } from "node:zlib";
 import { build } from "vite";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
@@ -45,8 +48,8 @@ async function buildTexts() {
   }
 }
 
-/** Builds one page with its styles and scripts. The server offers it under `/NAME/`. */
-function buildPage(name, folder = name) {
+/** Builds one page with its styles and scripts. The server offers it under `/PATH`. */
+function buildPage(folder, path = folder) {
   return build({
     configFile: false,
     root: `${root}/src/${folder}`,
@@ -55,7 +58,7 @@ function buildPage(name, folder = name) {
     logLevel: "warn",
     build: {
       target,
-      outDir: `${root}/dist/${name}`,
+      outDir: `${root}/dist/${path}`,
       emptyOutDir: false,
       // Inlined assets would need `data:` in the content security policy.
       assetsInlineLimit: 0,
@@ -64,14 +67,21 @@ function buildPage(name, folder = name) {
   });
 }
 
+async function compressTextFiles() {
+  for (const file of await readdir(`${root}/dist`, { recursive: true })) {
+    if (!/\.(js|css|html)$/.test(file)) continue;
+    const path = `${root}/dist/${file}`;
+    await writeFile(`${path}.gz`, gzipSync(await readFile(path), { level: 9 }));
+  }
+}
+
 await rm(`${root}/dist`, { recursive: true, force: true });
 await buildScript("loader", "src/widget/loader/main.ts", "iife");
 await buildScript("app", "src/widget/app.tsx", "es");
 await buildScript("invitations", "src/widget/invitations/inviter.ts", "es");
 await buildScript("markdown", fileURLToPath(import.meta.resolve("marked")), "es");
 await buildTexts();
-await buildPage("console", "workspace/inbox");
-await buildPage("supervisor", "workspace/live");
-await buildPage("admin", "workspace/settings");
+await buildPage("workspace", "");
 await buildPage("portal");
 await buildPage("demo");
+await compressTextFiles();

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import axe from "axe-core";
 import { chromium } from "playwright-core";
 
-const WAIT_MS = 20_000;
+const WAIT_MS = Number(process.env.WAIT_MS ?? 20_000);
 const POLL_MS = 50;
 /** Messages of the browser itself when the network is down. */
 const NETWORK_ERROR = /net::ERR_|WebSocket connection to/;

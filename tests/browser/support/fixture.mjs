@@ -13,9 +13,9 @@ export let browser;
  * Starts everything before the tests and then calls `prepare` with `openUsers`, which opens several
  * pages, each in its own context.
  */
-export function setUpFixture(prepare) {
+export function setUpFixture(prepare, frontdeskOptions) {
   before(async () => {
-    frontdesk = await startFrontdesk();
+    frontdesk = await startFrontdesk(frontdeskOptions);
     browser = await launchBrowser();
     const users = [];
     const openUsers = async (count, options) => {

@@ -13,13 +13,14 @@ const STOP_TIMEOUT_MS = 15_000;
 
 /**
  * Starts `frontdesk dev` from FRONTDESK_BIN with an empty folder, on a free port or on `listen`.
+ * `sample` adds the sample conversations.
  * Writes a settings file if there are `settings`. Resolves with the values that the program prints
  * when it is ready, and with `log`, `stop`, `ctl`, `apply` and `killAndRestart`. The last one sends
  * SIGKILL and starts the program again on the same port and data.
  */
-export async function startFrontdesk({ settings, listen = "127.0.0.1:0", extraAgents = 0 } = {}) {
+export async function startFrontdesk({ settings, listen = "127.0.0.1:0", extraAgents = 0, sample = false } = {}) {
   const data = await mkdtemp(path.join(tmpdir(), "frontdesk-browser-"));
-  const extraArgs = ["dev", "--empty", "--extra-agents", String(extraAgents)];
+  const extraArgs = ["dev", ...(sample ? [] : ["--empty"]), "--extra-agents", String(extraAgents)];
   if (settings) {
     const file = path.join(data, "frontdesk.toml");
     await writeFile(file, settings);

@@ -26,25 +26,36 @@ export async function sendVisitorMessage(visitor, text) {
   await field.press("Enter");
 }
 
-export function signIn(agent, frontdesk, role) {
-  return signInOnPage(agent, frontdesk, role, frontdesk.console);
+/** Signs in at an address such as "#/live", and waits for the workspace. */
+export async function signIn(agent, frontdesk, role, hash = "") {
+  await signInOnPage(agent, frontdesk, role, frontdesk.workspace + hash);
+  await agent.page.locator(".workspace").waitFor();
 }
 
-/** Signs in on one of the staff's pages. */
+/** Follows a link of the rail. */
+export function openFeature({ page }, name) {
+  return page.locator(".rail").getByRole("link", { name, exact: true }).click();
+}
+
+/** Chooses an entry of the menu behind the own picture, such as "Away" or "Sign out". */
+export async function chooseInAccountMenu({ page }, name) {
+  await page.locator(".status-button").click();
+  await page.locator(".status-menu").getByRole("button", { name }).click();
+}
+
+/** Submits the sign-in form, in any language. */
 export async function signInOnPage(agent, frontdesk, role, address) {
   const account = frontdesk.loginOf(role);
   const { page } = agent;
   await page.goto(address);
-  await page.getByLabel("E-mail").fill(account.email);
-  await page.getByLabel("Password").fill(account.password);
-  await page.getByRole("button", { name: "Sign in" }).click();
+  await page.locator("[name=email]").fill(account.email);
+  await page.locator("[name=password]").fill(account.password);
+  await page.locator("[type=submit]").click();
 }
 
 export async function setStatusOnline(agent) {
-  const { page } = agent;
-  await page.locator(".status-button").click();
-  await page.locator(".status-menu").getByRole("button", { name: "Online" }).click();
-  await page.locator(".status-button", { hasText: "Online" }).waitFor();
+  await chooseInAccountMenu(agent, "Online");
+  await agent.page.locator(".status-button", { hasText: "Online" }).waitFor();
 }
 
 export async function signInAndGoOnline(agent, frontdesk, role) {
@@ -55,19 +66,21 @@ export async function signInAndGoOnline(agent, frontdesk, role) {
 export async function acceptOffer(agent, preview) {
   const offer = agent.page.locator(".offer", { hasText: preview });
   await offer.getByRole("button", { name: "Accept" }).click();
+  await offer.waitFor({ state: "detached" });
   await agent.page.getByRole("log").waitFor();
 }
 
 export async function pickConversation({ page }, preview) {
-  await page.locator(".view-tabs").getByRole("button", { name: "Queue" }).click();
-  await click(page.locator(".pickable", { hasText: preview }), "Pick");
+  await page.getByRole("navigation", { name: "Views" }).getByRole("link", { name: "Unassigned" }).click();
+  await page.locator(".conversation-row", { hasText: preview }).click();
+  await click(page, "Assign to me");
   await page.getByRole("log").getByText(preview).first().waitFor();
 }
 
 export async function sendAgentMessage(agent, text) {
   const field = agent.page.getByRole("textbox", { name: "Reply", exact: true });
   await field.fill(text);
-  await field.press("Enter");
+  await field.press("Control+Enter");
 }
 
 /** Starts a chat with a first message, and lets the agent accept it. */

@@ -1,7 +1,7 @@
 // Connects a page's state to Preact. A store notifies its listeners of changes at most once per
 // frame, and the components then render again.
 
-import { useEffect, useReducer } from "preact/hooks";
+import { useEffect, useLayoutEffect, useReducer } from "preact/hooks";
 
 export class ObservableStore {
   readonly #listeners = new Set<() => void>();
@@ -27,7 +27,8 @@ export class ObservableStore {
 /** Renders the component again whenever the store changes. */
 export function useStore<M extends ObservableStore>(store: M): M {
   const [, rerender] = useReducer<number, void>((count) => count + 1, 0);
-  useEffect(() => store.subscribe(rerender), [store]);
+  // A later effect would miss the changes before the next frame.
+  useLayoutEffect(() => store.subscribe(rerender), [store]);
   return store;
 }
 

@@ -1,13 +1,11 @@
-// Lets a member of the staff choose the language of all staff pages.
+// Lets a member of the staff choose the language of the workspace.
 
-import "./language-chooser.css";
 import { LANGUAGE_NAMES, switchLanguage, TEXTS_LANGUAGE } from "./page-language";
 import { t } from "./texts";
 
 export function LanguageChooser() {
   return (
     <select
-      class="language-chooser"
       aria-label={t("language")}
       value={TEXTS_LANGUAGE}
       onChange={(event) => switchLanguage(event.currentTarget.value)}

@@ -1,4 +1,4 @@
-// The one language of a staff page: for its texts, dates and numbers.
+// The one language of the workspace: for its texts, dates and numbers.
 
 import { decodeString } from "@frontdesk/client/decode";
 import { readStoredJson, writeStoredJson } from "../ui/browser-storage";
@@ -34,8 +34,19 @@ export const TEXTS_LANGUAGE = choice.textsLanguage;
 /** The tag to pass to `Intl`, such as "de-CH". */
 export const PAGE_LANGUAGE = choice.language;
 
-/** Remembers the language for all staff pages, and loads this page again. */
+const LANGUAGE_DISPLAY_NAMES = new Intl.DisplayNames(PAGE_LANGUAGE, { type: "language" });
+
+/** Remembers the language, and loads this page again. */
 export function switchLanguage(language: string): void {
   writeStoredJson("localStorage", STORAGE_KEY, language);
   location.reload();
+}
+
+/** "German" for "de". A malformed tag is shown as it is. */
+export function languageName(tag = ""): string {
+  try {
+    return LANGUAGE_DISPLAY_NAMES.of(tag) ?? tag;
+  } catch {
+    return tag;
+  }
 }

@@ -1,9 +1,10 @@
 // The parts that the forms about accounts share.
 
 import "./account.css";
+import { EyeIcon } from "lucide-preact";
 import type { ComponentChildren } from "preact";
 import { useId, useState } from "preact/hooks";
-import { EyeIcon } from "../../ui/icons";
+import { Notice } from "../kit";
 import { t } from "./texts";
 
 interface AccountFieldProps {
@@ -18,9 +19,9 @@ const scrollIntoView = (element: Element | null) =>
 export function FormProblem({ text }: { text: string | undefined }) {
   if (!text) return null;
   return (
-    <p class="form-problem" role="alert" ref={scrollIntoView}>
-      {text}
-    </p>
+    <div ref={scrollIntoView}>
+      <Notice tone="bad">{text}</Notice>
+    </div>
   );
 }
 

@@ -3,12 +3,19 @@
 import type { ReadPasswordLinkResponse } from "@frontdesk/client/api";
 import { HttpError } from "@frontdesk/client/staff";
 import { useEffect, useState } from "preact/hooks";
-import type { LinkFormProps } from "../staff-page";
+import type { StaffSession } from "../store/staff-session";
 import { accountErrorText, callAnonymously } from "./account-calls";
 import { FormProblem, NameField, NewPasswordField } from "./account-fields";
 import { RecoveryCodes, useSubmissionWithCode } from "./second-factor";
 import { SignInCard } from "./sign-in-card";
 import { t } from "./texts";
+
+export interface LinkFormProps {
+  token: string;
+  session: StaffSession;
+  /** The person is signed in, or has given the link up. */
+  onDone(): void;
+}
 
 export function PasswordLinkForm({ token, session, onDone }: LinkFormProps) {
   const [description, setDescription] = useState<ReadPasswordLinkResponse>();
@@ -23,19 +30,15 @@ export function PasswordLinkForm({ token, session, onDone }: LinkFormProps) {
       setName(found.link.name ?? "");
     });
   }, [token]);
-  const finish = () => {
-    history.replaceState(null, "", location.pathname + location.search);
-    onDone();
-  };
   if (recoveryCodes)
     return (
-      <SignInCard purpose={t("secondFactor")} submit={finish}>
-        <RecoveryCodes codes={recoveryCodes} onDone={finish} />
+      <SignInCard purpose={t("secondFactor")} submit={onDone}>
+        <RecoveryCodes codes={recoveryCodes} onDone={onDone} />
       </SignInCard>
     );
   if (!description)
     return (
-      <SignInCard purpose={problem ? undefined : t("checkingLink")} submit={finish}>
+      <SignInCard purpose={problem ? undefined : t("checkingLink")} submit={onDone}>
         <FormProblem text={problem} />
         {problem && (
           <button type="submit" class="primary">
@@ -49,7 +52,7 @@ export function PasswordLinkForm({ token, session, onDone }: LinkFormProps) {
   const submit = async () => {
     const request = { token, password, name: isInvitation ? name : "" };
     if (await runWithCode((code) => session.signInWithLink(link.email, { ...request, code })))
-      finish();
+      onDone();
   };
   return (
     <SignInCard purpose={t(isInvitation ? "welcome" : "choosePassword", { site })} submit={submit}>

@@ -1,12 +1,10 @@
 // The dialogs in which people change their own name, picture and password.
 
 import type { ApiRequest } from "@frontdesk/client/api";
+import { LockIcon, ShieldCheckIcon } from "lucide-preact";
 import { useRef, useState } from "preact/hooks";
-import { Avatar } from "../../ui/avatar";
-import { Button } from "../../ui/buttons";
-import { LockIcon } from "../../ui/icons";
 import { getPictureUrl } from "../agents/agent-avatar";
-import { FormDialog } from "../dialog";
+import { Avatar, Button, FormDialog } from "../kit";
 import type { StaffStore } from "../store/staff-store";
 import { useSubmission } from "./account-calls";
 import { CurrentPasswordField, FormProblem, NameField, NewPasswordField } from "./account-fields";
@@ -20,8 +18,6 @@ interface ProfileDialogProps {
   store: StaffStore;
   close(): void;
 }
-
-export const PROFILE_TITLE = t("yourProfile");
 
 export function ProfileDialog({ store, close }: ProfileDialogProps) {
   const { session, me } = store;
@@ -55,7 +51,7 @@ export function ProfileDialog({ store, close }: ProfileDialogProps) {
   return (
     <>
       <FormDialog
-        title={PROFILE_TITLE}
+        title={t("yourProfile")}
         submitLabel={t("save")}
         close={close}
         submit={() => run(save)}
@@ -87,7 +83,7 @@ export function ProfileDialog({ store, close }: ProfileDialogProps) {
           <LockIcon /> {t("changePassword")}
         </Button>
         <Button class="secondary change-password-button" onClick={() => setShowsSecurity(true)}>
-          <LockIcon /> {t("security")}
+          <ShieldCheckIcon /> {t("security")}
         </Button>
       </FormDialog>
       {showsSecurity && <SecurityDialog store={store} close={() => setShowsSecurity(false)} />}

@@ -3,9 +3,11 @@
 // make.
 
 import { decodeBool, decodeString, decodeToken, messageDecoder } from "@frontdesk/client/decode";
-import { fetchJson, type Token } from "@frontdesk/client/staff";
+import { fetchJson, HttpError } from "@frontdesk/client/staff";
+import { readStoredText, writeStoredText } from "../../ui/browser-storage";
 import { parseWebAddress } from "../../ui/links";
 import { getBaseUrl } from "../base-url";
+import type { StaffSession } from "../store/staff-session";
 import { t } from "./texts";
 
 export interface SignInMethods {
@@ -19,7 +21,8 @@ interface SignInProvider {
   start: string;
 }
 
-const SIGN_IN_OUTCOME_PATTERN = /^#sign-in=([a-z-]+)$/;
+const SIGN_IN_OUTCOME_PATTERN = /^#sign-in=(.*)/;
+const RETURN_ADDRESS_KEY = "frontdesk:workspace:return-address";
 /** Used when the gateway does not list its sign-in methods. */
 const PASSWORD_SIGN_IN_ONLY: SignInMethods = { password: true, oidc: null };
 
@@ -41,24 +44,40 @@ export async function fetchSignInMethods(): Promise<SignInMethods> {
   }
 }
 
-export function providerSignInUrl(start: string, page: string, site: string | null): string {
+export function providerSignInUrl(start: string, site: string | null): string {
   const url = new URL(start);
-  url.searchParams.set("page", page);
   if (site) url.searchParams.set("site", site);
   return url.href;
 }
 
-/** Gets the token after a successful provider sign-in. Rejects with `HttpError`. */
-export async function fetchProviderToken(): Promise<Token> {
-  const init: RequestInit = { method: "POST", credentials: "same-origin" };
-  return fetchJson(`${getBaseUrl()}/auth/oidc/token`, init, decodeToken);
+/** The gateway sends the browser back to `/`, so the tab remembers the rest of its address. */
+export function rememberReturnAddress(): void {
+  writeStoredText("sessionStorage", RETURN_ADDRESS_KEY, location.hash.slice(2));
 }
 
 /** Returns the outcome of a provider sign-in and removes it from the address. */
 export function consumeSignInOutcome(): string | undefined {
   const outcome = SIGN_IN_OUTCOME_PATTERN.exec(location.hash)?.[1];
-  if (outcome) history.replaceState(null, "", location.pathname + location.search);
+  if (outcome !== undefined)
+    history.replaceState(null, "", `#/${readStoredText("sessionStorage", RETURN_ADDRESS_KEY)}`);
   return outcome;
+}
+
+/** Fetches the token. Returns the reason if the sign-in has failed. */
+export async function completeProviderSignIn(
+  session: StaffSession,
+  outcome: string,
+): Promise<string | undefined> {
+  if (outcome !== "ok") return signInOutcomeText(outcome);
+  try {
+    const init: RequestInit = { method: "POST", credentials: "same-origin" };
+    const answer = await fetchJson(`${getBaseUrl()}/auth/oidc/token`, init, decodeToken);
+    session.storeToken(answer.token, answer.expiresAt);
+    return undefined;
+  } catch (error) {
+    const isTemporary = error instanceof HttpError && error.retryable;
+    return signInOutcomeText(isTemporary ? "unavailable" : "expired");
+  }
 }
 
 export function signInOutcomeText(outcome: string): string {

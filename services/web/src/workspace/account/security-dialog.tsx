@@ -2,8 +2,7 @@
 
 import type { OpenSignIn, SecondFactor } from "@frontdesk/client/api";
 import { useEffect, useState } from "preact/hooks";
-import { Button } from "../../ui/buttons";
-import { Dialog, FormDialog } from "../dialog";
+import { Button, Dialog, FormDialog } from "../kit";
 import { PAGE_LANGUAGE } from "../page-language";
 import type { StaffStore } from "../store/staff-store";
 import { accountErrorText, useSubmission } from "./account-calls";

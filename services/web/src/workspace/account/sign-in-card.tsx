@@ -1,5 +1,6 @@
 // The frame of the pages that people see before they are signed in.
 
+import "./sign-in.css";
 import type { ComponentChildren } from "preact";
 import { FrontdeskLogo } from "../frontdesk-logo";
 import { LanguageChooser } from "../language-chooser";

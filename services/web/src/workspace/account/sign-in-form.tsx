@@ -6,25 +6,37 @@ import type { StaffSession } from "../store/staff-session";
 import { accountErrorText } from "./account-calls";
 import { FormProblem } from "./account-fields";
 import { ForgotPasswordForm } from "./forgot-password-form";
-import { fetchSignInMethods, providerSignInUrl, type SignInMethods } from "./provider-sign-in";
+import {
+  completeProviderSignIn,
+  consumeSignInOutcome,
+  fetchSignInMethods,
+  providerSignInUrl,
+  rememberReturnAddress,
+  type SignInMethods,
+} from "./provider-sign-in";
 import { RecoveryCodes, useSubmissionWithCode } from "./second-factor";
 import { SignInCard } from "./sign-in-card";
 import { t } from "./texts";
 
-/** The pages with a sign-in form. */
-export type StaffPageName = "console" | "supervisor" | "admin";
-
 interface SignInFormProps {
-  page: StaffPageName;
-  /** Shown on the form: what the person signs in for. */
-  purpose: string;
   session: StaffSession;
-  /** Why the person must sign in again, if a session has ended. */
-  reason: string | undefined;
   onSignedIn(): void;
 }
 
-export function SignInForm({ page, purpose, session, reason, onSignedIn }: SignInFormProps) {
+export function SignInForm({ session, onSignedIn }: SignInFormProps) {
+  const [outcome] = useState(consumeSignInOutcome);
+  const [reason, setReason] = useState(session.endReason && t(`ended.${session.endReason}`));
+  useEffect(() => {
+    if (outcome)
+      void completeProviderSignIn(session, outcome).then((problem) =>
+        problem ? setReason(problem) : onSignedIn(),
+      );
+  }, []);
+  if (outcome && !reason) return null;
+  return <CredentialsForm session={session} reason={reason} onSignedIn={onSignedIn} />;
+}
+
+function CredentialsForm({ session, reason, onSignedIn }: SignInFormProps & { reason?: string }) {
   const [methods, setMethods] = useState<SignInMethods>();
   useEffect(() => {
     void fetchSignInMethods().then(setMethods);
@@ -58,12 +70,13 @@ export function SignInForm({ page, purpose, session, reason, onSignedIn }: SignI
     if (await runWithCode(signIn)) onSignedIn();
   };
   return (
-    <SignInCard purpose={purpose} submit={submit}>
+    <SignInCard purpose={t("purpose")} submit={submit}>
       <FormProblem text={problem} />
       {methods?.oidc && (
         <a
           class="primary"
-          href={providerSignInUrl(methods.oidc.start, page, session.siteFromAddress)}
+          href={providerSignInUrl(methods.oidc.start, session.siteFromAddress)}
+          onClick={rememberReturnAddress}
         >
           {t("signInWith", { provider: methods.oidc.label })}
         </a>
@@ -122,7 +135,7 @@ function SiteChoice({ sites }: { sites: Record<string, string> }) {
       {Object.entries(sites)
         .sort()
         .map(([site, title]) => (
-          <label key={site} class="site-choice">
+          <label key={site} class="radio-option">
             <input type="radio" name="site" value={site} required /> {title}
           </label>
         ))}

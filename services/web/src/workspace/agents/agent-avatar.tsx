@@ -1,27 +1,17 @@
 // An agent's picture. The initials show until it has loaded, and when the agent has none.
 
 import type { Participant } from "@frontdesk/client/staff";
-import { useState } from "preact/hooks";
-import { Avatar } from "../../ui/avatar";
+import type { ComponentProps } from "preact";
+import { Avatar } from "../kit";
 import type { StaffStore } from "../store/staff-store";
 
-export function AgentAvatar({
-  store,
-  agent,
-}: {
+interface AgentAvatarProps extends Pick<ComponentProps<typeof Avatar>, "size" | "status"> {
   store: StaffStore;
   agent: Participant | undefined;
-}) {
-  const [loadedUrl, setLoadedUrl] = useState<string>();
-  const url = agent?.id && store.site && getPictureUrl(store, agent.id);
-  return (
-    <span class="agent-avatar">
-      <Avatar name={agent?.name} />
-      {url && (
-        <img src={url} alt="" data-loaded={loadedUrl === url} onLoad={() => setLoadedUrl(url)} />
-      )}
-    </span>
-  );
+}
+
+export function AgentAvatar({ store, agent, ...props }: AgentAvatarProps) {
+  return <Avatar name={agent?.name} src={agent?.id && getPictureUrl(store, agent.id)} {...props} />;
 }
 
 export function getPictureUrl(store: StaffStore, agentId: string): string {

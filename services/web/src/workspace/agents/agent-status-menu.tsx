@@ -1,10 +1,21 @@
-// Shows the agent's status and lets the agent change it with a reason.
+// The agent's picture in the rail, and its menu: status, sounds, language, profile and signing out.
 
+import "./agent-status-menu.css";
 import type { AgentStatus } from "@frontdesk/client/staff";
-import { useEffect, useRef, useState } from "preact/hooks";
-import { PROFILE_TITLE, ProfileDialog } from "../account/profile-dialog";
-import type { StaffStore } from "../store/staff-store";
+import { CheckIcon, CircleDotIcon, LogOutIcon, UserRoundIcon } from "lucide-preact";
+import { useState } from "preact/hooks";
+import { useCommands } from "../app/commands";
+import { lazyComponent } from "../app/lazy";
+import { t as app } from "../app/texts";
+import { Avatar, Button, ConfirmDialog, Labeled, Popover, Switch } from "../kit";
+import { LanguageChooser } from "../language-chooser";
+import { useWorkspace } from "../store/use-workspace";
 import { t } from "../texts";
+import { getPictureUrl } from "./agent-avatar";
+
+const ProfileDialog = lazyComponent(
+  async () => (await import("../account/profile-dialog")).ProfileDialog,
+);
 
 /** The most available comes first. */
 export const AGENT_STATUSES: readonly AgentStatus[] = [
@@ -19,87 +30,119 @@ export function agentStatusName(status: AgentStatus): string {
   return t.optional(`status.${status}`) ?? t("unknownStatus");
 }
 
-export function AgentStatusMenu({ store }: { store: StaffStore }) {
-  const [open, setOpen] = useState(false);
-  const [showsProfile, setShowsProfile] = useState(false);
-  const [reason, setReason] = useState(store.agentState.statusReason ?? "");
-  const menu = useRef<HTMLDivElement>(null);
-  useEffect(() => {
-    if (!open) return;
-    const onPointerDown = (event: PointerEvent) => {
-      if (!menu.current?.contains(event.target as Node)) setOpen(false);
-    };
-    document.addEventListener("pointerdown", onPointerDown);
-    return () => document.removeEventListener("pointerdown", onPointerDown);
-  }, [open]);
-  const status = store.agentState.status ?? "AGENT_STATUS_OFFLINE";
+export function AgentStatusMenu() {
+  const store = useWorkspace();
+  const { me, notifier } = store;
+  const { status = "AGENT_STATUS_OFFLINE" } = store.agentState;
+  const [dialog, setDialog] = useState<"profile" | "signOut">();
+  const closeDialog = () => setDialog(undefined);
+  const signOut = () => (store.hasUnsavedSettings ? setDialog("signOut") : store.signOut());
+  const actions = [
+    { id: "profile", title: app("profile"), Icon: UserRoundIcon, run: () => setDialog("profile") },
+    { id: "sign-out", title: t("signOut"), Icon: LogOutIcon, run: signOut },
+  ];
+  const statusCommands = AGENT_STATUSES.filter((other) => other !== status).map((id) => ({
+    id,
+    title: app("setStatus", { status: agentStatusName(id) }),
+    Icon: CircleDotIcon,
+    run: () => store.setStatus(id),
+  }));
+  useCommands([...statusCommands, ...actions].map((one) => ({ ...one, group: app("account") })));
+  const trigger = (
+    <>
+      <Avatar name={me.name} src={getPictureUrl(store, me.id ?? "")} status={status} />
+      <span class="visually-hidden">{`${app("account")}: ${agentStatusName(status)}`}</span>
+    </>
+  );
+  return (
+    <>
+      <Popover
+        class="rail-item status-button"
+        label={app("account")}
+        placement="top-start"
+        trigger={trigger}
+      >
+        {(close) => (
+          <div class="status-menu">
+            <StatusChoices close={close} />
+            <hr />
+            <div class="stack">
+              <Switch
+                label={app("sounds")}
+                checked={notifier.enabled}
+                onChange={() => notifier.toggleEnabled()}
+              />
+              <LanguageChooser />
+            </div>
+            <hr />
+            {actions.map(({ id, title, Icon, run }) => (
+              <Button
+                key={id}
+                class="menu-item"
+                onClick={() => {
+                  close();
+                  void run();
+                }}
+              >
+                <Icon /> {title}
+              </Button>
+            ))}
+          </div>
+        )}
+      </Popover>
+      {dialog === "profile" && <ProfileDialog store={store} close={closeDialog} />}
+      {dialog === "signOut" && (
+        <ConfirmDialog
+          title={t("signOut")}
+          confirmLabel={t("signOut")}
+          danger
+          confirm={() => store.signOut()}
+          close={closeDialog}
+        >
+          <p>{app("signOutLosesChanges")}</p>
+        </ConfirmDialog>
+      )}
+    </>
+  );
+}
+
+function StatusChoices({ close }: { close(): void }) {
+  const store = useWorkspace();
+  const { status, statusReason = "", capacity = 0, usedSlots: used = 0 } = store.agentState;
+  const [reason, setReason] = useState(statusReason);
   const choose = (next: AgentStatus) => {
-    setOpen(false);
+    close();
     void store.setStatus(next, next === "AGENT_STATUS_ONLINE" ? "" : reason.trim());
   };
   return (
-    // biome-ignore lint/a11y/noStaticElementInteractions: Esc is heard from any control inside.
-    <div
-      ref={menu}
-      class="agent-status"
-      onKeyDown={(event) => {
-        if (event.key === "Escape") setOpen(false);
-      }}
-    >
-      <button
-        type="button"
-        class="status-button"
-        aria-expanded={open}
-        aria-haspopup="true"
-        onClick={() => setOpen(!open)}
-      >
-        <span class="status-dot" data-status={status} />
-        {agentStatusName(status)}
-        {store.agentState.statusReason && (
-          <span class="muted"> · {store.agentState.statusReason}</span>
-        )}
-      </button>
-      {open && (
-        <div class="status-menu popup">
-          {AGENT_STATUSES.map((choice) => (
-            <button
-              key={choice}
-              type="button"
-              aria-pressed={choice === status}
-              onClick={() => choose(choice)}
-            >
-              <span class="status-dot" data-status={choice} />
-              <span>
-                <b>{agentStatusName(choice)}</b>
-                <small>{t(`statusHint.${choice}`)}</small>
-              </span>
-            </button>
-          ))}
-          <label>
-            {t("reason")}
-            <input
-              maxLength={60}
-              placeholder={t("reasonExamples")}
-              value={reason}
-              onInput={(event) => setReason(event.currentTarget.value)}
-            />
-          </label>
-          <button
-            type="button"
-            onClick={() => {
-              menu.current?.querySelector("button")?.focus();
-              setOpen(false);
-              setShowsProfile(true);
-            }}
-          >
-            {PROFILE_TITLE}
-          </button>
-          <button type="button" class="sign-out-button" onClick={() => store.signOut()}>
-            {t("signOut")}
-          </button>
-        </div>
-      )}
-      {showsProfile && <ProfileDialog store={store} close={() => setShowsProfile(false)} />}
-    </div>
+    <>
+      <div class="cluster">
+        <strong class="grow truncated">{store.me.name}</strong>
+        {capacity > 0 && <span class="caption">{app("capacity", { used, capacity })}</span>}
+      </div>
+      {AGENT_STATUSES.map((choice) => (
+        <Button
+          key={choice}
+          class="menu-item"
+          aria-pressed={choice === status}
+          onClick={() => choose(choice)}
+        >
+          <span class="status-dot" data-status={choice} />
+          <span class="row-text">
+            {agentStatusName(choice)}
+            <span class="caption">{t(`statusHint.${choice}`)}</span>
+          </span>
+          {choice === status && <CheckIcon />}
+        </Button>
+      ))}
+      <Labeled label={t("reason")}>
+        <input
+          maxLength={60}
+          placeholder={t("reasonExamples")}
+          value={reason}
+          onInput={(event) => setReason(event.currentTarget.value)}
+        />
+      </Labeled>
+    </>
   );
 }

@@ -42,5 +42,8 @@ export class OwnAgentStatus {
     this.wasSetToAway = isAway && !hasChosenAway && (state.missedOffers ?? 0) > 0;
     // Forget the earlier choice. Otherwise a reload would set the agent online again.
     if (this.wasSetToAway) this.#choiceStore.clearChoice();
+    // Another tab may have chosen it. An older choice must not return after the next reconnect.
+    else if (state.status && (state.connectionCount ?? 0) > 1)
+      this.#choiceStore.saveChoice({ status: state.status, reason: state.statusReason ?? "" });
   }
 }

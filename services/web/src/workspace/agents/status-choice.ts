@@ -16,7 +16,7 @@ const decodeStatusChoice = messageDecoder(
   "reason",
 );
 
-const STATUS_CHOICE_KEY = "frontdesk:console:status";
+const STATUS_CHOICE_KEY = "frontdesk:workspace:status";
 /** After a longer absence the choice is not restored. */
 const MAX_STATUS_RESTORE_AGE_MS = 5 * 60_000;
 

@@ -54,7 +54,8 @@ export function useRoute(): Route {
 export function routeHref(path: readonly (string | undefined)[], query: RouteQuery = {}): string {
   const parameters = new URLSearchParams();
   for (const [name, values] of query instanceof URLSearchParams ? query : Object.entries(query))
-    for (const value of [values ?? []].flat()) if (value !== "") parameters.append(name, `${value}`);
+    for (const value of [values ?? []].flat())
+      if (value !== "") parameters.append(name, `${value}`);
   // `encodeURIComponent` throws at half a surrogate pair.
   const encode = (segment = "") => encodeURIComponent(segment.replace(/\p{Surrogate}/gu, ""));
   return `#/${path.filter(Boolean).map(encode).join("/")}?${parameters}`.replace(/\?$/, "");

@@ -1,108 +1,129 @@
-// Cards that wait for the agent: offers with a countdown, and requests from colleagues.
+// Cards that wait for the agent on every page: offers with a countdown, and requests from colleagues.
 
+import "./offers.css";
 import type { OfferPush } from "@frontdesk/client/staff";
-import { Button } from "../../ui/buttons";
+import { BellOffIcon } from "lucide-preact";
+import { useEffect } from "preact/hooks";
 import { useCurrentTime } from "../../ui/observable-store";
+import { keysLabel, useCommands } from "../app/commands";
+import { t as app } from "../app/texts";
+import { useCustomerName } from "../customers/customer-name";
 import { formatSeconds, shortWaitText } from "../durations";
-import { shortcutLabel } from "../shortcut-keys";
+import { Avatar, Badge, Button } from "../kit";
+import { languageName } from "../page-language";
 import { type StaffRequest, staffRequestTitle } from "../store/staff-requests";
-import type { StaffStore } from "../store/staff-store";
+import { useWorkspace } from "../store/use-workspace";
 import { t } from "../texts";
-import { languageName } from "../thread/staff-notices";
 
-export function OfferCards({ store }: { store: StaffStore }) {
+/** The next ones appear as these are answered. */
+const MAX_SHOWN_REQUESTS = 2;
+
+export function OfferCards() {
+  const { offers, staffRequestList, notifier, agentState } = useWorkspace();
   // Renders every second for the countdown. This also removes expired offers.
-  useCurrentTime(1_000, true);
+  useCurrentTime(1_000, offers.length > 0);
   return (
     <section class="offers" aria-label={t("offers")} aria-live="assertive">
-      {store.offers.map((offer, index) => (
-        <OfferCard key={offer.offerId} store={store} offer={offer} isFirst={index === 0} />
+      {offers.map((offer, index) => (
+        <OfferCard key={offer.offerId} offer={offer} isFirst={index === 0} />
       ))}
-      {store.staffRequests.map((request) => (
-        <StaffRequestCard
-          key={`${request.kind}${request.conversationId}`}
-          store={store}
-          request={request}
-        />
+      {staffRequestList.requests.slice(0, MAX_SHOWN_REQUESTS).map((request) => (
+        <StaffRequestCard key={request.kind + request.conversationId} request={request} />
       ))}
+      {notifier.isMutedByBrowser && agentState.status === "AGENT_STATUS_ONLINE" && (
+        <Button onClick={() => notifier.ring()}>
+          <BellOffIcon /> {t("soundsAreOff")}
+        </Button>
+      )}
     </section>
   );
 }
 
-interface OfferCardProps {
-  store: StaffStore;
-  offer: OfferPush;
-  isFirst: boolean;
-}
-
-function OfferCard({ store, offer, isFirst }: OfferCardProps) {
+function OfferCard({ offer, isFirst }: { offer: OfferPush; isFirst: boolean }) {
+  const store = useWorkspace();
+  const name = useCustomerName(offer.visitor);
   const remainingSeconds = Math.ceil((Date.parse(offer.expiresAt) - store.serverTimeMs()) / 1000);
   const waitedMs = offer.waitingSince ? store.serverTimeMs() - Date.parse(offer.waitingSince) : 0;
+  const facts = [
+    store.queueTitle(offer.queue),
+    languageName(offer.language),
+    t("waitingFor", { time: shortWaitText(waitedMs) }),
+  ];
+  const answers = [
+    { id: "decline", keys: ["alt+d"], run: () => store.declineOffer(offer) },
+    { id: "accept", keys: ["alt+a"], run: () => store.acceptOffer(offer) },
+  ] as const;
+  useCommands(
+    answers.map(
+      (answer) => isFirst && { ...answer, title: app(`offer.${answer.id}`), group: t("offers") },
+    ),
+  );
   return (
     <article class="offer">
       <header>
-        <strong>{offer.visitor?.name || t("newVisitor")}</strong>
-        <span class="countdown" role="timer" aria-live="off" data-urgent={remainingSeconds <= 5}>
-          {formatSeconds(remainingSeconds)}
+        <Avatar name={name} />
+        <div class="row-text">
+          <strong class="truncated">{name}</strong>
+          <span class="caption" aria-live="off">
+            {facts.filter(Boolean).join(" · ")}
+          </span>
+        </div>
+        <span class="countdown" role="timer" aria-live="off">
+          <Badge tone={remainingSeconds <= 5 ? "bad" : "neutral"}>
+            {formatSeconds(remainingSeconds)}
+          </Badge>
         </span>
       </header>
-      {offer.preview && (
-        <p class="message-preview" dir="auto">
-          {offer.preview}
-        </p>
-      )}
+      {offer.preview && <p dir="auto">{offer.preview}</p>}
       {offer.transferNote && <p class="colleague-note">{offer.transferNote}</p>}
-      <p class="muted">
-        {[
-          store.queueTitle(offer.queue),
-          languageName(offer.language),
-          t("waitingFor", { time: shortWaitText(waitedMs) }),
-        ]
-          .filter(Boolean)
-          .join(" · ")}
-      </p>
       <div class="actions">
-        <Button
-          title={isFirst ? shortcutLabel("D") : undefined}
-          onClick={() => void store.declineOffer(offer)}
-        >
-          {t("decline")}
-        </Button>
-        <Button
-          class="primary"
-          title={isFirst ? shortcutLabel("A") : undefined}
-          onClick={() => void store.acceptOffer(offer)}
-        >
-          {t("accept")}
-        </Button>
+        {answers.map(({ id, keys, run }) => (
+          <Button
+            key={id}
+            class={id === "accept" ? "primary" : "secondary"}
+            data-tooltip={isFirst ? keysLabel(keys[0]) : undefined}
+            onClick={run}
+          >
+            {t(id)}
+          </Button>
+        ))}
       </div>
     </article>
   );
 }
 
-function StaffRequestCard({ store, request }: { store: StaffStore; request: StaffRequest }) {
+function StaffRequestCard({ request }: { request: StaffRequest }) {
+  const store = useWorkspace();
+  const { conversationId, visitorName, queue } = request;
   const isInvitation = request.kind === "invitation";
+  const dismiss = () => {
+    store.staffRequestList.dismissRequest(request);
+    store.notifyChange();
+  };
+  const open = () => {
+    dismiss();
+    store.openConversation(conversationId);
+  };
+  const isRead = !isInvitation && store.chats.selected?.id === conversationId && !document.hidden;
+  useEffect(() => void (isRead && dismiss()), [isRead]);
   return (
     <article class="offer staff-request">
       <header>
-        <strong>{staffRequestTitle(request)}</strong>
+        <Avatar name={request.colleagueName} />
+        <div class="row-text">
+          <strong>{staffRequestTitle(request)}</strong>
+          <span class="caption">
+            {[visitorName, store.queueTitle(queue)].filter(Boolean).join(" · ")}
+          </span>
+        </div>
       </header>
       {request.text && <p class="colleague-note">{request.text}</p>}
-      {request.preview && (
-        <p class="message-preview" dir="auto">
-          {request.preview}
-        </p>
-      )}
-      {isInvitation && (
-        <p class="muted">
-          {[request.visitorName, store.queueTitle(request.queue)].filter(Boolean).join(" · ")}
-        </p>
-      )}
+      {request.preview && <p dir="auto">{request.preview}</p>}
       <div class="actions">
-        <Button onClick={() => store.dismissStaffRequest(request)}>{t("notNow")}</Button>
-        <Button onClick={() => store.openStaffRequest(request)}>{t("open")}</Button>
+        <Button onClick={dismiss}>{t("notNow")}</Button>
+        <Button onClick={open}>{t("open")}</Button>
         {isInvitation && (
-          <Button class="primary" onClick={() => void store.joinChat(request.conversationId)}>
+          <Button class="primary" onClick={() => store.joinChat(conversationId)}>
             {t("join")}
           </Button>
         )}

@@ -11,12 +11,13 @@ import {
 } from "@frontdesk/client/decode";
 import type { OfferPush } from "@frontdesk/client/staff";
 import { readStoredJson, removeStoredKey, writeStoredJson } from "../../ui/browser-storage";
+import { getCustomerName } from "../customers/customer-name";
 import { t } from "../texts";
 import type { Notifier } from "./notifier";
 
 const RING_INTERVAL_MS = 3_000;
 const MAX_MISSED_CHATS = 20;
-const MISSED_CHATS_KEY = "frontdesk:console:missed-chats";
+const MISSED_CHATS_KEY = "frontdesk:workspace:missed-chats";
 
 const decodeMissedChat = messageDecoder(
   { conversationId: decodeId, name: decodeString, preview: decodeString, atMs: decodeDouble },
@@ -56,9 +57,9 @@ export class OfferList {
     const closeNotification =
       this.#offers.get(offer.offerId)?.closeNotification ??
       this.#options.notifier.notifyAboutRequest({
-        title: t("isWaiting", { name: offer.visitor?.name || t("aVisitor") }),
+        title: t("isWaiting", { name: getCustomerName(offer.visitor) }),
         body: offer.preview ?? "",
-        tag: offer.offerId,
+        tag: offer.conversationId,
       });
     this.#offers.set(offer.offerId, { offer, closeNotification });
     this.#ringTimer ??= setInterval(() => this.#ringAgain(), RING_INTERVAL_MS);
@@ -79,7 +80,7 @@ export class OfferList {
     const offer = this.#offers.get(offerId)?.offer;
     if (!offer) return;
     const { conversationId, visitor, preview } = offer;
-    const name = visitor?.name || t("aVisitor");
+    const name = getCustomerName(visitor);
     const others = this.missedChats.filter((chat) => chat.conversationId !== conversationId);
     const atMs = this.#options.serverTimeMs();
     this.#setMissedChats([{ conversationId, name, preview, atMs }, ...others]);

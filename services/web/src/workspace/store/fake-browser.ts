@@ -25,6 +25,10 @@ export function installFakeBrowser(): FakeChatServer {
     hasFocus: () => true,
   });
   vi.stubGlobal("window", eventTarget);
+  vi.stubGlobal("location", new URL("http://host/"));
+  const setAddress = (_state: null, _title: string, hash: string) =>
+    Object.assign(location, { hash });
+  vi.stubGlobal("history", { pushState: setAddress, replaceState: setAddress });
   vi.stubGlobal("sessionStorage", new FakeStorage());
   vi.stubGlobal("localStorage", new FakeStorage());
   vi.stubGlobal("WebSocket", server.WebSocket);
@@ -56,7 +60,9 @@ export function createFakeSession(): StaffSession {
     getToken: async () => "token",
     renewToken: async () => "token",
     storeToken: () => {},
+    claims: { sub: "alex", site: "demo" },
     signOut: () => {},
+    dropRefusedToken: () => {},
     call: async () => ({}),
   };
   return session as unknown as StaffSession;

@@ -101,7 +101,8 @@ export class FollowedChats {
     const reply = await actions.sendUntilAnswered({ listConversations: { limit: 100 } });
     for (const state of reply?.conversationList?.conversations ?? []) {
       if (state.offer) offerList.addOffer(state.offer);
-      if ([state.agent, ...(state.guests ?? [])].some((one) => one?.id === me.id)) this.follow(state);
+      if ([state.agent, ...(state.guests ?? [])].some((one) => one?.id === me.id))
+        this.follow(state);
       else if (state.phase === "CONVERSATION_PHASE_INBOX") this.#backlog.push(state);
     }
     void this.#followBacklog();

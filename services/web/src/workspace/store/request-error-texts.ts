@@ -3,6 +3,7 @@
 import {
   ConnectionLostError,
   type ErrorCode,
+  HttpError,
   Refused,
   type RequestKind,
 } from "@frontdesk/client/staff";
@@ -41,6 +42,7 @@ const SPECIFIC_ERROR_TEXTS: Partial<Record<RequestKind, Partial<Record<ErrorCode
 
 export function requestErrorText(error: unknown, kind?: RequestKind): string {
   if (error instanceof ConnectionLostError) return t("notConnected");
+  if (error instanceof HttpError && error.status === 0) return t("notConnected");
   const code = error instanceof Refused ? error.code : "ERROR_CODE_UNSPECIFIED";
   if (code === "ERROR_CODE_UNSPECIFIED") return t("failed");
   const specific = kind && SPECIFIC_ERROR_TEXTS[kind]?.[code];

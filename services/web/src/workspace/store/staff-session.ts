@@ -1,26 +1,42 @@
-// The agent's token. It is kept only for this tab, so closing the tab signs the agent out.
+// The agent's token. All tabs of the browser share it, so they sign in and out together.
 
 import { type ApiRequest, type ApiResponse, callApi, type MethodName } from "@frontdesk/client/api";
 import { decodeString, decodeToken } from "@frontdesk/client/decode";
 import { HttpError, type Token, type TokenSource } from "@frontdesk/client/staff";
 import { readStoredJson, removeStoredKey, writeStoredJson } from "../../ui/browser-storage";
-import { callAnonymously } from "../account/account-calls";
-import { fetchProviderToken } from "../account/provider-sign-in";
+import { ObservableStore } from "../../ui/observable-store";
 import { getBaseUrl } from "../base-url";
+import { readTokenClaims } from "./token-claims";
 
-const STAFF_TOKEN_KEY = "frontdesk:console:token";
-const LAST_EMAIL_KEY = "frontdesk:console:last-email";
+const STAFF_TOKEN_KEY = "frontdesk:workspace:token";
+const LAST_EMAIL_KEY = "frontdesk:workspace:last-email";
 /** Proves an earlier sign-in, so that wrong passwords of strangers do not delay this browser. */
-const BROWSER_TOKEN_KEY_PREFIX = "frontdesk:console:browser-token";
+const BROWSER_TOKEN_KEY_PREFIX = "frontdesk:workspace:browser-token";
 const HTTP_UNAUTHORIZED = 401;
 
 function browserTokenKey(site: string, email: string): string {
   return `${BROWSER_TOKEN_KEY_PREFIX}:${site}/${email.toLowerCase()}`;
 }
 
-export class StaffSession implements TokenSource {
+const readStoredToken = () => readStoredJson("localStorage", STAFF_TOKEN_KEY, decodeToken);
+
+/** Notifies its listeners when the sign-in ends, and when another tab signs somebody in. */
+export class StaffSession extends ObservableStore implements TokenSource {
   readonly baseUrl = getBaseUrl();
-  #token = readStoredJson("sessionStorage", STAFF_TOKEN_KEY, decodeToken);
+  #token = readStoredToken();
+  /** Why the person must sign in again. */
+  endReason: "expired" | "otherTab" | undefined;
+
+  constructor() {
+    super();
+    globalThis.addEventListener?.("storage", ({ key }) => {
+      if (key === STAFF_TOKEN_KEY || key === null) this.#switchToken(readStoredToken(), "otherTab");
+    });
+  }
+
+  get claims() {
+    return readTokenClaims(this.currentToken ?? "");
+  }
 
   /** Only the server decides whether the token has expired, because this clock may be wrong. */
   get isSignedIn(): boolean {
@@ -49,13 +65,23 @@ export class StaffSession implements TokenSource {
   async signIn(site: string, email: string, password: string, code: string): Promise<Token> {
     const key = browserTokenKey(site, email);
     const browserToken = readStoredJson("localStorage", key, decodeString);
-    const token = await callAnonymously("SignIn", { site, email, password, code, browserToken });
+    const token = await callApi({ baseUrl: this.baseUrl }, "SignIn", {
+      site,
+      email,
+      password,
+      code,
+      browserToken,
+    });
     return this.#rememberSignIn(site, email, token);
   }
 
   /** Sets a password with the link of an invitation or a reset. Rejects with `HttpError`. */
   async signInWithLink(email: string, request: ApiRequest<"UsePasswordLink">): Promise<Token> {
-    return this.#rememberSignIn("", email, await callAnonymously("UsePasswordLink", request));
+    return this.#rememberSignIn(
+      "",
+      email,
+      await callApi({ baseUrl: this.baseUrl }, "UsePasswordLink", request),
+    );
   }
 
   /** Replaces the token, because all earlier ones end. Rejects with `HttpError`. */
@@ -78,17 +104,28 @@ export class StaffSession implements TokenSource {
     return answer;
   }
 
-  /** Completes a sign-in through the provider. Rejects with `HttpError`. */
-  async signInWithProvider(): Promise<void> {
-    const token = await fetchProviderToken();
-    this.storeToken(token.token, token.expiresAt);
+  /** The browser forgets its token even if the server cannot be reached. */
+  signOut(): void {
+    this.call("EndOwnSignIn", { signInId: "current" }).catch(() => undefined);
+    removeStoredKey("localStorage", STAFF_TOKEN_KEY);
+    this.#switchToken(undefined, undefined);
   }
 
-  /** The tab forgets its token even if the server cannot be reached. */
-  signOut({ onServer }: { onServer: boolean }): void {
-    if (onServer) this.call("EndOwnSignIn", { signInId: "current" }).catch(() => undefined);
-    this.#token = undefined;
-    removeStoredKey("sessionStorage", STAFF_TOKEN_KEY);
+  /**
+   * Ends the sign-in, unless there is a newer token by now. It leaves the storage alone, because
+   * another tab may have changed the password, and be about to store its new token.
+   */
+  dropRefusedToken(token: string | undefined): void {
+    if (token && token === this.currentToken) this.#switchToken(undefined, "expired");
+  }
+
+  #switchToken(token: Token | undefined, endReason: StaffSession["endReason"]): void {
+    const before = this.claims;
+    this.#token = token;
+    const { sub, role } = this.claims;
+    if (sub === before.sub && role === before.role) return;
+    this.endReason = endReason;
+    this.notifyChange();
   }
 
   get currentToken(): string | undefined {
@@ -107,6 +144,6 @@ export class StaffSession implements TokenSource {
 
   storeToken(token: string, expiresAt: string): void {
     this.#token = { token, expiresAt };
-    writeStoredJson("sessionStorage", STAFF_TOKEN_KEY, this.#token);
+    writeStoredJson("localStorage", STAFF_TOKEN_KEY, this.#token);
   }
 }

@@ -1,10 +1,30 @@
 // The state that all pages of the workspace share: the connection, the own status, offers, requests
 // from colleagues, followed conversations and views. It lasts for one sign-in, and renders nothing.
 
-import { type ApiRequest, type ApiResponse, HttpError, type MethodName, type View } from "@frontdesk/client/api";
 import {
-  type AgentState, type AgentStatus, ChatClient, type ConnectionState, type ConversationEvent, FileTransfer, isMessageRequest, JsonStore,
-  type OfferPush, type OutboxEntry, OutboxStore, type Participant, type Refused, type ServerFrame, type Team, type Welcome,
+  type ApiRequest,
+  type ApiResponse,
+  HttpError,
+  type MethodName,
+  type View,
+} from "@frontdesk/client/api";
+import {
+  type AgentState,
+  type AgentStatus,
+  ChatClient,
+  type ConnectionState,
+  type ConversationEvent,
+  FileTransfer,
+  isMessageRequest,
+  JsonStore,
+  type OfferPush,
+  type OutboxEntry,
+  OutboxStore,
+  type Participant,
+  type Refused,
+  type ServerFrame,
+  type Team,
+  type Welcome,
 } from "@frontdesk/client/staff";
 import { ConnectionWarning } from "../../ui/connection-warning";
 import { ObservableStore } from "../../ui/observable-store";
@@ -49,7 +69,9 @@ export class StaffStore extends ObservableStore {
   readonly chats = new FollowedChats(this);
   readonly ownStatus = new OwnAgentStatus();
   readonly staffRequestList = new StaffRequestList();
-  readonly connectionWarning = new ConnectionWarning(CONNECTION_WARNING_DELAY_MS, () => this.notifyChange());
+  readonly connectionWarning = new ConnectionWarning(CONNECTION_WARNING_DELAY_MS, () =>
+    this.notifyChange(),
+  );
   /** Work that needs the token for a last time. */
   readonly beforeSignOut = new Set<() => Promise<unknown>>();
   readonly session: StaffSession;
@@ -170,7 +192,10 @@ export class StaffStore extends ObservableStore {
   }
 
   /** Rejects with `HttpError`. An expired sign-in leads to the sign-in form. */
-  async call<Name extends MethodName>(name: Name, request: ApiRequest<Name>): Promise<ApiResponse<Name>> {
+  async call<Name extends MethodName>(
+    name: Name,
+    request: ApiRequest<Name>,
+  ): Promise<ApiResponse<Name>> {
     // The session may be another person's by now.
     if (this.ended.aborted) throw new HttpError(401);
     const token = this.session.currentToken;
@@ -327,7 +352,8 @@ export class StaffStore extends ObservableStore {
     const { offer, offerRemoved, agentState, inbox } = frame;
     this.chats.handlePush(frame);
     if (offer) this.offerList.addOffer(offer);
-    if (offerRemoved?.outcome === "OFFER_OUTCOME_EXPIRED") this.offerList.markAsMissed(offerRemoved.offerId);
+    if (offerRemoved?.outcome === "OFFER_OUTCOME_EXPIRED")
+      this.offerList.markAsMissed(offerRemoved.offerId);
     else if (offerRemoved) this.offerList.removeOffer(offerRemoved.offerId);
     if (agentState?.agent?.id === this.me.id) this.ownStatus.applyAgentState(agentState);
     if (inbox) {

@@ -1,4 +1,4 @@
-// Shared setup for the console's tests. The visitors are clients in this process, which cost far
+// Shared setup for the workspace's tests. The visitors are clients in this process, which cost far
 // less than a browser page each.
 
 import assert from "node:assert/strict";
@@ -23,7 +23,7 @@ function instrumentPage(clockErrorMs) {
 }
 
 /** Returns an object that has `frontdesk`, `browser` and the signed-in `agent` once the tests run. */
-export function setUpConsoleFixture(desk) {
+export function setUpWorkspaceFixture(desk) {
   const fixture = {
     /** Opens a page that closes with the test. */
     async openPage(t, { clockErrorMs = 0, initScript, ...options } = {}) {
@@ -33,10 +33,10 @@ export function setUpConsoleFixture(desk) {
       if (initScript) await user.context.addInitScript(initScript);
       return user;
     },
-    async openConsole(t, role, options) {
+    async openWorkspace(t, role, options) {
       const user = await fixture.openPage(t, options);
       await signIn(user, fixture.frontdesk, role);
-      await user.page.locator(".no-chat-selected p, .chat-pane").first().waitFor({ state: "attached" });
+      await user.page.locator("main h1").waitFor({ state: "attached" });
       return user;
     },
     /** Starts a chat that ends with the test. */
@@ -55,7 +55,7 @@ export function setUpConsoleFixture(desk) {
       const { agent } = fixture;
       const chat = await fixture.startChat(t, name, text, options);
       await acceptOffer(agent, text);
-      await agent.page.getByRole("heading", { name, level: 1 }).waitFor();
+      await agent.page.getByRole("heading", { name, level: 2 }).first().waitFor();
       return chat;
     },
   };
@@ -71,15 +71,15 @@ export function setUpConsoleFixture(desk) {
   return fixture;
 }
 
-export const findComposer = (page) => page.locator(".composer textarea");
-export const findChatRow = (page, name) => page.locator(".chat-row", { hasText: name });
+export const findComposer = (page) => page.locator(".composer-field");
+export const findChatRow = (page, name) => page.locator(".conversation-row", { hasText: name });
 
 /** Light and dark, on a phone and on a desktop. */
 export async function expectAccessibleAtAllSizes(user, name) {
   for (const size of [PHONE, DESKTOP]) {
     await user.page.setViewportSize(size);
     await expectAccessible(user);
-    const widths = await user.page.evaluate(() => [document.documentElement.scrollWidth, innerWidth]);
+    const widths = await user.page.locator("main").evaluate((main) => [main.scrollWidth, main.clientWidth]);
     assert.equal(widths[0], widths[1], "the page scrolls sideways");
     if (!process.env.SCREENSHOT_DIR) continue;
     for (const colorScheme of ["dark", "light"]) {

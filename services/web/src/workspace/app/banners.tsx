@@ -1,0 +1,86 @@
+// The lines above every page: a lost connection, a new version, and a status that gets no chats.
+
+import { XIcon } from "lucide-preact";
+import { useState } from "preact/hooks";
+import { useStore } from "../../ui/observable-store";
+import { Button, IconButton, Notice } from "../kit";
+import { useQuery, useWorkspace } from "../store/use-workspace";
+import { t as common } from "../texts";
+import { pageVersion } from "./page-version";
+import { useRoute } from "./router";
+import { t } from "./texts";
+
+const WAITING_COUNT_INTERVAL_MS = 15_000;
+
+export function Banners() {
+  const { client, connectionWarning, welcome } = useWorkspace();
+  const isRefused = client.state.stopReason === "protocol";
+  const retry = (
+    <Button class="secondary small" onClick={client.ensureConnected}>
+      {t("connectNow")}
+    </Button>
+  );
+  return (
+    <div class="banners">
+      <ReloadBanner isRefused={isRefused} />
+      {connectionWarning.visible && !isRefused && (
+        <Notice tone="warning" action={retry}>
+          {t("reconnecting")}
+        </Notice>
+      )}
+      {welcome && !connectionWarning.visible && <StatusBanner />}
+    </div>
+  );
+}
+
+export function ReloadBanner({ isRefused = false }) {
+  const reason = useStore(pageVersion).reloadReason ?? (isRefused && "refused");
+  if (!reason) return null;
+  const reload = (
+    <Button class="secondary small" onClick={() => location.reload()}>
+      {t("reload")}
+    </Button>
+  );
+  return (
+    <Notice tone={reason === "newVersion" ? "info" : "bad"} action={reload}>
+      {t(`reload.${reason}`)}
+    </Notice>
+  );
+}
+
+/** The customers who wait for a live chat in the agent's queues. */
+export function useWaitingCount(isNeeded: boolean): number {
+  const deps = [useWorkspace().inboxChangedAt];
+  const options = { deps, intervalMs: WAITING_COUNT_INTERVAL_MS };
+  return useQuery("GetWaitingCount", isNeeded ? {} : undefined, options).data?.waiting ?? 0;
+}
+
+function StatusBanner() {
+  const store = useWorkspace();
+  const { status = "AGENT_STATUS_OFFLINE" } = store.agentState;
+  const { wasSetToAway } = store.ownStatus;
+  const count = useWaitingCount(status !== "AGENT_STATUS_ONLINE");
+  const isInInbox = useRoute().feature === "inbox";
+  const [dismissedStatus, setDismissedStatus] = useState<string>();
+  const needsHint = count > 0 || (isInInbox && status === "AGENT_STATUS_OFFLINE");
+  if (!wasSetToAway && (!needsHint || dismissedStatus === status)) return null;
+  const hint = count > 0 ? t("peopleWaiting", { count }) : t("notOnline");
+  const actions = (
+    <>
+      <Button class="secondary small" onClick={() => store.setStatus("AGENT_STATUS_ONLINE")}>
+        {common("goOnline")}
+      </Button>
+      <IconButton
+        class="icon-button small"
+        label={wasSetToAway ? common("stayAway") : t("dismiss")}
+        Icon={XIcon}
+        onClick={() => (wasSetToAway ? store.setStatus(status) : setDismissedStatus(status))}
+      />
+    </>
+  );
+  return (
+    <Notice tone={wasSetToAway || count > 0 ? "warning" : "neutral"} action={actions}>
+      {wasSetToAway ? common("wasSetToAway") : hint}
+    </Notice>
+  );
+}

@@ -1,0 +1,133 @@
+// The links to the features, with the number of things that wait. On telephones it is a bottom bar.
+
+import { KeyboardIcon, SearchIcon } from "lucide-preact";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { AgentStatusMenu } from "../agents/agent-status-menu";
+import { FrontdeskLogo } from "../frontdesk-logo";
+import { IconButton } from "../kit";
+import { MissedOffersMenu } from "../offers/missed-offers-menu";
+import { useWorkspace } from "../store/use-workspace";
+import { useWaitingCount } from "./banners";
+import { keysLabel, useCommands } from "./commands";
+import { FEATURES, type Feature } from "./features";
+import { lazyComponent } from "./lazy";
+import { navigate, useCurrentPageTitle, useRoute } from "./router";
+import { t } from "./texts";
+
+const TOOL_PRELOAD_DELAY_MS = 2_000;
+
+const CommandPalette = lazyComponent(
+  async () => (await import("../search/command-palette")).CommandPalette,
+);
+const ShortcutSheet = lazyComponent(
+  async () => (await import("../search/shortcut-sheet")).ShortcutSheet,
+);
+
+export function Rail() {
+  const store = useWorkspace();
+  const route = useRoute();
+  const unread = store.chats.own.filter((chat) => chat.unreadCount > 0).length;
+  const mine = store.views.find((view) => view.viewId === "mine")?.unresolvedCount ?? 0;
+  const waiting = useWaitingCount(store.isSupervisor);
+  const counts: Record<string, RailCount> = {
+    inbox: unread > 0 ? { kind: "unread", count: unread } : { kind: "open", count: mine },
+    live: { kind: "waiting", count: waiting },
+  };
+  const title = useCurrentPageTitle() || t.optional(`feature.${route.feature}`);
+  const urgent = unread + store.offers.length + store.staffRequestList.requests.length;
+  useLayoutEffect(() => {
+    document.title = `${urgent ? `(${urgent}) ` : ""}${title ? `${title} · ` : ""}Frontdesk`;
+  }, [urgent, title]);
+  const features = FEATURES.filter(
+    (one) => one.keys && (store.isSupervisor || !one.needsSupervisor),
+  );
+  return (
+    <nav class="rail" aria-label={t("workspace")}>
+      <FrontdeskLogo />
+      {features.map((feature) => (
+        <RailLink key={feature.name} feature={feature} {...counts[feature.name]} />
+      ))}
+      <MissedOffersMenu />
+      <div class="rail-tools">
+        <RailTool id="palette" keys="mod+k" Icon={SearchIcon} Dialog={CommandPalette} />
+        <RailTool id="shortcuts" keys="?" Icon={KeyboardIcon} Dialog={ShortcutSheet} />
+      </div>
+      <AgentStatusMenu />
+    </nav>
+  );
+}
+
+interface RailCount {
+  kind?: "unread" | "open" | "waiting";
+  count?: number;
+}
+
+const COUNT_TONES = { unread: "accent", open: "neutral", waiting: "warning" };
+
+/** Leads back to where the person left the feature. */
+function RailLink({ feature, kind = "open", count = 0 }: RailCount & { feature: Feature }) {
+  const { name, Icon, keys = "", Page } = feature;
+  const title = t(`feature.${name}`);
+  const isCurrent = useRoute().feature === name;
+  const lastHref = useRef("");
+  if (isCurrent) lastHref.current = location.hash;
+  const href = (!isCurrent && lastHref.current) || `#/${name}`;
+  useCommands([
+    { id: `go-${name}`, title, group: t("goTo"), Icon, keys: [keys], run: () => navigate(href) },
+  ]);
+  const countText = count > 0 ? t(`count.${kind}`, { count }) : undefined;
+  return (
+    <a
+      class="rail-item"
+      href={href}
+      aria-label={title}
+      aria-description={countText}
+      aria-current={isCurrent ? "page" : undefined}
+      data-tooltip={countText ? `${title}: ${countText}` : title}
+      data-tooltip-side="right"
+      data-keys={keysLabel(keys)}
+      onPointerEnter={Page.preload}
+    >
+      <Icon />
+      <span class="rail-label truncated">{title}</span>
+      {count > 0 && (
+        <span class="count" data-tone={COUNT_TONES[kind]} aria-hidden="true">
+          {count > 99 ? "99+" : count}
+        </span>
+      )}
+    </a>
+  );
+}
+
+interface RailToolProps {
+  id: "palette" | "shortcuts";
+  keys: string;
+  Icon: Feature["Icon"];
+  Dialog: typeof CommandPalette;
+}
+
+function RailTool({ id, keys, Icon, Dialog }: RailToolProps) {
+  const [isOpen, setOpen] = useState(false);
+  const run = () => setOpen(true);
+  useCommands([
+    { id, title: t(id), group: t("workspace"), Icon, keys: [keys], hidden: id === "palette", run },
+  ]);
+  useLayoutEffect(() => {
+    // Letters that are typed right after Ctrl-K must find the dialog open.
+    const timer = setTimeout(Dialog.preload, TOOL_PRELOAD_DELAY_MS);
+    return () => clearTimeout(timer);
+  }, []);
+  return (
+    <>
+      <IconButton
+        class="rail-item"
+        label={t(id)}
+        Icon={Icon}
+        data-keys={keysLabel(keys)}
+        data-tooltip-side="right"
+        onClick={run}
+      />
+      {isOpen && <Dialog close={() => setOpen(false)} />}
+    </>
+  );
+}

@@ -1,0 +1,64 @@
+// Starts the workspace: the form of a one-time link, the sign-in form, or the signed-in person's pages.
+
+import "./kit/kit.css";
+import { render } from "preact";
+import { hideInputMethodKeys } from "../ui/input-method";
+import { ReloadBanner } from "./app/banners";
+import { handleShortcut } from "./app/commands";
+import { lazyComponent } from "./app/lazy";
+import { navigate } from "./app/router";
+import { Shell } from "./app/shell";
+import { installTooltips } from "./kit/floating";
+import { PAGE_LANGUAGE } from "./page-language";
+import { StaffSession } from "./store/staff-session";
+import { StaffStore } from "./store/staff-store";
+
+/** A link's token is in the address's fragment, which browsers send to no server. */
+const LINK_PATTERN = /^#(link|setup)=([\w+/=-]+)/;
+
+const SignInForm = lazyComponent(async () => (await import("./account/sign-in-form")).SignInForm);
+const PasswordLinkForm = lazyComponent(
+  async () => (await import("./account/password-link-form")).PasswordLinkForm,
+);
+const SetupForm = lazyComponent(
+  async () => (await import("./settings/start/setup-form")).SetupForm,
+);
+
+const container = document.getElementById("workspace") as HTMLElement;
+const session = new StaffSession();
+let store: StaffStore | undefined;
+
+/** Each sign-in gets a new store and new components, so nothing of the last person stays. */
+function showWorkspace(): void {
+  render(null, container);
+  store?.close();
+  const isBackFromProvider = location.hash.startsWith("#sign-in=");
+  store = session.isSignedIn && !isBackFromProvider ? new StaffStore(session) : undefined;
+  session.subscribe(showWorkspace);
+  document.title = "Frontdesk";
+  if (store) render(<Shell store={store} />, container);
+  else
+    render(
+      [<ReloadBanner />, <SignInForm session={session} onSignedIn={showWorkspace} />],
+      container,
+    );
+}
+
+function showLinkForm(isSetup: boolean, token: string): void {
+  const Form = isSetup ? SetupForm : PasswordLinkForm;
+  const onDone = () => {
+    navigate(isSetup ? "#/settings/start" : "#/inbox/mine", { replace: true });
+    showWorkspace();
+  };
+  render([<ReloadBanner />, <Form token={token} session={session} onDone={onDone} />], container);
+}
+
+document.documentElement.lang = PAGE_LANGUAGE;
+hideInputMethodKeys(window);
+installTooltips();
+addEventListener("keydown", handleShortcut);
+// A link that is pasted into this tab changes only the fragment.
+addEventListener("hashchange", () => LINK_PATTERN.test(location.hash) && location.reload());
+const [, kind, token] = LINK_PATTERN.exec(location.hash) ?? [];
+if (token) showLinkForm(kind === "setup", token);
+else showWorkspace();

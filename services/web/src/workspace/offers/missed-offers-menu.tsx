@@ -1,0 +1,35 @@
+// The rail's list of the offers that the agent did not answer in time.
+
+import { PhoneMissedIcon } from "lucide-preact";
+import { conversationHref } from "../app/router";
+import { t } from "../app/texts";
+import { Menu } from "../kit";
+import { PAGE_LANGUAGE } from "../page-language";
+import { useWorkspace } from "../store/use-workspace";
+
+const TIME_FORMAT = new Intl.DateTimeFormat(PAGE_LANGUAGE, { timeStyle: "short" });
+
+export function MissedOffersMenu() {
+  const { offerList } = useWorkspace();
+  const items = offerList.missedChats.map(({ conversationId, name, preview, atMs }) => ({
+    label: `${TIME_FORMAT.format(new Date(atMs).getTime() || 0)} · ${name}`,
+    hint: preview,
+    href: conversationHref(conversationId),
+    run: () => offerList.forgetMissedChat(conversationId),
+  }));
+  if (items.length === 0) return null;
+  const clear = { label: t("clearList"), run: () => items.map((item) => item.run()) };
+  return (
+    <Menu
+      class="rail-item icon-button"
+      label={t("missedChats")}
+      Icon={PhoneMissedIcon}
+      placement="right-start"
+      items={[...items, "separator", clear]}
+    >
+      <span class="count" data-tone="bad" aria-hidden="true">
+        {items.length}
+      </span>
+    </Menu>
+  );
+}
