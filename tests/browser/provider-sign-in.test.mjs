@@ -58,11 +58,11 @@ after(async () => {
 test("an agent signs in with the provider and stays signed in", async () => {
   const agent = await openProviderUser();
   const addresses = recordAddresses(agent.page);
-  await agent.page.goto(frontdesk.console);
+  await agent.page.goto(frontdesk.workspace);
   await agent.page.getByRole("link", { name: "Sign in with Acme" }).click();
   await signInAtProvider(agent.page, "tom");
   await agent.page.locator(".status-button").waitFor();
-  assert.equal(agent.page.url(), frontdesk.console);
+  assert.equal(agent.page.url(), `${frontdesk.workspace}#/`);
   await agent.page.reload();
   await agent.page.locator(".status-button").waitFor();
   // No address contained a token (tokens begin with "eyJ"), and no cookie remains.
@@ -70,7 +70,7 @@ test("an agent signs in with the provider and stays signed in", async () => {
     addresses.every((address) => !address.includes("eyJ")),
     addresses.join("\n"),
   );
-  const cookies = await agent.context.cookies(frontdesk.console);
+  const cookies = await agent.context.cookies(frontdesk.workspace);
   assert.deepEqual(
     cookies.filter(({ name }) => name.includes("frontdesk")),
     [],
@@ -79,9 +79,9 @@ test("an agent signs in with the provider and stays signed in", async () => {
   await agent.context.close();
 });
 
-test("a supervisor signs in on the board with the role of the provider's group", async () => {
-  const supervisor = await signInThroughProvider("lea", new URL("/supervisor/", frontdesk.console).href);
-  await supervisor.page.getByRole("heading", { name: "Queues" }).waitFor();
+test("a supervisor returns to the wanted page, with the role of the provider's group", async () => {
+  const supervisor = await signInThroughProvider("lea", `${frontdesk.workspace}#/live`);
+  await supervisor.page.getByRole("heading", { name: "Live", level: 1 }).waitFor();
   assert.deepEqual(supervisor.problems, []);
   await supervisor.context.close();
 });
@@ -95,7 +95,7 @@ test("a refused person sees the reason", async () => {
     const user = await signInThroughProvider(login);
     const alert = user.page.getByRole("alert");
     await retryUntilPassing(async () => assert.match(await alert.innerText(), reason));
-    assert.equal(user.page.url(), frontdesk.console);
+    assert.equal(user.page.url(), `${frontdesk.workspace}#/`);
     await user.context.close();
   }
 });
@@ -103,12 +103,12 @@ test("a refused person sees the reason", async () => {
 test("a cancelled or repeated sign-in shows an error", async () => {
   const user = await openProviderUser();
   const { page } = user;
-  await page.goto(frontdesk.console);
+  await page.goto(frontdesk.workspace);
   await page.getByRole("link", { name: "Sign in with Acme" }).click();
   await page.getByRole("link", { name: "[ Cancel ]" }).click();
   const alert = page.getByRole("alert");
   await retryUntilPassing(async () => assert.match(await alert.innerText(), /refused the sign-in/));
-  const callback = new URL("/auth/oidc/callback?code=x&state=y", frontdesk.console);
+  const callback = new URL("/auth/oidc/callback?code=x&state=y", frontdesk.workspace);
   await page.goto(callback.href);
   await retryUntilPassing(async () =>
     assert.match(await alert.innerText(), /started on another page/),
@@ -149,14 +149,14 @@ async function signInAndGetAccountId(login) {
   const agent = await signInThroughProvider(login);
   await agent.page.locator(".status-button").waitFor();
   const storedToken = await agent.page.evaluate(() =>
-    sessionStorage.getItem("frontdesk:console:token"),
+    localStorage.getItem("frontdesk:workspace:token"),
   );
   const [, claims] = JSON.parse(storedToken).token.split(".");
   await agent.context.close();
   return JSON.parse(Buffer.from(claims, "base64url").toString()).sub;
 }
 
-async function signInThroughProvider(login, address = frontdesk.console) {
+async function signInThroughProvider(login, address = frontdesk.workspace) {
   const user = await openProviderUser();
   await user.page.goto(address);
   await user.page.getByRole("link", { name: "Sign in with Acme" }).click();

@@ -7,6 +7,7 @@ import {
   sendAgentMessage,
   sendVisitorMessage,
   signInAndGoOnline,
+  signInOnPage,
   startAcceptedChat,
 } from "./support/user-actions.mjs";
 import { startProxy } from "./support/network-proxy.mjs";
@@ -105,6 +106,20 @@ test("the agent stays signed in after a reload", async () => {
   await sendAgentMessage(agent, "still here too");
   expectedMessages.push("still here too");
   await expectMessagesOnBothPages(expectedMessages);
+});
+
+test("a disconnected agent is told so, and the reply arrives once", async () => {
+  const inTunnel = await openPage(browser, { proxy: { server: proxy.url } });
+  await signInOnPage(inTunnel, frontdesk, "agent", agent.page.url());
+  await inTunnel.page.locator(".composer-field").waitFor();
+  visitor.recordsNetworkErrors = false;
+  proxy.disconnect();
+  await sendAgentMessage(inTunnel, "from the train");
+  await inTunnel.page.getByText("Your messages and drafts are kept").waitFor();
+  proxy.reconnect();
+  expectedMessages.push("from the train");
+  await expectMessagesOnBothPages(expectedMessages);
+  await inTunnel.context.close();
 });
 
 test("both pages continue after the server is killed and restarted", async () => {

@@ -14,13 +14,13 @@ setUpFixture(async (openUsers) => {
   [laptop, phone] = await openUsers(2, { reducedMotion: "reduce" });
 });
 
-const signInAsAgent = (user) => signInOnPage(user, frontdesk, "agent", `${frontdesk.listen}/console/`);
+const signInAsAgent = (user) => signInOnPage(user, frontdesk, "agent", frontdesk.workspace);
 const waitForSignInForm = (user) => user.page.getByRole("button", { name: "Forgot password?" }).waitFor();
 
 test("signing out ends a copy of the token", async () => {
   await signInAsAgent(laptop);
   await laptop.page.locator(".status-button").click();
-  const { token } = JSON.parse(await laptop.page.evaluate(() => sessionStorage.getItem("frontdesk:console:token")));
+  const { token } = JSON.parse(await laptop.page.evaluate(() => localStorage.getItem("frontdesk:workspace:token")));
   await click(laptop, "Sign out");
   const useCopy = () => fetch(`${frontdesk.listen}/v1/customers`, { headers: { authorization: `Bearer ${token}` } });
   await retryUntilPassing(async () => assert.equal((await useCopy()).status, 401));
@@ -54,7 +54,7 @@ test("an agent sets up a second factor, ends a sign-in, and turns it off", async
 
 test("a site requires a second factor, and an administrator resets one", async () => {
   const { email } = frontdesk.loginOf("agent");
-  const signInToSettings = () => signInOnPage(phone, frontdesk, "supervisor", `${frontdesk.listen}/admin/#/people`);
+  const signInToSettings = () => signInOnPage(phone, frontdesk, "supervisor", `${frontdesk.listen}/#/settings/people`);
   await signInToSettings();
   await phone.page.getByLabel("Require a second factor").check();
   await expectGoodPage(phone, "factor-switch");

@@ -64,7 +64,6 @@ test("the printed link leads to a second factor and to a chat on another origin"
   await visitor.page.getByText("already used").waitFor();
 
   const tag = await owner.page.locator(".copy-input textarea").inputValue();
-  await owner.page.goto(`${server.url}/console/`);
   await setStatusOnline(owner);
   await startAcceptedChat(visitor, owner, { demo: shop.addPage({ body: tag }) }, "Ada", "Hello?");
   await sendAgentMessage(owner, "Welcome!");

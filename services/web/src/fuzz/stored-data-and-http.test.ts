@@ -1,15 +1,12 @@
 // Tests stored browser data and HTTP answers. Another version of the page or another program may
 // have written the data, and another server may have sent the answers.
 
-import { HttpError } from "@frontdesk/client";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { PanelStore } from "../widget/panel-store";
 import { createVisitorLines } from "../widget/visitor-lines";
-import { fetchProviderToken, fetchSignInMethods } from "../workspace/account/provider-sign-in";
+import { completeProviderSignIn, fetchSignInMethods } from "../workspace/account/provider-sign-in";
 import { StatusChoiceStore } from "../workspace/agents/status-choice";
-import { ConsoleStore } from "../workspace/inbox/console-store";
-import { Notifier } from "../workspace/offers/notifier";
 import {
   createFakeSession,
   installFakeBrowser,
@@ -17,6 +14,7 @@ import {
 } from "../workspace/store/fake-browser";
 import { StaffRequestList } from "../workspace/store/staff-requests";
 import { StaffSession } from "../workspace/store/staff-session";
+import { StaffStore } from "../workspace/store/staff-store";
 import {
   anyDamagedValue,
   anyJson,
@@ -57,12 +55,12 @@ describe("a page with any stored data", () => {
     keys.open,
     keys.draft,
     "frontdesk:pk:outbox",
-    "frontdesk:console:token",
-    "frontdesk:console:last-email",
-    "frontdesk:console:status",
-    "frontdesk:console:notifications-enabled",
-    "frontdesk:console:observed-chats",
-    "frontdesk:console:outbox",
+    "frontdesk:workspace:token",
+    "frontdesk:workspace:last-email",
+    "frontdesk:workspace:status",
+    "frontdesk:workspace:notifications-enabled",
+    "frontdesk:workspace:missed-chats",
+    "frontdesk:workspace:demo/alex:outbox",
     "frontdesk:dismissed-requests:",
   ];
   const stored = fc.dictionary(
@@ -96,12 +94,11 @@ describe("a page with any stored data", () => {
         const session = new StaffSession();
         expect(typeof session.isSignedIn).toBe("boolean");
         expect(typeof session.lastEmail).toBe("string");
-        expect(typeof new Notifier().enabled).toBe("boolean");
         expect(typeof (new StatusChoiceStore().storedChoice?.status ?? "")).toBe("string");
         expect(
           new StaffRequestList().addMention({ conversationId: "c", isRepeat: true })?.seq ?? 0,
         ).toBe(0);
-        expect(new ConsoleStore(createFakeSession(), () => {}).openChats).toEqual([]);
+        expect(typeof new StaffStore(createFakeSession()).notifier.enabled).toBe("boolean");
         store.close();
         vi.clearAllTimers();
       }),
@@ -132,14 +129,15 @@ describe("a page with any stored data", () => {
 });
 
 describe("an HTTP call", () => {
-  it("returns the provider's token or an HttpError", async () => {
+  it("stores the provider's token or names a problem", async () => {
     const answers = anyJsonText(fc.oneof(anyDamagedValue(anySchemaMessage("Token")), anyJson));
     await fc.assert(
       fc.asyncProperty(answers, fc.constantFrom(200, 401, 503), async (body, status) => {
         vi.stubGlobal("fetch", async () => new Response(body, { status }));
-        const outcome = await fetchProviderToken().catch((error: unknown) => error);
-        if (!(outcome instanceof HttpError))
-          expect(outcome).toMatchObject({ token: expect.stringMatching(/./) });
+        localStorage.clear();
+        const session = new StaffSession();
+        const problem = await completeProviderSignIn(session, "ok");
+        expect(Boolean(session.currentToken)).toBe(problem === undefined);
       }),
       { numRuns: FEWER_FUZZ_RUNS },
     );

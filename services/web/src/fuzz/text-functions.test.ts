@@ -220,9 +220,8 @@ describe("texts", () => {
     const start = "https://chat.example/auth/oidc/start";
     fc.assert(
       fc.property(anyText, (site) => {
-        const url = new URL(providerSignInUrl(start, "console", site));
+        const url = new URL(providerSignInUrl(start, site));
         expect(url.origin + url.pathname).toBe(start);
-        expect(url.searchParams.get("page")).toBe("console");
       }),
     );
   });

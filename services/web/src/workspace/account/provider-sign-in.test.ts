@@ -8,7 +8,7 @@ import {
 
 function stubPageAddress(hash: string): string[] {
   const replacedAddresses: string[] = [];
-  vi.stubGlobal("location", { hash, pathname: "/console/", search: "?site=demo" });
+  vi.stubGlobal("location", { hash });
   vi.stubGlobal("history", {
     replaceState: (_: null, __: string, to: string) => replacedAddresses.push(to),
   });
@@ -18,11 +18,11 @@ function stubPageAddress(hash: string): string[] {
 test("consumeSignInOutcome removes the outcome from the address", () => {
   const shown = stubPageAddress("#sign-in=no-account");
   expect(consumeSignInOutcome()).toBe("no-account");
-  expect(shown).toEqual(["/console/?site=demo"]);
+  expect(shown).toEqual(["#/"]);
 });
 
 test("consumeSignInOutcome keeps other fragments", () => {
-  for (const hash of ["", "#chat", "#sign-in=", "#sign-in=<b>x</b>"]) {
+  for (const hash of ["", "#chat", "#/search?q=#sign-in=ok"]) {
     const shown = stubPageAddress(hash);
     expect(consumeSignInOutcome()).toBeUndefined();
     expect(shown).toEqual([]);
@@ -34,10 +34,10 @@ test("signInOutcomeText never repeats text from the address", () => {
   expect(signInOutcomeText("something-new")).toBe("Signing in did not work. Please try again.");
 });
 
-test("providerSignInUrl contains the page and the requested site", () => {
+test("providerSignInUrl contains the requested site", () => {
   const start = "https://chat.example/auth/oidc/start";
-  expect(providerSignInUrl(start, "console", null)).toBe(`${start}?page=console`);
-  expect(providerSignInUrl(start, "supervisor", "a&b")).toBe(`${start}?page=supervisor&site=a%26b`);
+  expect(providerSignInUrl(start, null)).toBe(start);
+  expect(providerSignInUrl(start, "a&b")).toBe(`${start}?site=a%26b`);
 });
 
 test("fetchSignInMethods falls back to passwords", async () => {

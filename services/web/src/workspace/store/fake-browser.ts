@@ -54,13 +54,13 @@ export async function replyToNextRequest(
 }
 
 /** A session that is always signed in. */
-export function createFakeSession(): StaffSession {
+export function createFakeSession(person = alex): StaffSession {
   const session = {
     baseUrl: "http://host",
     getToken: async () => "token",
     renewToken: async () => "token",
     storeToken: () => {},
-    claims: { sub: "alex", site: "demo" },
+    claims: { sub: person.id, site: "demo" },
     signOut: () => {},
     dropRefusedToken: () => {},
     call: async () => ({}),

@@ -1,13 +1,13 @@
-// The console makes sure that an agent notices what needs them: people who wait, offers, missed
+// The workspace makes sure that an agent notices what needs them: people who wait, offers, missed
 // chats, and visitors who have left.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { expectAccessible, retryUntilPassing, saveScreenshot } from "./support/browser.mjs";
-import { findChatRow, setUpConsoleFixture } from "./support/console-fixture.mjs";
+import { findChatRow, setUpWorkspaceFixture } from "./support/workspace-fixture.mjs";
 import { acceptOffer, openWidget, submitStartForm } from "./support/user-actions.mjs";
 
-const fixture = setUpConsoleFixture(`
+const fixture = setUpWorkspaceFixture(`
 queues:
   - { name: general, offer_timeout: 5m }
   - { name: hurried, offer_timeout: 5s }
@@ -20,26 +20,25 @@ const expectMoreTones = (page, count) =>
 
 test("signing in needs only the address and the password", async (t) => {
   const { page } = await fixture.openPage(t);
-  await page.goto(fixture.frontdesk.console);
+  await page.goto(fixture.frontdesk.workspace);
   await page.getByLabel("Password").waitFor();
   assert.equal(await page.locator("form input").count(), 2);
 });
 
-test("an address without its last slash leads to the console, and a wrong one to a page", async (t) => {
+test("a wrong address leads to a page with a link to the workspace", async (t) => {
   const { page } = await fixture.openPage(t);
-  await page.goto(fixture.frontdesk.console.replace(/\/(\?|$)/, "$1"));
-  await page.getByRole("button", { name: "Sign in" }).waitFor();
-  const answer = await page.goto(`${fixture.frontdesk.listen}/consol`);
+  const answer = await page.goto(`${fixture.frontdesk.listen}/no/page`);
   assert.equal(answer.status(), 404);
-  await page.getByRole("heading").waitFor();
+  await page.getByRole("link").click();
+  await page.getByRole("button", { name: "Sign in" }).waitFor();
 });
 
 test("an agent sees how many people wait, and goes online with one click", async (t) => {
   const { page } = fixture.agent;
   await fixture.startChat(t, "Ada", "First in line");
   await fixture.startChat(t, "Emmy", "Second in line");
-  await page.getByRole("heading", { name: "2 people are waiting" }).waitFor();
-  await saveScreenshot(page, "console-first-minute");
+  await page.getByText("2 people are waiting").waitFor();
+  await saveScreenshot(page, "workspace-first-minute");
   await expectAccessible(fixture.agent);
   await page.getByRole("button", { name: "Go online" }).click();
   await page.locator(".offer", { hasText: "First in line" }).waitFor();
@@ -52,12 +51,12 @@ test("after a reload, one click turns the sounds on", async (t) => {
     addEventListener("pointerdown", () => (hasBeenActive = true), true);
     Object.defineProperty(navigator, "userActivation", { get: () => ({ hasBeenActive }) });
   };
-  const { page } = await fixture.openConsole(t, "agent", { initScript });
+  const { page } = await fixture.openWorkspace(t, "agent", { initScript });
   const hint = page.getByRole("button", { name: "Sounds are off" });
   assert.equal(await hint.count(), 0);
   await page.reload();
   await hint.waitFor();
-  await saveScreenshot(page, "console-sound-hint");
+  await saveScreenshot(page, "workspace-sound-hint");
   await hint.click();
   await hint.waitFor({ state: "detached" });
   const count = await countTones(page);
@@ -66,14 +65,14 @@ test("after a reload, one click turns the sounds on", async (t) => {
 });
 
 test("an offer keeps ringing, and ends on all devices", async (t) => {
-  const { page } = await fixture.openConsole(t, "agent");
+  const { page } = await fixture.openWorkspace(t, "agent");
   await fixture.startChat(t, "Grace", "Anybody there?");
   const offer = page.locator(".offer", { hasText: "Anybody there?" });
   await offer.waitFor();
   await expectMoreTones(page, await countTones(page));
   await acceptOffer(fixture.agent, "Anybody there?");
   await offer.waitFor({ state: "detached" });
-  assert.equal(await page.getByRole("list", { name: "Missed" }).count(), 0);
+  assert.equal(await page.getByRole("button", { name: "Missed chats" }).count(), 0);
 });
 
 test("a browser that refuses `new Notification` notifies through a service worker", async (t) => {
@@ -90,7 +89,7 @@ test("a browser that refuses `new Notification` notifies through a service worke
       window.notified = { title, hasWorker: this.active !== null };
     };
   };
-  const phone = await fixture.openConsole(t, "agent", { initScript });
+  const phone = await fixture.openWorkspace(t, "agent", { initScript });
   await fixture.startChat(t, "Hedy", "Hello phone");
   await retryUntilPassing(async () =>
     assert.deepEqual(await phone.page.evaluate(() => window.notified), {
@@ -101,7 +100,7 @@ test("a browser that refuses `new Notification` notifies through a service worke
   assert.deepEqual(phone.problems, []);
 });
 
-test("the console marks a visitor who has left, until they are back", async (t) => {
+test("the workspace marks a visitor who has left, until they are back", async (t) => {
   const { page } = fixture.agent;
   const visitor = await fixture.openPage(t);
   await openWidget(visitor, fixture.frontdesk.demo);
@@ -112,7 +111,7 @@ test("the console marks a visitor who has left, until they are back", async (t) 
   await page.evaluate(() => (window.clockErrorMs = 20_000));
   await page.getByText("Lise has left and sees your reply only after coming back").waitFor();
   await findChatRow(page, "Lise").getByText("has left").waitFor();
-  await saveScreenshot(page, "console-visitor-left");
+  await saveScreenshot(page, "workspace-visitor-left");
   await expectAccessible(fixture.agent);
   await visitor.page.goto(fixture.frontdesk.demo);
   await page.locator(".visitor-left-notice").waitFor({ state: "detached" });
@@ -120,22 +119,22 @@ test("the console marks a visitor who has left, until they are back", async (t) 
 });
 
 test("times are right on a computer whose clock is 13 hours ahead", async (t) => {
-  const { page } = await fixture.openConsole(t, "agent", { clockErrorMs: 13 * 3_600_000 });
+  const { page } = await fixture.openWorkspace(t, "agent", { clockErrorMs: 13 * 3_600_000 });
   await fixture.startChat(t, "Mae", "What time is it?");
   await page.locator(".offer", { hasText: /waiting <?1m/ }).waitFor();
   await acceptOffer({ page }, "What time is it?");
-  await findChatRow(page, "Mae").getByText(/waiting <?1m/).waitFor();
-  assert.match(await findChatRow(page, "Mae").locator(".chat-time").innerText(), /^(now|1m)$/);
+  await findChatRow(page, "Mae").getByText(/^(now|<?1m)$/).waitFor();
 });
 
 test("an offer that expires is listed as missed, also after a reload", async (t) => {
   const { page } = fixture.agent;
   await fixture.startChat(t, "Rosalind", "I am in a hurry", { queue: "hurried" });
-  const missed = page.getByRole("list", { name: "Missed" }).getByText("I am in a hurry");
+  const missed = page.getByRole("button", { name: "Missed chats" });
   await missed.waitFor();
-  await saveScreenshot(page, "console-missed");
+  await saveScreenshot(page, "workspace-missed");
   await page.reload();
-  await missed.waitFor();
+  await missed.click();
+  await page.getByRole("menuitem", { name: "I am in a hurry" }).waitFor();
 });
 
-test("the console had no error", () => assert.deepEqual(fixture.agent.problems, []));
+test("the workspace had no error", () => assert.deepEqual(fixture.agent.problems, []));

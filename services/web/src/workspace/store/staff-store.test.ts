@@ -1,0 +1,213 @@
+import type { ConversationState, Participant } from "@frontdesk/client/staff";
+import { beforeEach, describe, expect, it, vi } from "vitest";
+import { type FakeChatServer, runPendingPromises } from "../../fuzz/client-test-helpers";
+import {
+  ada,
+  alex,
+  connectAsParticipant,
+  createFakeSession,
+  installFakeBrowser,
+  pushEvents,
+  replyToNextRequest,
+  sam,
+} from "./fake-browser";
+import { StaffStore } from "./staff-store";
+
+const OWN_CHAT: ConversationState = {
+  conversationId: "c1",
+  phase: "CONVERSATION_PHASE_ASSIGNED",
+  visitor: ada,
+  agent: alex,
+};
+
+let server: FakeChatServer;
+
+async function createStore(
+  participant: Participant = alex,
+  conversations: ConversationState[] = [],
+) {
+  const store = new StaffStore(createFakeSession(participant));
+  await connectAsParticipant(server, participant);
+  await replyToNextRequest(server, "listConversations", { conversationList: { conversations } });
+  return store;
+}
+
+beforeEach(() => {
+  server = installFakeBrowser();
+});
+
+describe("loading the agent's chats", () => {
+  const busy = { error: { code: "ERROR_CODE_UNAVAILABLE", retryable: true } } as const;
+
+  it("repeats the request until the server answers", async () => {
+    const store = new StaffStore(createFakeSession());
+    await connectAsParticipant(server, alex);
+    await replyToNextRequest(server, "listConversations", busy);
+    await vi.advanceTimersByTimeAsync(1_000);
+    await replyToNextRequest(server, "listConversations", {
+      conversationList: { conversations: [OWN_CHAT] },
+    });
+    expect(store.chats.own.map((chat) => chat.id)).toEqual(["c1"]);
+  });
+
+  it("sends one request for each connection", async () => {
+    new StaffStore(createFakeSession());
+    await connectAsParticipant(server, alex);
+    await replyToNextRequest(server, "listConversations", {
+      error: { ...busy.error, retryAfter: "20s" },
+    });
+    server.lastSocket.closeByServer(4000);
+    await vi.advanceTimersByTimeAsync(2_000);
+    await connectAsParticipant(server, alex);
+    await replyToNextRequest(server, "listConversations", { conversationList: {} });
+    await vi.advanceTimersByTimeAsync(30_000);
+    expect(server.lastSocket.hasFrame("listConversations")).toBe(false);
+  });
+
+  it("stops and shows an error when the server refuses the request", async () => {
+    const store = new StaffStore(createFakeSession());
+    await connectAsParticipant(server, alex);
+    await replyToNextRequest(server, "listConversations", {
+      error: { code: "ERROR_CODE_INTERNAL" },
+    });
+    expect(store.toast?.text).toBeDefined();
+    await vi.advanceTimersByTimeAsync(60_000);
+    expect(server.lastSocket.hasFrame("listConversations")).toBe(false);
+  });
+});
+
+describe("joining a colleague's chat", () => {
+  it("joins after an invitation, can reply as a guest, and leaves", async () => {
+    const store = await createStore();
+    server.lastSocket.pushFrames({
+      invitation: { conversationId: "c2", by: sam, note: "Please help", visitor: ada },
+    });
+    expect(store.staffRequestList.requests).toMatchObject([
+      { kind: "invitation", colleagueName: "Sam", text: "Please help" },
+    ]);
+
+    void store.joinChat("c2");
+    const state = { ...OWN_CHAT, conversationId: "c2", agent: sam, guests: [alex] };
+    await replyToNextRequest(server, "join", { conversation: state });
+    expect(store.staffRequestList.requests).toEqual([]);
+    expect(store.chats.own[0]).toMatchObject({
+      id: "c2",
+      role: "guest",
+      allowedModes: ["reply", "note"],
+    });
+    expect(server.lastSocket.takeFrame("subscribe").subscribe.cursor).toEqual({
+      conversationId: "c2",
+      seq: 0,
+    });
+  });
+
+  it("keeps an invitation and shows an error when joining fails", async () => {
+    const store = await createStore();
+    server.lastSocket.pushFrames({ invitation: { conversationId: "c2", by: sam } });
+    void store.joinChat("c2");
+    await replyToNextRequest(server, "join", { error: { code: "ERROR_CODE_FAILED_PRECONDITION" } });
+    expect(store.staffRequestList.requests).toHaveLength(1);
+    expect(store.toast?.text).toMatch(/too many guests/);
+  });
+
+  it("subscribes again after joining a chat that it had left", async () => {
+    const state = { ...OWN_CHAT, agent: sam, guests: [alex] };
+    const store = await createStore(alex, [state]);
+    await replyToNextRequest(server, "subscribe", { conversation: state });
+    pushEvents(server, "c1", [{ message: {} }, { guestLeft: { agent: alex } }]);
+    expect(store.chats.own).toEqual([]);
+    void store.joinChat("c1");
+    await replyToNextRequest(server, "join", { conversation: { ...state, headSeq: 3 } });
+    expect(server.lastSocket.takeFrame("subscribe").subscribe.cursor?.seq).toBe(2);
+  });
+});
+
+describe("followed conversations", () => {
+  const countFrames = (kind: string) =>
+    server.lastSocket.receivedFrames.filter((frame) => kind in frame).length;
+
+  it("stay few, but keep the own chat, the shown one and a draft", async () => {
+    const { chats } = await createStore(alex, [OWN_CHAT]);
+    chats.select(chats.open("shown"));
+    chats.open("draft").draft = "Dear";
+    for (let number = 0; number < 1_100; number += 1) chats.open(`read-${number}`);
+    await runPendingPromises();
+    expect(countFrames("subscribe") - countFrames("unsubscribe")).toBe(34);
+    expect(chats.all.slice(0, 3).map((chat) => chat.id)).toEqual(["c1", "shown", "draft"]);
+  });
+
+  it("do not use up the rate limit when many are assigned at once", async () => {
+    await createStore();
+    for (let number = 0; number < 200; number += 1)
+      server.lastSocket.pushFrames({ assignment: { conversationId: `mail-${number}` } });
+    await vi.advanceTimersByTimeAsync(900);
+    expect(countFrames("subscribe")).toBe(5);
+  });
+
+  it("ignore an answer that an event has overtaken", async () => {
+    const { chats } = await createStore(alex, [OWN_CHAT]);
+    pushEvents(server, "c1", [{ message: {} }, { assigned: { agent: sam } }]);
+    chats.follow({ ...OWN_CHAT, headSeq: 1 });
+    expect(chats.own).toEqual([]);
+  });
+});
+
+it("sends unsent messages after the next sign-in, but never as another person", async () => {
+  const expired = new StaffStore(createFakeSession());
+  void expired.client.addToOutbox("m1", "c1", {
+    send: { conversationId: "c1", clientMsgId: "m1", text: "Hi" },
+  });
+  expired.close();
+  for (const person of [sam, alex]) {
+    await createStore(person);
+    expect(server.lastSocket.hasFrame("send")).toBe(person === alex);
+  }
+});
+
+describe("the agent's status", () => {
+  const agent = alex;
+
+  it("shows that the server has set the agent to Away, also after a reload", async () => {
+    const store = await createStore();
+    void store.setStatus("AGENT_STATUS_ONLINE", "");
+    await replyToNextRequest(server, "setStatus", {
+      agentState: { agent, status: "AGENT_STATUS_ONLINE" },
+    });
+    const aside = { agent, status: "AGENT_STATUS_AWAY", missedOffers: 3 } as const;
+    server.lastSocket.pushFrames({ agentState: aside });
+    expect(store.ownStatus.wasSetToAway).toBe(true);
+
+    const again = new StaffStore(createFakeSession());
+    await connectAsParticipant(server, alex, { agentState: aside });
+    expect(again.ownStatus.wasSetToAway).toBe(true);
+    expect(server.lastSocket.hasFrame("setStatus")).toBe(false);
+
+    server.lastSocket.pushFrames({ agentState: { ...aside, missedOffers: 4 } });
+    expect(again.ownStatus.wasSetToAway).toBe(true);
+
+    void again.setStatus("AGENT_STATUS_ONLINE", "");
+    await replyToNextRequest(server, "setStatus", {
+      agentState: { agent, status: "AGENT_STATUS_ONLINE" },
+    });
+    expect(again.ownStatus.wasSetToAway).toBe(false);
+  });
+
+  it("restores the status that another tab chose last", async () => {
+    const store = await createStore();
+    void store.setStatus("AGENT_STATUS_ONLINE");
+    server.lastSocket.pushFrames({
+      agentState: { agent, status: "AGENT_STATUS_BUSY", connectionCount: 2 },
+    });
+    await createStore();
+    expect(server.lastSocket.takeFrame("setStatus").setStatus.status).toBe("AGENT_STATUS_BUSY");
+  });
+
+  it("shows nothing when the agent chose Away during an open offer", async () => {
+    const store = await createStore();
+    void store.setStatus("AGENT_STATUS_AWAY", "Lunch");
+    const away = { agent, status: "AGENT_STATUS_AWAY", reason: "Lunch" } as const;
+    await replyToNextRequest(server, "setStatus", { agentState: away });
+    server.lastSocket.pushFrames({ agentState: { ...away, missedOffers: 1 } });
+    expect(store.ownStatus.wasSetToAway).toBe(false);
+  });
+});
