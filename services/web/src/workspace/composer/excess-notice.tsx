@@ -1,6 +1,6 @@
 // Tells the writer that a text is longer than the server accepts.
 
-import { t } from "../texts";
+import { t } from "./texts";
 
 export function ExcessNotice({ excess }: { excess: number }) {
   if (excess === 0) return null;

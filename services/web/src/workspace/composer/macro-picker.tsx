@@ -3,13 +3,14 @@
 
 import { createRandomId, type Macro } from "@frontdesk/client/staff";
 import { useEffect, useState } from "preact/hooks";
-import { FormDialog } from "../dialog";
+import { MessageText } from "../../ui/markdown-text";
+import { FormDialog } from "../kit";
 import type { ChatProps } from "../store/chat-props";
 import type { StaffChat } from "../store/staff-chat";
 import type { StaffStore } from "../store/staff-store";
-import { t } from "../texts";
+import { t } from "./texts";
 import { ruleActionsText } from "../thread/staff-notices";
-import type { ComposerField } from "./composer-field";
+import type { CompletedField } from "./composer-field";
 import { findMacroQuery, isCannedReply, searchMacros } from "./macros";
 import { SuggestionList, type Suggestions, useSuggestions } from "./suggestion-list";
 
@@ -26,20 +27,21 @@ export interface MacroPicker extends Suggestions<Macro> {
 export function useMacroPicker(
   store: StaffStore,
   chat: StaffChat,
-  field: ComposerField,
+  field: CompletedField,
 ): MacroPicker {
-  const caret = chat.activeMode === "reply" ? (field.caret ?? 0) : 0;
-  const query = findMacroQuery(chat.draft, caret);
+  const query = findMacroQuery(field.typedText, chat.activeMode === "reply" ? field.typedText.length : 0);
   const loaded = useMacros(store, chat, query !== undefined);
   const [macroToConfirm, setMacroToConfirm] = useState<Macro>();
-  const allowed = (loaded?.macros ?? []).filter((macro) => chat.isOwn || isCannedReply(macro));
+  const mayRun = chat.isOwn || (chat.isOpen && !chat.isLive);
+  const allowed = (loaded?.macros ?? []).filter((macro) => mayRun || isCannedReply(macro));
   const suggestions = useSuggestions({
     items: loaded && query !== undefined ? searchMacros(allowed, loaded.uses, query) : [],
     query,
     close: field.closeLists,
     choose(macro) {
-      const slashIndex = caret - `/${query}`.length;
-      field.replaceText(isCannedReply(macro) ? (macro.text ?? "") : "", slashIndex);
+const text = (isCannedReply(macro) && macro.text) || "";
+field.insert(text, { replacedLength: `/${query}`.length, isMarkdown: text !== "" });
+field.closeLists();
       if (isCannedReply(macro)) countUse(store, macro);
       else setMacroToConfirm(macro);
     },
@@ -67,7 +69,7 @@ function useMacros(store: StaffStore, chat: StaffChat, isOpen: boolean) {
     void Promise.all([
       store.actions.sendOrShowError({ listMacros: { conversationId: chat.id } }),
       Promise.race([
-        store.session.call("GetCannedReplyUses", {}).catch(() => undefined),
+        store.call("GetCannedReplyUses", {}).catch(() => undefined),
         new Promise<undefined>((resolve) => setTimeout(resolve, USES_TIMEOUT_MS)),
       ]),
     ]).then(([reply, counts]) =>
@@ -82,13 +84,13 @@ function useMacros(store: StaffStore, chat: StaffChat, isOpen: boolean) {
 }
 
 function countUse(store: StaffStore, { name }: Macro): void {
-  void store.session.call("CountCannedReplyUse", { rule: name }).catch(() => undefined);
+  void store.call("CountCannedReplyUse", { rule: name }).catch(() => undefined);
 }
 
 export function MacroList({ picker }: { picker: MacroPicker }) {
   if (picker.isEmpty) {
     return (
-      <p class="suggestion-list empty-suggestions muted popup" role="status">
+      <p class="suggestion-list empty-suggestions muted popover" role="status">
         {t("noCannedReplies")}
       </p>
     );
@@ -100,7 +102,7 @@ export function MacroList({ picker }: { picker: MacroPicker }) {
       renderItem={(macro) => (
         <>
           <b>/{macro.name}</b>
-          {!isCannedReply(macro) && <small> {ruleActionsText(macro.actions)}</small>}
+          {!isCannedReply(macro) && <small class="caption"> {ruleActionsText(macro.actions)}</small>}
           <span class="muted truncated" dir="auto">
             {macro.text}
           </span>
@@ -133,9 +135,7 @@ export function MacroDialog({ store, chat, macro, close }: MacroDialogProps) {
       close={close}
     >
       {macro.text && (
-        <p class="macro-text" dir="auto">
-          {macro.text}
-        </p>
+<div class="macro-text"><MessageText text={macro.text} by={store.me} /></div>
       )}
       <p class="muted macro-actions">{ruleActionsText(macro.actions)}</p>
     </FormDialog>

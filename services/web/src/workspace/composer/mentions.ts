@@ -52,6 +52,8 @@ export function findMentionedColleagueIds(
   text: string,
   chosenColleagues: readonly Colleague[],
 ): string[] {
-  const mentionedColleagues = chosenColleagues.filter(({ name }) => text.includes(`@${name}`));
+  // Markdown has a backslash before some characters of a name.
+  const plainText = text.replace(/\\(.)/g, "$1");
+  const mentionedColleagues = chosenColleagues.filter(({ name }) => plainText.includes(`@${name}`));
   return [...new Set(mentionedColleagues.map(({ id }) => id))].slice(0, MAX_MENTIONS);
 }

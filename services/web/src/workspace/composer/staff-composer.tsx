@@ -1,53 +1,159 @@
-// The text field of the staff for replies, private notes and a supervisor's whispers. Each mode
-// looks different, so that nobody writes to the wrong people.
+// The composer for replies, private notes and a supervisor's whispers. Each mode looks different,
+// so that nobody writes to the wrong people.
 
-import { useLayoutEffect } from "preact/hooks";
-import { IconButton } from "../../ui/buttons";
-import { EmojiPicker } from "../../ui/emoji-picker";
-import { FilePicker, UploadListView, type UploadTexts } from "../../ui/file-upload";
-import { LockIcon, SendIcon, SlashIcon, WhisperIcon } from "../../ui/icons";
+import { EarIcon, LockIcon, ReplyIcon } from "lucide-preact";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { UploadListView, type UploadTexts } from "../../ui/file-upload";
 import type { UploadList } from "../../ui/uploads";
-import { shortcutLabel } from "../shortcut-keys";
+import { keysLabel, useCommands } from "../app/commands";
+import { Button } from "../kit";
 import type { ChatProps } from "../store/chat-props";
 import type { ComposerMode } from "../store/staff-chat";
-import { t } from "../texts";
-import { type ComposerField, useComposerField } from "./composer-field";
+import { type CompletedField, ComposerField, type FieldControls } from "./composer-field";
+import { ComposerTools } from "./composer-tools";
+import { changeDraft, chooseMode, sendDraft } from "./drafting";
 import { ExcessNotice } from "./excess-notice";
 import { MacroDialog, MacroList, useMacroPicker } from "./macro-picker";
 import { useMentionPicker } from "./mention-picker";
+import { ReplyDestination } from "./reply-destination";
 import { SuggestionList } from "./suggestion-list";
-import { VisitorLeftNotice } from "./visitor-left-notice";
+import { t } from "./texts";
+import "./composer.css";
 
-interface ComposerModeTexts {
-  label: string;
-  placeholder(name: string): string;
-  send: string;
-  hint: string;
+const MODES = {
+  reply: { Icon: ReplyIcon, key: "r" },
+  note: { Icon: LockIcon, key: "n" },
+  whisper: { Icon: EarIcon, key: "w" },
+};
+const HAS_TOUCH_KEYBOARD = globalThis.matchMedia?.("(pointer: coarse)").matches;
+
+export function StaffComposer(props: ChatProps) {
+  const { store, chat } = props;
+  const mode = chat.activeMode;
+  const controls = useRef<FieldControls>(null);
+  // A new object for each move of the caret, so that the buttons show the formats there.
+  const [{ typedText }, setCaret] = useState({ typedText: "" });
+  const field: CompletedField = {
+    typedText,
+    insert: (...text) => controls.current?.insert(...text),
+    closeLists: () => setCaret({ typedText: "" }),
+  };
+  const mentions = useMentionPicker(store, chat, field);
+  const macros = useMacroPicker(store, chat, field);
+  const suggestions = mode === "note" ? mentions : macros;
+  // A mail has several lines, and a touch keyboard has no Shift + Enter.
+  const sendsOnEnter = !HAS_TOUCH_KEYBOARD && !(mode === "reply" && chat.wroteByMail);
+  const send = () => {
+    field.closeLists();
+    controls.current?.focus();
+    void sendDraft(props);
+  };
+  const onKeyDown = (event: KeyboardEvent, isInBlock: boolean) => {
+    const sends = event.ctrlKey || event.metaKey || (sendsOnEnter && !isInBlock && !event.shiftKey);
+    if (suggestions.onKeyDown(event)) return true;
+    if (event.key === "Enter" && sends) send();
+    else if (event.key === "Escape") document.querySelector<HTMLElement>(".message-scroller")?.focus();
+    else return false;
+    return true;
+  };
+  return (
+    <div class="composer" data-mode={mode} {...createFileHandlers(props)}>
+      <ComposerModes {...props} focus={() => controls.current?.focus()} />
+      <SuggestionList label={t("colleagues")} suggestions={mentions} renderItem={({ name }) => name} />
+      <MacroList picker={macros} />
+      <ComposerField
+        controls={controls}
+        markdown={chat.draft}
+        placeholder={t(`placeholder.${mode}`, { name: chat.visitorName })}
+        attributes={{
+          class: "composer-field",
+          dir: "auto",
+          "aria-label": t(`mode.${mode}`),
+          "aria-describedby": "reply-destination",
+          "aria-autocomplete": "list",
+          ...suggestions.ariaAttributes,
+        }}
+        onInput={(markdown) => changeDraft(props, markdown)}
+        onCaret={(typedText) => setCaret({ typedText })}
+        onKeyDown={onKeyDown}
+      />
+      {mode === "reply" && <UploadListView uploads={chat.uploads} texts={createUploadTexts(chat.uploads)} showsPictures />}
+      <ExcessNotice excess={chat.draftExcess} />
+      <div class="composer-buttons">
+        <ComposerTools chat={chat} controls={controls} />
+        <Button class="secondary send-button" disabled={!chat.canSendDraft} onClick={send}>
+          {t(chat.isResolved && chat.canReply && mode === "reply" ? "reopenAndSend" : `send.${mode}`)}
+          <span aria-hidden="true" data-key={sendsOnEnter ? "↵" : keysLabel("mod+↵")} />
+        </Button>
+      </div>
+      {macros.macroToConfirm && <MacroDialog {...props} macro={macros.macroToConfirm} close={macros.closeDialog} />}
+    </div>
+  );
 }
 
-const COMPOSER_MODE_TEXTS: Record<ComposerMode, ComposerModeTexts> = {
-  reply: {
-    label: t("reply"),
-    placeholder: (name) => t("replyTo", { name }),
-    send: t("send"),
-    hint: "",
-  },
-  note: {
-    label: t("privateNote"),
-    placeholder: () => t("writeNote"),
-    send: t("addNote"),
-    hint: t("noteHint"),
-  },
-  whisper: {
-    label: t("whisper"),
-    placeholder: () => t("writeWhisper"),
-    send: t("whisper"),
-    hint: t("whisperHint"),
-  },
-};
+function ComposerModes({ focus, ...props }: ChatProps & { focus(): void }) {
+  const { chat } = props;
+  const write = (mode: ComposerMode) => {
+    chooseMode(props, mode);
+    focus();
+  };
+  const otherMode = chat.activeMode === "note" ? "reply" : "note";
+  useCommands(
+    chat.allowedModes.map((mode) => ({
+      id: mode,
+      title: t(`mode.${mode}`),
+      group: t("writing"),
+      Icon: MODES[mode].Icon,
+      keys: [MODES[mode].key, ...(mode === otherMode ? ["alt+n"] : [])],
+      run: () => write(mode),
+    })),
+  );
+  useLayoutEffect(() => {
+    if (!chat.wantsFocus) return;
+    chat.wantsFocus = false;
+    // The field is mounted after this component.
+    queueMicrotask(focus);
+  });
+  return (
+    <div class="composer-top">
+      <fieldset class="composer-modes" aria-label={t("messageType")}>
+        {chat.allowedModes.map((mode) => (
+          <Button
+            key={mode}
+            class="ghost small"
+            aria-pressed={mode === chat.activeMode}
+            data-tooltip={t(`mode.${mode}`)}
+            data-keys={keysLabel(MODES[mode].key)}
+            onClick={() => write(mode)}
+          >
+            {t(`mode.${mode}`)}
+          </Button>
+        ))}
+      </fieldset>
+      <ReplyDestination {...props} />
+    </div>
+  );
+}
 
-/** These keys move the caret away from the word that a list completes. */
-const CARET_KEYS = /^(Arrow|Home|End|Page|Escape)/;
+/** Takes pasted and dropped files before the text field sees them. */
+function createFileHandlers({ store, chat }: ChatProps) {
+  const takeFiles = (event: Event, data: DataTransfer | null) => {
+    if (!data?.files.length) return;
+    event.preventDefault();
+    event.stopPropagation();
+    if (chat.activeMode === "reply") chat.uploads.addFiles(data.files);
+    else store.showToast(t("filesOnlyInReplies"));
+  };
+  return {
+    onDragOver: (event: DragEvent) => event.preventDefault(),
+    onDropCapture: (event: DragEvent) => takeFiles(event, event.dataTransfer),
+    onPasteCapture(event: ClipboardEvent) {
+      // Office programs add a picture of the copied text.
+      const isText = ["text/html", "text/plain"].every((type) => event.clipboardData?.getData(type));
+      if (!isText) takeFiles(event, event.clipboardData);
+    },
+  };
+}
 
 function createUploadTexts({ acceptedExtensions }: UploadList): UploadTexts {
   const accepted = acceptedExtensions.join(", ").toUpperCase();
@@ -61,125 +167,4 @@ function createUploadTexts({ acceptedExtensions }: UploadList): UploadTexts {
       failed: t("uploadFailed"),
     },
   };
-}
-
-export function StaffComposer({ store, chat }: ChatProps) {
-  const { uploads, activeMode } = chat;
-  const texts = COMPOSER_MODE_TEXTS[activeMode];
-  const field = useComposerField(store, chat);
-  const mentions = useMentionPicker(store, chat, field);
-  const macros = useMacroPicker(store, chat, field);
-  const suggestions = activeMode === "note" ? mentions : macros;
-  useLayoutEffect(() => field.element.current?.focus(), [activeMode]);
-  const isReply = activeMode === "reply";
-  const addFiles = (list: FileList | undefined | null) => {
-    if (isReply) uploads.addFiles(list ?? []);
-  };
-  const onKeyDown = (event: KeyboardEvent) => {
-    // Enter also selects a word in an input method. That key press must not send the message.
-    if (event.isComposing || suggestions.onKeyDown(event)) return;
-    if (CARET_KEYS.test(event.key)) field.closeLists();
-    if (event.key !== "Enter" || event.shiftKey) return;
-    event.preventDefault();
-    store.sendDraft(chat);
-  };
-  return (
-    <>
-      <form
-        class="composer"
-        data-mode={activeMode}
-        onSubmit={(event) => {
-          event.preventDefault();
-          store.sendDraft(chat);
-        }}
-        onDragOver={(event) => event.preventDefault()}
-        onDrop={(event) => {
-          event.preventDefault();
-          addFiles(event.dataTransfer?.files);
-        }}
-      >
-        {isReply && <VisitorLeftNotice store={store} chat={chat} />}
-        <ComposerModes store={store} chat={chat} />
-        {isReply && <UploadListView uploads={uploads} texts={createUploadTexts(uploads)} />}
-        <SuggestionList
-          label={t("colleagues")}
-          suggestions={mentions}
-          renderItem={({ name }) => name}
-        />
-        <MacroList picker={macros} />
-        <textarea
-          ref={field.element}
-          rows={2}
-          dir="auto"
-          aria-label={texts.label}
-          aria-autocomplete="list"
-          placeholder={texts.placeholder(chat.visitorName)}
-          value={chat.draft}
-          {...suggestions.ariaAttributes}
-          onInput={field.handleInput}
-          onPointerDown={field.closeLists}
-          onBlur={field.closeLists}
-          onKeyDown={onKeyDown}
-          onPaste={(event) => addFiles(event.clipboardData?.files)}
-        />
-        <div class="composer-buttons">
-          <ExcessNotice excess={chat.draftExcess} />
-          {isReply && <FilePicker label={t("attachFile")} addFiles={addFiles} />}
-          <EmojiPicker label={t("emoji")} insert={field.replaceText} />
-          {isReply && <CannedRepliesButton field={field} />}
-          <span class="muted keyboard-hint truncated">{t("keyboardHint")}</span>
-          <button type="submit" class="primary" disabled={!chat.canSendDraft}>
-            {texts.send} <SendIcon />
-          </button>
-        </div>
-      </form>
-      {macros.macroToConfirm && (
-        <MacroDialog
-          store={store}
-          chat={chat}
-          macro={macros.macroToConfirm}
-          close={macros.closeDialog}
-        />
-      )}
-    </>
-  );
-}
-
-function ComposerModes({ store, chat }: ChatProps) {
-  const { hint } = COMPOSER_MODE_TEXTS[chat.activeMode];
-  return (
-    <fieldset class="composer-modes" aria-label={t("messageType")}>
-      {chat.allowedModes.map((mode) => (
-        <button
-          key={mode}
-          type="button"
-          aria-pressed={mode === chat.activeMode}
-          title={mode === "whisper" ? undefined : shortcutLabel("N")}
-          onClick={() => store.chooseComposerMode(chat, mode)}
-        >
-          {mode === "note" && <LockIcon />}
-          {mode === "whisper" && <WhisperIcon />}
-          {COMPOSER_MODE_TEXTS[mode].label}
-        </button>
-      ))}
-      {hint && <span class="muted">{hint}</span>}
-    </fieldset>
-  );
-}
-
-/** Types the slash that opens the list. */
-function CannedRepliesButton({ field }: { field: ComposerField }) {
-  const openList = () => {
-    const { value = "", selectionStart = 0 } = field.element.current ?? {};
-    field.replaceText(value.charAt(selectionStart - 1).trim() ? " /" : "/");
-    field.handleInput();
-  };
-  return (
-    <IconButton
-      Icon={SlashIcon}
-      label={t("cannedReplies")}
-      title={`${t("cannedReplies")} (/)`}
-      onClick={openList}
-    />
-  );
 }

@@ -68,7 +68,7 @@ export function SuggestionList<Item>({
   return (
     <div
       ref={list}
-      class="suggestion-list popup"
+      class="suggestion-list popover"
       id={LIST_ID}
       role="listbox"
       aria-label={label}
@@ -82,7 +82,7 @@ export function SuggestionList<Item>({
         <div
           key={index}
           id={`${LIST_ID}-${index}`}
-          role="option"
+          class="menu-item" role="option"
           aria-selected={index === selectedIndex}
           onClick={() => suggestions.choose(item)}
         >

@@ -3,11 +3,13 @@
 import type { StaffChat } from "./staff-chat";
 import type { StaffStore } from "./staff-store";
 
-export interface ChatProps<Store = StaffStore> {
-  store: Store;
+export interface ChatProps {
+  store: StaffStore;
   chat: StaffChat;
 }
 
-export interface ChatDialogProps<Store = StaffStore> extends ChatProps<Store> {
+export interface ChatDialogProps extends ChatProps {
   close(): void;
+  /** The action has ended the reader's work on the conversation. */
+  onDone?(): void;
 }

@@ -2,7 +2,6 @@
 
 import {
   type ClientRequest,
-  type ConversationState,
   type OutboxRequest,
   Refused,
   type RequestKind,
@@ -130,10 +129,6 @@ export class StaffActions {
     return this.#sendSuccessfully({ leave: { conversationId, ...(agentId && { agentId }) } });
   }
 
-  async takeOverConversation(conversationId: string): Promise<ConversationState | undefined> {
-    return (await this.sendOrShowError({ takeOver: { conversationId } }))?.conversation;
-  }
-
   /** Releases the conversation from this agent. Does nothing when another agent has it by then. */
   releaseFromAgent(
     conversationId: string,
@@ -146,20 +141,6 @@ export class StaffActions {
 
   setPriority(conversationId: string, extraPriorityMinutes: number): Promise<boolean> {
     return this.#sendSuccessfully({ setPriority: { conversationId, extraPriorityMinutes } });
-  }
-
-  /** Without a time the conversation waits for the visitor. An unseen message prevents snoozing. */
-  snoozeConversation(chat: StaffChat, untilMs: number | undefined): Promise<boolean> {
-    const waking =
-      untilMs === undefined
-        ? ({ wakesOn: "WAKES_ON_REPLY" } as const)
-        : ({ wakesOn: "WAKES_ON_TIME", until: new Date(untilMs).toISOString() } as const);
-    const seenSeq = chat.events.at(-1)?.seq ?? 0;
-    return this.#sendSuccessfully({ snooze: { conversationId: chat.id, seenSeq, ...waking } });
-  }
-
-  wakeConversation(conversationId: string): Promise<boolean> {
-    return this.#sendSuccessfully({ wake: { conversationId } });
   }
 
   /** Changes only the named fields. An empty value clears its field. */

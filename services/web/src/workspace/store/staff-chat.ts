@@ -56,7 +56,7 @@ export class StaffChat {
   phase: ConversationPhase | undefined;
   queue = "";
   visitor: Participant = { kind: "PARTICIPANT_KIND_VISITOR" };
-  /** The current agent, or the last one when the conversation has ended. */
+  /** The agent of a live chat. */
   agent: Participant | undefined;
   guests: Participant[] = [];
   alarms: AlarmKind[] = [];
@@ -82,15 +82,16 @@ export class StaffChat {
   ownReadSeq = 0;
   /** The reader follows the conversation without being assigned to it. */
   isObserving = false;
-  /** The console shows the conversation without listing it among the agent's chats. */
-  isUnlisted = false;
-  /** A supervisor is watching, in addition to any other role. */
+  /** The reader has opened the conversation, in any role. */
   isWatching = false;
   /** The reader transfers the conversation and stays until somebody has accepted it. */
   isTransferring = false;
   /** The server no longer shows the conversation to the reader. */
   isInaccessible = false;
-  /** The unsent text. It is kept while the reader looks at other chats. */
+  isErased = false;
+  /** The reader has just accepted the chat. The composer takes the focus once. */
+  wantsFocus = false;
+  /** The unsent text, as Markdown. It is kept while the reader looks at other chats. */
   draft = "";
   /** The last event when the reader began the draft; 0 if unknown. */
   draftStartSeq = 0;
@@ -121,7 +122,8 @@ export class StaffChat {
   get canSendDraft(): boolean {
     const hasFiles = this.activeMode === "reply" && this.uploads.uploadedAttachments.length > 0;
     const hasContent = hasFiles || this.draft.trim() !== "";
-    return this.isOpen && hasContent && !this.uploads.isUploading && this.draftExcess === 0;
+    const isAllowed = this.allowedModes.length > 0;
+ return isAllowed && hasContent && !this.uploads.isUploading && this.draftExcess === 0;
   }
 
   /** Whether the server has older events than the first one here. */
@@ -159,12 +161,35 @@ export class StaffChat {
     return this.role === "assignee" || this.role === "snoozed-assignee";
   }
 
-  /** In the console, agents only read a chat that they have not picked. */
+  /** The customer waits in the widget. The team shares all other conversations. */
+  get isLive(): boolean {
+    return /_(WAITING|OFFERED|ASSIGNED)$/.test(this.phase ?? "");
+  }
+
   get isReadOnly(): boolean {
-    const { id, kind } = this.#me();
-    if (!this.isUnlisted || this.isOwn || kind === "PARTICIPANT_KIND_SUPERVISOR") return false;
-    const lastAgent = this.events.findLast((event) => event.assigned)?.assigned?.agent;
-    return (lastAgent ?? this.agent)?.id !== id;
+    return !this.phase || this.isInaccessible || this.isErased;
+  }
+
+  get #isSupervisor(): boolean {
+    return this.#me().kind === "PARTICIPANT_KIND_SUPERVISOR";
+  }
+
+  /** Whether the reader may resolve, snooze and assign the conversation. */
+  get canManage(): boolean {
+    return !this.isReadOnly && (!this.isLive || this.#isSupervisor || this.ticket.assignee?.id === this.#me().id);
+  }
+
+  /** A live chat without an agent takes capacity, so a reply must pick it first. */
+  get needsPickToReply(): boolean {
+    const isFree = [undefined, this.#me().id].includes(this.ticket.assignee?.id);
+    return this.isLive && !this.agent && isFree && this.role !== "guest" && !this.isTransferring;
+  }
+
+  /** A colleague's look leaves a conversation unread for its assignee. */
+  get countsAsRead(): boolean {
+    const { assignee } = this.ticket;
+    if (this.isLive) return this.isOwn || this.role === "guest";
+    return !this.isReadOnly && (!assignee || assignee.id === this.#me().id);
   }
 
   /** Whether the conversation is still open for the reader. */
@@ -174,13 +199,13 @@ export class StaffChat {
 
   /** Whether the reader may write to the visitor. */
   get canReply(): boolean {
-    return this.isOpen && this.role !== "observer";
+    return !this.isReadOnly && (!this.isLive || this.isOwn || this.role === "guest" || this.needsPickToReply);
   }
 
   /** The modes that the reader may use. The most likely one comes first. */
   get allowedModes(): ComposerMode[] {
-    if (!this.isOpen) return [];
-    const canWhisper = this.#me().kind === "PARTICIPANT_KIND_SUPERVISOR" && !this.isOwn;
+    if (this.isReadOnly) return [];
+    const canWhisper = this.#isSupervisor && this.isLive && !this.isOwn;
     const modes: ComposerMode[] = this.canReply ? ["reply", "note"] : ["note"];
     if (!canWhisper) return modes;
     return this.canReply ? [...modes, "whisper"] : ["whisper", ...modes];
@@ -189,7 +214,7 @@ export class StaffChat {
   /** The chosen mode if it is allowed, otherwise the first one. A whisper never becomes a reply. */
   get activeMode(): ComposerMode {
     const { allowedModes } = this;
-    if (allowedModes.includes(this.chosenMode)) return this.chosenMode;
+    if (this.isReadOnly || allowedModes.includes(this.chosenMode)) return this.chosenMode;
     return this.chosenMode === "whisper" && this.draft ? "note" : (allowedModes[0] ?? "note");
   }
 
@@ -202,9 +227,10 @@ export class StaffChat {
     return this.events.findLast((event) => event.message ?? event.note ?? event.whisper);
   }
 
-  /** Whether the visitor's last message came by mail. */
+  /** Whether the customer's last message came by mail or from a form, or the staff has mailed first. */
   get wroteByMail(): boolean {
-    return this.events.findLast(isVisitorMessage)?.message?.origin?.channel === "email";
+    const last = this.events.findLast(isVisitorMessage);
+    return /^(email|form)$/.test(last ? (last.message?.origin?.channel ?? "") : this.channel);
   }
 
   /** Since when the visitor has been waiting for a reply; undefined when no reply is due. */
@@ -230,7 +256,7 @@ export class StaffChat {
     this.draft = text;
     // A text that began as a note stays a note, even if its writer may now write to the visitor.
     this.chosenMode = this.activeMode;
-    if (this.chosenMode === "reply") this.typingSender.handleTextInput(text);
+    if (this.chosenMode === "reply" && this.isOpen && !this.needsPickToReply) this.typingSender.handleTextInput(text);
   }
 
   findEvent(seq: number): ConversationEvent | undefined {
@@ -249,6 +275,7 @@ export class StaffChat {
   applyConversationState(state: ConversationState): void {
     this.#serverStateSeq = Math.max(this.#serverStateSeq, state.headSeq ?? 0);
     this.isInaccessible = false;
+    this.isErased = state.erased ?? false;
     this.phase = state.phase;
     this.queue = state.queue ?? "";
     this.visitor = state.visitor ?? this.visitor;
@@ -340,11 +367,8 @@ export class StaffChat {
       this.agent = undefined;
       this.guests = [];
       this.alarms = [];
-    } else if (event.queued) {
-      // It has turned live, and returns to the agent's list with its offer.
-      if (this.isInInbox && this.isOwn) this.isUnlisted = this.isObserving = true;
-      this.phase = "CONVERSATION_PHASE_WAITING";
-    } else if (event.offered) this.phase = "CONVERSATION_PHASE_OFFERED";
+    } else if (event.queued) this.phase = "CONVERSATION_PHASE_WAITING";
+else if (event.offered) this.phase = "CONVERSATION_PHASE_OFFERED";
     else if (event.offerEnded) this.phase = "CONVERSATION_PHASE_WAITING";
     else if (event.assigned) {
       this.phase = "CONVERSATION_PHASE_ASSIGNED";
@@ -357,6 +381,7 @@ export class StaffChat {
     } else if (event.guestLeft) this.removeGuest(event.guestLeft.agent?.id);
     else if (event.resolved) {
       this.phase = "CONVERSATION_PHASE_RESOLVED";
+      this.agent = undefined;
       this.guests = [];
     } else if (event.tagsChanged) this.tags = event.tagsChanged.tags ?? [];
     else if (event.priorityChanged)
@@ -364,9 +389,21 @@ export class StaffChat {
     else if (event.customerIdentified) {
       this.customer = event.customerIdentified.customer;
       this.visitor = event.by ?? this.visitor;
-    } else if (event.erased) this.customer = undefined;
+    } else if (event.erased) this.#forgetCustomer();
     else if (event.alarmRaised) this.#addAlarm(event.alarmRaised);
     else if (event.message && isStaffMember(event.by)) this.#removeAlarm("ALARM_KIND_UNANSWERED");
+  }
+
+  #forgetCustomer(): void {
+    this.isErased = true;
+    this.customer = this.contactDetails = undefined;
+    this.visitor = { kind: "PARTICIPANT_KIND_VISITOR" };
+    this.attributes = {};
+    this.tags = [];
+    this.startPageUrl = "";
+    // Other events name people and addresses.
+    this.events = this.events.slice(-1);
+    this.#hasLoadedHistory = true;
   }
 
   /** Keeps only alarms that should be shown. */
@@ -382,15 +419,6 @@ export class StaffChat {
 
   removeGuest(id: string | undefined): void {
     this.guests = this.guests.filter((guest) => guest.id !== id);
-  }
-
-  /** The reader has transferred or left the conversation. The events may confirm that later. */
-  markAsLeft(isTransferring: boolean): void {
-    const { id } = this.#me();
-    if (this.agent?.id === id) this.agent = undefined;
-    if (this.ticket.assignee?.id === id) this.ticket.assignee = undefined;
-    this.removeGuest(id);
-    this.isObserving = this.isTransferring = isTransferring;
   }
 
   /** Inserts a page of older events at the beginning. */

@@ -1,7 +1,7 @@
 // Shows the alarms of a conversation as badges.
 
 import type { AlarmKind } from "@frontdesk/client/staff";
-import { t } from "../texts";
+import { t } from "./texts";
 import { alarmName, alarmText } from "./staff-notices";
 
 /** A rule with the action `notify` has asked for a supervisor. */

@@ -2,79 +2,77 @@
 
 import type { RefObject } from "preact";
 import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
-import { Button } from "../../ui/buttons";
+import { formatDay } from "../../ui/format";
 import { useScrollToEnd } from "../../ui/scroll-to-end";
-import { createThreadLines } from "../../ui/thread-lines";
-import type { ChatProps } from "../store/chat-props";
-import { t } from "../texts";
+import { Button, Loading } from "../kit";
+import { PAGE_LANGUAGE } from "../page-language";
+import { isStaffMember, type StaffChat } from "../store/staff-chat";
 import { listAnswerMails } from "../tickets/mail-status";
-import { isShownAsNotice } from "./staff-notices";
-import { StaffThreadLine } from "./staff-thread-line";
+import type { ThreadProps } from "./linked-chats";
+import { t } from "./texts";
+import { ThreadEvents } from "./thread-events";
+import { createThreadItems } from "./thread-items";
+import { ThreadMessage } from "./thread-message";
 
-export function MessageLog({ store, chat }: ChatProps) {
+export function MessageLog(props: ThreadProps) {
+  const { store, chat } = props;
   const { scrollContainer, onScroll, stopFollowingEnd } = useScrollToEnd();
   useSteadyPosition(scrollContainer, chat.events[0]?.seq);
-  // The outbox notes times by this computer's clock, which may be wrong.
-  const clockErrorMs = store.serverTimeMs() - Date.now();
-  const lines = createThreadLines({
-    events: chat.events,
-    outboxEntries: store
-      .getOutboxEntries(chat)
-      .map((entry) => ({ ...entry, createdAt: entry.createdAt + clockErrorMs })),
-    me: store.me,
-    peerReadSeq: chat.visitorReadSeq,
-    // Frontdesk's own messages count as messages of the staff.
-    isOurs: (by) => by.kind !== "PARTICIPANT_KIND_VISITOR",
-    isShownAsNotice: (event) => isShownAsNotice(event, chat.findEvent(event.seq - 1)),
-  });
-  const answerMails = listAnswerMails(chat.events);
-  const { typingParticipant } = chat;
-  const writerName =
-    typingParticipant?.kind === "PARTICIPANT_KIND_VISITOR"
-      ? chat.visitorName
-      : typingParticipant?.name || t("aColleague");
+  const items = useThreadItems(props);
+  const unsentId = store.client.outbox.getConversationEntries(chat.id).at(-1)?.id;
+  useLayoutEffect(() => {
+    const view = scrollContainer.current;
+    if (view && unsentId) view.scrollTop = view.scrollHeight;
+  }, [unsentId]);
+  const loadEarlier = () => {
+    stopFollowingEnd();
+    void store.actions.loadEarlierEvents(chat);
+  };
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: whoever has no mouse scrolls it by keys.
     <div ref={scrollContainer} class="message-scroller" onScroll={onScroll} tabIndex={0}>
       {chat.hasEarlierEvents && (
-        <Button
-          class="secondary load-earlier"
-          onClick={() => {
-            stopFollowingEnd();
-            void store.actions.loadEarlierEvents(chat);
-          }}
-        >
-          {t("earlierMessages")}
-        </Button>
+        <Button class="secondary small load-earlier" onClick={loadEarlier}>{t("earlierMessages")}</Button>
       )}
       <div class="message-log" role="log" aria-live="polite" aria-label={t("messages")}>
-        {lines.map((line) => (
-          <StaffThreadLine key={line.key} line={line} store={store} answerMails={answerMails} />
-        ))}
+        {chat.events.length === 0 ? <Loading /> : items}
       </div>
-      {chat.typingIndicator.visible && (
-        <p class="typing" role="status">
-          <span class="typing-dots" aria-hidden="true">
-            <i />
-            <i />
-            <i />
-          </span>
-          <span class="muted">
-            {chat.typingText
-              ? t.parts("isTypingText", {
-                  name: writerName,
-                  // A screen reader would read the text again after each key.
-                  text: (
-                    <em dir="auto" aria-live="off">
-                      {chat.typingText}
-                    </em>
-                  ),
-                })
-              : t("isTyping", { name: writerName })}
-          </span>
-        </p>
-      )}
+      {chat.typingIndicator.visible && !isStaffMember(chat.typingParticipant) && <CustomerTyping chat={chat} />}
     </div>
+  );
+}
+
+/** Draws the thread only after it has changed, and not with each key in the composer. */
+function useThreadItems({ store, chat, linkedChats }: ThreadProps) {
+  const chats = [chat, ...linkedChats];
+  const entries = store.client.outbox.getConversationEntries(chat.id);
+  const version = [
+    chats.map((one) => [one.events.length, one.visitorReadSeq, one.visitorName]),
+    entries.map(({ id, status }) => [id, status, chat.draft === ""]),
+    new Date().getDate(),
+  ];
+  return useMemo(() => {
+    const now = store.serverTimeMs();
+    // The outbox notes times by this computer's clock, which may be wrong.
+    const unsent = entries.map((entry) => ({ ...entry, createdAt: entry.createdAt + now - Date.now() }));
+    const mails = new Map(chats.map((one) => [one, listAnswerMails(one.events)]));
+    return createThreadItems(chats, unsent, store.me).map((item) => {
+      if (item.kind === "events") return <ThreadEvents key={item.key} store={store} group={item} />;
+      if (item.kind === "day") return <p key={item.key} class="day-line">{formatDay(item.timeMs, PAGE_LANGUAGE, now)}</p>;
+      const source = linkedChats.find(({ id }) => id === item.event?.conversationId) ?? chat;
+      return <ThreadMessage key={item.key} store={store} chat={source} line={item} isLinked={source !== chat} answerMails={mails.get(source) ?? []} />;
+    });
+  }, [version.join(), chat.events, store.welcome, store.queueTitle(chat.queue)]);
+}
+
+function CustomerTyping({ chat: { visitorName: name, typingText } }: { chat: StaffChat }) {
+  // A screen reader would read the text again after each key.
+  const text = <em dir="auto" aria-live="off">{typingText}</em>;
+  return (
+    <p class="typing" role="status">
+      <span class="typing-dots" aria-hidden="true"><i /><i /><i /></span>
+      <span class="muted">{typingText ? t.parts("isTypingText", { name, text }) : t("isTyping", { name })}</span>
+    </p>
   );
 }
 

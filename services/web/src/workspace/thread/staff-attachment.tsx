@@ -3,10 +3,10 @@
 import type { Attachment } from "@frontdesk/client/staff";
 import { useState } from "preact/hooks";
 import { AttachmentView } from "../../ui/attachment-view";
-import { Dialog } from "../dialog";
+import { Dialog } from "../kit";
 import { PAGE_LANGUAGE } from "../page-language";
 import type { StaffStore } from "../store/staff-store";
-import { t } from "../texts";
+import { t } from "./texts";
 
 export function StaffAttachment({
   store,

@@ -8,7 +8,7 @@ import type {
 } from "@frontdesk/client/staff";
 import { emptyStars, filledStars } from "../../ui/format";
 import { PAGE_LANGUAGE } from "../page-language";
-import { t } from "../texts";
+import { t } from "./texts";
 
 /** Returns the name under which people know a queue. */
 type QueueTitles = (queue: string) => string;
@@ -54,6 +54,8 @@ export function isShownAsNotice(event: ConversationEvent, previous?: Conversatio
     // An erasure has emptied it.
     (event.activity && !event.activity.text) ||
     offered ||
+// The message itself shows it.
+(event.activity?.data?.content === "answers" && event.activity.data.state === "sent") ||
     event.dueTimesChanged ||
     released?.reason === "RELEASED_REASON_TRANSFERRED" ||
     queued?.reason === "QUEUED_REASON_TRANSFERRED" ||
@@ -90,6 +92,7 @@ function lifecycleEventText(event: ConversationEvent): string | undefined {
   // `by` may still have a name that the visitor has typed.
   if (event.customerIdentified)
     return t("isSignedIn", { name: event.customerIdentified.customer?.name || t("theVisitor") });
+  if (event.messageRemoved) return t("messageRemoved");
   if (event.erased) return t("messagesErased");
   if (event.reopened && event.by?.kind === "PARTICIPANT_KIND_VISITOR") return t("reopened");
   if (event.reopened) return t("reopenedBy", { name: event.by?.name || t("anAgent") });

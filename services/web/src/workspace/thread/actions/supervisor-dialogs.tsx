@@ -2,19 +2,18 @@
 // agent, with a reason.
 
 import { useState } from "preact/hooks";
-import { Button } from "../../ui/buttons";
-import { agentName } from "../agents/agent-name";
-import { FormDialog } from "../dialog";
-import type { ChatDialogProps } from "../store/chat-props";
-import { priorityText } from "../tickets/ticket-texts";
-import type { BoardStore } from "./board-store";
-import { t } from "./texts";
+import { Button } from "../../../ui/buttons";
+import { agentName } from "../../agents/agent-name";
+import { FormDialog } from "../../kit";
+import type { ChatDialogProps } from "../../store/chat-props";
+import { priorityText } from "../../tickets/ticket-texts";
+import { t } from "../texts";
 
 /** The server accepts up to a day in both directions. */
 const MAX_EXTRA_PRIORITY_MINUTES = 1440;
 const PRIORITY_PRESET_MINUTES = [-10, 5, 10, 30, 60];
 
-export function PriorityDialog({ store, chat, close }: ChatDialogProps<BoardStore>) {
+export function PriorityDialog({ store, chat, close }: ChatDialogProps) {
   const [minutes, setMinutes] = useState(chat.extraPriorityMinutes);
   const named = (store.welcome?.priorities ?? []).flatMap((priority) => priority.minutes || []);
   const presets = named.length > 0 ? named : PRIORITY_PRESET_MINUTES;
@@ -39,7 +38,7 @@ export function PriorityDialog({ store, chat, close }: ChatDialogProps<BoardStor
           onInput={(event) => setMinutes(event.currentTarget.valueAsNumber)}
         />
       </label>
-      <div class="priority-presets">
+      <div class="cluster">
         {presets.map((preset) => (
           <Button key={preset} aria-pressed={preset === minutes} onClick={() => setMinutes(preset)}>
             {priorityText(store.welcome, preset)}
@@ -51,7 +50,7 @@ export function PriorityDialog({ store, chat, close }: ChatDialogProps<BoardStor
   );
 }
 
-export function ReleaseDialog({ store, chat, close }: ChatDialogProps<BoardStore>) {
+export function ReleaseDialog({ store, chat, close }: ChatDialogProps) {
   const [reason, setReason] = useState("");
   // Keep the agent from when the dialog was opened, even if another agent takes over meanwhile.
   const [agent] = useState(chat.agent);

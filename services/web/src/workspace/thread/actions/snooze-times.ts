@@ -1,4 +1,4 @@
-// The times that the console offers for snoozing, in the agent's time zone. Pure.
+// The times that the workspace offers for snoozing, in the agent's time zone. Pure.
 
 const HOUR_MS = 3_600_000;
 const MORNING_HOUR = 9;

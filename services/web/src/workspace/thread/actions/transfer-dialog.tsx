@@ -3,25 +3,27 @@
 
 import type { TransferTarget } from "@frontdesk/client/staff";
 import { useState } from "preact/hooks";
-import { countExcessCharacters, MAX_TEXT_BYTES } from "../../ui/text-limit";
-import { ColleaguePicker, DialogRadioOption, useAvailableTeam } from "../agents/colleague-picker";
-import { ExcessNotice } from "../composer/excess-notice";
-import { FormDialog } from "../dialog";
-import type { ChatDialogProps } from "../store/chat-props";
-import type { ConsoleStore } from "./console-store";
-import { t } from "./texts";
+import { countExcessCharacters, MAX_TEXT_BYTES } from "../../../ui/text-limit";
+import { ColleaguePicker, DialogRadioOption, useAvailableTeam } from "../../agents/colleague-picker";
+import { ExcessNotice } from "../../composer/excess-notice";
+import { FormDialog } from "../../kit";
+import type { ChatDialogProps } from "../../store/chat-props";
+import { t } from "../texts";
 
 /** The server accepts no more skills in one transfer. */
 const MAX_TRANSFER_SKILLS = 8;
 
-export function TransferDialog({ store, chat, close }: ChatDialogProps<ConsoleStore>) {
+export function TransferDialog({ store, chat, close, onDone }: ChatDialogProps) {
   const team = useAvailableTeam(store, close);
   const [target, setTarget] = useState<TransferTarget>();
   const [note, setNote] = useState("");
   const excess = countExcessCharacters(note, MAX_TEXT_BYTES.transferNote);
   const [warm, setWarm] = useState(false);
-  const submit = async () =>
-    target !== undefined && (await store.transferChat(chat, target, note.trim(), warm));
+const submit = async () => {
+if (!target || !(await store.actions.transferConversation(chat.id, target, note.trim(), warm))) return false;
+if (!warm) onDone?.();
+return true;
+};
   return (
     <FormDialog
       title={t("transferTitle", { name: chat.visitorName })}
@@ -65,7 +67,7 @@ export function TransferDialog({ store, chat, close }: ChatDialogProps<ConsoleSt
         />
       </label>
       <ExcessNotice excess={excess} />
-      <label class="checkbox-option">
+      {chat.isLive && <label class="checkbox-option">
         <input
           type="checkbox"
           checked={warm}
@@ -75,7 +77,7 @@ export function TransferDialog({ store, chat, close }: ChatDialogProps<ConsoleSt
           {t("stay")}
           <small class="muted">{t("stayHint")}</small>
         </span>
-      </label>
+      </label>}
     </FormDialog>
   );
 }
@@ -97,10 +99,10 @@ function SkillPicker({ availableSkills, target, onSelect }: SkillPickerProps) {
     const skills = level === undefined ? otherSkills : { ...otherSkills, [skill]: level };
     onSelect(Object.keys(skills).length > 0 ? { skill: { skills } } : undefined);
   };
+if (names.length === 0) return null;
   return (
     <fieldset class="option-group">
       <legend>{t("toSkills")}</legend>
-      {availableSkills && names.length === 0 && <p class="muted">{t("noSkills")}</p>}
       {names.map((skill) => (
         <SkillOption
           key={skill}

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { StaffChat } from "../store/staff-chat";
-import { ContactLink } from "./visitor-left-notice";
+import { ContactLink } from "./reply-destination";
 
 const linkOf = (details: Partial<StaffChat>) =>
   ContactLink({ chat: details as StaffChat }).props.href;

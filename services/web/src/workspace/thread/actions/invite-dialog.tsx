@@ -1,15 +1,14 @@
 // A dialog that asks a colleague to join a chat as a guest.
 
 import { useState } from "preact/hooks";
-import { countExcessCharacters, MAX_TEXT_BYTES } from "../../ui/text-limit";
-import { ColleaguePicker, useAvailableTeam } from "../agents/colleague-picker";
-import { ExcessNotice } from "../composer/excess-notice";
-import { FormDialog } from "../dialog";
-import type { ChatDialogProps } from "../store/chat-props";
-import type { ConsoleStore } from "./console-store";
-import { t } from "./texts";
+import { countExcessCharacters, MAX_TEXT_BYTES } from "../../../ui/text-limit";
+import { ColleaguePicker, useAvailableTeam } from "../../agents/colleague-picker";
+import { ExcessNotice } from "../../composer/excess-notice";
+import { FormDialog } from "../../kit";
+import type { ChatDialogProps } from "../../store/chat-props";
+import { t } from "../texts";
 
-export function InviteDialog({ store, chat, close }: ChatDialogProps<ConsoleStore>) {
+export function InviteDialog({ store, chat, close }: ChatDialogProps) {
   const team = useAvailableTeam(store, close);
   const [agentId, setAgentId] = useState<string>();
   const [note, setNote] = useState("");

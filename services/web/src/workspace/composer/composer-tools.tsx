@@ -1,0 +1,84 @@
+// The composer's buttons for formats, files, emoji and canned replies.
+
+import { BoldIcon, CodeIcon, ItalicIcon, LinkIcon, ListIcon, ListOrderedIcon, SquareSlashIcon, TextQuoteIcon } from "lucide-preact";
+import { useState } from "preact/hooks";
+import { EmojiPicker } from "../../ui/emoji-picker";
+import { FilePicker } from "../../ui/file-upload";
+import { keysLabel } from "../app/commands";
+import { FormDialog, IconButton, Labeled, ProblemText } from "../kit";
+import type { StaffChat } from "../store/staff-chat";
+import type { FieldProps, TextFormat } from "./composer-field";
+import { t } from "./texts";
+import "../../ui/emoji-picker.css";
+
+const FORMATS = [
+  ["strong", BoldIcon, "mod+b"],
+  ["em", ItalicIcon, "mod+i"],
+  ["link", LinkIcon],
+  ["bulletList", ListIcon],
+  ["orderedList", ListOrderedIcon],
+  ["quote", TextQuoteIcon],
+  ["code", CodeIcon],
+] as const;
+
+type ToolProps = Pick<FieldProps, "controls">;
+
+export function ComposerTools({ chat, controls }: ToolProps & { chat: StaffChat }) {
+  const [asksForLink, setAsksForLink] = useState(false);
+  const isReply = chat.activeMode === "reply";
+  const toggle = (format: TextFormat) => {
+    const { formats, focus } = controls.current ?? {};
+    focus?.();
+    if (format === "link" && formats && !formats.has(format)) setAsksForLink(true);
+    else formats?.toggle(format);
+  };
+  return (
+    <div class="composer-tools">
+      {FORMATS.map(([format, Icon, keys]) => (
+        <IconButton
+          key={format}
+          Icon={Icon}
+          label={t(`format.${format}`)}
+          data-format={format}
+          data-keys={keys && keysLabel(keys)}
+          aria-pressed={controls.current?.formats?.has(format) ?? false}
+          onClick={() => toggle(format)}
+        />
+      ))}
+      {isReply && <FilePicker label={t("attachFile")} addFiles={(files) => chat.uploads.addFiles(files ?? [])} />}
+      <EmojiPicker label={t("emoji")} insert={(emoji) => controls.current?.insert(emoji)} />
+      {isReply && (
+        <IconButton
+          Icon={SquareSlashIcon}
+          label={t("cannedReplies")}
+          data-keys="/"
+          onClick={() => controls.current?.insert("/", { beginsWord: true })}
+        />
+      )}
+      {asksForLink && <LinkDialog controls={controls} close={() => setAsksForLink(false)} />}
+    </div>
+  );
+}
+
+function LinkDialog({ controls, close }: ToolProps & { close(): void }) {
+  const [{ address, isRefused }, setInput] = useState({ address: "", isRefused: false });
+  const submit = () => {
+    const scheme = /^[a-z]+:/i.test(address) ? "" : /^[^/]+@/.test(address) ? "mailto:" : "https://";
+const isAdded = controls.current?.formats?.addLink(scheme + address) ?? false;
+setInput({ address, isRefused: !isAdded });
+return isAdded;
+  };
+  return (
+    <FormDialog title={t("format.link")} submitLabel={t("addLink")} submit={submit} close={close}>
+      <Labeled label={t("address")}>
+        <input
+          autofocus
+          inputMode="url"
+          placeholder="https://"
+          onInput={(event) => setInput({ address: event.currentTarget.value.trim(), isRefused: false })}
+        />
+      </Labeled>
+      {isRefused && <ProblemText>{t("linkRefused")}</ProblemText>}
+    </FormDialog>
+  );
+}

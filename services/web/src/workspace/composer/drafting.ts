@@ -1,0 +1,53 @@
+// Changes and sends the draft of a conversation. A text leaves the draft only for the outbox, and
+// can come back from there.
+
+import type { OutboxEntry } from "@frontdesk/client/staff";
+import { takeDraft } from "../store/chat-drafts";
+import type { ChatProps } from "../store/chat-props";
+import type { ComposerMode } from "../store/staff-chat";
+import { assignConversation, reopenConversation } from "../thread/actions/conversation-changes";
+
+function saveDraft({ store, chat }: ChatProps): void {
+  store.drafts.saveDraft(chat);
+  store.notifyChange();
+}
+
+export function changeDraft(props: ChatProps, text: string): void {
+  props.chat.setDraft(text);
+  saveDraft(props);
+}
+
+export function chooseMode(props: ChatProps, mode: ComposerMode): void {
+  props.chat.chosenMode = mode;
+  if (mode !== "reply") props.chat.typingSender.stopTyping();
+  saveDraft(props);
+}
+
+/** The server takes no reply to a resolved conversation, or to a live one without an agent. */
+function prepareReply(props: ChatProps): Promise<boolean> | undefined {
+  if (props.chat.isResolved) return reopenConversation(props);
+  return props.chat.needsPickToReply ? assignConversation(props, props.store.me.id) : undefined;
+}
+
+export async function sendDraft(props: ChatProps): Promise<void> {
+  const { store, chat } = props;
+  if (!chat.canSendDraft) return;
+  const prepared = chat.activeMode === "reply" && prepareReply(props);
+  // A second Enter may have sent the draft meanwhile.
+  if (prepared && !((await prepared) && chat.canSendDraft)) return;
+  const { id, request } = takeDraft(chat);
+  void store.client.addToOutbox(id, chat.id, request);
+  saveDraft(props);
+}
+
+export async function sendAgain(props: ChatProps, { id, request }: OutboxEntry): Promise<void> {
+  if ("send" in request && (await prepareReply(props)) === false) return;
+  props.store.client.outbox.retryEntry(id);
+}
+
+/** Moves the text of a refused reply into the empty composer. */
+export function editAgain(props: ChatProps, entry: OutboxEntry, text: string): void {
+  props.chat.chosenMode = "reply";
+  changeDraft(props, text);
+  props.store.client.outbox.removeEntry(entry.id);
+}

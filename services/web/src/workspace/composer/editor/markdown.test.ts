@@ -1,0 +1,39 @@
+import fc from "fast-check";
+import { expect, it } from "vitest";
+import { parseMarkdown, parsePlainText, writeMarkdown } from "./markdown";
+import { schema } from "./schema";
+
+it.each([
+  "Hello Ada,\n\nit ships **today, *really*** (5 < 6).\nYours, first_last@shop.example",
+  "- one\n- two\n  more\n\n9. nine\n10. ten\n\n> a\n> b\n\nafter",
+  "See [the **shop**](https://shop.example/a\\(b) or `` a`b ``\n\n````\n```\n````",
+])("a draft comes back as it was: %j", (markdown) => {
+  expect(writeMarkdown(parseMarkdown(markdown))).toBe(markdown);
+});
+
+it("drops dangerous links, and keeps HTML as text", () => {
+  const hostile = "[a](javascript:alert(1)) ![b](data:text/html,c) <img src=x>";
+  expect(writeMarkdown(parseMarkdown(hostile))).toBe("a b \\<img src=x>");
+});
+
+it("keeps an address whole", () => {
+  const text = parsePlainText("2*3 https://a.example/_b_");
+  expect(writeMarkdown(text)).toBe("2\\*3 <https://a.example/_b_>");
+});
+
+it("shows the customer the agent's characters, however they are formatted", () => {
+  const unit = fc.constantFrom(..."a1 *_`\\[]()<>!#-+=~.好。", "&amp;", "1. ", " https://a.example/b ");
+  const marks = Object.values(schema.marks).map((type) => type.create({ href: "https://b.example/" }));
+  const anyText = fc
+    .tuple(fc.string({ unit, minLength: 1, maxLength: 4 }), fc.subarray(marks))
+    .map(([text, set]) => schema.text(text, set));
+  const anyLine = fc.array(anyText, { maxLength: 4 }).map((texts) => schema.node("paragraph", null, texts));
+  fc.assert(
+    fc.property(fc.array(anyLine, { minLength: 1, maxLength: 3 }), (lines) => {
+      const written = schema.node("doc", null, lines);
+      const markdown = writeMarkdown(written);
+      const shown = parseMarkdown(markdown).textContent;
+      expect(shown.replaceAll(" ", ""), markdown).toBe(written.textContent.replaceAll(" ", ""));
+    }),
+  );
+});

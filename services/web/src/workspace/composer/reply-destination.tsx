@@ -1,0 +1,55 @@
+// Says where the composer's text goes, and warns if it may reach nobody.
+
+import { LockIcon, MailIcon, MessageCircleIcon, TriangleAlertIcon } from "lucide-preact";
+import { useCurrentTime } from "../../ui/observable-store";
+import type { ChatProps } from "../store/chat-props";
+import type { StaffChat } from "../store/staff-chat";
+import { listAnswerMails } from "../tickets/mail-status";
+import { t } from "./texts";
+
+const ICONS = {
+  note: LockIcon,
+  whisper: LockIcon,
+  chat: MessageCircleIcon,
+  chatOrMail: MailIcon,
+  mail: MailIcon,
+  failingMail: TriangleAlertIcon,
+  noMail: TriangleAlertIcon,
+  absent: TriangleAlertIcon,
+  nowhere: TriangleAlertIcon,
+};
+
+export function findDestination(chat: StaffChat, sendsMail: boolean, now: number): keyof typeof ICONS {
+  if (chat.isErased || chat.isInaccessible) return "nowhere";
+  if (chat.activeMode !== "reply") return chat.activeMode;
+  const { wroteByMail } = chat;
+  if (chat.isLive && !wroteByMail && !chat.hasVisitorLeft(now)) return "chat";
+  if (!sendsMail || !chat.ticket.mailAddress) return wroteByMail ? "noMail" : "absent";
+  if (listAnswerMails(chat.events).at(-1)?.outcome === "failed") return "failingMail";
+  return wroteByMail ? "mail" : "chatOrMail";
+}
+
+export function ReplyDestination({ store, chat }: ChatProps) {
+  useCurrentTime(1_000, chat.isLive && chat.visitorLeftAt !== undefined);
+  const destination = findDestination(chat, store.welcome?.sendsMail ?? false, store.serverTimeMs());
+  const Icon = ICONS[destination];
+  return (
+    <p id="reply-destination" role="status" data-warns={Icon === TriangleAlertIcon}>
+      <Icon />
+      <span>
+        {t(`destination.${destination}`, { name: chat.visitorName, address: chat.ticket.mailAddress })}{" "}
+        {(destination === "absent" || destination === "noMail") && <ContactLink chat={chat} />}
+      </span>
+    </p>
+  );
+}
+
+export function ContactLink({ chat }: { chat: StaffChat }) {
+  const address = chat.customer?.email || chat.contactDetails?.email || chat.ticket.mailAddress;
+  const number = chat.contactDetails?.phone;
+  // The visitor chose the address. Escaping keeps it from adding recipients or a text.
+  const mailbox = address?.replace(/[^\w.@+\-\u0080-\uffff]/g, encodeURIComponent);
+  if (address) return <a href={`mailto:${mailbox}`}>{t("writeTo", { address })}</a>;
+  if (number) return <a href={`tel:${number.replace(/[^\d+]/g, "")}`}>{t("call", { number })}</a>;
+  return null;
+}

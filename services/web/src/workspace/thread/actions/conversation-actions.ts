@@ -1,0 +1,108 @@
+// All that the reader may do with a conversation now. The header's buttons, its menu, the keys and
+// Ctrl-K come from this one list.
+
+import { findMissingFields } from "@frontdesk/client/staff";
+import { AlarmClockIcon, BanIcon, CheckIcon, ChevronsUpIcon, DownloadIcon, FolderInputIcon, ForwardIcon, LinkIcon, LogInIcon, LogOutIcon, MailIcon, RotateCcwIcon, Trash2Icon, Undo2Icon, UserCheckIcon, UserMinusIcon, UserPlusIcon, UsersIcon } from "lucide-preact";
+import type { Command } from "../../app/commands";
+import { routeHref } from "../../app/router";
+import type { ChatProps } from "../../store/chat-props";
+import { t } from "../texts";
+import { assignConversation, reopenConversation, resolveConversation } from "./conversation-changes";
+import type { DialogName } from "./conversation-dialog";
+
+const LOOKS = {
+  resolve: { Icon: CheckIcon, keys: ["e", "alt+e"] },
+  reopen: { Icon: RotateCcwIcon, keys: ["shift+e"] },
+  snooze: { Icon: AlarmClockIcon, keys: ["s", "alt+s"] },
+  assign: { Icon: UsersIcon, keys: ["a"] },
+  pick: { Icon: UserCheckIcon, keys: ["m"] },
+  transfer: { Icon: ForwardIcon, keys: ["t", "alt+t"] },
+  invite: { Icon: UserPlusIcon, keys: ["alt+i"] },
+  join: { Icon: LogInIcon },
+  leave: { Icon: LogOutIcon },
+  release: { Icon: Undo2Icon },
+  move: { Icon: FolderInputIcon },
+  priority: { Icon: ChevronsUpIcon },
+  copyLink: { Icon: LinkIcon },
+  download: { Icon: DownloadIcon },
+  mail: { Icon: MailIcon },
+  block: { Icon: BanIcon },
+  remove: { Icon: Trash2Icon },
+};
+
+export type ActionName = keyof typeof LOOKS;
+
+interface ActionContext extends ChatProps {
+  openDialog(name: DialogName): void;
+  onDone(): void;
+}
+
+/** Follows the rules of `services/core/src/conversation/permissions.rs`. */
+function findAllowedActions({ store, chat }: ChatProps): Partial<Record<ActionName, boolean>> {
+  if (!chat.phase || chat.isErased) return {};
+  if (chat.isInaccessible) return { pick: chat.needsPickToReply && chat.events.length === 0 };
+  const { canManage, isResolved, role } = chat;
+  const isServed = chat.phase === "CONVERSATION_PHASE_ASSIGNED";
+  const isAssignee = chat.ticket.assignee?.id === store.me.id;
+  return {
+    resolve: canManage && !isResolved,
+    reopen: isResolved || chat.ticket.snooze !== undefined,
+    snooze: canManage,
+    assign: canManage,
+    pick: chat.isLive ? !chat.isOwn && (canManage || !isServed) : !isAssignee,
+    transfer: chat.isOwn,
+    invite: canManage && isServed,
+    join: isServed && role === "observer",
+    leave: role === "guest",
+    release: isServed && store.isSupervisor,
+    move: canManage,
+    priority: store.isSupervisor && !isResolved,
+    copyLink: navigator.clipboard !== undefined,
+    download: true,
+    mail: store.welcome?.sendsMail,
+    block: isAssignee || store.isSupervisor,
+    remove: store.isAdministrator,
+  };
+}
+
+async function runAction(context: ActionContext, name: ActionName): Promise<unknown> {
+  const { store, chat, openDialog, onDone } = context;
+  switch (name) {
+    case "resolve":
+      if (findMissingFields(store.welcome?.fields, chat.ticket.fields).length > 0) return openDialog(name);
+      return (await resolveConversation(context)) && onDone();
+    case "reopen":
+      return reopenConversation(context);
+    case "pick":
+      return assignConversation(context, store.me.id);
+    case "join":
+      return store.joinChat(chat.id);
+    case "leave":
+      return store.actions.removeGuest(chat.id);
+    case "copyLink":
+      return store.attempt(async () => {
+        await navigator.clipboard.writeText(new URL(routeHref(["inbox", "all", chat.id]), location.href).href);
+        store.showToast(t("linkCopied"));
+      });
+    default:
+      return openDialog(name);
+  }
+}
+
+export function listConversationActions(context: ActionContext): Command[] {
+  const { store, chat } = context;
+  const [allowed, group] = [findAllowedActions(context), t("conversation")];
+  const actions = (Object.keys(LOOKS) as ActionName[])
+    .filter((id) => allowed[id])
+    .map((id) => ({ id, group, title: t(`command.${id}`), ...LOOKS[id], run: () => runAction(context, id) }));
+  const dismissals = chat.guests
+    .filter(({ id }) => allowed.invite && id !== store.me.id)
+    .map(({ id, name = "" }) => ({
+      id: `dismiss-${id}`,
+      group,
+      title: t("removeGuest", { name }),
+      Icon: UserMinusIcon,
+      run: () => store.actions.removeGuest(chat.id, id),
+    }));
+  return [...dismissals, ...actions];
+}

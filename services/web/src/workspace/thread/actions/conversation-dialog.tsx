@@ -1,0 +1,99 @@
+// Shows the dialog of an action. The dialogs load together, after the conversation.
+
+import { useState } from "preact/hooks";
+import { BlockDialog } from "../../account/block-visitor";
+import { ConfirmDialog, Dialog, OptionList, type PickerOption } from "../../kit";
+import type { ChatDialogProps } from "../../store/chat-props";
+import { useTeam } from "../../store/use-workspace";
+import { t } from "../texts";
+import { useAssigneeOptions } from "./assignee-options";
+import { assignConversation, moveToQueue, snoozeConversation } from "./conversation-changes";
+import { InviteDialog } from "./invite-dialog";
+import { ResolveDialog } from "./resolve-dialog";
+import { SnoozeDialog } from "./snooze-dialog";
+import { PriorityDialog, ReleaseDialog } from "./supervisor-dialogs";
+import { DownloadTranscriptDialog, MailTranscriptDialog } from "./transcript-dialogs";
+import { TransferDialog } from "./transfer-dialog";
+
+const DIALOGS = {
+  resolve: ResolveDialog,
+  snooze: SnoozeOneDialog,
+  assign: AssignDialog,
+  transfer: TransferDialog,
+  invite: InviteDialog,
+  release: ReleaseDialog,
+  move: QueueDialog,
+  priority: PriorityDialog,
+  download: DownloadTranscriptDialog,
+  mail: MailTranscriptDialog,
+  block: BlockDialog,
+  remove: RemoveConversationDialog,
+};
+
+export type DialogName = keyof typeof DIALOGS;
+
+export function ConversationDialog({ name, ...props }: ChatDialogProps & { name: DialogName }) {
+  const NamedDialog = DIALOGS[name];
+  return <NamedDialog {...props} />;
+}
+
+function SnoozeOneDialog(props: ChatDialogProps) {
+  // The dialog covers the messages that arrive while it is open.
+  const [seenSeq] = useState(props.chat.events.at(-1)?.seq ?? 0);
+  const snooze = async (until?: string) => (await snoozeConversation(props, until, seenSeq)) && props.onDone?.();
+  return <SnoozeDialog onSnooze={snooze} close={props.close} />;
+}
+
+interface ChoiceDialogProps {
+  label: string;
+  options: PickerOption[];
+  value: string;
+  onPick(value: string): void;
+  close(): void;
+}
+
+function ChoiceDialog(props: ChoiceDialogProps) {
+  return (
+    <Dialog title={props.label} layout="palette" close={props.close}>
+      <OptionList {...props} placeholder={props.label} />
+    </Dialog>
+  );
+}
+
+function AssignDialog(props: ChatDialogProps) {
+  return (
+    <ChoiceDialog
+      label={t("command.assign")}
+      options={useAssigneeOptions(props.chat.isLive)}
+      value={props.chat.ticket.assignee?.id ?? ""}
+      onPick={(agentId) => assignConversation(props, agentId)}
+      close={props.close}
+    />
+  );
+}
+
+function QueueDialog(props: ChatDialogProps) {
+  const queues = useTeam()?.queues ?? [];
+  return (
+    <ChoiceDialog
+      label={t("command.move")}
+      options={queues.map((value) => ({ value, label: props.store.queueTitle(value) }))}
+      value={props.chat.queue}
+      onPick={(queue) => moveToQueue(props, queue)}
+      close={props.close}
+    />
+  );
+}
+
+function RemoveConversationDialog({ store, chat, close, onDone }: ChatDialogProps) {
+  const remove = async () => {
+    if (!(await store.attempt(() => store.call("RemoveConversation", { conversationId: chat.id })))) return false;
+    store.showToast(t("wasRemoved"));
+    return onDone?.();
+  };
+  return (
+    <ConfirmDialog danger title={t("removeConversationQuestion")} confirmLabel={t("remove")} confirm={remove} close={close}>
+      <p class="muted">{t("removeConversationHint")}</p>
+    </ConfirmDialog>
+  );
+}

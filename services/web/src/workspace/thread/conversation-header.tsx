@@ -1,0 +1,83 @@
+// The bar above a conversation: the customer, the assignee, and the actions with one main button.
+
+import { AlarmClockIcon, ArrowLeftIcon, UserRoundIcon } from "lucide-preact";
+import { AgentAvatar } from "../agents/agent-avatar";
+import { agentName } from "../agents/agent-name";
+import { type Command, keysLabel } from "../app/commands";
+import { Button, IconButton, Menu, type MenuEntry } from "../kit";
+import type { ChatProps } from "../store/chat-props";
+import type { ActionName } from "./actions/conversation-actions";
+import { AlarmBadges } from "./alarm-badges";
+import type { ConversationPaneProps } from "./conversation-pane";
+import { t } from "./texts";
+
+export interface ActionProps {
+  actions: readonly Command[];
+}
+
+const findAction = (actions: readonly Command[], name: ActionName) => actions.find(({ id }) => id === name);
+const describeKeys = (action?: Command) => action?.keys?.[0] && keysLabel(action.keys[0]);
+
+export function ConversationHeader(props: ChatProps & ActionProps & Pick<ConversationPaneProps, "onBack" | "headerEnd">) {
+  const { store, chat, actions, onBack } = props;
+  const snooze = findAction(actions, "snooze");
+  const isReadable = chat.allowedModes.length > 0;
+  return (
+    <header class="pane-header conversation-header">
+      {onBack && <IconButton class="icon-button back-button" Icon={ArrowLeftIcon} label={t("backToList")} onClick={onBack} />}
+      <div class="conversation-title">
+        <h2 class="truncated">{chat.phase ? chat.visitorName : t("conversation")}</h2>
+        <p class="caption truncated">
+          {[chat.attributes.subject, store.queueTitle(chat.queue)].filter(Boolean).join(" · ")}
+        </p>
+      </div>
+      {chat.isOpen && <AlarmBadges alarms={chat.alarms} />}
+      {isReadable && <AssigneeButton {...props} />}
+      {snooze && (
+        <IconButton class="icon-button snooze-button" Icon={AlarmClockIcon} label={snooze.title} data-keys={describeKeys(snooze)} onClick={snooze.run} />
+      )}
+      {isReadable && <Menu label={t("moreActions")} items={actions.flatMap(createMenuEntries)} />}
+      <ActionButton actions={actions} name={chat.isResolved ? "reopen" : "resolve"} class={chat.isResolved ? "secondary" : "primary"} />
+      {props.headerEnd}
+    </header>
+  );
+}
+
+/** Shows nothing if the reader may not do it. */
+export function ActionButton(props: ActionProps & { name: ActionName; class: string }) {
+  const action = findAction(props.actions, props.name);
+  const keys = describeKeys(action);
+  if (!action) return null;
+  return (
+    <Button class={props.class} data-tooltip={keys && action.title} data-keys={keys} onClick={action.run}>
+      {action.Icon && <action.Icon />} {action.title}
+    </Button>
+  );
+}
+
+function AssigneeButton({ store, chat, actions }: ChatProps & ActionProps) {
+  const { assignee } = chat.ticket;
+  const name = assignee ? agentName(assignee) : t("noAssignee");
+  const assign = findAction(actions, "assign");
+  return (
+    <Button
+      class="ghost assignee-button"
+      aria-label={t("assignee", { name })}
+      data-tooltip={assign?.title}
+      data-keys={describeKeys(assign)}
+      disabled={!assign}
+      onClick={assign?.run}
+    >
+      {assignee ? <AgentAvatar store={store} agent={assignee} size="xs" /> : <UserRoundIcon />}
+      <span class="truncated">{name}</span>
+    </Button>
+  );
+}
+
+function createMenuEntries(action: Command): MenuEntry[] {
+  const { id, title, Icon, run } = action;
+  if (id === "resolve" || id === "reopen") return [];
+  const danger = id === "block" || id === "remove";
+  const beginsGroup = id === "block" || id === "copyLink";
+  return [beginsGroup && "separator", { label: title, Icon, run, danger, keys: describeKeys(action) }];
+}

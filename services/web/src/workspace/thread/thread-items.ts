@@ -1,0 +1,60 @@
+// Arranges a conversation and its linked ones as one thread, in which events in a row fold into one
+// line. Pure.
+
+import type { ConversationEvent, OutboxEntry, Participant } from "@frontdesk/client/staff";
+import { arrangeThreadLines, createThreadLines, type DayLine, type MessageLine, type ThreadLine } from "../../ui/thread-lines";
+import type { StaffChat } from "../store/staff-chat";
+import { getMailOutcome } from "../tickets/mail-status";
+import { isShownAsNotice } from "./staff-notices";
+
+export interface EventGroup {
+  kind: "events";
+  key: string;
+  events: ConversationEvent[];
+  /** The event that stands for the group while it is folded. */
+  headline: ConversationEvent;
+}
+
+export type ThreadItem = DayLine | MessageLine | EventGroup;
+
+/** The first chat is the shown one. The others add only what people wrote. */
+export function createThreadItems(chats: readonly StaffChat[], outboxEntries: readonly OutboxEntry[], me: Participant): ThreadItem[] {
+  const lines = chats.flatMap((chat, index) =>
+    createThreadLines({
+      events: chat.events,
+      outboxEntries: index === 0 ? outboxEntries : [],
+      me,
+      peerReadSeq: chat.visitorReadSeq,
+      isOurs: (by) => by.kind !== "PARTICIPANT_KIND_VISITOR",
+      isShownAsNotice: (event) => (index === 0 || standsOut(event)) && isShownAsNotice(event, chat.findEvent(event.seq - 1)),
+    }).flatMap((line) => (line.kind === "day" ? [] : { ...line, key: chat.id + line.key })),
+  );
+  if (chats.length > 1) lines.sort((a, b) => a.timeMs - b.timeMs);
+  return foldEvents(arrangeThreadLines(lines));
+}
+
+/** A person's words and a lost mail never fold. */
+export function standsOut(event: ConversationEvent): boolean {
+  const { rated, contactProvided, transferred, agentInvited } = event;
+  return Boolean(rated ?? contactProvided ?? (transferred ?? agentInvited)?.note) || getMailOutcome(event) === "failed";
+}
+
+function changesState(event: ConversationEvent): boolean {
+  const { assigned, assigneeChanged, transferred, resolved, reopened, snoozed, queued, movedToInbox } = event;
+  return [assigned, assigneeChanged, transferred, resolved, reopened, snoozed, queued, movedToInbox].some(Boolean);
+}
+
+function foldEvents(lines: ThreadLine[]): ThreadItem[] {
+  const items: ThreadItem[] = [];
+  for (const line of lines) {
+    const last = items.at(-1);
+    if (line.kind !== "notice") items.push(line);
+    else if (last?.kind !== "events" || standsOut(last.headline) || standsOut(line.event))
+      items.push({ kind: "events", key: line.key, events: [line.event], headline: line.event });
+    else {
+      last.events.push(line.event);
+      if (changesState(line.event) || !changesState(last.headline)) last.headline = line.event;
+    }
+  }
+  return items;
+}

@@ -1,0 +1,150 @@
+// One message, note or whisper. People's words stand out, and automatic messages are quiet.
+
+import type { Answer, OutboxEntry } from "@frontdesk/client/staff";
+import { CheckCheckIcon, CheckIcon, ClockIcon, LockIcon, ZapIcon } from "lucide-preact";
+import { emptyStars, filledStars, formatTimeOfDay } from "../../ui/format";
+import { LinkedText } from "../../ui/linked-text";
+import { MessageText } from "../../ui/markdown-text";
+import type { MessageLine } from "../../ui/thread-lines";
+import { AgentAvatar } from "../agents/agent-avatar";
+import { agentName } from "../agents/agent-name";
+import { runCommand } from "../app/commands";
+import { conversationHref } from "../app/router";
+import { editAgain, sendAgain } from "../composer/drafting";
+import { Avatar, Button } from "../kit";
+import { PAGE_LANGUAGE } from "../page-language";
+import type { ChatProps } from "../store/chat-props";
+import { IncomingMailHeading, OriginWarnings, OutgoingMailLabel } from "../tickets/mail-labels";
+import { type AnswerMail, findMailOfMessage } from "../tickets/mail-status";
+import { RemoveMessageButton } from "./remove-message";
+import { StaffAttachment } from "./staff-attachment";
+import { t } from "./texts";
+
+const DELIVERY_ICONS = { waiting: ClockIcon, sent: CheckIcon, read: CheckCheckIcon };
+
+interface ThreadMessageProps extends ChatProps {
+  line: MessageLine;
+  /** `chat` is linked to the shown conversation. */
+  isLinked: boolean;
+  answerMails: readonly AnswerMail[];
+}
+
+export function ThreadMessage(props: ThreadMessageProps) {
+  const { store, chat, line } = props;
+  const origin = line.event?.message?.origin;
+  return (
+    <div
+      class="message-line"
+      data-ours={line.ours}
+      data-quiet={isAutomatic(line) || line.erased}
+      data-message-kind={line.messageKind}
+      data-first-in-group={line.firstInGroup}
+      data-last-in-group={line.lastInGroup}
+    >
+      <div class="message-row">
+        <span class="message-face">{line.lastInGroup && <WriterFace {...props} />}</span>
+        <div class="message-bubble" data-delivery-status={line.deliveryStatus}>
+          {line.messageKind !== "message" && line.firstInGroup && (
+            <span class="message-kind-label"><LockIcon /> {t(`label.${line.messageKind}`)}</span>
+          )}
+          <span class="visually-hidden">{line.ours ? staffName(line) : chat.visitorName}: </span>
+          {origin?.channel === "email" && <IncomingMailHeading origin={origin} />}
+          {line.erased ? <em>{t("erased")}</em> : <MessageContent line={line} />}
+          {line.attachments.map((attachment) => <StaffAttachment key={attachment.id} store={store} attachment={attachment} />)}
+          {origin?.sender && <OriginWarnings origin={origin} />}
+        </div>
+        {line.event && !line.erased && <RemoveMessageButton event={line.event} />}
+      </div>
+      <MessageMeta {...props} />
+    </div>
+  );
+}
+
+const isAutomatic = ({ by }: MessageLine) => by.kind === "PARTICIPANT_KIND_SYSTEM";
+const staffName = (line: MessageLine) => isAutomatic(line) ? line.by.name || t("automaticMessage") : agentName(line.by);
+
+function WriterFace({ store, chat, line }: ThreadMessageProps) {
+  if (isAutomatic(line)) return <ZapIcon />;
+  return line.ours ? <AgentAvatar store={store} agent={line.by} size="sm" /> : <Avatar name={chat.visitorName} size="sm" />;
+}
+
+function MessageMeta({ store, chat, line, isLinked, answerMails }: ThreadMessageProps) {
+  const { event, deliveryStatus: status } = line;
+  if (status === "failed") {
+    const entry = store.client.outbox.getConversationEntries(chat.id).find(({ id }) => id === line.outboxEntryId);
+    return entry && <RefusedMessage store={store} chat={chat} entry={entry} />;
+  }
+  if (!line.lastInGroup && !isLinked && status !== "waiting") return null;
+  const mailOutcome = event?.message && line.ours && findMailOfMessage(answerMails, event.seq)?.outcome;
+  const saysMore = status === "waiting" || (line.messageKind === "message" && !(mailOutcome && status === "sent"));
+  const StatusIcon = status && saysMore && DELIVERY_ICONS[status];
+  return (
+    <p class="message-meta">
+      {line.ours && line.by.id !== store.me.id && <span>{staffName(line)}</span>}
+      <time dateTime={new Date(line.timeMs).toISOString()}>{formatTimeOfDay(line.timeMs, PAGE_LANGUAGE)}</time>
+      {isLinked && <a href={conversationHref(chat.id)}>{t("inLinked", { reference: chat.ticket.reference })}</a>}
+      {mailOutcome && <OutgoingMailLabel outcome={mailOutcome} />}
+      {StatusIcon && (
+        <span class="delivery-status" data-delivery-status={status} data-tooltip={t(`delivery.${status}`)}>
+          <StatusIcon />
+          <span class="visually-hidden">{t(`delivery.${status}`)}</span>
+        </span>
+      )}
+    </p>
+  );
+}
+
+function RefusedMessage({ entry, ...props }: ChatProps & { entry: OutboxEntry }) {
+  const isHeldBack = entry.error?.reason === "unseen_messages";
+  const reply = "send" in entry.request ? entry.request.send : undefined;
+  const edit = () => {
+    editAgain(props, entry, reply?.text ?? "");
+    runCommand("reply");
+  };
+  return (
+    <p class="message-meta">
+      <span class="send-error" role="alert">{t(isHeldBack ? "wasHeldBack" : "notSent")}</span>
+      <span class="cluster">
+      <Button class="secondary small" onClick={() => sendAgain(props, entry)}>{t(isHeldBack ? "sendAnyway" : "tryAgain")}</Button>
+      {reply && !reply.attachmentIds && props.chat.draft === "" && <Button class="secondary small" onClick={edit}>{t("edit")}</Button>}
+      <Button class="secondary small" onClick={() => props.store.client.outbox.removeEntry(entry.id)}>{t("discard")}</Button>
+      </span>
+    </p>
+  );
+}
+
+function MessageContent({ line: { text, by, ask, answer } }: { line: MessageLine }) {
+  if (ask?.prompt) {
+    return (
+      <>
+        <MessageText text={ask.prompt} by={by} />
+        {ask.choices && (
+          <ul class="question-choices">
+            {ask.choices.map(({ value, label }) => (
+              <li key={value} dir="auto">
+                {label}
+              </li>
+            ))}
+          </ul>
+        )}
+      </>
+    );
+  }
+  const result = answer && surveyResultText(answer);
+  return (
+    <>
+      {result && <b class="survey-result">{result}</b>}
+      {result
+        ? answer.comment && <LinkedText text={answer.comment} />
+        : text && <MessageText text={text} by={by} />}
+    </>
+  );
+}
+
+/** Undefined for other kinds of answers, and for erased ones. */
+function surveyResultText({ kind, value = "" }: Answer): string | undefined {
+  if (!/^\d{1,2}$/.test(value)) return undefined;
+  const score = Number(value);
+  if (kind === "QUESTION_KIND_STARS") return filledStars(score) + emptyStars(score);
+  return kind === "QUESTION_KIND_SCORE" ? t("scoreOfTen", { score }) : undefined;
+}

@@ -1,0 +1,50 @@
+// Tells colleagues that a conversation is on the screen, and collects the same from them. The
+// server remembers nothing, so everybody repeats it.
+
+import type { Participant } from "@frontdesk/client/staff";
+import { useEffect, useState } from "preact/hooks";
+import type { StaffChat } from "../store/staff-chat";
+import type { StaffStore } from "../store/staff-store";
+
+/** An agent who moves through the list passes a conversation without a request. */
+const SETTLE_MS = 400;
+const REPEAT_MS = 10_000;
+const EXPIRY_MS = 25_000;
+
+export function useViewers(store: StaffStore, chat: StaffChat): Participant[] {
+  const [viewers, setViewers] = useState<Participant[]>([]);
+  useEffect(() => watchViewers(store, chat.id, setViewers), [store, chat]);
+  return viewers;
+}
+
+function watchViewers(store: StaffStore, conversationId: string, onChange: (viewers: Participant[]) => void) {
+  const viewers = new Map<string | undefined, { by: Participant; seenAt: number }>();
+  let isAnnounced = false;
+  const announce = (viewing = !document.hidden) => {
+    if (viewing || isAnnounced) void store.actions.sendOrIgnoreError({ viewing: { conversationId, viewing } });
+    isAnnounced = viewing;
+  };
+  const report = () => {
+    for (const [id, { seenAt }] of viewers) if (Date.now() - seenAt > EXPIRY_MS) viewers.delete(id);
+    onChange([...viewers.values()].map(({ by }) => by));
+  };
+  const repeat = () => {
+    announce();
+    report();
+    timer = setTimeout(repeat, REPEAT_MS);
+  };
+  let timer = setTimeout(repeat, SETTLE_MS);
+  const stopListening = store.onFrame(({ viewing: push }) => {
+    if (push?.conversationId !== conversationId || !push.by || push.by.id === store.me.id) return;
+    const wasKnown = viewers.has(push.by.id);
+    if (push.viewing) viewers.set(push.by.id, { by: push.by, seenAt: Date.now() });
+ else viewers.delete(push.by.id);
+    if (push.viewing && !wasKnown) announce();
+    report();
+  });
+  return () => {
+    clearTimeout(timer);
+    stopListening();
+    announce(false);
+  };
+}
