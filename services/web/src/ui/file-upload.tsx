@@ -1,6 +1,6 @@
 // Common parts of the text fields: choosing files, and the list of files to send.
 
-import { useRef } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import { IconButton } from "./buttons";
 import { AttachIcon, CloseIcon, FileIcon } from "./icons";
 import type { Upload, UploadList } from "./uploads";
@@ -37,12 +37,13 @@ export interface UploadTexts {
   uploadingText: string;
 }
 
-export function UploadListView({ uploads, texts }: { uploads: UploadList; texts: UploadTexts }) {
+export function UploadListView(props: Omit<UploadListItemProps, "upload">) {
+const { uploads } = props;
   if (uploads.uploads.length === 0) return null;
   return (
     <ul class="upload-list">
       {uploads.uploads.map((upload) => (
-        <UploadListItem key={upload.id} upload={upload} uploads={uploads} texts={texts} />
+        <UploadListItem key={upload.id} upload={upload} {...props} />
       ))}
     </ul>
   );
@@ -52,13 +53,20 @@ interface UploadListItemProps {
   upload: Upload;
   uploads: UploadList;
   texts: UploadTexts;
+  showsPictures?: boolean;
 }
 
-function UploadListItem({ upload, uploads, texts }: UploadListItemProps) {
+function PicturePreview({ file }: { file: File }) {
+  const [url] = useState(() => URL.createObjectURL(file));
+  useEffect(() => () => URL.revokeObjectURL(url), [url]);
+  return <img src={url} alt="" />;
+}
+
+function UploadListItem({ upload, uploads, texts, showsPictures }: UploadListItemProps) {
   const { file, state, error, progress } = upload;
   return (
     <li class="upload-item" data-state={state}>
-      <FileIcon />
+      {showsPictures && upload.attachment?.mediaType?.startsWith("image/") ? <PicturePreview file={file} /> : <FileIcon />}
       <span class="file-name truncated" dir="auto">
         {file.name}
       </span>

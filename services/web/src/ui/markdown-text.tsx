@@ -9,6 +9,8 @@ import { LinkedText, linkAddresses, outerLink } from "./linked-text";
 import { parseWebAddress } from "./links";
 
 const MAY_HAVE_MARKUP = /[*_`[\\>#]|&\w+;|^ *(?:[-+]|\d+[.)]) /m;
+/** The lexer's time grows with the square of the signs that find no partner. */
+const MAX_MARKUP_LENGTH = 1_000;
 const ENTITIES: Record<string, string> = { amp: "&", lt: "<", gt: ">", quot: '"', nbsp: "\u00a0" };
 const TAGS: Record<string, string> = { paragraph: "p", heading: "p", list_item: "li" };
 
@@ -20,7 +22,7 @@ export function MessageText({ text, by }: { text: string; by: Participant }) {
   return isMarkdown ? <MarkdownText text={text} /> : <LinkedText text={text} />;
 }
 
-/** Shows the source if the lexer is not there, or fails on a text that is nested too deeply. */
+/** Shows the source if the lexer is not there, or refuses the text. */
 function MarkdownText({ text }: { text: string }) {
   const [isLoaded, setLoaded] = useState(lexer !== undefined);
   const content = useMemo(() => {
@@ -29,17 +31,28 @@ function MarkdownText({ text }: { text: string }) {
       setLoaded(true);
     };
     if (!isLoaded) load().catch(() => {});
-    try {
-      return lexer && showTokens(lexer.lex(text, { gfm: false }));
-    } catch {
-      return undefined;
-    }
+const tokens = lexer && lexMarkdown(lexer, text);
+return tokens && showTokens(tokens);
   }, [text, isLoaded]);
   return (
     <div class="message-text" dir="auto">
       {content ?? linkAddresses(text)}
     </div>
   );
+}
+
+/** Undefined for a text whose markup would keep the page busy. */
+export function lexMarkdown(parser: typeof Lexer, text: string): Token[] | undefined {
+  const signs = text.replace(/\\./g, "").match(/[*_[>`]+|[-+] |\d[.)] /g) ?? [];
+  try {
+    return signs.join("").length > MAX_MARKUP_LENGTH ? undefined : parser.lex(text, { gfm: false });
+  } catch {
+    return undefined;
+  }
+}
+
+export function decodeEntities(text: string): string {
+  return text.replace(/&(amp|lt|gt|quot|nbsp);/g, (_, name) => ENTITIES[name] ?? "");
 }
 
 function showTokens(tokens: Token[], isInLink = false): ComponentChildren {
@@ -71,7 +84,7 @@ function showTokens(tokens: Token[], isInLink = false): ComponentChildren {
         return h(TAGS[token.type] ?? token.type, null, showTokens(token.tokens, isInLink));
       case "text": {
         if (token.tokens) return showTokens(token.tokens, isInLink);
-        const text = token.text.replace(/&(amp|lt|gt|quot|nbsp);/g, (_, n) => ENTITIES[n] ?? "");
+        const text = decodeEntities(token.text);
         return isInLink ? text : linkAddresses(text);
       }
       default:

@@ -3,6 +3,7 @@
 import { render } from "preact";
 import baseStyles from "../ui/base.css?inline";
 import emojiStyles from "../ui/emoji-picker.css?inline";
+import { hideInputMethodKeys } from "../ui/input-method";
 import threadStyles from "../ui/messages.css?inline";
 import { ChatAnnouncer } from "./chat-announcer";
 import { ChatPanel } from "./chat-panel";
@@ -39,6 +40,7 @@ export function mountApp(host: WidgetHost): WidgetApp {
   const unsubscribe = store.subscribe(update);
   const listeners = new AbortController();
   const options = { signal: listeners.signal };
+  hideInputMethodKeys(host.container, options);
   document.addEventListener("visibilitychange", update, options);
   addEventListener("storage", update, options);
   for (const gesture of ["click", "keydown"])

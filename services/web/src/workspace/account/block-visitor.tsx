@@ -1,10 +1,9 @@
-// The button and the dialog with which the staff blocks the visitor of a chat.
+// The dialog with which the staff blocks the visitor of a chat.
 
 import { useState } from "preact/hooks";
-import { Button } from "../../ui/buttons";
-import { FormDialog } from "../dialog";
+import { FormDialog } from "../kit";
 import { PAGE_LANGUAGE } from "../page-language";
-import type { ChatDialogProps, ChatProps } from "../store/chat-props";
+import type { ChatDialogProps } from "../store/chat-props";
 import { useSubmission } from "./account-calls";
 import { FieldWithHelp, FormProblem } from "./account-fields";
 import { t } from "./texts";
@@ -20,30 +19,13 @@ const DURATIONS = [
 /** The server accepts 500 bytes. */
 const MAX_REASON_LENGTH = 166;
 
-export function BlockVisitorButton({ store, chat }: ChatProps) {
-  const [isOpen, setOpen] = useState(false);
-  const lastAgent = chat.events.findLast((event) => event.assigned)?.assigned?.agent;
-  const isOwnChat = chat.role === "assignee" || (chat.isResolved && lastAgent?.id === store.me.id);
-  if (!isOwnChat && !store.isSupervisor) return null;
-  return (
-    <div>
-      <Button class="secondary block-visitor-button" onClick={() => setOpen(true)}>
-        {t("blockVisitor")}
-      </Button>
-      {isOpen && <BlockDialog store={store} chat={chat} close={() => setOpen(false)} />}
-    </div>
-  );
-}
-
-function BlockDialog({ store, chat: shownChat, close }: ChatDialogProps) {
-  // The page may select another chat while the dialog is open.
-  const [chat] = useState(shownChat);
+export function BlockDialog({ store, chat, close }: ChatDialogProps) {
   const [reason, setReason] = useState("");
   const [seconds, setSeconds] = useState(DAY_SECONDS);
   const { problem, run } = useSubmission();
   const name = chat.visitorName;
   const block = async () => {
-    await store.session.call("BlockVisitor", {
+    await store.call("BlockVisitor", {
       conversationId: chat.id,
       reason,
       duration: `${seconds}s`,
@@ -55,7 +37,7 @@ function BlockDialog({ store, chat: shownChat, close }: ChatDialogProps) {
       title={t("blockVisitor")}
       submitLabel={t("block")}
       canSubmit={reason.trim() !== ""}
-      close={close}
+      danger close={close}
       submit={() => run(block)}
     >
       <p class="muted">{t("blockEffect", { name })}</p>

@@ -1,8 +1,7 @@
 // A list of colleagues for dialogs, with their status and workload.
 
-import type { AgentState, AgentStatus, Team } from "@frontdesk/client/staff";
+import type { AgentState, Team } from "@frontdesk/client/staff";
 import type { ComponentChild } from "preact";
-import { useEffect, useState } from "preact/hooks";
 import type { StaffStore } from "../store/staff-store";
 import { t } from "../texts";
 import { AgentAvatar } from "./agent-avatar";
@@ -11,17 +10,6 @@ import { AGENT_STATUSES, agentStatusName } from "./agent-status-menu";
 
 /** The most available colleagues are enough to choose from. */
 const MAX_LISTED_COLLEAGUES = 50;
-
-/** Loads the current team. Calls `onFailed` when that is not possible. */
-export function useAvailableTeam(store: StaffStore, onFailed: () => void): Team | undefined {
-  const [team, setTeam] = useState<Team>();
-  useEffect(() => {
-    void store.actions
-      .loadTeam()
-      .then((loadedTeam) => (loadedTeam ? setTeam(loadedTeam) : onFailed()));
-  }, [store, onFailed]);
-  return team;
-}
 
 interface ColleaguePickerProps {
   legend: string;
@@ -46,8 +34,7 @@ export function ColleaguePicker(props: ColleaguePickerProps) {
         <DialogRadioOption
           key={state.agent?.id}
           name={agentName(state.agent)}
-          picture={<AgentAvatar store={store} agent={state.agent} />}
-          status={state.status}
+          picture={<AgentAvatar store={store} agent={state.agent} size="sm" status={state.status} />}
           detail={availabilityText(state)}
           selected={selectedId !== undefined && state.agent?.id === selectedId}
           onSelect={() => onSelect(state.agent?.id ?? "")}
@@ -64,7 +51,8 @@ export function compareAvailability(a: AgentState, b: AgentState): number {
   return rank(a) - rank(b) || freeSlots(b) - freeSlots(a);
 }
 
-function availabilityText({ status, usedSlots = 0, capacity = 0 }: AgentState): string {
+export function availabilityText({ status, usedSlots = 0, capacity = 0 }: AgentState): string {
+  if (status === "AGENT_STATUS_OFFLINE") return agentStatusName(status);
   const slots = t("usedSlots", { used: usedSlots, capacity });
   return !status || status === "AGENT_STATUS_ONLINE"
     ? slots
@@ -74,7 +62,6 @@ function availabilityText({ status, usedSlots = 0, capacity = 0 }: AgentState): 
 interface DialogRadioOptionProps {
   name: string;
   picture?: ComponentChild;
-  status: AgentStatus | undefined;
   detail: string;
   selected: boolean;
   onSelect(): void;
@@ -83,7 +70,6 @@ interface DialogRadioOptionProps {
 export function DialogRadioOption({
   name,
   picture,
-  status,
   detail,
   selected,
   onSelect,
@@ -93,7 +79,6 @@ export function DialogRadioOption({
       <input type="radio" name="target" checked={selected} onChange={onSelect} />
       {picture}
       <span>{name}</span>
-      {status && <span class="status-dot" data-status={status} title={agentStatusName(status)} />}
       <span class="muted">{detail}</span>
     </label>
   );

@@ -1,5 +1,6 @@
 // Finds the canned replies and macros that fit the text after a slash. Pure.
 
+import { foldText } from "../../ui/fold-text";
 import type { Macro } from "@frontdesk/client/staff";
 
 const MAX_SUGGESTIONS = 50;
@@ -22,8 +23,8 @@ export function searchMacros(
   uses: Record<string, number>,
   query: string,
 ): Macro[] {
-  const lowerCaseQuery = query.toLocaleLowerCase();
-  const matches = (text = "") => text.toLocaleLowerCase().includes(lowerCaseQuery);
+  const foldedQuery = foldText(query);
+  const matches = (text = "") => foldText(text).includes(foldedQuery);
   const countUses = ({ name }: Macro) => (Object.hasOwn(uses, name) && uses[name]) || 0;
   return macros
     .filter(({ name, text }) => matches(name) || matches(text))

@@ -1,6 +1,7 @@
 // Mentions of colleagues in a note: finds the text after an @, and checks who is still mentioned
 // when the note is sent. Pure.
 
+import { foldText } from "../../ui/fold-text";
 /** A colleague chosen from the list. */
 export interface Colleague {
   id: string;
@@ -35,13 +36,13 @@ export function findMentionQuery(text: string, caret: number): MentionQuery | un
 
 /** Colleagues with a word in their name that begins with the query. */
 export function searchColleagues(team: readonly Colleague[], query: string): Colleague[] {
-  const lowerCaseQuery = query.toLocaleLowerCase();
+  const foldedQuery = foldText(query);
   return team
     .filter(({ name }) => {
-      const lowerCaseName = name.toLocaleLowerCase();
+      const foldedName = foldText(name);
       return (
-        lowerCaseName.startsWith(lowerCaseQuery) ||
-        lowerCaseName.split(/\s+/u).some((word) => word.startsWith(lowerCaseQuery))
+        foldedName.startsWith(foldedQuery) ||
+        foldedName.split(/\s+/u).some((word) => word.startsWith(foldedQuery))
       );
     })
     .slice(0, MAX_COLLEAGUE_SUGGESTIONS);

@@ -24,6 +24,7 @@ const decodeDrafts = listDecoder(
       text: decodeString,
       mode: (value: unknown) => MODES.find((mode) => mode === value),
       mentioned: listDecoder(messageDecoder({ id: decodeId, name: decodeString }, "id", "name")),
+      startSeq: decodeDouble,
       savedAtMs: decodeDouble,
     },
     "conversationId",
@@ -37,13 +38,14 @@ export class StoredDrafts {
   readonly #key: string;
 
   constructor(site: string, agentId: string) {
-    this.#key = `frontdesk:console:drafts:${site}/${agentId}`;
+    this.#key = `frontdesk:workspace:drafts:${site}/${agentId}`;
   }
 
   restoreDraft(chat: StaffChat): void {
     const draft = this.#readDrafts().find(({ conversationId }) => conversationId === chat.id);
     if (!draft) return;
     chat.draft = draft.text;
+    chat.draftStartSeq = draft.startSeq ?? 0;
     chat.chosenMode = draft.mode;
     chat.mentionedColleagues = draft.mentioned ?? [];
   }
@@ -58,6 +60,7 @@ export class StoredDrafts {
         text: chat.draft,
         mode: chat.chosenMode,
         mentioned: chat.mentionedColleagues,
+        startSeq: chat.draftStartSeq,
         savedAtMs: Date.now(),
       });
     }
@@ -81,8 +84,9 @@ export function takeDraft(chat: StaffChat): { id: string; request: OutboxRequest
   const message = { conversationId: chat.id, clientMsgId: createRandomId(), text };
   const attachmentIds = uploads.uploadedAttachments.map((file) => file.id);
   const mentionAgentIds = findMentionedColleagueIds(text, chat.mentionedColleagues);
+  const seenSeq = text ? chat.draftStartSeq : chat.events.at(-1)?.seq;
   // In a live chat, messages cross all the time.
-  const seen = chat.phase !== "CONVERSATION_PHASE_ASSIGNED" && { seenSeq: chat.draftStartSeq };
+  const seen = chat.phase !== "CONVERSATION_PHASE_ASSIGNED" && { seenSeq };
   chat.draft = "";
   chat.mentionedColleagues = [];
   if (activeMode === "reply") uploads.removeAllUploads();

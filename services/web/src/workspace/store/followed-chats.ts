@@ -88,7 +88,7 @@ export class FollowedChats {
 
   markSelectedRead(): void {
     const chat = this.selected;
-    if (!chat?.canReply || document.hidden || lastSeq(chat) <= chat.ownReadSeq) return;
+    if (!chat?.countsAsRead || document.hidden || lastSeq(chat) <= chat.ownReadSeq) return;
     chat.ownReadSeq = lastSeq(chat);
     this.#store.client.markRead(chat.id, chat.ownReadSeq);
     this.#store.notifyChange();

@@ -7,7 +7,6 @@ import {
   type RequestKind,
   retryDelayMs,
   type ServerFrame,
-  type Team,
   type TransferTarget,
 } from "@frontdesk/client/staff";
 import { requestErrorText } from "./request-error-texts";
@@ -81,11 +80,6 @@ export class StaffActions {
   }
 
   // ---- Conversations ------------------------------------------------------
-
-  /** The available staff and the queues; undefined when the request failed. */
-  async loadTeam(): Promise<Team | undefined> {
-    return (await this.sendOrShowError({ listTeam: {} }))?.team;
-  }
 
   async loadEarlierEvents(chat: StaffChat): Promise<void> {
     const afterSeq = chat.events[0]?.seq ?? 0;

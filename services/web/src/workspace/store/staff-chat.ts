@@ -21,6 +21,7 @@ import { countExcessCharacters, MAX_TEXT_BYTES } from "../../ui/text-limit";
 import { TypingIndicator, TypingSender } from "../../ui/typing";
 import { type FileRules, UploadList } from "../../ui/uploads";
 import type { Colleague } from "../composer/mentions";
+import { getCustomerName } from "../customers/customer-name";
 import { t } from "../texts";
 import { TicketState } from "../tickets/ticket-state";
 
@@ -89,7 +90,7 @@ export class StaffChat {
   /** The server no longer shows the conversation to the reader. */
   isInaccessible = false;
   isErased = false;
-  /** The reader has just accepted the chat. The composer takes the focus once. */
+  /** The reader has just accepted or joined the chat. The composer takes the focus once. */
   wantsFocus = false;
   /** The unsent text, as Markdown. It is kept while the reader looks at other chats. */
   draft = "";
@@ -132,9 +133,7 @@ export class StaffChat {
   }
 
   get visitorName(): string {
-    return (
-      this.visitor.name || this.ticket.mailAddress || visitorDisplayName(this.visitor, this.id)
-    );
+return getCustomerName(this.visitor, this.visitor.name || this.ticket.mailAddress);
   }
 
   get isResolved(): boolean {
@@ -344,8 +343,8 @@ export class StaffChat {
     const { id } = this.#me();
     if (event.started) {
       this.applyStartEvent(event);
-      // A customer may have started the chat anonymously.
-      if (!this.customer) this.visitor = event.by ?? this.visitor;
+      // The state has the customer's present id and name.
+      if (!this.visitor.id) this.visitor = event.by ?? this.visitor;
     } else if (event.contactProvided) this.contactDetails = event.contactProvided;
     else if (event.agentInvited?.agent?.id === id) this.isObserving = true;
     else if (event.note?.mentions?.some((agent) => agent.id === id)) this.isObserving = true;

@@ -248,6 +248,7 @@ export class StaffStore extends ObservableStore {
     const reply = await this.actions.sendOrShowError({ acceptOffer: { conversationId, offerId } });
     if (reply?.conversation) {
       this.chats.follow(reply.conversation);
+      this.chats.open(conversationId).wantsFocus = true;
       this.openConversation(conversationId, "mine");
       this.offerList.forgetMissedChat(conversationId);
     }
@@ -266,6 +267,7 @@ export class StaffStore extends ObservableStore {
     this.staffRequestList.removeConversationRequests(conversationId);
     if (reply.conversation) this.chats.follow(reply.conversation);
     const chat = this.chats.open(conversationId);
+    chat.wantsFocus = true;
     if (chat.draft === "") chat.chosenMode = "reply";
     this.openConversation(conversationId);
     return true;
@@ -387,7 +389,8 @@ export class StaffStore extends ObservableStore {
   #handleRefusedRequest(entry: OutboxEntry, error: Refused): void {
     if ("send" in entry.request && error.reason === "unseen_messages") {
       entry.request.send.seenSeq = 0;
-      this.showToast(t("heldBack"));
+      const open = { label: t("open"), run: () => this.openConversation(entry.conversationId) };
+ if (this.chats.selected?.id !== entry.conversationId) this.showToast(t("heldBack"), open);
     }
     // Failed messages stay visible and can be sent again.
     if (isMessageRequest(entry.request)) return;

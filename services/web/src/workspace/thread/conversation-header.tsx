@@ -4,10 +4,10 @@ import { AlarmClockIcon, ArrowLeftIcon, UserRoundIcon } from "lucide-preact";
 import { AgentAvatar } from "../agents/agent-avatar";
 import { agentName } from "../agents/agent-name";
 import { type Command, keysLabel } from "../app/commands";
-import { Button, IconButton, Menu, type MenuEntry } from "../kit";
+import { Badge, Button, IconButton, Menu, type MenuEntry } from "../kit";
 import type { ChatProps } from "../store/chat-props";
 import type { ActionName } from "./actions/conversation-actions";
-import { AlarmBadges } from "./alarm-badges";
+import { alarmName } from "./staff-notices";
 import type { ConversationPaneProps } from "./conversation-pane";
 import { t } from "./texts";
 
@@ -31,7 +31,7 @@ export function ConversationHeader(props: ChatProps & ActionProps & Pick<Convers
           {[chat.attributes.subject, store.queueTitle(chat.queue)].filter(Boolean).join(" · ")}
         </p>
       </div>
-      {chat.isOpen && <AlarmBadges alarms={chat.alarms} />}
+      {chat.isOpen && chat.alarms.slice(-1).map((kind) => <Badge key={kind} tone="bad">{alarmName(kind)}</Badge>)}
       {isReadable && <AssigneeButton {...props} />}
       {snooze && (
         <IconButton class="icon-button snooze-button" Icon={AlarmClockIcon} label={snooze.title} data-keys={describeKeys(snooze)} onClick={snooze.run} />

@@ -7,7 +7,6 @@ import type {
   TransferredEvent,
 } from "@frontdesk/client/staff";
 import { emptyStars, filledStars } from "../../ui/format";
-import { PAGE_LANGUAGE } from "../page-language";
 import { t } from "./texts";
 
 /** Returns the name under which people know a queue. */
@@ -26,17 +25,6 @@ export function alarmText(kind: AlarmKind): string {
 /** "+10 min" or "−5 min". */
 export function signedMinutesText(minutes: number): string {
   return `${minutes < 0 ? "−" : "+"}${t("signedMinutes", { minutes: Math.abs(minutes) })}`;
-}
-
-const LANGUAGE_DISPLAY_NAMES = new Intl.DisplayNames(PAGE_LANGUAGE, { type: "language" });
-
-/** "German" for "de". A visitor's page may send a tag that is not valid. */
-export function languageName(tag: string | undefined): string {
-  try {
-    return tag ? (LANGUAGE_DISPLAY_NAMES.of(tag) ?? tag) : "";
-  } catch {
-    return tag ?? "";
-  }
 }
 
 /** "sends a message, adds a tag". */
@@ -84,7 +72,7 @@ function withNote(text: string, note: string | undefined): string {
 
 /** Start, end and rating of the conversation. */
 function lifecycleEventText(event: ConversationEvent): string | undefined {
-  if (event.started) return t("startedChat", { name: event.by?.name || t("theVisitor") });
+  if (event.started) return t("startedChat");
   if (event.resolved) {
     const name = event.by?.name || t("anAgent");
     return t.optional(`resolved.${event.resolved.reason}`) ?? t("endedChat", { name });

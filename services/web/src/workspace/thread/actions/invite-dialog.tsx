@@ -2,14 +2,15 @@
 
 import { useState } from "preact/hooks";
 import { countExcessCharacters, MAX_TEXT_BYTES } from "../../../ui/text-limit";
-import { ColleaguePicker, useAvailableTeam } from "../../agents/colleague-picker";
+import { ColleaguePicker } from "../../agents/colleague-picker";
 import { ExcessNotice } from "../../composer/excess-notice";
 import { FormDialog } from "../../kit";
 import type { ChatDialogProps } from "../../store/chat-props";
+import { useTeam } from "../../store/use-workspace";
 import { t } from "../texts";
 
 export function InviteDialog({ store, chat, close }: ChatDialogProps) {
-  const team = useAvailableTeam(store, close);
+  const team = useTeam();
   const [agentId, setAgentId] = useState<string>();
   const [note, setNote] = useState("");
   const excess = countExcessCharacters(note, MAX_TEXT_BYTES.invitationNote);

@@ -1,36 +1,42 @@
 // Asks for the required fields that are still empty, and then resolves the conversation.
 
-import { findMissingFields } from "@frontdesk/client/staff";
+import { type FieldDefinition, findMissingFields } from "@frontdesk/client/staff";
 import { useState } from "preact/hooks";
-import { FormDialog } from "../../kit";
-import { resolveConversation } from "./conversation-changes";
+import { FormDialog, Labeled } from "../../kit";
 import type { ChatDialogProps } from "../../store/chat-props";
-import { FieldInput } from "../../tickets/field-input";
+import { titleOf } from "../../tickets/ticket-texts";
 import { t } from "../texts";
+import { resolveConversation } from "./conversation-changes";
 
 export function ResolveDialog({ store, chat, close, onDone }: ChatDialogProps) {
-  // A field stays in the dialog after it has got a value.
   const [fields] = useState(() => findMissingFields(store.welcome?.fields, chat.ticket.fields));
-  const [typed, setTyped] = useState<ReadonlyMap<string, string>>(new Map());
-  const getValue = (name: string) => typed.get(name) ?? chat.ticket.getFieldValue(name);
-  const isComplete = fields.every(({ name }) => getValue(name).trim() !== "");
+  const [values, setValues] = useState<Record<string, string>>({});
+  const isComplete = Object.values(values).filter(Boolean).length === fields.length;
   const submit = async () => {
-    const values = Object.fromEntries([...typed].map(([name, value]) => [name, value.trim()]));
-    if (typed.size > 0 && !(await store.actions.setFields(chat.id, values))) return false;
-if (await resolveConversation({ store, chat })) onDone?.();
-return true;
-};
-return (
-<FormDialog title={t("fillFields")} submitLabel={t("command.resolve")} canSubmit={isComplete} submit={submit} close={close}>
-        {fields.map((field, index) => (
-          <FieldInput
-            key={field.name}
-            field={field}
-            value={getValue(field.name)}
-            hasFocus={index === 0}
-            onInput={(value) => setTyped(new Map(typed).set(field.name, value))}
-          />
-        ))}
-</FormDialog>
+    if (!(await store.actions.setFields(chat.id, values))) return false;
+    if (await resolveConversation({ store, chat })) onDone?.();
+    return true;
+  };
+  return (
+    <FormDialog title={t("fillFields")} submitLabel={t("command.resolve")} canSubmit={isComplete} submit={submit} close={close}>
+      {fields.map((field) => (
+        <Labeled key={field.name} label={titleOf(field)}>
+          <FieldControl field={field} setValue={(value) => setValues({ ...values, [field.name]: value })} />
+        </Labeled>
+      ))}
+    </FormDialog>
+  );
+}
+
+function FieldControl({ field, setValue }: { field: FieldDefinition; setValue(value: string): void }) {
+  const onInput = (event: Event) => setValue((event.target as HTMLInputElement).value.trim());
+  const control = { autofocus: true, onInput };
+  if (field.kind === "FIELD_KIND_NUMBER") return <input {...control} type="number" step="any" />;
+  if (field.kind === "FIELD_KIND_DATE") return <input {...control} type="date" max="9999-12-31" />;
+  if (field.kind !== "FIELD_KIND_CHOICE") return <input {...control} maxLength={500} />;
+  return (
+    <select {...control}>
+      {["", ...(field.choices ?? [])].map((choice) => <option key={choice} value={choice}>{choice || "–"}</option>)}
+    </select>
   );
 }

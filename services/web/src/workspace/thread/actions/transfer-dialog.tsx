@@ -4,17 +4,18 @@
 import type { TransferTarget } from "@frontdesk/client/staff";
 import { useState } from "preact/hooks";
 import { countExcessCharacters, MAX_TEXT_BYTES } from "../../../ui/text-limit";
-import { ColleaguePicker, DialogRadioOption, useAvailableTeam } from "../../agents/colleague-picker";
+import { ColleaguePicker, DialogRadioOption } from "../../agents/colleague-picker";
 import { ExcessNotice } from "../../composer/excess-notice";
 import { FormDialog } from "../../kit";
 import type { ChatDialogProps } from "../../store/chat-props";
+import { useTeam } from "../../store/use-workspace";
 import { t } from "../texts";
 
 /** The server accepts no more skills in one transfer. */
 const MAX_TRANSFER_SKILLS = 8;
 
 export function TransferDialog({ store, chat, close, onDone }: ChatDialogProps) {
-  const team = useAvailableTeam(store, close);
+  const team = useTeam();
   const [target, setTarget] = useState<TransferTarget>();
   const [note, setNote] = useState("");
   const excess = countExcessCharacters(note, MAX_TEXT_BYTES.transferNote);
@@ -45,7 +46,7 @@ return true;
           <DialogRadioOption
             key={queue}
             name={store.queueTitle(queue)}
-            status={undefined}
+            
             detail={queue === chat.queue ? t("currentQueue") : ""}
             selected={target !== undefined && "queue" in target && target.queue === queue}
             onSelect={() => setTarget({ queue })}
@@ -129,8 +130,8 @@ interface SkillOptionProps {
 function SkillOption({ name, highestLevel, level, disabled, onLevelChange }: SkillOptionProps) {
   const levels = Array.from({ length: highestLevel }, (_, index) => index + 1);
   return (
-    <div class="radio-option skill-option">
-      <label>
+    <div class="field-row">
+      <label class="checkbox-option">
         <input
           type="checkbox"
           checked={level !== undefined}
