@@ -22,6 +22,7 @@ mod subscriber;
 mod subscriptions;
 #[cfg(test)]
 mod tests;
+mod write_group;
 
 pub(crate) use cursors::Cursors;
 pub(crate) use follower::Follower;
@@ -30,3 +31,4 @@ pub(crate) use subscriber::{
     BatchOutcome, EventBatch, NextCall, Pace, Subject, Subscriber, SubscriberProfile,
     SubscriberStart,
 };
+pub(crate) use write_group::WriteGroup;

@@ -3,30 +3,32 @@
 use crate::CourierContext;
 use crate::context::store_error_to_api_error;
 use crate::follow::{
-    BatchOutcome, EventBatch, Pace, Subscriber, SubscriberProfile, SubscriberStart,
+    BatchOutcome, EventBatch, Pace, Subscriber, SubscriberProfile, SubscriberStart, WriteGroup,
 };
 use async_trait::async_trait;
 use frontdesk_core::conversation::EventBody;
 use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::principal::Audience;
-use frontdesk_core::search::EntryTerms;
+use frontdesk_core::search::{EntryTerms, IndexEntry};
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::event_from_proto;
 use frontdesk_rpc::ApiError;
 
 const SUBSCRIBER_NAME: &str = "search";
-/// The index has one writer, so more would only wait.
-const CONVERSATIONS_AT_ONCE: usize = 4;
+/// They share one commit.
+const CONVERSATIONS_AT_ONCE: usize = 16;
 /// A busy site always has a few conversations that wait for their turn.
 const MAX_PENDING_WHILE_COMPLETE: u64 = 100;
 
 pub(super) struct SearchIndexer {
     context: CourierContext,
+    /// Belongs to one site, so each site has an indexer of its own.
+    group: WriteGroup<IndexEntry>,
 }
 
 impl SearchIndexer {
     pub(super) fn new(context: &CourierContext) -> Self {
-        Self { context: context.clone() }
+        Self { context: context.clone(), group: WriteGroup::new() }
     }
 
     /// Existing entries stay until they are replaced, so searches keep working.
@@ -80,9 +82,6 @@ impl SearchIndexer {
         }
         let stored =
             index.load_index_terms(site, summary.id).await.map_err(store_error_to_api_error)?;
-        if stored.is_empty() {
-            self.rebuild_if_lost(site).await?;
-        }
         let kept = if batch.cursor == Seq::ZERO { &[] } else { stored.as_slice() };
         let mut terms = EntryTerms::from_stored_terms(site, kept);
         terms.add_summary(summary);
@@ -99,7 +98,11 @@ impl SearchIndexer {
         if entry.terms == stored {
             return Ok(());
         }
-        index.put_index_entries(site, vec![entry]).await.map_err(store_error_to_api_error)
+        let write_all = |entries: Vec<IndexEntry>| async move {
+            self.rebuild_if_lost(site).await?;
+            index.put_index_entries(site, entries).await.map_err(store_error_to_api_error)
+        };
+        self.group.write(summary.id, entry, write_all).await
     }
 }
 

@@ -25,18 +25,18 @@ const MAX_REFERENCE_MATCHES: u32 = 4;
 
 pub(crate) struct SearchService {
     context: CourierContext,
-    indexer: Arc<SearchIndexer>,
+    indexer: SearchIndexer,
 }
 
 impl SearchService {
     pub(crate) fn new(context: &CourierContext) -> Result<Self, CourierStartError> {
-        Ok(Self { context: context.clone(), indexer: Arc::new(SearchIndexer::new(context)) })
+        Ok(Self { context: context.clone(), indexer: SearchIndexer::new(context) })
     }
 }
 
 impl Subject for SearchService {
     fn subscribers_of_site(&self, _: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
-        vec![self.indexer.clone()]
+        vec![Arc::new(SearchIndexer::new(&self.context))]
     }
 }
 

@@ -1,0 +1,69 @@
+//! Lets the concurrent calls of a subscriber share one commit.
+
+use frontdesk_core::ids::ConversationId;
+use frontdesk_rpc::ApiError;
+use parking_lot::Mutex;
+use std::collections::BTreeMap;
+use std::time::Duration;
+use tokio::sync::{Semaphore, oneshot};
+
+/// The first call of a group waits this long for the others.
+const GROUP_DELAY: Duration = Duration::from_millis(10);
+
+type Answer = oneshot::Sender<Result<(), ApiError>>;
+
+pub(crate) struct WriteGroup<T> {
+    waiting: Mutex<BTreeMap<ConversationId, (T, Answer)>>,
+    /// The holder of its one permit writes for all calls that wait.
+    turn: Semaphore,
+}
+
+impl<T> WriteGroup<T> {
+    pub(crate) fn new() -> Self {
+        Self { waiting: Mutex::default(), turn: Semaphore::new(1) }
+    }
+
+    /// Only one call of a group runs its `write_all`, with the items in the order of their ids.
+    pub(crate) async fn write<F: Future<Output = Result<(), ApiError>>>(
+        &self,
+        conversation: ConversationId,
+        item: T,
+        write_all: impl FnOnce(Vec<T>) -> F,
+    ) -> Result<(), ApiError> {
+        let (answer, mut answered) = oneshot::channel();
+        self.waiting.lock().insert(conversation, (item, answer));
+        let _turn = self.turn.acquire().await;
+        if answered.is_empty() {
+            tokio::time::sleep(GROUP_DELAY).await;
+            let mut group = std::mem::take(&mut *self.waiting.lock());
+            // The conversation of a cancelled call may be erased by now.
+            group.retain(|_, (_, answer)| !answer.is_closed());
+            let (items, answers): (Vec<T>, Vec<Answer>) = group.into_values().unzip();
+            let written = write_all(items).await;
+            answers.into_iter().for_each(|answer| drop(answer.send(written.clone())));
+        }
+        answered.try_recv().map_err(|_| ApiError::unavailable("the write was cancelled"))?
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use futures::FutureExt as _;
+
+    #[tokio::test(start_paused = true)]
+    async fn calls_share_one_write_and_its_failure_but_cancelled_ones_are_left_out() {
+        let (group, writes) = (WriteGroup::new(), &Mutex::new(Vec::new()));
+        let write = |number| {
+            let id = ConversationId::from_uuid(uuid::Uuid::from_u128(number));
+            group.write(id, number, move |items| async move {
+                writes.lock().push(items);
+                Err(ApiError::Internal("full".into()))
+            })
+        };
+        assert!(write(3).now_or_never().is_none());
+        let results = tokio::join!(write(2), write(1));
+        assert!(matches!(results, (Err(ApiError::Internal(_)), Err(ApiError::Internal(_)))));
+        assert_eq!(*writes.lock(), [[1, 2]]);
+    }
+}
