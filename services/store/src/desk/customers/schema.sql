@@ -18,11 +18,12 @@ CREATE INDEX customers_being_erased ON customers (id) WHERE is_being_erased;
 /*postgres ALTER TABLE customers ALTER COLUMN details SET STATISTICS 0;*/
 
 -- The primary key gives each visitor, external id and proven address at most one customer.
+-- With `site` first, PostgreSQL would read all rows of a site that its statistics take for small.
 CREATE TABLE customer_visitors (
     site text NOT NULL,
     visitor uuid NOT NULL,
     customer uuid NOT NULL,
-    PRIMARY KEY (site, visitor)
+    PRIMARY KEY (visitor, site)
 ) /*sqlite WITHOUT ROWID*/;
 
 -- Hashes of the words that find a customer.
@@ -30,7 +31,7 @@ CREATE TABLE customer_terms (
     site text NOT NULL,
     term bigint NOT NULL,
     customer uuid NOT NULL,
-    PRIMARY KEY (site, term, customer)
+    PRIMARY KEY (term, site, customer)
 ) /*sqlite WITHOUT ROWID*/;
 
 -- A courier may still hold an earlier summary of these. No record may learn from it.

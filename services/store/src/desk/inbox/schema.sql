@@ -28,7 +28,7 @@ CREATE TABLE inbox (
 );
 
 CREATE INDEX inbox_changes ON inbox (site, changed_at);
-CREATE INDEX inbox_of_visitor ON inbox (site, visitor);
+CREATE INDEX inbox_of_visitor ON inbox (visitor, site);
 -- Has every column that a list needs, because the rows are scattered over the table.
 CREATE INDEX inbox_unresolved ON inbox (site, flags, started_at, terms, conversation, active_at,
     waiting_since, due_at, wakes_at, is_unresolved) WHERE is_unresolved;
