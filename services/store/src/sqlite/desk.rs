@@ -8,7 +8,7 @@ use super::database_file::{
 };
 use super::error::{SqliteOpenError, is_data_corruption};
 use super::search_index::SearchIndexFile;
-use super::thread_pool::{DatabaseTaskError, DatabaseThreadPool};
+use super::thread_pool::{DatabaseTaskError, DatabaseThreadPool, ThreadPriority};
 use crate::desk::{
     DeskDriver, DeskStoreError, Dialect, Row, SELECT_APPLIED_SCHEMAS, Schema, SchemaError,
     Statement, StatementOutcome, StoreResult, Value, script_for_missing_schemas,
@@ -55,8 +55,13 @@ impl SqliteDesk {
         apply_missing_schemas(&mut connection, schemas)
             .map_err(|source| SqliteOpenError::Schema { path: path.clone(), source })?;
         let start_thread = |name, connection| {
-            DatabaseThreadPool::start_threads(name, vec![connection], MAX_WAITING_CALLS)
-                .map_err(|source| SqliteOpenError::Folder { path: path.clone(), source })
+            DatabaseThreadPool::start_threads(
+                name,
+                ThreadPriority::Background,
+                vec![connection],
+                MAX_WAITING_CALLS,
+            )
+            .map_err(|source| SqliteOpenError::Folder { path: path.clone(), source })
         };
         Ok(Self {
             database_thread: start_thread("desk-store", connection)?,

@@ -9,7 +9,7 @@ use crate::sqlite::database_file::{
     truncate_wal,
 };
 use crate::sqlite::error::{SqliteOpenError, is_data_corruption};
-use crate::sqlite::thread_pool::DatabaseThreadPool;
+use crate::sqlite::thread_pool::{DatabaseThreadPool, ThreadPriority};
 use async_trait::async_trait;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::search::{IndexEntry, IndexPosition, IndexQuery, Term};
@@ -90,7 +90,13 @@ impl SearchIndexFile {
         };
         let readers = vec![open_reader_connection(&path)?, open_reader_connection(&path)?];
         let start = |name, connections, max_waiting| {
-            DatabaseThreadPool::start_threads(name, connections, max_waiting).map_err(folder_error)
+            DatabaseThreadPool::start_threads(
+                name,
+                ThreadPriority::Background,
+                connections,
+                max_waiting,
+            )
+            .map_err(folder_error)
         };
         Ok(Self {
             writer_thread: start("search-writer", vec![writer], MAX_WAITING_CALLS)?,

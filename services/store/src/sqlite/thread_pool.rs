@@ -25,6 +25,14 @@ pub(super) enum DatabaseTaskError {
     Sqlite(#[from] rusqlite::Error),
 }
 
+/// Whether a live message may have to wait for the work of a thread.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum ThreadPriority {
+    Live,
+    /// On a busy machine, such a thread gets a third of the time that others get.
+    Background,
+}
+
 /// The threads and their queue.
 #[derive(Debug)]
 pub(super) struct DatabaseThreadPool {
@@ -37,6 +45,7 @@ impl DatabaseThreadPool {
     /// Starts one thread for each connection. At most `max_queued_tasks` tasks may wait.
     pub(super) fn start_threads(
         name: &'static str,
+        priority: ThreadPriority,
         connections: Vec<Connection>,
         max_queued_tasks: usize,
     ) -> std::io::Result<Self> {
@@ -47,9 +56,13 @@ impl DatabaseThreadPool {
             .enumerate()
             .map(|(n, connection)| {
                 let receiver = receiver.clone();
-                std::thread::Builder::new()
-                    .name(format!("{name}-{n}"))
-                    .spawn(move || run_queued_tasks(connection, &receiver))
+                std::thread::Builder::new().name(format!("{name}-{n}")).spawn(move || {
+                    // Only Linux has a nice value for each thread. A refusal costs only speed.
+                    if cfg!(target_os = "linux") && priority == ThreadPriority::Background {
+                        let _ = rustix::process::nice(5);
+                    }
+                    run_queued_tasks(connection, &receiver);
+                })
             })
             .collect::<std::io::Result<Vec<_>>>()?;
         Ok(Self { task_sender: Mutex::new(Some(task_sender)), threads: Mutex::new(threads) })
@@ -121,7 +134,9 @@ mod tests {
     #[tokio::test]
     async fn full_queue_refuses_tasks_and_stop_finishes_queued() {
         let connection = Connection::open_in_memory().unwrap();
-        let workers = DatabaseThreadPool::start_threads("test", vec![connection], 1).unwrap();
+        let workers =
+            DatabaseThreadPool::start_threads("test", ThreadPriority::Live, vec![connection], 1)
+                .unwrap();
         let (started, has_started) = channel();
         let (release, released) = channel::<()>();
         let running = workers.run_task(move |_| {

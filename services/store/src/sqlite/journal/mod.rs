@@ -30,7 +30,7 @@ use super::database_file::{
     retry_wal_truncation,
 };
 use super::error::{SqliteOpenError, is_data_corruption};
-use super::thread_pool::{DatabaseTaskError, DatabaseThreadPool};
+use super::thread_pool::{DatabaseTaskError, DatabaseThreadPool, ThreadPriority};
 use crate::journal::{
     Append, AppendOutcome, ConversationListQuery, DedupKey, Journal, JournalError,
     PayloadReplacement, ReadCursors, RecordPage, RecordPageQuery, Snapshot, StoredConversation,
@@ -122,12 +122,14 @@ impl SqliteJournal {
                 .map_err(|source| SqliteOpenError::Sqlite { path: path.clone(), source })?;
         let reader_threads = DatabaseThreadPool::start_threads(
             "journal-read",
+            ThreadPriority::Live,
             reader_connections,
             MAX_WAITING_READS,
         )
         .map_err(thread_error)?;
         let long_query_thread = DatabaseThreadPool::start_threads(
             "journal-scan",
+            ThreadPriority::Background,
             vec![open_reader_connection(&path)?],
             MAX_WAITING_READS,
         )
