@@ -2,10 +2,12 @@
 
 use frontdesk_client::{Client, Login};
 use frontdesk_proto::v1::{Audience, Event};
+use frontdesk_tests::caller::TestCaller;
 use frontdesk_tests::cluster::TestCluster;
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::webhook_receiver::{WebhookReceiver, add_webhook};
 use futures::future::join_all;
+use serde_json::json;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
@@ -94,6 +96,18 @@ async fn compare_with_journal(receiver: &WebhookReceiver, journal: &[Event]) -> 
     received.len() - journal.len()
 }
 
+async fn assert_each_is_counted_once(supervisor: &TestCaller, count: usize) {
+    let resolved = json!({ "state": "LISTED_STATE_RESOLVED" });
+    wait_until(format!("the list has {count} conversations"), || async {
+        let list = supervisor.call_json("ListConversations", resolved.clone()).await;
+        (list["totalSize"] == count).then_some(())
+    })
+    .await;
+    let report =
+        supervisor.call_json("GetStatistics", json!({ "from": "2020-01-01T00:00:00Z" })).await;
+    assert_eq!(report["conversationCount"], count);
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn killed_courier_delivers_every_event_in_order() {
     let settings =
@@ -136,5 +150,6 @@ async fn killed_courier_delivers_every_event_in_order() {
         }
         assert!(receiver.requests().last().is_some_and(|request| request.is_signed_with(secret)));
     }
+    assert_each_is_counted_once(&supervisor, ids.concat().len()).await;
     cluster.stop();
 }

@@ -16,11 +16,6 @@ fn visitor_chat_command(server: &TestServer, extra_arguments: &[&str]) -> Comman
     command
 }
 
-fn count_conversations(server: &TestServer) -> usize {
-    let list = server.run_ctl_json(&["conversations"]);
-    list["conversations"].as_array().map_or(0, Vec::len)
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn terminal_chat_starts_only_with_consent() {
     let server = TestServer::start().await;
@@ -33,7 +28,6 @@ async fn terminal_chat_starts_only_with_consent() {
     refusing_visitor.type_line("no");
     refusing_visitor.wait_for_line("no chat was started").await;
     assert!(refusing_visitor.process.wait_for_exit(EXIT_TIMEOUT).success());
-    assert_eq!(count_conversations(&server), 0);
 
     // Without consent, the command explains how to give it.
     let mut silent_visitor = TerminalSession::start(&mut visitor_chat_command(&server, &[]));
@@ -45,7 +39,6 @@ async fn terminal_chat_starts_only_with_consent() {
         "{}",
         silent_visitor.process.recent_output()
     );
-    assert_eq!(count_conversations(&server), 0);
 
     let mut consenting_visitor = TerminalSession::start(&mut visitor_chat_command(&server, &[]));
     consenting_visitor.wait_for_line(CONSENT_QUESTION).await;
@@ -61,6 +54,7 @@ async fn terminal_chat_starts_only_with_consent() {
     scripted_visitor.wait_for_line("you: Hello from a script").await;
     scripted_visitor.close_stdin();
     assert!(scripted_visitor.process.wait_for_exit(EXIT_TIMEOUT).success());
+    // The first two visitors have started nothing.
     server.supervisor().await.wait_for_list(serde_json::json!({}), 2).await;
 }
 

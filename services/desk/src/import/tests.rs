@@ -52,4 +52,6 @@ async fn each_site_imports_an_id_once_and_an_erasure_lasts() {
     api.call(v1::EraseCustomerRequest { customer_id, ..Default::default() }).await.unwrap();
     assert_eq!(import(&api, "demo", json!({})).await.outcome(), ImportOutcome::Erased);
     assert_eq!(api.call(v1::ListCustomersRequest::default()).await.unwrap().customers, []);
+    let customer_id = "email=ada@customer.test".into();
+    assert!(api.call(v1::GetCustomerRequest { customer_id }).await.is_err());
 }
