@@ -154,6 +154,13 @@ impl Default for SiteConfig {
 }
 
 impl SiteConfig {
+    /// The zone in which the page Live counts the day: that of the default queue's opening hours.
+    pub fn time_zone_of_today(&self) -> &str {
+        let queue = self.find_queue(&self.default_queue);
+        let hours = queue.and_then(|queue| self.opening_hours_of_queue(queue));
+        hours.map_or("UTC", |hours| hours.time_zone_name())
+    }
+
     /// Takes over from the configuration in force what no document contains.
     pub fn inherit_hidden_fields(&mut self, current: &Self, now: Timestamp) {
         (self.id, self.widget_key) = (current.id.clone(), current.widget_key.clone());

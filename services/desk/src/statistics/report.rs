@@ -17,6 +17,7 @@ use frontdesk_store::desk::damaged_report_error;
 use std::collections::{BTreeMap, HashMap};
 
 const MAX_REPORT_DIMENSIONS: usize = 4;
+const MAX_FILTERS: usize = 8;
 const MAX_BREAKDOWNS: usize = 8;
 /// For each grouping. A row has about 600 bytes.
 const MAX_REPORT_ROWS: usize = 20_000;
@@ -56,10 +57,7 @@ impl StatisticsService {
         site: &SiteId,
     ) -> Result<HashMap<QueueId, QueueDayCounts>, DeskError> {
         let (config, now) = (self.load_site_config(site).await?, self.clock.now());
-        let default_queue = config.find_queue(&config.default_queue);
-        let hours = default_queue.and_then(|queue| config.opening_hours_of_queue(queue));
-        let zone = hours.map_or("UTC", |hours| hours.time_zone_name());
-        let today = day_bounds(now, zone).unwrap_or((now, now));
+        let today = day_bounds(now, config.time_zone_of_today()).unwrap_or((now, now));
         let mut tables = [StatisticsTable::new(vec![Dimension::Queue])];
         self.desk.store.fill_report_tables(site, today, &mut tables, MAX_REPORT_ROWS).await?;
         let counts = tables[0].rows().map(|found| {
@@ -102,8 +100,8 @@ pub(super) fn create_filtered_table(
             "unknown time zone {zone:?}: use a name of the IANA database, such as Europe/Berlin"
         ))
     })?;
-    let invalid = || ApiError::invalid_field("filters", "takes at most 4, such as queue=sales");
-    if filters.len() > MAX_REPORT_DIMENSIONS {
+    let invalid = || ApiError::invalid_field("filters", "takes at most 8, such as queue=sales");
+    if filters.len() > MAX_FILTERS {
         return Err(invalid());
     }
     for filter in filters {

@@ -34,6 +34,7 @@ pub(super) fn build_board(data: BoardData) -> v1::BoardPush {
     let mut board = v1::BoardPush {
         at: Some(timestamp_to_proto(data.loaded_at)),
         queues,
+        time_zone: data.config.time_zone_of_today().to_owned(),
         agents: build_board_agents(data.agents),
     };
     while board.encoded_len() > MAX_BOARD_BYTES && !board.agents.is_empty() {
