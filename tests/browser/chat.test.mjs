@@ -1,4 +1,4 @@
-// A visitor on the demo shop and an agent in the console chat through the real binary, from the
+// A visitor on the demo shop and an agent in the workspace chat through the real binary, from the
 // first click to the rating.
 
 import assert from "node:assert/strict";
@@ -53,7 +53,7 @@ test("a chat from start to rating", async (t) => {
     agent.recordsNetworkErrors = false;
     await agent.page.getByRole("button", { name: "Sign in" }).click();
     await agent.page.getByRole("alert").waitFor();
-    await saveScreenshot(agent.page, "console-sign-in");
+    await saveScreenshot(agent.page, "workspace-sign-in");
     agent.problems = agent.problems.filter((problem) => !/status of 401/.test(problem));
     agent.recordsNetworkErrors = true;
   });
@@ -71,7 +71,7 @@ test("a chat from start to rating", async (t) => {
     await signInAndGoOnline(agent, frontdesk, "agent");
     await agent.page.locator(".offer", { hasText: firstMessage }).waitFor();
     assert.match(await agent.page.locator(".countdown").textContent(), /^\d+s$/);
-    await saveScreenshot(agent.page, "console-offer");
+    await saveScreenshot(agent.page, "workspace-offer");
     await acceptOffer(agent, firstMessage);
     await expectMessages(agent.page, expectedMessages);
     await visitor.page.locator(".notice-line", { hasText: "joined" }).waitFor();
@@ -104,7 +104,7 @@ test("a chat from start to rating", async (t) => {
     await agent.page.getByRole("textbox", { name: "Reply" }).pressSequentially("let me see");
     await visitor.page.locator(".typing").waitFor();
     await saveScreenshot(visitor.page, "widget-chat");
-    await saveScreenshot(agent.page, "console-chat");
+    await saveScreenshot(agent.page, "workspace-chat");
     await agent.page.getByRole("textbox", { name: "Reply" }).fill("");
   });
 
@@ -112,7 +112,7 @@ test("a chat from start to rating", async (t) => {
     const note = "Customer of ten years, be generous";
     await agent.page.keyboard.press("Alt+n");
     await agent.page.getByRole("textbox", { name: "Private note" }).fill(note);
-    await saveScreenshot(agent.page, "console-note");
+    await saveScreenshot(agent.page, "workspace-note");
     await agent.page.getByRole("textbox", { name: "Private note" }).press("Enter");
     await agent.page.locator(".message-line[data-message-kind=note]", { hasText: note }).waitFor();
     await agent.page.keyboard.press("Alt+n");
@@ -137,30 +137,13 @@ test("a chat from start to rating", async (t) => {
     assert.deepEqual(await readFile(await download.path()), PICTURE);
   });
 
-  await t.test("the agent adds a tag and downloads the transcript", async () => {
-    await agent.page.getByLabel("Add a tag").fill("delivery");
-    await agent.page.getByLabel("Add a tag").press("Enter");
-    await agent.page.locator(".tags li", { hasText: "delivery" }).waitFor();
-    const text = agent.page.getByRole("button", { name: "Text", exact: true });
-    const [download] = await Promise.all([agent.page.waitForEvent("download"), text.click()]);
-    assert.match(download.suggestedFilename(), /\.txt$/);
-  });
-
   await t.test("the transfer dialog lists the queues and closes on Esc", async () => {
     await agent.page.keyboard.press("Alt+t");
     const dialog = agent.page.getByRole("dialog");
     await dialog.getByRole("radio").first().waitFor();
-    await saveScreenshot(agent.page, "console-transfer");
+    await saveScreenshot(agent.page, "workspace-transfer");
     await agent.page.keyboard.press("Escape");
     await dialog.waitFor({ state: "detached" });
-  });
-
-  await t.test("the ? key lists the shortcuts", async () => {
-    await agent.page.locator(".message-scroller").click();
-    await agent.page.keyboard.press("?");
-    await agent.page.getByRole("dialog", { name: "Keyboard shortcuts" }).waitFor();
-    await saveScreenshot(agent.page, "console-shortcuts");
-    await agent.page.keyboard.press("Escape");
   });
 
   await t.test("the widget closes on Esc and returns the focus", async () => {
@@ -178,7 +161,6 @@ test("a chat from start to rating", async (t) => {
 
   await t.test("the visitor rates the chat after its end", async () => {
     await agent.page.keyboard.press("Alt+e");
-    await agent.page.getByRole("dialog").getByRole("button", { name: "End chat" }).click();
     await visitor.page.getByRole("radio", { name: "5 of 5" }).check();
     await visitor.page.getByLabel("Anything to add?").fill("Lovely, thank you");
     await saveScreenshot(visitor.page, "widget-rating");

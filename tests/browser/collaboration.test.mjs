@@ -7,6 +7,7 @@ import { expectAccessible, saveScreenshot } from "./support/browser.mjs";
 import {
   acceptOffer,
   ACCOUNT_NAMES,
+  chooseAction,
   sendAgentMessage,
   sendVisitorMessage,
   setStatusOnline,
@@ -29,7 +30,6 @@ setUpFixture(async (openUsers) => {
   await signInAndGoOnline(alex, frontdesk, "agent");
   await startAcceptedChat(visitor, alex, frontdesk, "Emmy", "Who pays the tax?");
   await signIn(sam, frontdesk, "supervisor");
-  await sam.page.getByText("No chat selected").waitFor();
 });
 
 async function expectHiddenFromVisitor(text) {
@@ -38,11 +38,11 @@ async function expectHiddenFromVisitor(text) {
 }
 
 async function invite(note) {
-  await alex.page.getByRole("button", { name: "Invite" }).click();
+  await chooseAction(alex, "Invite a colleague…");
   const dialog = alex.page.getByRole("dialog");
   await dialog.getByRole("radio").first().check();
   await dialog.getByLabel("Note for your colleague").fill(note);
-  await saveScreenshot(alex.page, "console-invite");
+  await saveScreenshot(alex.page, "workspace-invite");
   await expectAccessible(alex);
   await dialog.getByRole("button", { name: "Invite" }).click();
   await dialog.waitFor({ state: "detached" });
@@ -56,7 +56,7 @@ test("a busy colleague can be invited and joins", async () => {
   await invite(INVITATION_NOTE);
   const request = sam.page.locator(".staff-request", { hasText: "asks you to join" });
   await request.getByText(INVITATION_NOTE).waitFor();
-  await saveScreenshot(sam.page, "console-invitation");
+  await saveScreenshot(sam.page, "workspace-invitation");
   await expectAccessible(sam);
   // The server keeps unanswered requests, so a reload does not lose them.
   await sam.page.reload();
@@ -75,8 +75,8 @@ test("the visitor and the agent see the messages of the guest", async () => {
   await alex.page.locator(".message-bubble", { hasText: "The buyer does" }).waitFor();
   await sendVisitorMessage(visitor, "Both of you, thanks");
   await sam.page.locator(".message-bubble", { hasText: "Both of you" }).waitFor();
-  await saveScreenshot(sam.page, "console-guest");
-  await saveScreenshot(alex.page, "console-with-guest");
+  await saveScreenshot(sam.page, "workspace-guest");
+  await saveScreenshot(alex.page, "workspace-with-guest");
   await expectHiddenFromVisitor(INVITATION_NOTE);
   await expectAccessible(alex, sam, visitor);
 });
@@ -84,8 +84,7 @@ test("the visitor and the agent see the messages of the guest", async () => {
 test("the visitor sees that the guest leaves", async () => {
   await sam.page.getByRole("button", { name: "Leave" }).click();
   await visitor.page.locator(".notice-line", { hasText: "left the chat" }).waitFor();
-  await sam.page.getByText("This chat is no longer yours.").waitFor();
-  await sam.page.getByRole("button", { name: "Remove from list" }).first().click();
+  await sam.page.getByText("Alex has this chat.").waitFor();
 });
 
 test("a mentioned colleague can open the chat", async () => {
@@ -97,7 +96,7 @@ test("a mentioned colleague can open the chat", async () => {
     .getByRole("option")
     .first()
     .waitFor();
-  await saveScreenshot(alex.page, "console-mention");
+  await saveScreenshot(alex.page, "workspace-mention");
   await expectAccessible(alex);
   await field.press("Enter");
   await field.pressSequentially(MENTION_NOTE);
@@ -105,7 +104,7 @@ test("a mentioned colleague can open the chat", async () => {
   const request = sam.page.locator(".staff-request", { hasText: "mentions you" });
   await request.getByText(MENTION_NOTE).waitFor();
   await request.getByRole("button", { name: "Open" }).click();
-  await sam.page.getByText("you are reading").waitFor();
+  await sam.page.getByText("Alex has this chat.").waitFor();
   await sam.page
     .locator(".message-line[data-message-kind=note]", { hasText: MENTION_NOTE })
     .waitFor();
@@ -115,7 +114,7 @@ test("a mentioned colleague can open the chat", async () => {
     .locator(".message-line[data-message-kind=note]", { hasText: MENTION_NOTE })
     .waitFor();
   assert.equal(await request.count(), 0);
-  await saveScreenshot(sam.page, "console-mention-opened");
+  await saveScreenshot(sam.page, "workspace-mention-opened");
   await expectHiddenFromVisitor(MENTION_NOTE);
   await expectAccessible(sam);
   await alex.page.keyboard.press("Alt+n");
@@ -124,18 +123,17 @@ test("a mentioned colleague can open the chat", async () => {
 test("an observer can join and be removed", async () => {
   await sam.page.getByRole("button", { name: "Join" }).click();
   await sam.page.getByText("you are a guest").waitFor();
-  await alex.page.getByRole("button", { name: /^Remove .* from the chat$/ }).click();
-  await sam.page.getByText("This chat is no longer yours.").waitFor();
-  await sam.page.locator(".chat-pane").getByRole("button", { name: "Remove from list" }).click();
+  await chooseAction(alex, "Remove Sam from the chat");
+  await sam.page.getByText("Alex has this chat.").waitFor();
 });
 
 test("both agents stay in the chat after a warm transfer", async () => {
   await setStatusOnline(sam);
-  await alex.page.getByRole("button", { name: "Transfer" }).click();
+  await chooseAction(alex, "Transfer…");
   const dialog = alex.page.getByRole("dialog");
   await dialog.locator(".option-group").first().getByRole("radio").first().check();
   await dialog.getByLabel("Stay and introduce them").check();
-  await saveScreenshot(alex.page, "console-transfer-warm");
+  await saveScreenshot(alex.page, "workspace-transfer-warm");
   await expectAccessible(alex);
   await dialog.getByRole("button", { name: "Transfer" }).click();
   await alex.page.getByText("you join when somebody accepts it").waitFor();
@@ -145,7 +143,7 @@ test("both agents stay in the chat after a warm transfer", async () => {
   await sendAgentMessage(sam, "I do");
   await visitor.page.locator(".message-bubble", { hasText: "I do" }).waitFor();
   await alex.page.getByRole("button", { name: "Leave" }).click();
-  await alex.page.getByText("This chat is no longer yours.").waitFor();
+  await alex.page.getByText("Sam has this chat.").waitFor();
 });
 
 test("no page had an error", () => {

@@ -79,15 +79,15 @@ test("the reply by mail continues in a linked conversation", async () => {
   await click(reader, "Reply");
   await reader.page.getByRole("status").getByText("has received your mail").waitFor();
   const log = agent.page.getByRole("log");
-  await log.getByText(/reply by mail is in the conversation \w{5}-\w{5}/).waitFor();
-  assert.equal(await log.getByText("It is order 4711.").count(), 0);
-  await pickConversation(agent, "It is order 4711.");
   await log.getByText("It is order 4711.", { exact: true }).waitFor();
-  await log.getByText(/continues the conversation \w{5}-\w{5}/).waitFor();
+  await saveScreenshot(agent.page, "workspace-linked");
+  await agent.page.getByRole("link", { name: "Reply there" }).click();
+  await agent.page.getByText("By mail to emmy@customer.example", { exact: true }).waitFor();
+  await log.getByText("My invoice is wrong").first().waitFor();
   await sendAgentMessage(agent, "I have corrected it.");
   await openMail("I have corrected it.");
   await reader.page.getByRole("heading", { name: /^Re: Your conversation/ }).waitFor();
-  await saveScreenshot(agent.page, "console-conversation-by-mail");
+  await saveScreenshot(agent.page, "workspace-conversation-by-mail");
 });
 
 test("the link in the mail opens the conversation", async () => {
@@ -117,22 +117,17 @@ test("a mail that the agent has written first comes back unread", async () => {
   await saveScreenshot(reader.page, "mailbox-written-first");
   await reader.page.getByLabel("Reply as ida@customer.example").fill("Green, please.");
   await click(reader, "Reply");
-  await page.locator(".chat-row[data-unread=true]", { hasText: /Ida.*Green, please/ }).click();
+  await page.getByRole("link", { name: /^Mine/ }).click();
+  await page.locator(".conversation-row[data-unread=true]", { hasText: /Ida.*Green, please/ }).click();
   await page.getByRole("log").getByText("Is blue fine?").waitFor();
+  assert.equal(await page.locator(".offer").count(), 0);
 
-  await page.getByRole("textbox", { name: "Reply", exact: true }).fill("Green it");
+  await page.getByRole("textbox", { name: "Reply", exact: true }).fill("Green it is.");
   await frontdesk.callAs("supervisor", "CreateNote", { conversationId, text: "One is left." });
-  await sendAgentMessage(agent, "Green it is.");
-  await page.getByText("Your reply was held back").waitFor();
-  await saveScreenshot(page, "console-held-back");
-  await click(agent, "Try again");
+  await click(agent, "Send");
+  await click(agent, "Send anyway");
   await openMail("Green it is.");
   await reader.page.getByRole("heading", { name: "Re: Your order" }).waitFor();
-  await page.reload();
-  await page.locator(".chat-row", { hasText: "Ida" }).click();
-  await page.locator("[data-dialog=end]").click();
-  await click(agent, "End chat");
-  await page.locator(".finished-chat").waitFor();
 });
 
 test("a forgotten password is replaced through a mail", async () => {

@@ -77,6 +77,12 @@ export async function pickConversation({ page }, preview) {
   await page.getByRole("log").getByText(preview).first().waitFor();
 }
 
+/** Chooses an entry of the open conversation's menu. */
+export async function chooseAction({ page }, name) {
+  await click(page.locator(".conversation-pane"), "More actions");
+  await page.getByRole("menuitem", { name }).click();
+}
+
 export async function sendAgentMessage(agent, text) {
   const field = agent.page.getByRole("textbox", { name: "Reply", exact: true });
   await field.fill(text);

@@ -1,9 +1,22 @@
 import { expect, it } from "vitest";
+import { ada, alex } from "../store/fake-browser";
+import { applyEvents, createChat } from "../store/fake-chat";
 import type { StaffChat } from "../store/staff-chat";
-import { ContactLink } from "./reply-destination";
+import { ContactLink, findDestination } from "./reply-destination";
 
 const linkOf = (details: Partial<StaffChat>) =>
   ContactLink({ chat: details as StaffChat }).props.href;
+
+it("says where a reply goes, on a site with mail and on one without", () => {
+const chat = createChat(alex);
+const find = () => [true, false].map((sendsMail) => findDestination(chat, sendsMail, 0));
+applyEvents(chat, { assigned: { agent: alex } }, { contactProvided: { email: "a@b.example" } });
+expect(find()).toEqual(["chat", "chat"]);
+applyEvents(chat, { snoozed: {} });
+expect(find()).toEqual(["chatOrMail", "absent"]);
+applyEvents(chat, { by: ada, message: { origin: { channel: "email" } } });
+expect(find()).toEqual(["mail", "noMail"]);
+});
 
 it("offers the verified address before the one that the visitor typed", () => {
   const contactDetails = { email: "typed@example.com" };

@@ -1,22 +1,6 @@
-import type { ConversationEvent, Participant } from "@frontdesk/client/staff";
 import { describe, expect, it } from "vitest";
 import { ada, alex, sam } from "./fake-browser";
-import { StaffChat } from "./staff-chat";
-
-const createChat = (me: Participant) =>
-  new StaffChat("c", {
-    me: () => me,
-    onChange: () => {},
-    sendTyping: () => {},
-    uploadFile: async () => ({ id: "file" }),
-  });
-
-function applyEvents(chat: StaffChat, ...bodies: Partial<ConversationEvent>[]): void {
-  for (const body of bodies) {
-    const seq = (chat.events.at(-1)?.seq ?? 0) + 1;
-    chat.applyEvent({ conversationId: "c", seq, at: "2026-01-01T00:00:00Z", ...body });
-  }
-}
+import { applyEvents, createChat } from "./fake-chat";
 
 describe("role in a chat", () => {
   it("follows the events: assignee, none, observer, guest, none", () => {
@@ -24,7 +8,7 @@ describe("role in a chat", () => {
     applyEvents(chat, { started: {}, by: ada }, { queued: {} }, { assigned: { agent: alex } });
     expect(chat.role).toBe("assignee");
     applyEvents(chat, { released: { agent: alex } }, { queued: {} }, { assigned: { agent: sam } });
-    expect(chat).toMatchObject({ role: "none", isOpen: false, allowedModes: [] });
+    expect(chat).toMatchObject({ role: "none", isOpen: false, canReply: false, canManage: false });
     applyEvents(chat, { agentInvited: { agent: alex }, by: sam });
     expect(chat).toMatchObject({ role: "observer", canReply: false });
     applyEvents(chat, { guestJoined: { agent: alex } });
@@ -43,6 +27,14 @@ describe("role in a chat", () => {
     );
     expect(chat).toMatchObject({ role: "none", isOpen: false, guests: [] });
   });
+
+it("lets anybody work on what is not live, and leaves it unread for its assignee", () => {
+const chat = createChat(alex);
+applyEvents(chat, { movedToInbox: {} });
+expect(chat.countsAsRead).toBe(true);
+applyEvents(chat, { assigneeChanged: { assignee: sam } }, { resolved: {} });
+expect(chat).toMatchObject({ allowedModes: ["reply", "note"], canManage: true, countsAsRead: false });
+});
 
   it("allows whispers to a supervisor who is not the assignee", () => {
     const chat = createChat(sam);

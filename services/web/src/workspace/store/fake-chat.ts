@@ -1,0 +1,20 @@
+// A conversation without a server, for tests.
+
+import type { ConversationEvent, Participant } from "@frontdesk/client/staff";
+import { StaffChat } from "./staff-chat";
+
+export const createChat = (me: Participant, id = "c") =>
+  new StaffChat(id, {
+    me: () => me,
+    onChange: () => {},
+    sendTyping: () => {},
+    uploadFile: async () => ({ id: "file" }),
+  });
+
+export function applyEvents(chat: StaffChat, ...bodies: Partial<ConversationEvent>[]): void {
+  for (const body of bodies) {
+    const seq = (chat.events.at(-1)?.seq ?? 0) + 1;
+    chat.applyEvent({ conversationId: chat.id, seq, at: "2026-01-01T00:00:00Z", ...body });
+  }
+}
+
