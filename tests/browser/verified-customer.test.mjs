@@ -30,8 +30,8 @@ test("a sign-in during the chat shows the verified data apart, also after a relo
   const body = JSON.stringify({ frames: [{ id: 1, hello: { token } }, { id: 2, start }] });
   await (await fetch(`${frontdesk.listen}/v1/frames`, { method: "POST", body })).text();
   await acceptOffer(agent, "Where is my parcel?");
-  const typed = agent.page.getByRole("region", { name: "Visitor", exact: true });
-  const verified = agent.page.getByRole("region", { name: "Verified customer" });
+  const typed = agent.page.locator(".folding-section", { hasText: "Given by the customer" });
+  const verified = agent.page.locator(".folding-section", { hasText: "Verified by your site" });
   await typed.getByText("platinum").waitFor();
   assert.equal(await verified.count(), 0);
 
@@ -41,12 +41,12 @@ test("a sign-in during the chat shows the verified data apart, also after a relo
   await requestToken({ previousToken: token, identityToken: signJwt(secret, customer) });
   for (const isReloaded of [false, true]) {
     if (isReloaded) await agent.page.reload();
-    await agent.page.getByText("Ada is signed in").waitFor();
+    await verified.waitFor();
     const values = await verified.locator("dd").allTextContents();
     assert.deepEqual(values, ["Ada", "ada@shop.example", "4711", "gold"]);
     assert.match(await typed.textContent(), /3 books/);
     assert.doesNotMatch(await typed.textContent(), /platinum|Queen/);
   }
-  await saveScreenshot(agent.page, "console-verified-customer");
+  await saveScreenshot(agent.page, "verified-customer");
   assert.deepEqual(await findAccessibilityProblems(agent.page), []);
 });

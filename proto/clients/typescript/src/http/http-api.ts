@@ -16,6 +16,8 @@ import { solveChallenge } from "./proof-of-work.js";
 /** In characters. The largest answer has a site's document of 4 MiB twice, with escapes. */
 const MAX_RESPONSE_LENGTH = 32 * 1024 * 1024;
 const HTTP_TIMEOUT_MS = 15_000;
+/** An export with files takes long. */
+const STREAM_SECONDS = 600;
 /** A person would rather read an error than wait longer than this for each retry. */
 const MAX_RETRY_WAIT_MS = 3_000;
 const MAX_ATTEMPTS = 4;
@@ -141,7 +143,8 @@ export async function callMethod<Request extends object, Response>(
     for (const [name, values] of Object.entries(members))
       for (const value of [values ?? []].flat()) url.searchParams.append(name, `${value}`);
   const body = method.hasBody ? JSON.stringify(members) : undefined;
-  const timeoutMs = method.serverSeconds * 1000 + HTTP_TIMEOUT_MS;
+  const seconds = Math.max(method.serverSeconds, method.isStream ? STREAM_SECONDS : 0);
+  const timeoutMs = seconds * 1000 + HTTP_TIMEOUT_MS;
   const decode = method.isStream ? decodeLines : decodeBody;
   const read = async (answer: Body) => decode(await answer.text(), method.decode);
   return withRetries(() =>

@@ -35,7 +35,7 @@ export function Avatar({ name = "", seed = name, src, size = "md", status }: Ava
 
 /** The first letters of the first and the last word. Numbers and an address's domain give none. */
 export function findInitials(name: string): string[] {
-  const words = name.replace(/@.*/, "").split(/[\s._]+/);
+  const words = name.replace(/@.*| \w*\d\w*$/, "").split(/[\s._]+/);
   const letters = words.flatMap((word) => word.match(/^\p{L}\p{M}*/u)?.[0].toUpperCase() ?? []);
   return letters.filter((_, index) => index === 0 || index === letters.length - 1);
 }

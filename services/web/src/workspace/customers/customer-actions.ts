@@ -1,0 +1,52 @@
+// Changes and exports a customer's record.
+
+import { type ApiRequest, type Customer, type ExportCustomerPage, HttpError } from "@frontdesk/client/api";
+import { saveBlob } from "../../ui/save-blob";
+import { requestErrorText } from "../store/request-error-texts";
+import type { StaffStore } from "../store/staff-store";
+import { customerCache } from "./customer-name";
+import { t } from "./texts";
+
+export type CustomerEdits = Omit<ApiRequest<"UpdateCustomer">, "customerId">;
+
+export function customerErrorText(error: unknown): string {
+  const status = error instanceof HttpError && error.status;
+  if (status === 409) return t("conflict");
+  return status === 400 ? t("refused") : requestErrorText(error);
+}
+
+/** Tells why the server refused, and then gives false. */
+export async function saveCustomer(store: StaffStore, customerId: string, edits: CustomerEdits) {
+  try {
+    customerCache.add(await store.call("UpdateCustomer", { ...edits, customerId }));
+    return true;
+  } catch (error) {
+    store.showToast(customerErrorText(error));
+    return false;
+  }
+}
+
+export async function exportCustomer(store: StaffStore, { customerId }: Customer): Promise<void> {
+  store.showToast(t("exporting"));
+  const pages = await store.call("ExportCustomer", { customerId });
+  const json = JSON.stringify(joinExportPages(pages), undefined, 2);
+  saveBlob(new Blob([json], { type: "application/json" }), `customer-${customerId}.json`);
+  const count = pages[0]?.withheldConversationIds?.length;
+  store.showToast(count ? t("exportWithheld", { count }) : t("exported"));
+}
+
+/** One document, with the content of each file in Base64. */
+export function joinExportPages(pages: ExportCustomerPage[]) {
+  const conversations: { events: object[]; files: { content: string }[] }[] = [];
+  for (const { conversation, events = [], attachment, attachmentContent = "" } of pages) {
+    if (conversation) conversations.push({ ...conversation, events: [], files: [] });
+    const latest = conversations.at(-1);
+    latest?.events.push(...events);
+    if (attachment) latest?.files.push({ ...attachment, content: "" });
+    const file = latest?.files.at(-1);
+    // Each piece has its own padding, so only the decoded pieces can be joined.
+    if (file) file.content += atob(attachmentContent);
+  }
+  for (const file of conversations.flatMap(({ files }) => files)) file.content = btoa(file.content);
+  return { customer: pages[0]?.customer, conversations };
+}

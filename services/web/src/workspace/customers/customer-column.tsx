@@ -1,0 +1,117 @@
+// The column beside a conversation: the person first, then sections that fold.
+
+import "./customers.css";
+import { type Consent, parseTimestampMs, type SignedCustomer } from "@frontdesk/client/staff";
+import { ArrowUpRightIcon } from "lucide-preact";
+import { useEffect, useMemo, useState } from "preact/hooks";
+import { useCurrentTime } from "../../ui/observable-store";
+import { routeHref } from "../app/router";
+import { Avatar, FoldingSection, LoadFailure, Loading } from "../kit";
+import { languageName, PAGE_LANGUAGE } from "../page-language";
+import type { StaffChat } from "../store/staff-chat";
+import { useStaffStore } from "../store/use-workspace";
+import { formatMoment } from "../tickets/ticket-texts";
+import { ConversationProperties } from "./conversation-properties";
+import { CustomerDetails } from "./customer-details";
+import { CustomerConversations } from "./customer-history";
+import { getCustomerName } from "./customer-name";
+import { Property } from "./property-rows";
+import { t } from "./texts";
+import { useCustomer } from "./use-customer";
+
+/** Somebody who only passes a conversation with the keys causes no search. */
+const SEARCH_DELAY_MS = 200;
+/** The server copies what a customer tells into the record within this time. */
+const RECORD_DELAY_MS = 2_000;
+
+export function CustomerColumn({ chat }: { chat: StaffChat }) {
+  const { id } = chat.visitor;
+  return (
+    <aside class="customer-column" aria-label={t("customer")}>
+      {id && !chat.isInaccessible && <ColumnSections key={`${chat.id} ${id}`} id={id} chat={chat} />}
+    </aside>
+  );
+}
+
+function ColumnSections({ id, chat }: { id: string; chat: StaffChat }) {
+  const { customer, error, isMissing, reload } = useCustomer(id);
+  const name = getCustomerName(chat.visitor);
+  const [isSettled, setSettled] = useState(false);
+  useTimeout(() => setSettled(true), SEARCH_DELAY_MS);
+  const told = chat.events.findLast((event) => event.contactProvided ?? event.customerIdentified ?? event.erased ?? event.started);
+  const isJustTold = useStaffStore().serverTimeMs() - parseTimestampMs(told?.at, 0) < 5 * RECORD_DELAY_MS;
+  useTimeout(() => isJustTold && reload(), RECORD_DELAY_MS, told?.seq);
+  return (
+    <>
+      <a class="pane-header" href={routeHref(["customers", id])} data-tooltip={t("openPage")}>
+        <Avatar name={name} size="sm" />
+        <strong class="grow truncated">{name}</strong>
+        <ArrowUpRightIcon />
+      </a>
+      <div class="customer-record">
+        {customer && <CustomerDetails id={id} customer={customer} />}
+        {!customer && !error && <Loading rows={5} />}
+        {isMissing ? <p class="muted">{t("missingHelp")}</p> : <LoadFailure error={error} reload={reload} />}
+      </div>
+      <FoldingSection id="conversation" title={t("conversation")}><ConversationProperties chat={chat} /></FoldingSection>
+      {chat.customer && <SignedSection customer={chat.customer} />}
+      <FoldingSection id="history" title={t("otherConversations")}>
+        {isSettled ? <CustomerConversations key={customer?.addresses?.length} id={id} exceptId={chat.id} /> : <Loading rows={2} />}
+      </FoldingSection>
+      <FoldingSection id="visit" title={t("visit")}><VisitProperties chat={chat} /></FoldingSection>
+    </>
+  );
+}
+
+/** Starts again when `key` changes. */
+function useTimeout(action: () => void, delayMs: number, key?: unknown): void {
+  useEffect(() => {
+    const timer = setTimeout(action, delayMs);
+    return () => clearTimeout(timer);
+  }, [key]);
+}
+
+function PropertyList({ rows }: { rows: [name: string, value: string | undefined][] }) {
+  return <dl class="properties">{rows.map(([name, value], index) => <Property key={index} name={name}>{value}</Property>)}</dl>;
+}
+
+/** Has a section of its own, because a visitor can give an attribute any name. */
+function SignedSection({ customer }: { customer: SignedCustomer }) {
+  const { name, email, id, attributes = {} } = customer;
+  return (
+    <FoldingSection id="signed" title={t("signed")}>
+      <PropertyList rows={[[t("name"), name], [t("email"), email], [t("externalId"), id], ...Object.entries(attributes)]} />
+    </FoldingSection>
+  );
+}
+
+function VisitProperties({ chat }: { chat: StaffChat }) {
+  const now = useCurrentTime(20_000);
+  const localTime = useMemo(() => localTimeText(chat.timeZone, now), [chat.timeZone, now]);
+  const signed = chat.customer?.attributes ?? {};
+  const rows: [string, string | undefined][] = [
+    [t("email"), chat.contactDetails?.email],
+    [t("phone"), chat.contactDetails?.phone],
+    [t("language"), languageName(chat.language)],
+    [t("localTime"), localTime],
+    [t("page"), chat.startPageUrl],
+    [t("consent"), chat.consent && consentText(chat.consent, now)],
+    ...Object.entries(chat.attributes).filter(([name]) => !Object.hasOwn(signed, name)),
+  ];
+  return rows.some(([, value]) => value) ? <PropertyList rows={rows} /> : <p class="muted">{t("noneSoFar")}</p>;
+}
+
+function consentText({ version = "?", acceptedAt }: Consent, now: number): string {
+  return t("consentVersion", { version, time: formatMoment(parseTimestampMs(acceptedAt, 0), now) });
+}
+
+/** "Sat 14:05 India Standard Time". */
+function localTimeText(timeZone: string, now: number): string {
+  const parts = { weekday: "short", hour: "2-digit", minute: "2-digit", timeZoneName: "longGeneric" } as const;
+  try {
+    return timeZone && new Date(now).toLocaleString(PAGE_LANGUAGE, { timeZone, ...parts });
+  } catch {
+    // The server may know zones that this browser does not.
+    return timeZone;
+  }
+}

@@ -1,0 +1,97 @@
+// A customer's record, edited in place. The customer's page and the inbox both show it.
+
+import type { Customer, CustomerAddress } from "@frontdesk/client/api";
+import { BadgeCheckIcon, CircleHelpIcon, PlusIcon, Trash2Icon } from "lucide-preact";
+import { useState } from "preact/hooks";
+import { Labeled, Menu, Popover, Segments } from "../kit";
+import { useStaffStore } from "../store/use-workspace";
+import { type CustomerEdits, saveCustomer } from "./customer-actions";
+import { ATTRIBUTE_KINDS, type AttributeKind, formatAttribute, getAttributeKind, parseAttribute } from "./customer-attributes";
+import { EditableProperty, InlineField, Property } from "./property-rows";
+import { t } from "./texts";
+
+type Save = (edits: CustomerEdits) => Promise<boolean>;
+
+const INPUT_TYPES = { text: "text", number: "number", flag: "text", time: "datetime-local" } as const;
+const FLAG_CHOICES = [["true", t("yes")], ["false", t("no")], ["", "–"]] as const;
+
+export function CustomerDetails({ id, customer }: { id: string; customer: Customer }) {
+  const store = useStaffStore();
+  const save: Save = (edits) => saveCustomer(store, id, edits);
+  const bind = (field: "name" | "phone" | "externalId" | "note") => ({
+    label: t(field),
+    value: customer[field],
+    placeholder: t("add"),
+    save: (value: string) => save({ [field]: value }),
+  });
+  const attributes = Object.entries(customer.attributes ?? {}).sort(([a], [b]) => a.localeCompare(b));
+  return (
+    <div class="customer-details">
+      <dl class="properties">
+        <EditableProperty {...bind("name")} maxLength={80} />
+        <Property name={t("email")}>
+          {customer.addresses?.map((address) => <AddressRow key={`${address.channel} ${address.address}`} address={address} save={save} />)}
+          <InlineField label={t("addAddress")} placeholder={t("add")} value="" save={async (address) => !address || save({ addAddresses: [{ address }] })} />
+        </Property>
+        <EditableProperty {...bind("phone")} type="tel" />
+        <EditableProperty {...bind("externalId")} />
+        {attributes.map(([name, attribute]) => {
+          const kind = getAttributeKind(attribute);
+          return (
+            <EditableProperty key={`${kind} ${name}`} label={name} value={formatAttribute(attribute)} type={INPUT_TYPES[kind]} choices={kind === "flag" ? FLAG_CHOICES : undefined}
+              save={(text) => save({ attributes: { [name]: parseAttribute(kind, text) } })} />
+          );
+        })}
+      </dl>
+      <Popover label={t("addAttribute")} trigger={t("addAttribute")} Icon={PlusIcon} class="ghost small muted">
+        {(close) => <AttributeForm save={save} close={close} />}
+      </Popover>
+      <InlineField {...bind("note")} type="lines" placeholder={t("noteHint")} />
+    </div>
+  );
+}
+
+function AddressRow({ address, save }: { address: CustomerAddress; save: Save }) {
+  const { proven = false, channel } = address;
+  const remove = { removeAddresses: [address] };
+  const toggleProof = { ...(proven && remove), addAddresses: [{ ...address, proven: !proven }] };
+  return (
+    <div class="customer-address" data-proven={proven}>
+      <span class="truncated" title={address.address}>{channel !== "email" && `${channel}: `}{address.address}</span>
+      <Menu
+        label={t(proven ? "provenAddress" : "claimedAddress", { address: address.address ?? "" })}
+        class="icon-button small"
+        Icon={proven ? BadgeCheckIcon : CircleHelpIcon}
+        items={[
+          { label: t(proven ? "markClaimed" : "markProven"), Icon: proven ? CircleHelpIcon : BadgeCheckIcon, run: () => save(toggleProof) },
+          { label: t("removeAddress"), Icon: Trash2Icon, danger: true, run: () => save(remove) },
+        ]}
+      />
+    </div>
+  );
+}
+
+function AttributeForm({ save, close }: { save: Save; close(): void }) {
+  const [kind, setKind] = useState<AttributeKind>("text");
+  const onSubmit = async (event: SubmitEvent) => {
+    event.preventDefault();
+    const form = new FormData(event.currentTarget as HTMLFormElement);
+    const attribute = parseAttribute(kind, `${form.get("value")}`);
+    if (await save({ attributes: { [`${form.get("name")}`.trim()]: attribute } })) close();
+  };
+  const kinds = ATTRIBUTE_KINDS.map((value) => ({ value, label: t(`kind.${value}`) }));
+  return (
+    <form class="stack" onSubmit={onSubmit}>
+      <Labeled label={t("attribute")}><input name="name" required maxLength={64} autocomplete="off" /></Labeled>
+      <Segments label={t("kind")} value={kind} options={kinds} onChange={setKind} />
+      <Labeled label={t("value")}>
+        {kind === "flag" ? (
+          <select name="value"><option value="true">{t("yes")}</option><option value="false">{t("no")}</option></select>
+        ) : (
+          <input name="value" type={INPUT_TYPES[kind] as "text"} step="any" required />
+        )}
+      </Labeled>
+      <button type="submit" class="primary">{t("save")}</button>
+    </form>
+  );
+}

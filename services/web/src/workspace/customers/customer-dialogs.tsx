@@ -1,0 +1,131 @@
+// Creates, merges and erases customers.
+
+import type { Customer } from "@frontdesk/client/api";
+import type { ComponentProps } from "preact";
+import { useState } from "preact/hooks";
+import { navigate, routeHref } from "../app/router";
+import { Avatar, Dialog, FormDialog, Labeled, LoadFailure, Loading, Notice, OptionList, Switch } from "../kit";
+import { usePagedAnswer } from "../search/paged-answer";
+import { useQuery, useStaffStore } from "../store/use-workspace";
+import { customerErrorText } from "./customer-actions";
+import { customerCache, getRecordName } from "./customer-name";
+import { t } from "./texts";
+
+interface CustomerDialogProps {
+  customer: Customer;
+  close(): void;
+}
+
+type CallDialogProps = Omit<ComponentProps<typeof FormDialog>, "submit"> & { call(): Promise<void> };
+
+/** Stays open if the call fails, and tells why. */
+function CallDialog({ call, children, ...props }: CallDialogProps) {
+  const [problem, setProblem] = useState("");
+  const fail = (error: unknown) => {
+    setProblem(customerErrorText(error));
+    return false;
+  };
+  return (
+    <FormDialog {...props} submit={() => call().then(() => true, fail)}>
+      {children}
+      {problem && <Notice tone="bad">{problem}</Notice>}
+    </FormDialog>
+  );
+}
+
+export function NewCustomerDialog({ close }: { close(): void }) {
+  const store = useStaffStore();
+  const [requestId] = useState(() => crypto.getRandomValues(new Uint32Array(3)).join("-"));
+  const [values, setValues] = useState({ name: "", email: "", phone: "" });
+  const [proven, setProven] = useState(false);
+  const bind = (field: keyof typeof values) => ({
+    value: values[field],
+    onInput: (event: Event) => setValues({ ...values, [field]: (event.target as HTMLInputElement).value }),
+  });
+  const create = async () => {
+    const { email, ...fields } = values;
+    const addresses = email ? [{ address: email, proven }] : [];
+    const { customerId = "" } = await store.call("CreateCustomer", { ...fields, addresses, requestId });
+    navigate(routeHref(["customers", customerId]));
+  };
+  return (
+    <CallDialog title={t("newCustomer")} submitLabel={t("create")} canSubmit={Object.values(values).some((value) => value.trim())} call={create} close={close}>
+      <Labeled label={t("name")}><input {...bind("name")} autofocus maxLength={80} /></Labeled>
+      <Labeled label={t("email")}><input {...bind("email")} type="email" /></Labeled>
+      <Switch label={t("knownAddress")} checked={proven} onChange={setProven} />
+      <Labeled label={t("phone")}><input {...bind("phone")} type="tel" /></Labeled>
+    </CallDialog>
+  );
+}
+
+export function MergeDialog({ customer, close }: CustomerDialogProps) {
+  const store = useStaffStore();
+  const [other, setOther] = useState<Customer>();
+  if (!other) return <DuplicateChooser customer={customer} choose={setOther} close={close} />;
+  const merge = async () => {
+    const request = { customerId: customer.customerId, otherCustomerId: other.customerId };
+    customerCache.add(await store.call("MergeCustomer", request), other.customerId);
+    store.showToast(t("merged"));
+  };
+  return (
+    <CallDialog title={t("mergeTitle")} submitLabel={t("merge")} call={merge} close={close}>
+      <ul class="row-list">
+        {[customer, other].map((record) => (
+          <li key={record.customerId}>
+            <Avatar name={getRecordName(record)} />
+            <span class="row-text"><strong>{getRecordName(record)}</strong><span class="muted">{listContactDetails(record)}</span></span>
+            <span class="badge">{t(record === other ? "duplicate" : "stays")}</span>
+          </li>
+        ))}
+      </ul>
+      <p>{t("mergeHelp")}</p>
+    </CallDialog>
+  );
+}
+
+function listContactDetails({ addresses = [], phone, externalId }: Customer): string {
+  return [...addresses.map(({ address }) => address), phone, externalId].filter(Boolean).join(" · ");
+}
+
+/** Before anything is typed, it suggests the records with the same address or name. */
+function DuplicateChooser({ customer, choose, close }: CustomerDialogProps & { choose(other: Customer | undefined): void }) {
+  const [typed, setTyped] = useState("");
+  const query = typed || customer.addresses?.[0]?.address || customer.name;
+  const answer = usePagedAnswer("ListCustomers", { query });
+  const others = (answer.pages[0]?.customers ?? []).filter(({ customerId }) => customerId !== customer.customerId);
+  const options = others.map((other) => ({
+    value: other.customerId ?? "",
+    label: getRecordName(other),
+    hint: listContactDetails(other),
+    leading: <Avatar name={getRecordName(other)} size="sm" />,
+  }));
+  return (
+    <Dialog title={t("mergeTitle")} layout="palette" close={close}>
+      <OptionList label={t("findDuplicate")} placeholder={t("findDuplicate")} options={options} isLoading={answer.isLoading} onSearch={setTyped} onPick={(id) => choose(others.find((other) => other.customerId === id))} />
+      <LoadFailure {...answer} />
+    </Dialog>
+  );
+}
+
+export function EraseDialog({ customer, close }: CustomerDialogProps) {
+  const store = useStaffStore();
+  const { customerId } = customer;
+  const trial = useQuery("EraseCustomer", { customerId, dryRun: true });
+  const erase = async () => {
+    await store.call("EraseCustomer", { customerId });
+    navigate(routeHref(["customers"]), { replace: true });
+    customerCache.remove(customer);
+    store.showToast(t("erased"));
+  };
+  const counts = trial.data && {
+    conversations: t("conversationCount", { count: trial.data.conversationCount ?? 0 }),
+    files: t("fileCount", { count: trial.data.attachmentCount ?? 0 }),
+  };
+  return (
+    <CallDialog title={t("eraseTitle", { name: getRecordName(customer) })} submitLabel={t("erase")} danger canSubmit={Boolean(counts)} call={erase} close={close}>
+      {trial.isLoading && <Loading rows={2} />}
+      {counts && <p>{t("eraseHelp", counts)}</p>}
+      <LoadFailure {...trial} />
+    </CallDialog>
+  );
+}

@@ -1,0 +1,67 @@
+// The page of one customer: the record, the conversations and the ratings.
+
+import type { Customer } from "@frontdesk/client/api";
+import { DownloadIcon, MergeIcon, SquarePenIcon, Trash2Icon, UserRoundXIcon } from "lucide-preact";
+import { useState } from "preact/hooks";
+import { useCommands } from "../app/commands";
+import { lazyComponent } from "../app/lazy";
+import { routeHref, usePageTitle } from "../app/router";
+import { Avatar, Button, Card, EmptyState, LoadFailure, Loading, Menu, Page } from "../kit";
+import { useStaffStore } from "../store/use-workspace";
+import { exportCustomer } from "./customer-actions";
+import { CustomerDetails } from "./customer-details";
+import { EraseDialog, MergeDialog } from "./customer-dialogs";
+import { CustomerConversations, formatDate, RatingsCard } from "./customer-history";
+import { getRecordName } from "./customer-name";
+import { t } from "./texts";
+import { useCustomer } from "./use-customer";
+
+const NewConversationDialog = lazyComponent(async () => (await import("../inbox/new-conversation-dialog")).NewConversationDialog);
+const DIALOGS = { write: NewConversationDialog, merge: MergeDialog, erase: EraseDialog };
+
+export function CustomerProfile({ id }: { id: string }) {
+  const { customer, error, isMissing, reload } = useCustomer(id);
+  const title = customer ? getRecordName(customer) : t("customer");
+  const back = { href: routeHref(["customers"]), label: t("customers") };
+  usePageTitle(title);
+  if (!customer) {
+    return (
+      <Page wide title={title} back={back}>
+        {isMissing ? <EmptyState title={t("missing")} Icon={UserRoundXIcon}>{t("missingHelp")}</EmptyState> : <LoadFailure error={error} reload={reload} />}
+        {!error && <Loading />}
+      </Page>
+    );
+  }
+  return (
+    <Page wide title={title} back={back} description={t("firstSeenOn", { date: formatDate(customer.createdAt) })} leading={<Avatar name={title} size="xl" />} actions={<ProfileActions customer={customer} />}>
+      <div class="customer-profile">
+        <Card title={t("details")}><CustomerDetails id={id} customer={customer} /></Card>
+        {/* A merge or a proven address brings further conversations. */}
+        <div class="stack" key={customer.visitorIds?.join()}>
+          <Card title={t("conversations")}><CustomerConversations id={id} /></Card>
+          <RatingsCard id={id} />
+        </div>
+      </div>
+    </Page>
+  );
+}
+
+function ProfileActions({ customer }: { customer: Customer }) {
+  const store = useStaffStore();
+  const [dialog, setDialog] = useState<keyof typeof DIALOGS>();
+  const OpenDialog = dialog && DIALOGS[dialog];
+  const download = () => store.attempt(() => exportCustomer(store, customer));
+  const items = [
+    { label: t("mergeWith"), Icon: MergeIcon, run: () => setDialog("merge") },
+    store.isAdministrator && { label: t("export"), Icon: DownloadIcon, run: download },
+    store.isAdministrator && { label: t("eraseCustomer"), Icon: Trash2Icon, danger: true, run: () => setDialog("erase") },
+  ];
+  useCommands(items.map((item) => item && { ...item, id: item.label, title: item.label, group: t("customer") }));
+  return (
+    <>
+      <Button class="primary" onClick={() => setDialog("write")}><SquarePenIcon /> {t("newConversation")}</Button>
+      <Menu label={t("moreActions")} items={items} />
+      {OpenDialog && <OpenDialog customer={customer} close={() => setDialog(undefined)} />}
+    </>
+  );
+}

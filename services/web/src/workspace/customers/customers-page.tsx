@@ -1,0 +1,83 @@
+// The list of customers at `#/customers`, or one customer at `#/customers/ID`.
+
+import "./customers.css";
+import type { Customer } from "@frontdesk/client/api";
+import { BadgeCheckIcon, PlusIcon, SearchXIcon, UsersIcon } from "lucide-preact";
+import { useRef, useState } from "preact/hooks";
+import { useCommands } from "../app/commands";
+import { navigate, routeHref, usePageTitle, useRoute } from "../app/router";
+import { Avatar, Button, EmptyState, LoadFailure, Loading, Page, SearchField, Table } from "../kit";
+import { usePagedAnswer } from "../search/paged-answer";
+import { NewCustomerDialog } from "./customer-dialogs";
+import { formatDate } from "./customer-history";
+import { getRecordName } from "./customer-name";
+import { CustomerProfile } from "./customer-profile";
+import { t } from "./texts";
+
+const COLUMNS = ["name", "email", "phone", "externalId", "firstSeen"] as const;
+
+export function CustomersPage() {
+  const { path, query } = useRoute();
+  const [id] = path;
+  return id ? <CustomerProfile key={id} id={id} /> : <CustomerList query={query.get("q") ?? ""} />;
+}
+
+function CustomerList({ query }: { query: string }) {
+  const [isCreating, setCreating] = useState(false);
+  const field = useRef<HTMLInputElement>(null);
+  const answer = usePagedAnswer("ListCustomers", { query, pageSize: 50 });
+  const customers = answer.pages.flatMap((page) => page.customers ?? []);
+  const isEmpty = customers.length === 0 && !answer.error && !answer.loadMore;
+  const title = t("customers");
+  const create = () => setCreating(true);
+  const search = (q: string) => navigate(routeHref(["customers"], q ? { q } : {}), { replace: true });
+  usePageTitle(title);
+  useCommands([
+    { id: "new-customer", title: t("newCustomer"), group: title, Icon: PlusIcon, run: create },
+    { id: "search-customers", title: t("search"), group: title, keys: ["f"], run: () => field.current?.focus() },
+  ]);
+  return (
+    <Page wide title={title} actions={<Button class="primary" onClick={create}><PlusIcon /> {t("newCustomer")}</Button>}>
+      <div class="customer-list stack" aria-busy={answer.isLoading}>
+        <SearchField label={t("search")} placeholder={t("searchHint")} value={query} maxLength={80} inputRef={field} onInput={search} />
+        {customers.length > 0 && (
+          <Table label={title}>
+            <thead><tr>{COLUMNS.map((column) => <th key={column}>{t(column)}</th>)}</tr></thead>
+            <tbody>{customers.map((customer) => <CustomerRow key={customer.customerId} customer={customer} />)}</tbody>
+          </Table>
+        )}
+        {isEmpty && answer.isLoading && <Loading rows={8} />}
+        {isEmpty && !answer.isLoading && (
+          <EmptyState title={t(query ? "noMatch" : "noCustomers")} Icon={query ? SearchXIcon : UsersIcon}>{t(query ? "noMatchHelp" : "noCustomersHelp")}</EmptyState>
+        )}
+        <LoadFailure {...answer} />
+        {answer.loadMore && <Button onClick={answer.loadMore}>{t("showMore")}</Button>}
+      </div>
+      {isCreating && <NewCustomerDialog close={() => setCreating(false)} />}
+    </Page>
+  );
+}
+
+function CustomerRow({ customer }: { customer: Customer }) {
+  const name = getRecordName(customer);
+  const [first, ...others] = customer.addresses ?? [];
+  return (
+    <tr>
+      <th scope="row">
+        <a class="row-link cluster" href={routeHref(["customers", customer.customerId ?? ""])}>
+          <Avatar name={name} size="sm" /><bdi class="truncated">{name}</bdi>
+        </a>
+      </th>
+      <td>
+        <span class="customer-address" data-proven={first?.proven}>
+          <span class="truncated">{first?.address}</span>
+          {first?.proven && <BadgeCheckIcon role="img" aria-label={t("verified")} />}
+          {others.length > 0 && <span class="badge">+{others.length}</span>}
+        </span>
+      </td>
+      <td class="truncated">{customer.phone}</td>
+      <td class="truncated">{customer.externalId}</td>
+      <td>{formatDate(customer.createdAt)}</td>
+    </tr>
+  );
+}

@@ -1,0 +1,88 @@
+// Rows with a name and a value. A value that can be edited looks like text until it has the focus.
+
+import type { ComponentChildren } from "preact";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { parseWebAddress } from "../../ui/links";
+
+/** Shows nothing without a value. */
+export function Property({ name, children }: { name: string; children: ComponentChildren }) {
+  if (!children) return null;
+  const href = typeof children === "string" && parseWebAddress(children);
+  return (
+    <div>
+      <dt>{name}</dt>
+      <dd>{href ? <a href={href} target="_blank" rel="noopener noreferrer nofollow">{children}</a> : children}</dd>
+    </div>
+  );
+}
+
+export interface InlineFieldProps {
+  label: string;
+  value: string | undefined;
+  type?: "text" | "tel" | "number" | "date" | "datetime-local" | "lines";
+  choices?: readonly (readonly [value: string, label: string])[];
+  placeholder?: string;
+  maxLength?: number;
+  disabled?: boolean;
+  /** Gives a false value if the server refuses. The typed text then stays. */
+  save(value: string): Promise<unknown>;
+}
+
+export function EditableProperty(props: InlineFieldProps) {
+  return <Property name={props.label}><InlineField {...props} /></Property>;
+}
+
+/** Saves on Enter and when the reader leaves the field, also by leaving the page. Esc undoes. */
+export function InlineField(props: InlineFieldProps) {
+  const { label, value = "", type = "text", choices, placeholder = "–", maxLength, disabled } = props;
+  const [typed, setTyped] = useState<string>();
+  const [isInvalid, setInvalid] = useState(false);
+  const unsaved = useRef<string>(undefined);
+  const reset = () => {
+    unsaved.current = undefined;
+    setTyped(undefined);
+    setInvalid(false);
+  };
+  const commit = async () => {
+    const text = unsaved.current;
+    if (text === undefined) return;
+    unsaved.current = undefined;
+    const isSaved = await props.save(text.trim());
+    if (unsaved.current !== undefined) return;
+    if (isSaved || choices) return reset();
+    unsaved.current = text;
+    setInvalid(true);
+  };
+  useLayoutEffect(() => () => void commit(), []);
+  const control = {
+    class: "inline-field",
+    "aria-label": label,
+    "aria-invalid": isInvalid,
+    value: typed ?? value,
+    disabled,
+    onBlur: commit,
+    onInput: (event: Event) => {
+      const { value: text, validity } = event.currentTarget as HTMLInputElement;
+      // Half a date reads as empty, which would clear the stored one.
+      unsaved.current = validity.valid ? text : undefined;
+      setInvalid(!validity.valid);
+      setTyped(text);
+      if (choices) void commit();
+    },
+    onKeyDown: (event: KeyboardEvent) => {
+      if (event.key === "Enter" && type !== "lines") void commit();
+      if (event.key !== "Escape") return;
+      if (typed !== undefined) event.preventDefault();
+      reset();
+      (event.currentTarget as HTMLElement).blur();
+    },
+  };
+  if (choices) {
+    const options = choices.map(([id, text]) => <option key={id} value={id}>{text}</option>);
+    return <select {...control}>{options}</select>;
+  }
+  const text = { ...control, placeholder, maxLength, dir: "auto", autocomplete: "off" } as const;
+  if (type === "lines") return <textarea {...text} />;
+  // Preact's types want one input type at a time.
+  return <input {...text} type={type as "text"} step="any" max={type === "date" ? "9999-12-31" : undefined} />;
+}
