@@ -48,7 +48,7 @@ export function ConversationProperties({ chat }: { chat: StaffChat }) {
       ))}
       <Property name={t("rating")}>{rated && <RatingBadge score={rated.score} />}</Property>
       <Property name={t("tags")}><TagEditor {...editor} /></Property>
-      <PriorityRow {...editor} />
+      <PriorityRow {...editor} disabled={!chat.canManage} />
       {store.welcome?.fields?.map((field) => <FieldProperty key={field.name} field={field} {...editor} />)}
       <Property name={t("queue")}>{store.queueTitle(chat.queue)}</Property>
       <Property name={t("channel")}>{t.optional(`channel.${chat.channel}`) ?? chat.channel}</Property>

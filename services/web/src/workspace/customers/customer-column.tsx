@@ -14,7 +14,6 @@ import { formatMoment } from "../tickets/ticket-texts";
 import { ConversationProperties } from "./conversation-properties";
 import { CustomerDetails } from "./customer-details";
 import { CustomerConversations } from "./customer-history";
-import { getCustomerName } from "./customer-name";
 import { Property } from "./property-rows";
 import { t } from "./texts";
 import { useCustomer } from "./use-customer";
@@ -28,17 +27,17 @@ export function CustomerColumn({ chat }: { chat: StaffChat }) {
   const { id } = chat.visitor;
   return (
     <aside class="customer-column" aria-label={t("customer")}>
-      {id && !chat.isInaccessible && <ColumnSections key={`${chat.id} ${id}`} id={id} chat={chat} />}
+      {id && !chat.isInaccessible && !chat.isErased && <ColumnSections key={`${chat.id} ${id}`} id={id} chat={chat} />}
     </aside>
   );
 }
 
 function ColumnSections({ id, chat }: { id: string; chat: StaffChat }) {
   const { customer, error, isMissing, reload } = useCustomer(id);
-  const name = getCustomerName(chat.visitor);
+  const name = chat.visitorName;
   const [isSettled, setSettled] = useState(false);
   useTimeout(() => setSettled(true), SEARCH_DELAY_MS);
-  const told = chat.events.findLast((event) => event.contactProvided ?? event.customerIdentified ?? event.erased ?? event.started);
+  const told = chat.events.findLast((event) => event.contactProvided ?? event.customerIdentified ?? event.started);
   const isJustTold = useStaffStore().serverTimeMs() - parseTimestampMs(told?.at, 0) < 5 * RECORD_DELAY_MS;
   useTimeout(() => isJustTold && reload(), RECORD_DELAY_MS, told?.seq);
   return (

@@ -3,6 +3,7 @@
 import { PlusIcon } from "lucide-preact";
 import { type ComponentChildren, Fragment } from "preact";
 import { useId, useLayoutEffect, useState } from "preact/hooks";
+import { foldText } from "../../ui/fold-text";
 import { ItemContent } from "./menu";
 import { Popover, type TriggerProps } from "./popover";
 import { t } from "./texts";
@@ -146,15 +147,13 @@ function OptionRow({ id, option, isMarked, isChosen, mark, pick }: OptionRowProp
   );
 }
 
-const foldLetters = (text: string) => text.normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase();
-
 export function listOptions(
   { options, onSearch, create }: Pick<OptionListProps, "options" | "onSearch" | "create">,
   text: string,
 ): PickerOption[] {
-  const words = onSearch ? [] : foldLetters(text).split(/\s+/);
+  const words = onSearch ? [] : foldText(text).split(/\s+/);
   const found = options
-    .filter((option) => words.every((word) => foldLetters(option.label).includes(word)))
+    .filter((option) => words.every((word) => foldText(option.label).includes(word)))
     .slice(0, MAX_SHOWN_OPTIONS);
   if (!create || !text || options.some((option) => option.label === text)) return found;
   return [...found, { value: NEW_OPTION, label: t("create", { text }), leading: <PlusIcon /> }];
