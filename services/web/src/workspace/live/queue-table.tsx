@@ -1,103 +1,65 @@
-// The table of queues: waiting visitors, available agents and the day's statistics.
+// The table of queues: waiting visitors, available agents and the day's figures.
 
-import type { BoardPush, BoardQueue } from "@frontdesk/client/staff";
-import { useCurrentTime } from "../../ui/observable-store";
+import type { BoardQueue } from "@frontdesk/client/staff";
 import { agentStatusName } from "../agents/agent-status-menu";
-import { formatWaitingTime } from "../durations";
+import { Badge, Button, Card, Table } from "../kit";
 import { PAGE_LANGUAGE } from "../page-language";
-import type { TicketPages } from "../tickets/ticket-list";
-import { formatPercent, getLongestWaitStartMs, snoozedCountText } from "./board-data";
-import type { BoardStore } from "./board-store";
-import { BoardTable, SelectableRow } from "./board-table";
+import { changeQuery } from "../reports/report-address";
+import { useStaffStore } from "../store/use-workspace";
+import { formatCount, formatLongestWait } from "./live-data";
 import { t } from "./texts";
 
-interface QueueTableProps {
-  store: BoardStore;
-  board: BoardPush;
-  snoozed: TicketPages | undefined;
-}
+const formatPercent = new Intl.NumberFormat(PAGE_LANGUAGE, { style: "percent" }).format;
 
-const QUEUE_COLUMNS = [
-  t("queue"),
-  t("waiting"),
-  t("offered"),
-  t("withAgents"),
-  t("snoozed"),
-  t("longestWait"),
-  t("agents"),
-  t("freeSlots"),
-  t("inTime"),
-  t("chatsToday"),
-  t("served"),
-  t("abandoned"),
+/** The API leaves out a count of 0. */
+const COLUMNS: [string, (queue: BoardQueue, nowMs: number) => string | number | undefined][] = [
+  [t("waiting"), (queue) => queue.state?.waiting],
+  [t("offered"), (queue) => queue.state?.offered],
+  [t("longestWait"), (queue, nowMs) => formatLongestWait([queue], nowMs) ?? "–"],
+  [t("list.chatting"), (queue) => queue.assigned],
+  [agentStatusName("AGENT_STATUS_ONLINE"), (queue) => queue.agentsOnline],
+  [agentStatusName("AGENT_STATUS_BUSY"), (queue) => queue.agentsBusy],
+  [agentStatusName("AGENT_STATUS_AWAY"), (queue) => queue.agentsAway],
+  [t("freeCapacity"), (queue) => queue.freeSlots],
+  [t("today"), (queue) => queue.arrivals],
+  [t("served"), (queue) => queue.served],
+  [t("abandoned"), (queue) => queue.abandoned],
+  [t("inTime"), ({ answeredInTime: share }) => (share === undefined ? "–" : formatPercent(share))],
 ];
 
-export function QueueTable({ store, board, snoozed }: QueueTableProps) {
-  useCurrentTime(1_000);
+export function QueueTable({ queues, selected }: { queues: BoardQueue[]; selected: string }) {
   return (
-    <BoardTable
-      name="queues"
-      title={t("queues")}
-      columns={QUEUE_COLUMNS}
-      emptyText={t("noQueues")}
-      rows={(board.queues ?? []).map((queue) => (
-        <QueueRow key={queue.state?.queue} store={store} queue={queue} snoozed={snoozed} />
-      ))}
-    />
+    <Card title={t("queues")}>
+      <div class="live-queues">
+      <Table label={t("queues")}>
+        <thead>
+          <tr>
+            <th scope="col">{t("queue")}</th>
+            {COLUMNS.map(([title]) => <th key={title} scope="col" class="numeric">{title}</th>)}
+          </tr>
+        </thead>
+        <tbody>
+          {queues.map((queue) => <QueueRow key={queue.state?.queue} queue={queue} isSelected={queue.state?.queue === selected} />)}
+        </tbody>
+      </Table>
+      </div>
+    </Card>
   );
 }
 
-function QueueRow({
-  store,
-  queue,
-  snoozed,
-}: Omit<QueueTableProps, "board"> & { queue: BoardQueue }) {
-  const name = queue.state?.queue ?? "";
-  const { waiting = 0, offered = 0 } = queue.state ?? {};
-  const longestWaitStartMs = getLongestWaitStartMs(queue);
-  const isSelected = store.filter.queue === name;
+function QueueRow({ queue, isSelected }: { queue: BoardQueue; isSelected: boolean }) {
+  const store = useStaffStore();
+  const name = queue.state?.queue;
   return (
-    <SelectableRow
-      isSelected={isSelected}
-      name={store.queueTitle(name)}
-      title={t("filterByQueue")}
-      toggle={() => store.updateFilter({ queue: isSelected ? "" : name })}
-      nameDetails={!queue.isOpen && <span class="badge">{t("closed")}</span>}
-    >
-      <td data-emphasized={waiting > 0}>{waiting}</td>
-      <td>{offered}</td>
-      <td>{queue.assigned ?? 0}</td>
-      <td>{snoozedCountText(snoozed, name)}</td>
-      <td>
-        {longestWaitStartMs === undefined
-          ? "–"
-          : formatWaitingTime(store.serverTimeMs() - longestWaitStartMs)}
-      </td>
-      <td>
-        <AgentCount status="ONLINE" count={queue.agentsOnline} />
-        <AgentCount status="BUSY" count={queue.agentsBusy} />
-        <AgentCount status="AWAY" count={queue.agentsAway} />
-      </td>
-      <td>{queue.freeSlots ?? 0}</td>
-      <td>{formatPercent(queue.answeredInTime, PAGE_LANGUAGE)}</td>
-      <td>{queue.arrivals ?? 0}</td>
-      <td>{queue.served ?? 0}</td>
-      <td>{queue.abandoned ?? 0}</td>
-    </SelectableRow>
-  );
-}
-
-interface AgentCountProps {
-  status: "ONLINE" | "BUSY" | "AWAY";
-  count: number | undefined;
-}
-
-function AgentCount({ status, count = 0 }: AgentCountProps) {
-  const name = agentStatusName(`AGENT_STATUS_${status}`);
-  return (
-    <span class="agent-count" title={`${name}: ${count}`}>
-      <span class="status-dot" data-status={`AGENT_STATUS_${status}`} /> {count}
-      <span class="visually-hidden"> {name}</span>
-    </span>
+    <tr>
+      <th scope="row">
+        <Button class="row-link" aria-pressed={isSelected} onClick={() => changeQuery({ queue: isSelected ? "" : name })}>{store.queueTitle(name)}</Button>{" "}
+        {!queue.isOpen && <Badge>{t("closed")}</Badge>}
+      </th>
+      {COLUMNS.map(([title, read]) => {
+        const value = read(queue, store.serverTimeMs()) ?? 0;
+        return <td key={title} class="numeric">{typeof value === "number" ? formatCount(value) : value}</td>;
+      })}
+    </tr>
   );
 }

@@ -4,56 +4,102 @@ import type { StatisticsRow } from "@frontdesk/client/api";
 import { PAGE_LANGUAGE } from "../page-language";
 import { t } from "./texts";
 
-export type FigureUnit = "count" | "seconds" | "stars" | "nps" | "share";
+export type FigureUnit = "count" | "seconds" | "rating" | "nps" | "share";
+
+/** The lists of conversations. Each has those with the first figure and without the second. */
+export const COUNTED_LISTS = {
+  arrivals: ["arrivals"],
+  live: ["live_arrivals"],
+  served: ["served"],
+  abandoned: ["abandoned"],
+  unserved: ["unserved"],
+  firstResponse: ["first_response"],
+  resolution: ["resolution"],
+  handling: ["handling"],
+  late: ["answers_due", "answers_in_time"],
+  inTime: ["answers_in_time"],
+  slaMissed: ["counted_for_sla", "within_sla"],
+  slaMet: ["within_sla"],
+  ratings: ["rated"],
+  badRatings: ["rated", "satisfied"],
+  goodRatings: ["satisfied"],
+  npsAnswers: ["nps_answers"],
+  detractors: ["detractors"],
+  promoters: ["promoters"],
+} as const;
+export type CountedListName = keyof typeof COUNTED_LISTS;
 
 export interface ReportFigure {
-  title: string;
   unit: FigureUnit;
+  /** The list to which the figure leads. */
+  list: CountedListName;
+  /** 1 if a higher value is better, -1 if a lower one is, and 0 if neither. */
+  better: number;
   /** `undefined` if nothing was measured. */
   read(row: StatisticsRow): number | undefined;
 }
 
-function countFigure(title: string, name: string): ReportFigure {
-  return { title, unit: "count", read: (row) => row.counts?.[name] ?? 0 };
+function countFigure(list: CountedListName, better = 0): ReportFigure {
+  return { unit: "count", list, better, read: (row) => row.counts?.[COUNTED_LISTS[list][0]] ?? 0 };
 }
 
-function durationFigure(title: string, name: string, part: "p50" | "mean"): ReportFigure {
-  const read = (row: StatisticsRow) => {
-    const duration = row.durations?.[name]?.[part];
-    return duration === undefined ? undefined : Number.parseFloat(duration);
-  };
-  return { title, unit: "seconds", read };
+/** Reads a duration of the API, such as `1.5s`. */
+export function parseSeconds(duration: string | undefined): number | undefined {
+  return duration === undefined ? undefined : Number.parseFloat(duration);
 }
 
-type MeanName = "rating" | "nps" | "answeredInTime" | "slaMet";
+function durationFigure(list: CountedListName, part: "p50" | "mean"): ReportFigure {
+  const read = (row: StatisticsRow) => parseSeconds(row.durations?.[COUNTED_LISTS[list][0]]?.[part]);
+  return { unit: "seconds", list, better: -1, read };
+}
 
-function meanFigure(title: string, unit: FigureUnit, name: MeanName): ReportFigure {
-  return { title, unit, read: (row) => (row[name] === undefined ? undefined : Number(row[name])) };
+type MeanName = "rating" | "csat" | "nps" | "answeredInTime" | "slaMet";
+
+function meanFigure(name: MeanName, unit: FigureUnit, list: CountedListName): ReportFigure {
+  return { unit, list, better: 1, read: (row) => row[name] };
 }
 
 /** In the order of the columns of the table and of the CSV file. */
 export const FIGURES = {
-  chats: countFigure(t("chats"), "arrivals"),
-  served: countFigure(t("served"), "served"),
-  abandoned: countFigure(t("abandoned"), "abandoned"),
-  unserved: countFigure(t("unserved"), "unserved"),
-  firstAnswer: durationFigure(t("firstAnswer"), "first_response", "p50"),
-  handling: durationFigure(t("handling"), "handling", "mean"),
-  stars: meanFigure(t("stars"), "stars", "rating"),
-  ratings: countFigure(t("ratings"), "rated"),
-  nps: meanFigure(t("nps"), "nps", "nps"),
-  npsAnswers: countFigure(t("npsAnswers"), "nps_answers"),
-  resolution: durationFigure(t("resolution"), "resolution", "p50"),
-  inTime: meanFigure(t("inTime"), "share", "answeredInTime"),
-  slaMet: meanFigure(t("slaMet"), "share", "slaMet"),
+  arrivals: countFigure("arrivals"),
+  firstResponse: durationFigure("firstResponse", "p50"),
+  resolution: durationFigure("resolution", "p50"),
+  inTime: meanFigure("answeredInTime", "share", "inTime"),
+  slaMet: meanFigure("slaMet", "share", "slaMet"),
+  csat: meanFigure("csat", "share", "ratings"),
+  nps: meanFigure("nps", "nps", "npsAnswers"),
+  abandoned: countFigure("abandoned", -1),
+  served: countFigure("served"),
+  unserved: countFigure("unserved", -1),
+  handling: durationFigure("handling", "mean"),
+  rating: meanFigure("rating", "rating", "ratings"),
+  ratings: countFigure("ratings"),
+  npsAnswers: countFigure("npsAnswers"),
 };
+export type FigureName = keyof typeof FIGURES;
+export const FIGURE_NAMES = Object.keys(FIGURES) as FigureName[];
+
+const POINTS = { share: 100, rating: 10, nps: 1 };
+
+/** Counts and times change in per cent, the others in points. `undefined` if that says nothing. */
+export function describeChange({ unit, better }: Pick<ReportFigure, "unit" | "better">, value: number | undefined, before: number | undefined) {
+  const isRelative = unit === "count" || unit === "seconds";
+  if (value === undefined || before === undefined || (isRelative && before === 0)) return undefined;
+  // Points are rounded first, so that the change is the difference of the two shown values.
+  const steps = isRelative ? Math.round((value / before - 1) * 100) : Math.round(value * POINTS[unit]) - Math.round(before * POINTS[unit]);
+  if (steps === 0) return undefined;
+  const size = Math.abs(steps);
+  const points = t("points", { value: unit === "rating" ? size / 10 : size });
+  const text = (steps > 0 ? "+" : "−") + (isRelative ? formatFigure("share", size / 100) : points);
+  return { text, tone: (["bad", "neutral", "good"] as const)[Math.sign(steps) * better + 1] };
+}
 
 const createFormat = (options: Intl.NumberFormatOptions) =>
   new Intl.NumberFormat(PAGE_LANGUAGE, { maximumFractionDigits: 0, ...options }).format;
 
 const NUMBER_FORMATS = {
   count: createFormat({}),
-  stars: createFormat({ minimumFractionDigits: 1, maximumFractionDigits: 1 }),
+  rating: createFormat({ minimumFractionDigits: 1, maximumFractionDigits: 1 }),
   share: createFormat({ style: "percent" }),
   nps: createFormat({ signDisplay: "exceptZero" }),
 };

@@ -2,68 +2,57 @@
 
 import type { GetStatisticsResponse, StatisticsRow } from "@frontdesk/client/api";
 import { PAGE_LANGUAGE } from "../page-language";
-import { FIGURES } from "./report-figures";
+import type { StaffStore } from "../store/staff-store";
 import { listDays, type ReportPeriod } from "./report-period";
 import { t } from "./texts";
 
-export const DIMENSIONS = ["day", "hour_of_day", "queue", "agent", "tag"] as const;
-export type ReportDimension = (typeof DIMENSIONS)[number];
-
-export interface Report {
-  period: ReportPeriod;
-  statistics: GetStatisticsResponse;
-}
-
 export interface ReportGroup {
-  label: string;
-  /** For the axis of a plot. */
-  shortLabel: string;
-  /** A spreadsheet recognises days and hours in this form. */
-  csvLabel: string;
+  key: string;
+  /** Selects the group in a request, such as `queue=sales`. */
+  filter: string;
   row: StatisticsRow;
 }
 
-const createDayFormat = (options: Intl.DateTimeFormatOptions) =>
-  new Intl.DateTimeFormat(PAGE_LANGUAGE, { timeZone: "UTC", ...options }).format;
-const formatShortDay = createDayFormat({ day: "numeric", month: "short" });
-const formatDay = createDayFormat({ weekday: "short", day: "numeric", month: "short" });
-const formatHour = createDayFormat({ timeStyle: "short" });
+export const HOUR_KEYS = Array.from({ length: 24 }, (_, hour) => String(hour).padStart(2, "0"));
 
-export function isTimeDimension(dimension: ReportDimension): boolean {
-  return dimension === "day" || dimension === "hour_of_day";
+const createDayFormat = (options: Intl.DateTimeFormatOptions) =>
+  new Intl.DateTimeFormat(PAGE_LANGUAGE, { timeZone: "UTC", ...options });
+const SHORT_DAY = createDayFormat({ day: "numeric", month: "short" });
+const DAY = createDayFormat({ weekday: "short", day: "numeric", month: "short" });
+const WEEKDAY = createDayFormat({ weekday: "short" });
+const HOUR = createDayFormat({ timeStyle: "short" });
+
+/** 1 January 2024 was a Monday. */
+export const weekdayName = (key: string) => WEEKDAY.format(Date.UTC(2024, 0, Number(key) % 7 || 0));
+export const hourName = (key: string) => HOUR.format((Number(key) % 24 || 0) * 3_600_000);
+
+export function periodName({ firstDay, lastDay }: ReportPeriod): string {
+  return SHORT_DAY.formatRange(Date.parse(firstDay), Date.parse(lastDay));
 }
 
-/** Lists all days or hours, also those without chats. Other groups begin with the most chats. */
-export function listGroups(
-  { period, statistics }: Report,
-  dimension: ReportDimension,
-  queues: readonly { name: string; title?: string | undefined }[],
-): ReportGroup[] {
-  const breakdown = statistics.breakdowns?.find((one) => one.dimension === dimension);
+export function timeDimensionOf({ firstDay, lastDay }: ReportPeriod) {
+  return firstDay === lastDay ? "hour_of_day" : "day";
+}
+
+/** The filter may come from an address, so it can be any text. */
+export function groupName(filter: string, store: StaffStore, statistics?: GetStatisticsResponse): string {
+  const [dimension, key = ""] = filter.split(/=(.*)/s);
+  if (!key) return t.optional(`none.${dimension}`) ?? filter;
+  if (dimension === "day") return DAY.format(Date.parse(key) || 0);
+  if (dimension === "hour_of_day") return hourName(key);
+  if (dimension === "weekday") return weekdayName(key);
+  if (dimension === "queue") return store.queueTitle(key);
+  if (dimension === "channel") return t.optional(`channel.${key}`) ?? key;
+  return dimension === "agent" ? statistics?.agentNames?.[key] || t("otherAgent") : key;
+}
+
+/** Lists all days or hours, also the empty ones. Other groups begin with the most conversations. */
+export function listGroups(statistics: GetStatisticsResponse | undefined, dimension: string, period: ReportPeriod): ReportGroup[] {
+  const breakdown = statistics?.breakdowns?.find((one) => one.dimension === dimension);
   const rows = new Map(breakdown?.rows?.map((row) => [row.key?.[0] ?? "", row]));
-  if (dimension === "day")
-    return listDays(period).map((day) => ({
-      label: formatDay(Date.parse(day)),
-      shortLabel: formatShortDay(Date.parse(day)),
-      csvLabel: day,
-      row: rows.get(day) ?? {},
-    }));
-  if (dimension === "hour_of_day")
-    return Array.from({ length: 24 }, (_, hour) => {
-      const key = String(hour).padStart(2, "0");
-      const label = formatHour(hour * 3_600_000);
-      return { label, shortLabel: label, csvLabel: `${key}:00`, row: rows.get(key) ?? {} };
-    });
-  const nameOf = {
-    queue: (key: string) => queues.find(({ name }) => name === key)?.title ?? key,
-    agent: (key: string) => (key ? statistics.agentNames?.[key] || t("otherAgent") : t("noAgent")),
-    tag: (key: string) => key || t("noTag"),
-  }[dimension];
-  const countChats = ({ row }: ReportGroup) => FIGURES.chats.read(row) ?? 0;
-  return [...rows]
-    .map(([key, row]) => {
-      const label = nameOf(key);
-      return { label, shortLabel: label, csvLabel: label, row };
-    })
-    .sort((a, b) => countChats(b) - countChats(a));
+  const toGroup = (key: string) => ({ key, filter: `${dimension}=${key}`, row: rows.get(key) ?? {} });
+  if (dimension === "day") return listDays(period).map(toGroup);
+  if (dimension === "hour_of_day") return HOUR_KEYS.map(toGroup);
+  const count = ({ row }: ReportGroup) => row.counts?.arrivals ?? 0;
+  return [...rows.keys()].map(toGroup).sort((a, b) => count(b) - count(a));
 }

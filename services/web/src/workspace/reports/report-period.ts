@@ -48,7 +48,7 @@ export function periodOfPreset(
 export function listDays({ firstDay, lastDay }: ReportPeriod): string[] {
   const length = (Date.parse(lastDay) - Date.parse(firstDay)) / DAY_MS + 1;
   // A date field reports the years 2, 20 and 202 while somebody types 2026.
-  if (!/^2\d{3}-/.test(firstDay) || !(length <= MAX_PERIOD_DAYS)) return [];
+  if (![firstDay, lastDay].every((day) => /^2\d{3}-\d\d-\d\d$/.test(day)) || !(length <= MAX_PERIOD_DAYS)) return [];
   return Array.from({ length }, (_, index) => addDays(firstDay, index));
 }
 
@@ -56,6 +56,27 @@ export function listDays({ firstDay, lastDay }: ReportPeriod): string[] {
 export function startOfDay(day: string, timeZone: string): string {
   const readDay = createDayReader(timeZone);
   let atMs = Date.parse(day) - DAY_MS;
+  while (readDay(atMs + 8 * ZONE_STEP_MS) < day) atMs += 8 * ZONE_STEP_MS;
   while (readDay(atMs) < day) atMs += ZONE_STEP_MS;
   return new Date(atMs).toISOString();
+}
+
+/** The moments of a period, for a request. */
+export function rangeOfPeriod({ firstDay, lastDay, timeZone }: ReportPeriod) {
+  return { from: startOfDay(firstDay, timeZone), to: startOfDay(addDays(lastDay, 1), timeZone) };
+}
+
+/** As many days, directly before. */
+export function periodBefore(period: ReportPeriod): ReportPeriod {
+  const firstDay = addDays(period.firstDay, -listDays(period).length);
+  return { ...period, firstDay, lastDay: addDays(period.firstDay, -1) };
+}
+
+/** A period that still runs is compared with an equally long part of the one before. */
+export function comparedRange(period: ReportPeriod, nowMs: number) {
+  const present = rangeOfPeriod(period);
+  const { from, to } = rangeOfPeriod(periodBefore(period));
+  const remainingMs = Math.max(0, Date.parse(present.to) - nowMs);
+  const endMs = Math.max(Date.parse(from), Date.parse(to) - remainingMs);
+  return { from, to: new Date(endMs).toISOString() };
 }

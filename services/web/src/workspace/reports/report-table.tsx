@@ -1,78 +1,96 @@
 // All figures of all groups, as a table and as a CSV file.
 
+import { DownloadIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { DownloadIcon } from "../../ui/icons";
 import { saveBlob } from "../../ui/save-blob";
+import { Button, Card, LoadFailure, Loading, Segments, Table } from "../kit";
 import { PAGE_LANGUAGE } from "../page-language";
-import { Button, Card } from "../settings/kit";
-import { FIGURES, formatFigure } from "./report-figures";
-import type { ReportDimension, ReportGroup } from "./report-groups";
+import { useStaffStore } from "../store/use-workspace";
+import { changeQuery, conversationsHref, GROUP_DIMENSIONS, readChoice } from "./report-address";
+import { FIGURE_NAMES, FIGURES, formatFigure } from "./report-figures";
+import { groupName, listGroups, type ReportGroup, timeDimensionOf } from "./report-groups";
 import type { ReportPeriod } from "./report-period";
 import { formatCsv } from "./spreadsheet-csv";
 import { t } from "./texts";
-
-interface ReportTableProps {
-  period: ReportPeriod;
-  dimension: ReportDimension;
-  groups: ReportGroup[];
-}
+import { type ComparedReport, useReport } from "./use-report";
 
 /** A month fits, and a site with thousands of tags still gets its table at once. */
 const ROWS_PER_STEP = 40;
-const COLUMNS = Object.values(FIGURES);
+const DIMENSIONS = [...GROUP_DIMENSIONS, "day", "hour_of_day"] as const;
 
-export function ReportTable(props: ReportTableProps) {
-  const { dimension, groups } = props;
-  const [rowCount, setRowCount] = useState(ROWS_PER_STEP);
-  const download = (
-    <Button onClick={() => downloadCsv(props)}>
-      <DownloadIcon /> {t("downloadCsv")}
-    </Button>
+interface GroupTableProps {
+  dimension: (typeof DIMENSIONS)[number];
+  groups: (ReportGroup & { label: string })[];
+}
+
+export function ReportTable({ report: { scope, present } }: { report: ComparedReport }) {
+  const store = useStaffStore();
+  const dimension = readChoice("by", DIMENSIONS);
+  const isLoaded = [...GROUP_DIMENSIONS, timeDimensionOf(scope.period)].includes(dimension);
+  const request = { ...scope.request, breakdowns: [dimension] };
+  const own = useReport("GetStatistics", isLoaded ? undefined : request);
+  const { data, isLoading } = isLoaded ? present : own;
+  const groups = listGroups(data, dimension, scope.period).map((group) => ({ ...group, label: groupName(group.filter, store, data) }));
+  const actions = (
+    <>
+      <Segments label={t("groupBy")} value={dimension} options={DIMENSIONS.map((value) => ({ value, label: t(`dimension.${value}`) }))} onChange={(by) => changeQuery({ by })} />
+      <Button disabled={isLoading || !data} onClick={() => downloadCsv({ dimension, groups }, scope.period)}>
+        <DownloadIcon /> {t("downloadCsv")}
+      </Button>
+    </>
   );
   return (
-    <Card title={t("allFigures")} description={t(`note.${dimension}`)} actions={download}>
-      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: people without a mouse scroll it by keys. */}
-      <section class="report-table" aria-label={t("allFigures")} tabIndex={0}>
-        <table>
-          <thead>
-            <tr>
-              <th scope="col">{t(`dimension.${dimension}`)}</th>
-              {COLUMNS.map(({ title }) => (
-                <th key={title} scope="col">
-                  {title}
-                </th>
-              ))}
-            </tr>
-          </thead>
-          <tbody>
-            {groups.slice(0, rowCount).map(({ label, csvLabel, row }) => (
-              <tr key={row.key?.[0] ?? csvLabel}>
-                <th scope="row">{label}</th>
-                {COLUMNS.map(({ title, unit, read }) => (
-                  <td key={title}>{formatFigure(unit, read(row))}</td>
-                ))}
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      </section>
-      {rowCount < groups.length && (
-        <Button class="secondary report-more" onClick={() => setRowCount(rowCount + ROWS_PER_STEP)}>
-          {t("showMore")}
-        </Button>
-      )}
+    <Card title={t("allFigures")} description={t(`note.${dimension}`)} actions={actions}>
+      <LoadFailure {...own} />
+      {own.isLoading ? <Loading /> : data && <GroupTable key={dimension} {...{ dimension, groups }} />}
     </Card>
   );
 }
 
-function downloadCsv({ period, dimension, groups }: ReportTableProps): void {
-  const titles = COLUMNS.map(({ title, unit }) =>
-    unit === "seconds" ? t("inSeconds", { title }) : title,
+function GroupTable({ dimension, groups }: GroupTableProps) {
+  const [rowCount, setRowCount] = useState(ROWS_PER_STEP);
+  return (
+    <div class="stack report-table">
+      <Table label={t("allFigures")}>
+        <thead>
+          <tr>
+            <th scope="col">{t(`dimension.${dimension}`)}</th>
+            {FIGURE_NAMES.map((name) => (
+              <th key={name} scope="col" class="numeric" data-tooltip={t.optional(`meaning.${name}`)}>{t(`figure.${name}`)}</th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {groups.slice(0, rowCount).map(({ label, filter, row }) => (
+            <tr key={filter}>
+              <th scope="row">{label}</th>
+              {Object.entries(FIGURES).map(([name, { unit, list, read }]) => {
+                const isEmpty = read(row) === (unit === "count" ? 0 : undefined);
+                return (
+                  <td key={name} class="numeric">
+                    <a href={isEmpty ? undefined : conversationsHref(list, filter)}>{formatFigure(unit, read(row))}</a>
+                  </td>
+                );
+              })}
+            </tr>
+          ))}
+        </tbody>
+      </Table>
+      {rowCount < groups.length && <Button onClick={() => setRowCount(rowCount + ROWS_PER_STEP)}>{t("showMore")}</Button>}
+    </div>
   );
-  const lines = groups.map(({ csvLabel, row }) => [
-    csvLabel,
-    ...COLUMNS.map(({ read }) => read(row)),
-  ]);
+}
+
+function downloadCsv({ dimension, groups }: GroupTableProps, period: ReportPeriod): void {
+  const titles = FIGURE_NAMES.map((name) => {
+    const title = t(`figure.${name}`);
+    return FIGURES[name].unit === "seconds" ? t("inSeconds", { title }) : title;
+  });
+  const lines = groups.map(({ key, label, row }) => {
+    // A spreadsheet recognises days and hours in this form.
+    const times: Record<string, string> = { day: key, hour_of_day: `${key}:00` };
+    return [times[dimension] ?? label, ...FIGURE_NAMES.map((name) => FIGURES[name].read(row))];
+  });
   const csv = formatCsv([[t(`dimension.${dimension}`), ...titles], ...lines], PAGE_LANGUAGE);
   const name = `frontdesk_${dimension}_${period.firstDay}_${period.lastDay}.csv`;
   saveBlob(new Blob([csv], { type: "text/csv;charset=utf-8" }), name);

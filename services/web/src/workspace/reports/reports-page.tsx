@@ -1,129 +1,120 @@
-// The page Reports: the totals of a period, and its figures by day, hour, queue, agent or tag.
+// The page Reports: its tabs, the overview, and the ratings.
 
-import type { StatisticsRow } from "@frontdesk/client/api";
-import { useState } from "preact/hooks";
-import { createIcon } from "../../ui/icons";
-import { Card, EmptyState, LoadFailure, Page, SegmentedField } from "../settings/kit";
-import { useAdminCall } from "../settings/use-admin-call";
-import { defaultPeriodChoice, PeriodFields } from "./period-fields";
-import { FIGURES, formatFigure } from "./report-figures";
-import {
-  DIMENSIONS,
-  isTimeDimension,
-  listGroups,
-  type Report,
-  type ReportDimension,
-} from "./report-groups";
-import { listDays } from "./report-period";
-import { ReportPlot } from "./report-plot";
+import { ChartColumnIcon } from "lucide-preact";
+import { useMemo } from "preact/hooks";
+import { usePageTitle, useRoute } from "../app/router";
+import { Card, EmptyState, LoadFailure, Loading, Page, Tabs } from "../kit";
+import { useStaffStore, useTeam } from "../store/use-workspace";
+import { ComparedTotals, PlotCard } from "./compared-figures";
+import { CountedConversationsPage, CountedList, SURVEY_LISTS } from "./counted-conversations";
+import { QuerySelect } from "./query-fields";
+import { ReplayView } from "./replay-view";
+import { conversationsHref, parseScope, type ReportScope, readChoice, reportHref } from "./report-address";
+import { FIGURE_NAMES } from "./report-figures";
 import { ReportTable } from "./report-table";
+import { ReportToolbar } from "./report-toolbar";
+import { StaffingView } from "./staffing-view";
 import { t } from "./texts";
-import { useReport } from "./use-report";
+import { type ComparedReport, useComparedReport, useReport } from "./use-report";
+import { WeekGrid } from "./week-grid";
 import "./reports.css";
 
-const ReportsIcon = createIcon(<path d="M4 20h16M7 16.5v-5M12 16.5v-12M17 16.5v-8" />);
+const TABS = ["overview", "ratings", "staffing", "replay"] as const;
+/** So many of the first figures have a tile. */
+const MAIN_FIGURE_COUNT = 8;
 
-export const REPORTS_PAGE = {
-  path: "reports",
-  title: () => t("title"),
-  Icon: ReportsIcon,
-  View: ReportsPage,
-};
-
-const MAIN_FIGURES = ["chats", "firstAnswer", "handling", "stars", "nps"] as const;
-
-function ReportsPage() {
-  const [choice, setChoice] = useState(defaultPeriodChoice);
-  const [dimension, setDimension] = useState<ReportDimension>();
-  const isValid = listDays(choice.period).length > 0;
-  const { report, error, isLoading, reload } = useReport(isValid ? choice.period : undefined);
-  const totals = report?.statistics.rows?.[0];
-  const isOneDay = report?.period.firstDay === report?.period.lastDay;
-  return (
-    <Page wide title={t("title")} description={t("description")}>
-      <div class="report-toolbar">
-        <PeriodFields {...choice} onChange={setChoice} />
-        <p class="muted report-status" role="status">
-          {isLoading && (
-            <>
-              <span class="spinner" /> {t("loading")}
-            </>
-          )}
-        </p>
-      </div>
-      <LoadFailure error={error} reload={reload} />
-      {report && (
-        <div class="report" aria-busy={isLoading}>
-          {totals ? (
-            <>
-              <ReportTotals totals={totals} />
-              <GroupedFigures
-                report={report}
-                dimension={dimension ?? (isOneDay ? "hour_of_day" : "day")}
-                onChange={setDimension}
-              />
-            </>
-          ) : (
-            <Card>
-              <EmptyState title={t("noChats")} Icon={ReportsIcon}>
-                {t("noChatsHelp")}
-              </EmptyState>
-            </Card>
-          )}
-        </div>
-      )}
-    </Page>
-  );
+export function ReportsPage() {
+  const route = useRoute();
+  const store = useStaffStore();
+  const team = useTeam();
+  usePageTitle(t("title"));
+  // The store changes with each message. Only the titles of queues matter here.
+  return useMemo(() => {
+    const [page, scope] = [route.path[0], parseScope(route.query, store.serverTimeMs())];
+    if (page === "conversations" && scope.request) return <CountedConversationsPage scope={scope} />;
+    const tab = TABS.find((tab) => tab === page) ?? "overview";
+    const tabs = TABS.map((id) => ({ id, label: t(`tab.${id}`), href: reportHref(id) }));
+    return (
+      <Page wide title={t("title")}>
+        <Tabs label={t("title")} current={tab} tabs={tabs} />
+        {(tab === "overview" || tab === "ratings") && <MeasuredView scope={scope} tab={tab} />}
+        {tab === "staffing" && <StaffingView timeZone={scope.period.timeZone} />}
+        {tab === "replay" && <ReplayView scope={scope} />}
+      </Page>
+    );
+  }, [route, team]);
 }
 
-function ReportTotals({ totals }: { totals: StatisticsRow }) {
-  const notes = {
-    chats: t("servedCount", { count: FIGURES.served.read(totals) ?? 0 }),
-    firstAnswer: t("median"),
-    handling: t("average"),
-    stars: t("ratingCount", { count: FIGURES.ratings.read(totals) ?? 0 }),
-    nps: t("answerCount", { count: FIGURES.npsAnswers.read(totals) ?? 0 }),
+function MeasuredView({ scope, tab }: { scope: ReportScope; tab: "overview" | "ratings" }) {
+  const report = useComparedReport(scope);
+  const { present, before } = report;
+  const reload = () => {
+    present.reload();
+    before.reload();
   };
   return (
-    <dl class="report-totals">
-      {MAIN_FIGURES.map((name) => (
-        <div key={name}>
-          <dt>{FIGURES[name].title}</dt>
-          <dd class="report-total">
-            {formatFigure(FIGURES[name].unit, FIGURES[name].read(totals))}
-          </dd>
-          <dd class="muted">{notes[name]}</dd>
+    <>
+      <ReportToolbar scope={scope} statistics={present.data} />
+      <LoadFailure error={present.error ?? before.error} reload={reload} />
+      {present.data?.rows?.length ? (
+        <div class="stack report" aria-busy={present.isLoading}>
+          {tab === "overview" ? <Overview report={report} /> : <Ratings report={report} />}
         </div>
-      ))}
-    </dl>
+      ) : present.isLoading ? (
+        <Loading rows={8} />
+      ) : (
+        present.data && <EmptyState title={t("noConversations")} Icon={ChartColumnIcon}>{t("noConversationsHelp")}</EmptyState>
+      )}
+    </>
   );
 }
 
-interface GroupedFiguresProps {
-  report: Report;
-  dimension: ReportDimension;
-  onChange(dimension: ReportDimension | undefined): void;
-}
-
-function GroupedFigures({ report, dimension, onChange }: GroupedFiguresProps) {
-  const queues = useAdminCall("ListQueues", {}).data?.queues ?? [];
-  const titles = queues.map(({ queue = "", title }) => ({ name: queue, title }));
-  const groups = listGroups(report, dimension, titles);
-  const isOverTime = isTimeDimension(dimension);
+function Overview({ report }: { report: ComparedReport }) {
+  const plotted = readChoice("plot", ["firstResponse", ...FIGURE_NAMES]);
+  const choice = (
+    <QuerySelect name="plot" label={t("show")} value={plotted} options={FIGURE_NAMES.slice(1).map((name) => [name, t(`figure.${name}`)])} />
+  );
   return (
     <>
-      <SegmentedField<ReportDimension>
-        label={t("groupBy")}
-        options={DIMENSIONS.map((value) => ({ value, label: t(`dimension.${value}`) }))}
-        value={dimension}
-        onChange={onChange}
-      />
+      <ComparedTotals report={report} names={FIGURE_NAMES.slice(0, MAIN_FIGURE_COUNT)} />
       <div class="report-plots">
-        {MAIN_FIGURES.map((name) => (
-          <ReportPlot key={name} figure={FIGURES[name]} groups={groups} isOverTime={isOverTime} />
-        ))}
+        <PlotCard report={report} name="arrivals" />
+        <PlotCard report={report} name={plotted} actions={choice} />
       </div>
-      <ReportTable key={dimension} period={report.period} dimension={dimension} groups={groups} />
+      <ReportTable report={report} />
+      <BusyHours scope={report.scope} />
+    </>
+  );
+}
+
+function BusyHours({ scope }: { scope: ReportScope }) {
+  const groupBy = ["weekday", "hour_of_day"];
+  const hours = useReport("GetStatistics", { ...scope.request, groupBy, onlyArrivals: true });
+  const cells = (hours.data?.rows ?? []).map(({ key = [], counts }) => ({
+    key,
+    value: counts?.arrivals ?? 0,
+    text: t("conversationCount", { count: counts?.arrivals ?? 0 }),
+    href: conversationsHref("arrivals", `weekday=${key[0]}`, `hour_of_day=${key[1]}`),
+  }));
+  return (
+    <Card title={t("busyHours")} description={t("busyHoursHelp")}>
+      <LoadFailure {...hours} />
+      <WeekGrid label={t("busyHours")} cells={cells.filter(({ value }) => value > 0)} />
+    </Card>
+  );
+}
+
+function Ratings({ report }: { report: ComparedReport }) {
+  return (
+    <>
+      <ComparedTotals report={report} names={["csat", "rating", "ratings", "nps"]} />
+      <div class="report-plots report-ratings">
+        <CountedList title={t("comments")} list={readChoice("list", SURVEY_LISTS)} request={{ ...report.scope.request }} totals={report.present.data?.rows?.[0]} />
+        <div class="stack">
+          <PlotCard report={report} name="csat" />
+          <PlotCard report={report} name="nps" />
+        </div>
+      </div>
     </>
   );
 }

@@ -1,48 +1,55 @@
-// Loads the statistics of a period.
+// Loads the answers of the long queries.
 
-import { useEffect, useState } from "preact/hooks";
-import { useAdmin } from "../settings/admin-store";
-import { DIMENSIONS, type Report } from "./report-groups";
-import { addDays, type ReportPeriod, startOfDay } from "./report-period";
+import type { ApiRequest, ApiResponse, MethodName } from "@frontdesk/client/api";
+import { useLayoutEffect, useMemo, useState } from "preact/hooks";
+import { useFrames, useStaffStore } from "../store/use-workspace";
+import { GROUP_DIMENSIONS, type ReportScope } from "./report-address";
+import { timeDimensionOf } from "./report-groups";
+import { comparedRange } from "./report-period";
 
-/** The server computes only two reports for a person at once, so each call waits for the last. */
+/** The server runs two such queries for a person at once. Calls take turns, and leave one free. */
 let previousCall: Promise<unknown> = Promise.resolve();
 
-/** The previous report stays while the next one loads. Loads nothing without a period. */
-export function useReport(period: ReportPeriod | undefined) {
-  const admin = useAdmin();
-  const [outcome, setOutcome] = useState<{ key?: string; report?: Report; error?: unknown }>({});
+/** The previous answer stays while the next one loads. Loads nothing without a request. */
+export function useReport<Method extends MethodName>(method: Method, request: ApiRequest<Method> | undefined) {
+  type Outcome = { key?: string; data?: ApiResponse<Method>; error?: unknown };
+  const store = useStaffStore();
+  const [outcome, setOutcome] = useState<Outcome>({});
   const [reloadCount, setReloadCount] = useState(0);
-  const key = JSON.stringify([period, reloadCount]);
-  useEffect(() => {
+  const key = JSON.stringify([request, reloadCount]);
+  useLayoutEffect(() => {
     let isCurrent = true;
     previousCall = previousCall.then(async () => {
-      if (!isCurrent || !period) return;
-      try {
-        const statistics = await admin.call("GetStatistics", createRequest(period));
-        if (isCurrent) setOutcome({ key, report: { period, statistics } });
-      } catch (error) {
-        if (isCurrent) setOutcome({ key, error });
-      }
+      if (!isCurrent || !request) return;
+      const answer = await store.call(method, request).then(
+        (data) => ({ data }),
+        (error) => ({ error }),
+      );
+      if (isCurrent) setOutcome({ key, ...answer });
     });
     return () => {
       isCurrent = false;
     };
-  }, [admin, key]);
-  const isUpToDate = outcome.key === key;
-  return {
-    report: period && outcome.report,
-    error: isUpToDate ? outcome.error : undefined,
-    isLoading: period !== undefined && !isUpToDate,
-    reload: () => setReloadCount(reloadCount + 1),
-  };
+  }, [store, key]);
+  const error = outcome.key === key ? outcome.error : undefined;
+  const reload = () => setReloadCount(reloadCount + 1);
+  useFrames(({ welcome }) => welcome && error && reload());
+  const isLoading = request !== undefined && outcome.key !== key;
+  return { data: request && outcome.data, error, isLoading, reload };
 }
 
-function createRequest({ firstDay, lastDay, timeZone }: ReportPeriod) {
-  return {
-    from: startOfDay(firstDay, timeZone),
-    to: startOfDay(addDays(lastDay, 1), timeZone),
-    timeZone,
-    breakdowns: [...DIMENSIONS],
-  };
+export type ComparedReport = ReturnType<typeof useComparedReport>;
+
+/** A grouping by time is the slow part of a report, so each request has only one. */
+export function useComparedReport(scope: ReportScope) {
+  const { request, period } = scope;
+  const store = useStaffStore();
+  const byTime = timeDimensionOf(period);
+  const rangeBefore = useMemo(
+    () => request && comparedRange(period, store.serverTimeMs()),
+    [JSON.stringify(request)],
+  );
+  const present = useReport("GetStatistics", request && { ...request, breakdowns: [byTime, ...GROUP_DIMENSIONS] });
+  const before = useReport("GetStatistics", request && { ...request, ...rangeBefore, breakdowns: [byTime] });
+  return { scope, present, before };
 }

@@ -1,0 +1,107 @@
+// The page Live: conversations in trouble first, the team beside them, and the queues below.
+
+import type { BoardPush, BoardQueue } from "@frontdesk/client/staff";
+import { useLayoutEffect, useState } from "preact/hooks";
+import { useCurrentTime } from "../../ui/observable-store";
+import { routeHref, usePageTitle, useRoute } from "../app/router";
+import { Loading, Notice, Page, Segments } from "../kit";
+import { FigureTiles } from "../reports/figure-tiles";
+import { QuerySelect } from "../reports/query-fields";
+import { changeQuery, readChoice } from "../reports/report-address";
+import { useFrames, useQuery, useStaffStore, useWorkspace } from "../store/use-workspace";
+import { ConversationSection, useLiveList } from "./conversation-section";
+import { formatCount, formatLongestWait, listTeam } from "./live-data";
+import { QueueTable } from "./queue-table";
+import { TeamList } from "./team-list";
+import { t } from "./texts";
+import "./live.css";
+
+const WEBHOOK_CHECK_INTERVAL_MS = 60_000;
+const SLOW_REFRESH_INTERVAL_MS = 15_000;
+const ORDERS = ["LIST_ORDER_WAITING", "LIST_ORDER_DUE"] as const;
+
+/** The server sends queues and agents only while this page is open. */
+function useBoard(): BoardPush | undefined {
+  const store = useWorkspace();
+  const [board, setBoard] = useState<BoardPush>();
+  useFrames((frame) => frame.board && setBoard(frame.board));
+  useLayoutEffect(() => {
+    if (!store.welcome) return;
+    void store.actions.sendUntilAnswered({ watchBoard: { enabled: true } });
+    return () => void store.actions.sendOrIgnoreError({ watchBoard: { enabled: false } });
+  }, [store, store.welcome]);
+  return board;
+}
+
+export function LivePage() {
+  const { query } = useRoute();
+  const store = useStaffStore();
+  const board = useBoard();
+  usePageTitle(t("title"));
+  useCurrentTime(1_000);
+  const [queue, assignee] = [query.get("queue") ?? "", query.get("assignee") ?? ""];
+  const order = readChoice("order", ORDERS);
+  const filter = { queue, assignee, order };
+  const attention = useLiveList("attention", filter);
+  const others = [
+    useLiveList("waiting", filter),
+    useLiveList(order === "LIST_ORDER_DUE" ? "due" : "unanswered", filter),
+    useLiveList("chatting", filter),
+  ];
+  const team = listTeam(board, store.team?.offlineAgents);
+  const queues = (board?.queues ?? []).map(({ state }) => [state?.queue ?? "", store.queueTitle(state?.queue)] as const);
+  const actions = (
+    <div class="cluster figure-toolbar">
+      <QuerySelect name="queue" label={t("queue")} value={queue} options={[["", t("allQueues")], ...queues]} />
+      <Segments label={t("orderLabel")} value={order} options={ORDERS.map((value) => ({ value, label: t(`order.${value}`) }))} onChange={(order) => changeQuery({ order })} />
+    </div>
+  );
+  return (
+    <Page wide title={t("title")} actions={actions}>
+      {store.isAdministrator && <StuckWebhooksNotice />}
+      <LiveTotals board={board} queue={queue} attentionCount={attention.total} />
+      <div class="live-columns">
+        <div class="stack">
+          <ConversationSection list={attention} team={team} />
+          {others.map((list) => <ConversationSection key={list.name} list={list} team={team} shownAbove={attention.rows} />)}
+        </div>
+        {board ? <TeamList team={team} selectedId={assignee} /> : <Loading />}
+      </div>
+      {board && <QueueTable queues={board.queues ?? []} selected={queue} />}
+    </Page>
+  );
+}
+
+function LiveTotals(props: { board?: BoardPush; queue: string; attentionCount?: number }) {
+  const { board, queue, attentionCount } = props;
+  const store = useStaffStore();
+  const request = { state: "LISTED_STATE_SNOOZED", queue, pageSize: 1 } as const;
+  const snoozed = useQuery("ListConversations", request, { intervalMs: SLOW_REFRESH_INTERVAL_MS }).data;
+  const queues = (board?.queues ?? []).filter(({ state }) => !queue || state?.queue === queue);
+  const sum = (read: (queue: BoardQueue) => number | undefined) =>
+    formatCount(board && queues.reduce((total, queue) => total + (read(queue) ?? 0), 0));
+  // Agents can serve several queues, so the queues' numbers cannot be added up.
+  const online = board && (board.agents ?? []).filter(({ state }) => state?.status === "AGENT_STATUS_ONLINE");
+  const longestWait = formatLongestWait(queues, store.serverTimeMs());
+  const tiles = [
+    { title: t("list.attention"), value: formatCount(attentionCount), isAlarming: Boolean(attentionCount) },
+    { title: t("list.waiting"), value: sum(({ state }) => (state?.waiting ?? 0) + (state?.offered ?? 0)), note: longestWait && t("upTo", { time: longestWait }) },
+    { title: t("list.chatting"), value: sum((one) => one.assigned) },
+    { title: t("agentsOnline"), value: queue ? sum((one) => one.agentsOnline) : formatCount(online?.length) },
+    { title: t("snoozed"), value: formatCount(snoozed && (snoozed.totalSize ?? 0)), href: routeHref(["inbox", "any"], { state: request.state, queue }) },
+    { title: t("today"), value: sum((one) => one.arrivals), note: t("abandonedCount", { value: sum((one) => one.abandoned) }), href: routeHref(["reports"], { period: "today", zone: board?.timeZone, filter: queue && `queue=${queue}` }) },
+  ];
+  return <FigureTiles tiles={tiles} />;
+}
+
+function StuckWebhooksNotice() {
+  const { data } = useQuery("ListWebhooks", {}, { intervalMs: WEBHOOK_CHECK_INTERVAL_MS });
+  const stuck = data?.webhooks?.filter(({ state }) => state === "WEBHOOK_STATE_STUCK") ?? [];
+  if (stuck.length === 0) return null;
+  const names = stuck.map(({ name }) => name).join(", ");
+  return (
+    <Notice tone="bad" action={<a href="#/settings/webhooks">{t("openWebhooks")}</a>}>
+      {t("stuckWebhooks", { count: stuck.length, names })}
+    </Notice>
+  );
+}

@@ -1,0 +1,87 @@
+// A conversation on the page Live: the customer's last words, the trouble, and the assignee.
+
+import { type ConversationState, parseTimestampMs, Refused } from "@frontdesk/client/staff";
+import { UserPlusIcon } from "lucide-preact";
+import { agentStatusName } from "../agents/agent-status-menu";
+import { conversationHref } from "../app/router";
+import { getCustomerName } from "../customers/customer-name";
+import { formatWaitingTime } from "../durations";
+import { Avatar, Badge, OptionList, Popover } from "../kit";
+import { requestErrorText } from "../store/request-error-texts";
+import { useStaffStore } from "../store/use-workspace";
+import { alarmName, languageName } from "../thread/staff-notices";
+import { getUrgency, priorityText, remainingTimeText, targetName } from "../tickets/ticket-texts";
+import type { TeamMember } from "./live-data";
+import { t } from "./texts";
+
+const URGENCY_TONES = { overdue: "bad", soon: "warning", later: "neutral" } as const;
+
+interface LiveRowProps {
+  state: ConversationState;
+  team: TeamMember[];
+  onChange(): void;
+}
+
+export function LiveRow(props: LiveRowProps) {
+  const store = useStaffStore();
+  const { state } = props;
+  const { assignee, waitingSince, extraPriorityMinutes = 0, guests = [], tags = [] } = state;
+  const [name, now, due] = [getCustomerName(state.visitor), store.serverTimeMs(), state.dueTimes?.[0]];
+  const facts = [
+    store.queueTitle(state.queue),
+    state.language && languageName(state.language),
+    state.inQuickReplies ? t("stateQuickReplies") : t.optional(`phase.${state.phase}`),
+    ...guests.map((guest) => `+ ${guest.name}`),
+    ...tags,
+  ];
+  const trigger = (
+    <>
+      {assignee ? <Avatar size="xs" name={assignee.name ?? ""} seed={assignee.id} /> : <UserPlusIcon />}
+      <span class="truncated">{assignee ? assignee.name : t("assign")}</span>
+    </>
+  );
+  return (
+    <li class="live-row">
+      <Avatar name={name} />
+      <a class="row-link grow" href={conversationHref(state.conversationId ?? "")}>
+        <span class="cluster">
+          <strong>{name}</strong>
+          <span class="caption">{facts.filter(Boolean).join(" · ")}</span>
+          {due && <Badge tone={URGENCY_TONES[getUrgency(due, now)]}>{targetName(due.target)} · {remainingTimeText(due, now)}</Badge>}
+          {state.alarms?.map((kind) => <Badge key={kind} tone="bad">{alarmName(kind)}</Badge>)}
+          {state.flaggedByRule && <Badge tone="bad">{state.flaggedByRule}</Badge>}
+          {extraPriorityMinutes !== 0 && <Badge>{priorityText(store.welcome, extraPriorityMinutes)}</Badge>}
+        </span>
+        <p class="truncated">{state.lastCustomerMessage || state.preview}</p>
+      </a>
+      <span class="caption numeric">
+        {waitingSince && t("waits", { time: formatWaitingTime(now - parseTimestampMs(waitingSince, now)) })}
+      </span>
+      <Popover label={t("assign")} class={assignee ? "ghost small" : "secondary small"} placement="bottom-end" trigger={trigger}>
+        {(close) => <AssigneeOptions {...props} close={close} />}
+      </Popover>
+    </li>
+  );
+}
+
+function AssigneeOptions({ state, team, onChange, close }: LiveRowProps & { close(): void }) {
+  const store = useStaffStore();
+  const { conversationId = "", assignee } = state;
+  const options = team.map(({ id, name, status = "AGENT_STATUS_OFFLINE", usedSlots = 0, capacity }) => ({
+    value: id,
+    label: name,
+    leading: <Avatar size="xs" name={name} seed={id} status={status} />,
+    hint: status === "AGENT_STATUS_ONLINE" ? `${usedSlots}/${capacity}` : agentStatusName(status),
+  }));
+  const assign = async (agentId: string) => {
+    try {
+      if (agentId) await store.call("AssignConversation", { conversationId, agentId });
+      else await store.call("UnassignConversation", { conversationId });
+    } catch (error) {
+      const isUnavailable = agentId && error instanceof Refused && error.code === "ERROR_CODE_FAILED_PRECONDITION";
+      store.showToast(isUnavailable ? t("agentUnavailable") : requestErrorText(error));
+    }
+    onChange();
+  };
+  return <OptionList label={t("assign")} options={assignee ? [...options, { value: "", label: t("unassign") }] : options} value={assignee?.id} onPick={assign} close={close} />;
+}
