@@ -1,12 +1,13 @@
-// Tests that the page Reports and its CSV files have the figures of `frontdesk ctl statistics`.
+// Tests that the page Reports and its CSV files have the figures of `frontdesk ctl statistics`,
+// that figures lead to their conversations, and that plans follow their forms.
 
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import { Agent, Frontdesk } from "@frontdesk/client/staff";
-import { expectAccessible, openPage, retryUntilPassing, saveScreenshot } from "./support/browser.mjs";
+import { expectEventually, expectGoodPage, expectOnlyRefusal, openPage, retryUntilPassing } from "./support/browser.mjs";
 import { browser, frontdesk, setUpFixture } from "./support/fixture.mjs";
-import { signInOnPage } from "./support/user-actions.mjs";
+import { click, signIn } from "./support/user-actions.mjs";
 
 /** Its hours and days differ from those of UTC and of this machine. */
 const TIME_ZONE = "Asia/Kathmandu";
@@ -19,26 +20,28 @@ rules: [{ name: survey, on: rated, do: [{ ask: nps }] }]
 /** The columns of `ctl` in the order of the page's columns. */
 const CTL_COLUMNS = [
   "arrivals",
-  "served",
-  "abandoned",
-  "unserved",
   "first_response_p50_s",
-  "handling_mean_s",
-  "rating",
-  "rated",
-  "nps",
-  "nps_answers",
   "resolution_p50_s",
   "answered_in_time",
   "sla_met",
+  "csat",
+  "nps",
+  "abandoned",
+  "served",
+  "unserved",
+  "handling_mean_s",
+  "rating",
+  "rated",
+  "nps_answers",
 ];
 /** The labels of the page, in the order of its buttons. `row` is a line of `ctl`. */
 const LABELS = {
-  day: (row) => row.day,
-  hour_of_day: (row) => `${row.hour_of_day}:00`,
   queue: (row) => (row.queue === "orders" ? "Orders, returns" : row.queue),
   agent: (row) => row.agent_name || "No agent",
+  channel: (row) => (row.channel ? "Live chat" : "Unknown channel"),
   tag: (row) => row.tag || "No tag",
+  day: (row) => row.day,
+  hour_of_day: (row) => `${row.hour_of_day}:00`,
 };
 let supervisor;
 
@@ -50,8 +53,7 @@ setUpFixture(async (openUsers) => {
     assert.equal(rows?.[0].counts.nps_answers, 3);
   });
   [supervisor] = await openUsers(1, { timezoneId: TIME_ZONE });
-  await signInOnPage(supervisor, frontdesk, "supervisor", `${frontdesk.listen}/supervisor/`);
-  await supervisor.page.getByRole("link", { name: "Reports" }).click();
+  await signIn(supervisor, frontdesk, "supervisor", "#/reports");
 });
 
 /** One visitor gives up. Alex serves three, who answer the survey. */
@@ -77,7 +79,7 @@ async function recordChats() {
       await agentChat.setTags(tags);
       await agentChat.send("Done").stored;
       await agentChat.resolve().stored;
-      await chat.rate(stars).stored;
+      await chat.rate(stars, `Worth ${stars}`).stored;
       await answerScore(chat, score);
     }
   } finally {
@@ -106,7 +108,7 @@ const toNumbers = (cells) =>
 async function readCtlFigures(dimension) {
   const args = ["--from", "1d", "--time-zone", TIME_ZONE, "--by", dimension, "--format", "csv"];
   // A line that begins with an empty cell would lose it.
-  const csv = (await frontdesk.ctl("statistics", ...args)).replaceAll("\n,", '\n"",');
+  const csv = (await frontdesk.ctl("statistics", ...args)).slice(1).replaceAll("\n,", '\n"",');
   const [names, ...lines] = parseCsv(csv, ",");
   const rows = lines.map((cells) => Object.fromEntries(names.map((name, i) => [name, cells[i]])));
   return new Map(
@@ -134,12 +136,9 @@ function parseShownFigure(text) {
   return minutes * 60 + Number(rest);
 }
 
-test("the totals count the chats, the stars and the NPS", async () => {
-  const totals = supervisor.page.locator(".report-total");
-  await totals.first().waitFor();
-  const [chats, , , stars, nps] = await totals.allInnerTexts();
-  assert.deepEqual([chats, stars, nps], ["4", "3.3", "-33"]);
-});
+const findTile = (hasText) => supervisor.page.locator(".figure-tiles > a", { hasText });
+const expectTile = (title, value) => expectEventually(() => findTile(title).locator("strong").innerText(), value);
+const openReport = (address) => supervisor.page.goto(`${frontdesk.workspace}#/reports${address}`);
 
 for (const dimension of Object.keys(LABELS)) {
   test(`table and CSV by ${dimension} have the figures of ctl`, async () => {
@@ -154,7 +153,7 @@ for (const dimension of Object.keys(LABELS)) {
       .locator(".report-table tbody tr")
       .evaluateAll((rows) => rows.map(({ cells }) => [...cells].map((cell) => cell.textContent)));
     const round = (value, column) =>
-      value && Number(value.toFixed(CTL_COLUMNS[column] === "rating" ? 1 : 0));
+      value && Number(value.toFixed({ rating: 1, csat: 2 }[CTL_COLUMNS[column]] ?? 0));
     assert.deepEqual(
       shownRows.map(([, ...cells]) => cells.map(parseShownFigure)),
       figures.map(([, values]) => values.map(round)),
@@ -162,33 +161,77 @@ for (const dimension of Object.keys(LABELS)) {
   });
 }
 
-test("plots name their extremes, and the page is accessible", async () => {
+test("each total leads to the conversations that it counts", async () => {
   const { page } = supervisor;
-  await groupBy(page, "agent");
-  await page.getByRole("img", { name: "Chats. Highest: Alex · 3. Lowest: No agent · 1." }).waitFor();
-  await expectAccessible(supervisor);
-  await saveScreenshot(page, "reports-by-agent");
+  await page.getByRole("img", { name: /^Conversations\. Highest: .* · [2-4]\./ }).waitFor();
+  await expectGoodPage(supervisor, "reports");
+  for (const [title, value, rows] of [
+    ["Conversations", "4", 4],
+    ["Abandoned", "1", 1],
+    ["Answered in time", "100%", 1],
+    ["NPS", "-33", 3],
+  ]) {
+    await expectTile(title, value);
+    await findTile(title).click();
+    await expectEventually(() => page.locator(".counted-rows a").count(), rows);
+    await page.goBack();
+  }
+});
+
+test("a filter goes along to the ratings, where a comment opens its conversation", async () => {
+  const { page } = supervisor;
+  await click(page, "Filter");
+  await page.getByRole("option", { name: "refund" }).click();
+  await expectTile("CSAT", "50%");
+  await page.getByRole("link", { name: "Ratings", exact: true }).click();
+  await page.getByRole("radio", { name: "Not satisfied 1" }).click();
+  await expectEventually(() => page.locator(".counted-rows q").allTextContents(), ["Worth 2"]);
+  await page.getByRole("link", { name: "Worth 2" }).click();
+  await page.getByRole("log").getByText("Done").waitFor();
+});
+
+test("a staffing plan follows its goal", async () => {
+  await openReport("/staffing?source=expected&arrivals=200&handling=3&within=20");
+  await expectTile("Agents to schedule", "14");
+  await supervisor.page.getByLabel("Breaks and absence").fill("50");
+  await expectTile("Agents to schedule", "28");
+});
+
+test("a simulation follows its team, and names a wrong setting", async () => {
+  const { page } = supervisor;
+  await openReport("/replay");
+  await click(page, "Start from today's settings");
+  await page.locator("textarea:not(:placeholder-shown)").waitFor();
+  await click(page, "Simulate");
+  await expectTile("Served", "4");
+  await page.getByLabel("Additional agents").fill("0");
+  await click(page, "Leave out agents");
+  await page.getByRole("option", { name: "Alex" }).click();
+  await page.keyboard.press("Escape");
+  await click(page, "Simulate");
+  await expectTile("Served", "0");
+  await page.getByLabel("YAML").fill("queues: [{ name: a, slots_per_chat: 0 }]");
+  await click(page, "Simulate");
+  await page.getByRole("alert").getByText("slots_per_chat").first().waitFor();
+  expectOnlyRefusal(supervisor, 400);
 });
 
 test("chosen days are checked, and a period without chats says so", async () => {
   const { page } = supervisor;
+  await openReport("");
   await page.getByLabel("Period").selectOption("Choose days");
   await page.getByLabel("Last day").fill("2020-01-31");
   await page.getByText("Choose a period of 1 to 366 days.").waitFor();
   await page.getByLabel("First day").fill("2020-01-01");
-  await page.getByText("No chats in this period").waitFor();
+  await page.getByText("No conversations in this period").waitFor();
   assert.deepEqual(supervisor.problems, []);
 });
 
 test("a German file has semicolons and decimal commas, and no formula", async () => {
-  const user = await openPage(browser);
-  await signInOnPage(user, frontdesk, "supervisor", `${frontdesk.listen}/admin/`);
-  await user.page.evaluate(() => localStorage.setItem("frontdesk.language", '"de"'));
-  await user.page.getByRole("link", { name: "Reports" }).click();
-  await user.page.reload();
-  await groupBy(user.page, "tag");
+  const user = await openPage(browser, { locale: "de" });
+  await signIn(user, frontdesk, "supervisor", "#/reports?by=tag");
   const csv = await downloadCsv(user.page);
-  assert.match(csv, /^Schlagwort;Chats;/);
-  assert.match(csv, /\r\nrefund;2;2;0;0;[\d,]+;[\d,]+;3,5;2;0;2;[\d,]+;1;1\r\n/);
+  assert.match(csv, /^Schlagwort;Unterhaltungen;/);
+  assert.match(csv, /\r\nrefund;2;[\d,]+;[\d,]+;1;1;0,5;0;0;2;0;[\d,]+;3,5;2;2\r\n/);
   assert.ok(csv.includes(`\r\n"'${FORMULA_TAG}";1;`), csv);
 });

@@ -87,8 +87,9 @@ test("the README's visitor is answered by its bot, and handed to a person", BOUN
   const output = readText(visitor.stdout);
   const supervisor = openAgent(t, "supervisor");
   await supervisor.watchBoard();
+  await retryUntilPassing(() => assert.ok(supervisor.state.board.queues));
   const { conversationId } = await retryUntilPassing(
-    () => supervisor.state.board.conversations[0] ?? assert.fail(),
+    async () => (await frontdesk.callAs("supervisor", "ListConversations", {})).conversations[0],
   );
   const watched = supervisor.watch(conversationId);
   for await (const { transferred } of watched.events()) {

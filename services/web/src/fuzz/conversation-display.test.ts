@@ -13,13 +13,7 @@ import { createThreadLines } from "../ui/thread-lines";
 import en from "../widget/texts/en.json";
 import { expectedWaitText, visitorNoticeText } from "../widget/visitor-notices";
 import { formatWaitingTime } from "../workspace/durations";
-import {
-  calculateSiteTotals,
-  filterConversations,
-  formatPercent,
-  NO_FILTER,
-  sortAgentsByStatus,
-} from "../workspace/live/board-data";
+import { formatLongestWait, listTeam } from "../workspace/live/live-data";
 import { alex } from "../workspace/store/fake-browser";
 import { StaffChat } from "../workspace/store/staff-chat";
 import { staffNoticeText } from "../workspace/thread/staff-notices";
@@ -219,57 +213,19 @@ describe("notices", () => {
   });
 });
 
-describe("the supervisor board", () => {
+describe("the page Live", () => {
   const boards = anyDamagedValue(anySchemaMessage("BoardPush")).map(
     (board) => decodeFrame({ board }).board ?? {},
   );
 
-  it("calculates finite totals", () => {
+  it("lists each agent once, the online ones first, and writes any wait", () => {
     fc.assert(
       fc.property(boards, (board) => {
-        for (const one of Object.values(calculateSiteTotals(board))) {
-          expect(one === undefined || Number.isFinite(one)).toBe(true);
-        }
-        for (const queue of board.queues ?? []) {
-          expect(formatPercent(queue.answeredInTime, "en")).not.toMatch(/NaN/);
-        }
-      }),
-    );
-  });
-
-  it("sorts agents by status and name, with unknown statuses last", () => {
-    const ranks = ["ONLINE", "BUSY", "AWAY", "OFFLINE", "NEW"].map((one) => `AGENT_STATUS_${one}`);
-    const agent = fc.record({
-      status: fc.constantFrom(...ranks),
-      agent: fc.record({ name: anyText }),
-    });
-    fc.assert(
-      fc.property(fc.array(agent, { maxLength: 12 }), (states) => {
-        const board =
-          decodeFrame({ board: { agents: states.map((state) => ({ state })) } }).board ?? {};
-        const rows = sortAgentsByStatus(board);
-        expect(rows).toHaveLength(states.length);
-        const rank = (row: number) => ranks.indexOf(rows[row]?.state?.status ?? "");
-        const name = (row: number) => rows[row]?.state?.agent?.name ?? "";
-        for (let later = 1; later < rows.length; later += 1) {
-          for (let row = 0; row < later; row += 1) {
-            expect(rank(row)).toBeLessThanOrEqual(rank(later));
-            if (rank(row) === rank(later)) {
-              expect(name(row).localeCompare(name(later))).toBeLessThanOrEqual(0);
-            }
-          }
-        }
-      }),
-    );
-  });
-
-  it("filters conversations in the server's order", () => {
-    fc.assert(
-      fc.property(boards, anyText, (board, text) => {
-        const all: ConversationState[] = board.conversations ?? [];
-        expect(filterConversations(board, NO_FILTER)).toEqual(all);
-        const some = filterConversations(board, { ...NO_FILTER, text });
-        expect(some).toEqual(all.filter((one) => some.includes(one)));
+        const team = listTeam(board, board.agents?.flatMap(({ state }) => state?.agent ?? []));
+        expect(new Set(team.map(({ id }) => id)).size).toBe(team.length);
+        const areOthers = team.map(({ status }) => status !== "AGENT_STATUS_ONLINE");
+        expect(areOthers).toEqual(areOthers.toSorted());
+        expect(formatLongestWait(board.queues ?? [], 0) ?? "").not.toMatch(/NaN|∞/);
       }),
     );
   });

@@ -7,9 +7,11 @@ import { conversationHref } from "../app/router";
 import { getCustomerName } from "../customers/customer-name";
 import { formatWaitingTime } from "../durations";
 import { Avatar, Badge, OptionList, Popover } from "../kit";
+import { languageName } from "../page-language";
+import { AgentAvatar } from "../agents/agent-avatar";
 import { requestErrorText } from "../store/request-error-texts";
 import { useStaffStore } from "../store/use-workspace";
-import { alarmName, languageName } from "../thread/staff-notices";
+import { alarmName } from "../thread/staff-notices";
 import { getUrgency, priorityText, remainingTimeText, targetName } from "../tickets/ticket-texts";
 import type { TeamMember } from "./live-data";
 import { t } from "./texts";
@@ -36,7 +38,7 @@ export function LiveRow(props: LiveRowProps) {
   ];
   const trigger = (
     <>
-      {assignee ? <Avatar size="xs" name={assignee.name ?? ""} seed={assignee.id} /> : <UserPlusIcon />}
+      {assignee ? <AgentAvatar store={store} agent={assignee} size="xs" /> : <UserPlusIcon />}
       <span class="truncated">{assignee ? assignee.name : t("assign")}</span>
     </>
   );
@@ -70,7 +72,7 @@ function AssigneeOptions({ state, team, onChange, close }: LiveRowProps & { clos
   const options = team.map(({ id, name, status = "AGENT_STATUS_OFFLINE", usedSlots = 0, capacity }) => ({
     value: id,
     label: name,
-    leading: <Avatar size="xs" name={name} seed={id} status={status} />,
+    leading: <AgentAvatar store={store} agent={{ id, name }} size="xs" status={status} />,
     hint: status === "AGENT_STATUS_ONLINE" ? `${usedSlots}/${capacity}` : agentStatusName(status),
   }));
   const assign = async (agentId: string) => {

@@ -2,9 +2,10 @@
 
 import { parseTimestampMs } from "@frontdesk/client/staff";
 import { useState } from "preact/hooks";
+import { AgentAvatar } from "../agents/agent-avatar";
 import { agentStatusName } from "../agents/agent-status-menu";
 import { shortWaitText } from "../durations";
-import { Avatar, Badge, Button, Card } from "../kit";
+import { Badge, Button, Card } from "../kit";
 import { changeQuery } from "../reports/report-address";
 import { useStaffStore } from "../store/use-workspace";
 import type { TeamMember } from "./live-data";
@@ -26,12 +27,12 @@ export function TeamList({ team, selectedId }: { team: TeamMember[]; selectedId:
 }
 
 function TeamRow({ member, isSelected }: { member: TeamMember; isSelected: boolean }) {
-  const now = useStaffStore().serverTimeMs();
+  const store = useStaffStore();
   const { id, name, status = "AGENT_STATUS_OFFLINE", usedSlots = 0, capacity = 0, missedOffers = 0 } = member;
   const sinceMs = parseTimestampMs(member.statusSince, 0);
   const facts = [
     agentStatusName(status),
-    sinceMs > 0 && shortWaitText(now - sinceMs),
+    sinceMs > 0 && shortWaitText(store.serverTimeMs() - sinceMs),
     member.statusReason,
     member.onCall && t("onCall"),
     member.chatCount > 0 && t("chatCount", { count: member.chatCount }),
@@ -39,7 +40,7 @@ function TeamRow({ member, isSelected }: { member: TeamMember; isSelected: boole
   ];
   return (
     <li>
-      <Avatar name={name} seed={id} status={status} />
+      <AgentAvatar store={store} agent={{ id, name }} status={status} />
       <button type="button" class="row-link grow" aria-pressed={isSelected} data-tooltip={t("filterByAgent")} onClick={() => changeQuery({ assignee: isSelected ? "" : id })}>
         <span class="cluster">
           <strong>{name}</strong>

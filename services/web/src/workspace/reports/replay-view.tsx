@@ -1,11 +1,12 @@
 // Simulates past live chats with another team or other settings, beside what really happened.
 
 import type { ApiRequest, ReplayChatsResponse } from "@frontdesk/client/api";
-import { Refused } from "@frontdesk/client/staff";
+import { HttpError } from "@frontdesk/client/staff";
 import { FlaskConicalIcon, UserMinusIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { currentRoute } from "../app/router";
 import { Button, Card, EmptyState, Labeled, LoadFailure, Loading, Notice, Picker, Table } from "../kit";
+import { describeProblem } from "../settings/document/problem-texts";
 import { useStaffStore } from "../store/use-workspace";
 import { FigureTiles } from "./figure-tiles";
 import { QueryNumber, readNumber } from "./query-fields";
@@ -95,12 +96,12 @@ function DocumentField({ text, onChange }: { text: string; onChange(text: string
 
 function ReplayResult({ request }: { request: ApiRequest<"ReplayChats"> }) {
   const { data, error, reload } = useReport("ReplayChats", request);
-  if (error instanceof Refused && error.code === "ERROR_CODE_INVALID_ARGUMENT")
+  if (error instanceof HttpError && error.code === "ERROR_CODE_INVALID_ARGUMENT")
     return (
       <Notice tone="bad">
         {t(error.problems[0] ? "badScenario" : "tooManyChats")}
         {error.problems.map((problem) => (
-          <p key={problem}><code>{problem.field}</code> {problem.reason}</p>
+          <p key={problem}><code>{problem.field}</code> {describeProblem(problem.reason ?? "")}</p>
         ))}
       </Notice>
     );

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { choosePlotScale } from "./plot-scale";
-import { formatFigure } from "./report-figures";
-import { listDays, periodOfPreset, startOfDay } from "./report-period";
+import { parseScope } from "./report-address";
+import { describeChange, FIGURES, formatFigure } from "./report-figures";
+import { comparedRange, listDays, periodOfPreset, startOfDay } from "./report-period";
 import { formatCsv } from "./spreadsheet-csv";
 
 describe("a period", () => {
@@ -22,6 +22,18 @@ describe("a period", () => {
       firstDay: "2028-02-01",
       lastDay: "2028-02-29",
     });
+  });
+
+  it("is compared with an equally long time while it runs", () => {
+    const nowMs = Date.parse("2026-06-14T09:30:00Z");
+    expect(comparedRange(periodOfPreset("7", "UTC", nowMs), nowMs)).toEqual({ from: "2026-06-01T00:00:00.000Z", to: "2026-06-07T09:30:00.000Z" });
+    expect(comparedRange(periodOfPreset("yesterday", "UTC", nowMs), nowMs).to).toBe("2026-06-13T00:00:00.000Z");
+  });
+
+  it("survives a damaged address", () => {
+    const parse = (query: string) => parseScope(new URLSearchParams(query), Date.now());
+    expect(parse("period=constructor&zone=Mars").request).toEqual(parse("").request);
+    expect(parse("period=custom&first=2026-01-01&last=2026-01-02x").request).toBeUndefined();
   });
 
   it.each([
@@ -55,12 +67,16 @@ describe("formatCsv", () => {
   });
 });
 
-describe("plots", () => {
-  it("have round grid lines that reach the highest value", () => {
-    expect(choosePlotScale("count", 0).ticks).toEqual([0, 1]);
-    expect(choosePlotScale("count", 130).ticks).toEqual([0, 50, 100, 150]);
-    expect(choosePlotScale("seconds", 95).ticks).toEqual([0, 30, 60, 90, 120]);
-    expect(choosePlotScale("seconds", 20_000).ticks).toEqual([0, 7_200, 14_400, 21_600]);
+describe("figures", () => {
+  it.each([
+    ["arrivals", 120, 100, { text: "+20%", tone: "neutral" }],
+    ["firstResponse", 30, 60, { text: "−50%", tone: "good" }],
+    ["csat", 0.804, 0.896, { text: "−10 pt", tone: "bad" }],
+    ["nps", 10, -5, { text: "+15 pt", tone: "good" }],
+    ["abandoned", 3, 0, undefined],
+    ["slaMet", 1, undefined, undefined],
+  ] as const)("compare %s of %d with %d", (name, value, before, change) => {
+    expect(describeChange(FIGURES[name], value, before)).toEqual(change);
   });
 
   it("write durations with at most two units", () => {

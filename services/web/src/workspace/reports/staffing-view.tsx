@@ -55,7 +55,7 @@ export function StaffingView({ timeZone }: { timeZone: string }) {
   const { lastDay } = periodOfPreset("yesterday", timeZone, store.serverTimeMs());
   const period = source === "expected" ? undefined : { firstDay: addDays(lastDay, 1 - 7 * Number(source)), lastDay, timeZone };
   const filters = currentRoute().query.getAll("filter").filter((one) => one.startsWith("queue="));
-  const queues = (store.team?.queues ?? []).map(({ queue }) => [`queue=${queue}`, store.queueTitle(queue)] as const);
+  const queues = (store.team?.queues ?? []).map((queue) => [`queue=${queue}`, store.queueTitle(queue)] as const);
   const sources = SOURCES.map((one) => [one, one === "expected" ? t("ownNumbers") : t("lastWeeks", { count: Number(one) })] as const);
   const load: NumberName[] = period ? ["volume"] : ["arrivals", "handling"];
   return (

@@ -1,0 +1,78 @@
+// The page Live: trouble comes first, a supervisor assigns from there, and no conversation is missing.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Agent, Frontdesk } from "@frontdesk/client/staff";
+import { expectEventually, expectGoodPage, expectOnlyRefusal } from "./support/browser.mjs";
+import { frontdesk, setUpFixture } from "./support/fixture.mjs";
+import { click, signIn } from "./support/user-actions.mjs";
+
+let supervisor;
+
+setUpFixture(async (openUsers) => {
+  await frontdesk.apply("queues: [{ name: general }, { name: sales, title: Sales team, answer_within: 1s }]");
+  [supervisor] = await openUsers(1, { viewport: { width: 1440, height: 900 } });
+  await signIn(supervisor, frontdesk, "supervisor", "#/live");
+  await supervisor.page.getByText("Nothing is late.").waitFor();
+});
+
+const findList = (name) => supervisor.page.getByRole("list", { name });
+const findRow = (list, hasText) => findList(list).locator("li", { hasText });
+
+async function assignToAlex(row) {
+  await click(row, "Assign");
+  await supervisor.page.getByRole("option", { name: "Alex" }).click();
+}
+
+test("a late question comes first, and can go to an agent who is offline", async () => {
+  const question = { customer: { email: "ada@customer.test" }, text: "Any news?", queue: "sales" };
+  await frontdesk.callAs("supervisor", "CreateConversation", { ...question, kind: "FIRST_MESSAGE_KIND_FORM" });
+  const row = findRow("Needs attention", /Sales team.*overdue.*Any news/);
+  await assignToAlex(row);
+  await row.getByRole("button", { name: "Alex" }).waitFor();
+  assert.equal(await supervisor.page.getByText("Any news?").count(), 1);
+});
+
+test("a live chat goes only to an agent who is online, and shows its last message", async (t) => {
+  const { page } = supervisor;
+  const visitor = new Frontdesk(frontdesk.listen, { siteKey: frontdesk.siteKey, storage: "none" });
+  t.after(() => visitor.close());
+  const chat = await visitor.start({ text: "My order is late" });
+  await assignToAlex(findRow("Waiting in live chat", "My order"));
+  await page.getByText("A live chat needs an agent who is online").waitFor();
+  expectOnlyRefusal(supervisor, 409);
+
+  const agent = new Agent(frontdesk.listen, frontdesk.loginOf("agent"));
+  t.after(() => agent.close());
+  await agent.setStatus("AGENT_STATUS_ONLINE");
+  await chat.send("Hello?").stored;
+  await assignToAlex(findRow("Waiting in live chat", "ringing"));
+  await findRow("Chatting now", "Hello?").waitFor();
+  await page.locator(".live-team li", { hasText: /Alex.*1 chat.*1\/4/ }).waitFor();
+  await expectGoodPage(supervisor, "live");
+
+  await page.locator(".live-team").getByRole("button", { name: "Sam" }).click();
+  await page.getByText("There are no live chats.").waitFor();
+  await click(page, "Show everybody's");
+  await findRow("Chatting now", "Hello?").getByRole("link").click();
+  await page.getByRole("log").getByText("My order is late").waitFor();
+  await page.goBack();
+});
+
+test("each of more than 500 conversations can be reached", async () => {
+  const { page } = supervisor;
+  const texts = Array.from({ length: 510 }, (_, index) => `Question ${index}`);
+  const mails = texts.map((text, index) => ({
+    externalId: text,
+    messages: [{ text, at: new Date(Date.now() - 3_600_000 + index * 1_000).toISOString() }],
+  }));
+  while (mails.length > 0)
+    await frontdesk.callAs("supervisor", "ImportConversations", { conversations: mails.splice(0, 100) });
+  await expectEventually(async () => (await frontdesk.callAs("supervisor", "ListConversations", {})).totalSize, 512);
+  const shown = findList("Waiting for a reply").locator("p");
+  while (texts.length > 0) {
+    await expectEventually(() => shown.allInnerTexts(), texts.splice(0, 20));
+    if (texts.length > 0) await click(page, "Next page");
+  }
+  assert.deepEqual(supervisor.problems, []);
+});
