@@ -4,6 +4,7 @@
 import "./shell.css";
 import { CircleAlertIcon, LockIcon, SignpostIcon } from "lucide-preact";
 import { useEffect, useErrorBoundary, useLayoutEffect, useRef } from "preact/hooks";
+import { InboxCommands } from "../inbox/inbox-commands";
 import { Button, EmptyState } from "../kit";
 import { OfferCards } from "../offers/offer-cards";
 import type { StaffStore } from "../store/staff-store";
@@ -22,6 +23,7 @@ export function Shell({ store }: { store: StaffStore }) {
     <StoreContext.Provider value={store}>
       <div class="workspace">
         <Rail />
+        <InboxCommands />
         <div class="workspace-body">
           <Banners />
           <OfferCards />

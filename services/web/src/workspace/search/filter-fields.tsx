@@ -1,41 +1,35 @@
 // The conditions of a search besides its words.
 
-import type { Team } from "@frontdesk/client/staff";
-import { useEffect, useState } from "preact/hooks";
-import { agentName } from "../agents/agent-name";
-import type { ConsoleStore } from "../inbox/console-store";
-import { PAGE_LANGUAGE } from "../page-language";
-import { type ChatFilter, type FilterKey, MAX_FILTER_LENGTH, SEARCHED_STATES } from "./chat-filter";
+import { listStaff } from "../inbox/conditions";
+import { useStaffStore, useTeam } from "../store/use-workspace";
+import { type SearchFilter, type FilterKey, MAX_FILTER_LENGTH, SEARCHED_STATES } from "./search-filter";
 import { t } from "./texts";
 
 interface FilterFieldsProps {
-  store: ConsoleStore;
-  filter: ChatFilter;
-  onChange(filter: ChatFilter): void;
+  filter: SearchFilter;
+  onChange(filter: SearchFilter): void;
 }
 
 type Choice = [value: string, title: string];
 
-export function FilterFields({ store, filter, onChange }: FilterFieldsProps) {
-  const [team, setTeam] = useState<Team>();
-  useEffect(() => void store.actions.loadTeam().then(setTeam), [store]);
-  const agents = (team?.agents ?? [])
-    .map(({ agent }): Choice => [agent?.id ?? "", agentName(agent)])
-    .sort((a, b) => a[1].localeCompare(b[1], PAGE_LANGUAGE));
+export function FilterFields({ filter, onChange }: FilterFieldsProps) {
+  const store = useStaffStore();
+  const team = useTeam();
+  const agents = listStaff(store).map(({ id, name }): Choice => [id, name]);
   const queues = (team?.queues ?? []).map((queue): Choice => [queue, store.queueTitle(queue)]);
   const states = (Object.keys(SEARCHED_STATES) as (keyof typeof SEARCHED_STATES)[]).map(
     (state): Choice => [state, t(`state.${state}`)],
   );
 
   const fieldProps = (key: FilterKey) => ({
-    id: `history-filter-${key}`,
+    id: `search-filter-${key}`,
     value: filter[key] ?? "",
     onInput: (event: { currentTarget: { value: string } }) =>
       onChange({ ...filter, [key]: event.currentTarget.value }),
   });
   const selectField = (key: "state" | "agent" | "queue", choices: Choice[]) => (
-    <div>
-      <label for={fieldProps(key).id}>{t(`filter.${key}`)}</label>
+    <div class="field">
+      <label class="field-label" for={fieldProps(key).id}>{t(`filter.${key}`)}</label>
       <select {...fieldProps(key)}>
         <option value="">{t("any")}</option>
         {choices.map(([value, title]) => (
@@ -47,8 +41,8 @@ export function FilterFields({ store, filter, onChange }: FilterFieldsProps) {
     </div>
   );
   const inputField = (key: Exclude<FilterKey, "q">, type: "text" | "date") => (
-    <div>
-      <label for={fieldProps(key).id}>{t(`filter.${key}`)}</label>
+    <div class="field">
+      <label class="field-label" for={fieldProps(key).id}>{t(`filter.${key}`)}</label>
       {type === "date" ? (
         <input type="date" {...fieldProps(key)} />
       ) : (
@@ -57,7 +51,7 @@ export function FilterFields({ store, filter, onChange }: FilterFieldsProps) {
     </div>
   );
   return (
-    <fieldset class="history-filters" aria-label={t("filters")}>
+    <fieldset class="search-filters" aria-label={t("filters")}>
       {selectField("state", states)}
       {selectField("agent", agents)}
       {selectField("queue", queues)}

@@ -1,8 +1,8 @@
 // Loads the answers of a search page by page.
 
 import type { ApiRequest, ApiResponse } from "@frontdesk/client/api";
-import { useEffect, useRef, useState } from "preact/hooks";
-import type { StaffSession } from "../store/staff-session";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useStaffStore } from "../store/use-workspace";
 
 type SearchMethod = "SearchConversations" | "ListCustomers";
 
@@ -22,12 +22,13 @@ export interface PagedAnswer<Page> {
 /** The server allows a person only two searches at once, so they wait for each other. */
 let latestCall: Promise<unknown> = Promise.resolve();
 
+/** Without a request it has no pages. */
 export function usePagedAnswer<Method extends SearchMethod>(
-  session: StaffSession,
   method: Method,
-  request: ApiRequest<Method>,
+  request: ApiRequest<Method> | undefined,
 ): PagedAnswer<ApiResponse<Method>> {
   type Page = ApiResponse<Method>;
+  const store = useStaffStore();
   const [pages, setPages] = useState<Page[]>([]);
   const [status, setStatus] = useState<PagedAnswer<Page>["status"]>("loading");
   /** Only the newest load may call the server and show its answer. */
@@ -40,9 +41,9 @@ export function usePagedAnswer<Method extends SearchMethod>(
     latestCall = latestCall
       .then(async () => {
         if (!isNewest()) return;
-        const page = await session.call(method, { ...request, pageToken });
+        const page = request && await store.call(method, { ...request, pageToken });
         if (!isNewest()) return;
-        setPages([...earlierPages, page]);
+        setPages(page ? [...earlierPages, page] : []);
         setStatus("loaded");
       })
       .catch(() => isNewest() && setStatus("failed"));
@@ -52,7 +53,7 @@ export function usePagedAnswer<Method extends SearchMethod>(
     load(earlierPages);
   };
 
-  useEffect(() => {
+  useLayoutEffect(() => {
     setStatus("loading");
     const timer = setTimeout(load, newestLoad.current === 0 ? 0 : TYPING_PAUSE_MS, []);
     return () => {

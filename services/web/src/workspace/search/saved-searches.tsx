@@ -3,10 +3,10 @@
 import { decodeString, listDecoder, messageDecoder } from "@frontdesk/client/decode";
 import { useState } from "preact/hooks";
 import { readStoredJson, writeStoredJson } from "../../ui/browser-storage";
-import { CloseIcon } from "../../ui/icons";
-import { Dialog } from "../dialog";
-import type { ConsoleStore } from "../inbox/console-store";
-import { type ChatFilter, filterFromQuery, filterToQuery } from "./chat-filter";
+import { BookmarkIcon, Trash2Icon } from "lucide-preact";
+import { FormDialog, Labeled, Menu } from "../kit";
+import { useStaffStore } from "../store/use-workspace";
+import { type SearchFilter, filterFromQuery, filterToQuery } from "./search-filter";
 import { t } from "./texts";
 
 const MAX_SAVED_SEARCHES = 20;
@@ -14,13 +14,12 @@ const MAX_NAME_LENGTH = 40;
 const decodeSearches = listDecoder(messageDecoder({ name: decodeString, query: decodeString }));
 
 interface SavedSearchesProps {
-  store: ConsoleStore;
-  filter: ChatFilter;
-  onChange(filter: ChatFilter): void;
+  filter: SearchFilter;
+  onChange(filter: SearchFilter): void;
 }
 
-export function SavedSearches({ store, filter, onChange }: SavedSearchesProps) {
-  const key = `frontdesk:console:saved-searches:${store.me.id}`;
+export function SavedSearches({ filter, onChange }: SavedSearchesProps) {
+  const key = `frontdesk:saved-searches:${useStaffStore().me.id}`;
   const [searches, setSearches] = useState(
     () => readStoredJson("localStorage", key, decodeSearches) ?? [],
   );
@@ -32,73 +31,33 @@ export function SavedSearches({ store, filter, onChange }: SavedSearchesProps) {
   };
   const without = (name: string) => searches.filter((search) => search.name !== name);
   const save = (name: string) => replaceSearches([...without(name), { name, query: currentQuery }]);
-  const canSave =
-    searches.length < MAX_SAVED_SEARCHES && !searches.some(({ query }) => query === currentQuery);
-  if (searches.length === 0 && !currentQuery) return null;
+  const current = searches.find(({ query }) => query === currentQuery)?.name;
+  const canSave = currentQuery !== "" && searches.length < MAX_SAVED_SEARCHES;
+  const saved = searches.map(({ name = "", query = "" }) => ({
+    label: name, checked: name === current, run: () => onChange(filterFromQuery(query)),
+  }));
+  const action = current
+    ? { label: t("removeSearch", { name: current }), Icon: Trash2Icon, run: () => replaceSearches(without(current)) }
+    : { label: t("saveSearch"), Icon: BookmarkIcon, disabled: !canSave, run: () => setNaming(true) };
   return (
-    <div class="history-saved">
-      {searches.length > 0 && (
-        <ul aria-label={t("savedSearches")}>
-          {searches.map(({ name = "", query = "" }) => (
-            <li key={name}>
-              <button
-                type="button"
-                aria-pressed={query === currentQuery}
-                onClick={() => onChange(query === currentQuery ? {} : filterFromQuery(query))}
-              >
-                {name}
-              </button>
-              <button
-                type="button"
-                aria-label={t("removeSearch", { name })}
-                onClick={() => replaceSearches(without(name))}
-              >
-                <CloseIcon />
-              </button>
-            </li>
-          ))}
-        </ul>
-      )}
-      {currentQuery && canSave && (
-        <button type="button" class="history-text-button" onClick={() => setNaming(true)}>
-          {t("saveSearch")}
-        </button>
-      )}
-      {currentQuery && (
-        <button type="button" class="history-text-button" onClick={() => onChange({})}>
-          {t("clear")}
-        </button>
-      )}
+    <>
+      <Menu label={t("savedSearches")} Icon={BookmarkIcon} items={[...saved, "separator", action]} />
       {isNaming && <NameDialog save={save} close={() => setNaming(false)} />}
-    </div>
+    </>
   );
 }
 
 function NameDialog({ save, close }: { save(name: string): void; close(): void }) {
   const [name, setName] = useState("");
-  const submit = (event: SubmitEvent) => {
-    event.preventDefault();
+  const submit = () => {
     save(name.trim());
-    close();
+    return true;
   };
   return (
-    <Dialog title={t("saveSearch")} close={close}>
-      <form class="history-name-form" onSubmit={submit}>
-        <label>
-          {t("searchName")}
-          <input
-            autofocus
-            maxLength={MAX_NAME_LENGTH}
-            value={name}
-            onInput={(event) => setName(event.currentTarget.value)}
-          />
-        </label>
-        <div class="actions">
-          <button type="submit" class="primary" disabled={!name.trim()}>
-            {t("save")}
-          </button>
-        </div>
-      </form>
-    </Dialog>
+    <FormDialog title={t("saveSearch")} submitLabel={t("save")} canSubmit={name.trim() !== ""} submit={submit} close={close}>
+      <Labeled label={t("searchName")}>
+        <input autofocus maxLength={MAX_NAME_LENGTH} value={name} onInput={(event) => setName(event.currentTarget.value)} />
+      </Labeled>
+    </FormDialog>
   );
 }

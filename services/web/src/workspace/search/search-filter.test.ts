@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { filterFromQuery, filterToQuery, filterToRequest } from "./chat-filter";
+import { filterFromQuery, filterToQuery, filterToRequest } from "./search-filter";
 
-describe("a chat filter", () => {
+describe("a search filter", () => {
   it("survives the page's address", () => {
     const filter = { q: "a&b=c #退款", tag: "late", to: "2026-03-31" };
     expect(filterFromQuery(`${filterToQuery({ ...filter, name: "" })}&other=1`)).toEqual(filter);

@@ -17,7 +17,7 @@ export const FILTER_KEYS = [
 export type FilterKey = (typeof FILTER_KEYS)[number];
 
 /** `from` and `to` are days in the browser's time zone, such as 2026-03-31. Both are included. */
-export type ChatFilter = Partial<Record<FilterKey, string>>;
+export type SearchFilter = Partial<Record<FilterKey, string>>;
 
 export const SEARCHED_STATES = {
   open: "SEARCHED_STATE_OPEN",
@@ -30,14 +30,14 @@ export const SEARCHED_STATES = {
 /** The server accepts 256 bytes, and a character of this length has at most 3. */
 export const MAX_FILTER_LENGTH = 85;
 
-export function filterToQuery(filter: ChatFilter): string {
+export function filterToQuery(filter: SearchFilter): string {
   const entries = FILTER_KEYS.flatMap((key) => (filter[key] ? [[key, filter[key]]] : []));
   return new URLSearchParams(entries).toString();
 }
 
-export function filterFromQuery(query: string): ChatFilter {
+export function filterFromQuery(query: string): SearchFilter {
   const parameters = new URLSearchParams(query);
-  const filter: ChatFilter = {};
+  const filter: SearchFilter = {};
   for (const key of FILTER_KEYS) {
     const value = parameters.get(key)?.slice(0, MAX_FILTER_LENGTH);
     if (value) filter[key] = value;
@@ -45,7 +45,7 @@ export function filterFromQuery(query: string): ChatFilter {
   return filter;
 }
 
-export function filterToRequest(filter: ChatFilter): ApiRequest<"SearchConversations"> {
+export function filterToRequest(filter: SearchFilter): ApiRequest<"SearchConversations"> {
   const state = Object.entries(SEARCHED_STATES).find(([name]) => name === filter.state)?.[1];
   const [startedFrom, startedBefore] = [startOfDay(filter.from, 0), startOfDay(filter.to, 1)];
   return {

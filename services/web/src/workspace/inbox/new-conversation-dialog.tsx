@@ -1,0 +1,154 @@
+// Writes to a customer first: by mail, or into the widget of a customer who signs in.
+
+import "../composer/composer.css";
+import "./new-conversation.css";
+import { type Customer, HttpError } from "@frontdesk/client/api";
+import { decodeString, listDecoder, messageDecoder } from "@frontdesk/client/decode";
+import { createRandomId } from "@frontdesk/client/staff";
+import { MailIcon, MessageCircleIcon } from "lucide-preact";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { readStoredJson, writeStoredJson } from "../../ui/browser-storage";
+import { ComposerField, type FieldControls } from "../composer/composer-field";
+import { getRecordName } from "../customers/customer-name";
+import { Button, Dialog, FormDialog, Labeled, LoadFailure, Notice, OptionList } from "../kit";
+import { usePagedAnswer } from "../search/paged-answer";
+import { requestErrorText } from "../store/request-error-texts";
+import { useStaffStore } from "../store/use-workspace";
+import { firstMessageKey } from "./inbox-commands";
+import { t } from "./texts";
+
+/** `openedFor` is the customer on whose page the draft began. Without `email` it goes to the widget. */
+const DRAFT_FIELDS = ["openedFor", "customerId", "name", "email", "subject", "text", "requestId"] as const;
+const decodeDrafts = listDecoder(messageDecoder(Object.fromEntries(DRAFT_FIELDS.map((name) => [name, decodeString]))));
+
+type Draft = Partial<Record<(typeof DRAFT_FIELDS)[number], string>>;
+type Recipient = Required<Pick<Draft, "customerId" | "name" | "email">>;
+type StepProps = ReturnType<typeof useDraft> & { customer?: Customer; close(): void };
+
+export function NewConversationDialog(props: { customer?: Customer; close(): void }) {
+  const step = { ...props, ...useDraft(props.customer) };
+  return step.draft.name ? <MessageStep {...step} /> : <RecipientStep {...step} />;
+}
+
+/** The tab keeps a text through Esc, a reload and an expired sign-in. */
+function useDraft(customer: Customer | undefined) {
+  const key = firstMessageKey(useStaffStore());
+  const openedFor = customer?.customerId ?? "anybody";
+  const readDrafts = (): Draft[] => readStoredJson("sessionStorage", key, decodeDrafts) ?? [];
+  const [draft, setDraft] = useState<Draft>(() => {
+    const ways = customer ? listWays(customer) : [];
+    return readDrafts().find((one) => one.openedFor === openedFor) ?? { ...(ways.length === 1 && ways[0]) };
+  });
+  const change = (changes: Draft) => {
+    // Only the same message may count as a repetition.
+    const changed = { ...draft, ...changes, openedFor, requestId: createRandomId() };
+    const others = readDrafts().filter((one) => one.openedFor !== openedFor);
+    writeStoredJson("sessionStorage", key, changed.text ? [...others, changed] : others);
+    setDraft(changed);
+  };
+  return { draft, change };
+}
+
+function listWays(customer: Customer): Recipient[] {
+  const { customerId = "", addresses = [], externalId } = customer;
+  const emails = addresses.flatMap(({ channel = "email", address }) => (channel === "email" && address) || []);
+  return [...emails, ...(externalId ? [""] : [])].map((email) => ({ customerId, name: getRecordName(customer), email }));
+}
+
+function RecipientStep({ customer, change, close }: StepProps) {
+  const [query, setQuery] = useState("");
+  const answer = usePagedAnswer("ListCustomers", customer ? undefined : { query, pageSize: 8 });
+  // Enter must never choose somebody whom an earlier text has found.
+  const found = answer.status === "loaded" ? (answer.pages[0]?.customers ?? []) : [];
+  const ways = (customer ? [customer] : found).flatMap(listWays);
+  if (/^\S+@\S+\.\S+$/.test(query) && !ways.some(({ email }) => email === query))
+    ways.unshift({ customerId: customer?.customerId ?? "", name: query, email: query });
+  const options = ways.map((way) => ({
+    value: JSON.stringify(way),
+    label: way.name,
+    hint: way.email !== way.name && (way.email || t("inWidget")),
+    leading: way.email ? <MailIcon /> : <MessageCircleIcon />,
+    group: t("newConversation"),
+  }));
+  return (
+    <Dialog title={t("newConversation")} layout="palette" close={close}>
+      <OptionList
+        label={t("recipient")}
+        placeholder={t("recipientHint")}
+        options={options}
+        isLoading={answer.status === "loading"}
+        onSearch={(text) => setQuery(text.trim())}
+        onPick={(value) => change(JSON.parse(value))}
+      />
+      <LoadFailure error={answer.status === "failed"} reload={answer.reload} />
+    </Dialog>
+  );
+}
+
+function MessageStep({ draft, change, close }: StepProps) {
+  const store = useStaffStore();
+  const { customerId, name, email, subject = "", text = "", requestId } = draft;
+  const [problem, setProblem] = useState("");
+  const lacksMail = !!email && !store.welcome?.sendsMail;
+  const submit = async () => {
+    const kind = email ? "FIRST_MESSAGE_KIND_MAIL" : "FIRST_MESSAGE_KIND_WIDGET";
+    try {
+      const state = await store.call("CreateConversation", { kind, customer: { customerId, email }, subject, text, requestId });
+      change({ text: "" });
+      store.chats.follow(state);
+      store.openConversation(state.conversationId);
+      return true;
+    } catch (error) {
+      const status = error instanceof HttpError && email && error.status;
+      setProblem(t.optional(`mailRefused.${status}`) ?? requestErrorText(error));
+      return false;
+    }
+  };
+  return (
+    <FormDialog title={t("newConversation")} layout="wide" submitLabel={t("send")} canSubmit={text.trim() !== ""} submit={submit} close={close}>
+      <div class="first-recipient cluster">
+        {email ? <MailIcon /> : <MessageCircleIcon />}
+        <span class="row-text">
+          <strong>{name}</strong>
+          {email !== name && <span class="muted">{email || t("inWidget")}</span>}
+        </span>
+        <Button class="ghost small" onClick={() => change({ name: "" })}>{t("changeRecipient")}</Button>
+      </div>
+      {!!email && (
+        <Labeled label={t("subject")}>
+          <input autofocus required maxLength={200} value={subject} onInput={(event) => change({ subject: event.currentTarget.value })} />
+        </Labeled>
+      )}
+      <MessageField text={text} takesFocus={!email} onInput={(text) => change({ text })} />
+      {(problem || lacksMail) && <Notice tone={problem ? "bad" : "warning"}>{problem || t("mailRefused.409")}</Notice>}
+    </FormDialog>
+  );
+}
+
+function MessageField(props: { text: string; takesFocus: boolean; onInput(text: string): void }) {
+  const controls = useRef<FieldControls>(null);
+  // The dialog opens after this effect.
+  useLayoutEffect(() => queueMicrotask(() => props.takesFocus && controls.current?.focus()), []);
+  const onKeyDown = ({ key, ctrlKey, metaKey, target }: KeyboardEvent) => {
+    const sends = key === "Enter" && (ctrlKey || metaKey);
+    if (sends) (target as Element).closest("form")?.requestSubmit();
+    // The editor hides Esc from the browser.
+    if (key === "Escape") (target as Element).closest("dialog")?.close();
+    return sends;
+  };
+  return (
+    <div class="first-message">
+      <span class="field-label">{t("message")}</span>
+      <ComposerField
+        controls={controls}
+        markdown={props.text}
+        placeholder=""
+        attributes={{ class: "composer-field", dir: "auto", "aria-label": t("message") }}
+        onInput={props.onInput}
+        onCaret={() => {}}
+        onKeyDown={onKeyDown}
+      />
+      <p class="field-help">{t("firstMessageHint")}</p>
+    </div>
+  );
+}

@@ -1,0 +1,64 @@
+// Ctrl-K: one field that finds commands, settings, customers and conversations.
+
+import { ArrowRightIcon, SearchIcon } from "lucide-preact";
+import { useState } from "preact/hooks";
+import { type Command, keysLabel, listCommands } from "../app/commands";
+import { conversationHref, navigate, routeHref } from "../app/router";
+import { getCustomerName, getRecordName } from "../customers/customer-name";
+import { Avatar, Dialog, OptionList, type PickerOption } from "../kit";
+import { useSettingsCommands } from "../settings/settings-commands";
+import { findCommands, groupCommands } from "./find-commands";
+import { HitExcerpt } from "./hit-excerpt";
+import { usePagedAnswer } from "./paged-answer";
+import { MAX_FILTER_LENGTH } from "./search-filter";
+import { t } from "./texts";
+
+/** Leaves room for customers and conversations. */
+const MAX_FOUND_COMMANDS = 8;
+
+export function CommandPalette({ close }: { close(): void }) {
+  const [text, setText] = useState("");
+  const settings = useSettingsCommands();
+  const listAll = (): Command[] => [...listCommands(), ...(text ? settings : [])];
+  const commands = findCommands(listAll(), text).slice(0, text ? MAX_FOUND_COMMANDS : undefined);
+  const options = [...groupCommands(commands).flat().map(describeCommand), ...useFoundLinks(text)];
+  const pick = (value: string) => {
+    close();
+    if (value.startsWith("#")) return navigate(value);
+    // A command may move the focus, which the dialog holds until it is gone.
+    queueMicrotask(() => listAll().find(({ id }) => id === value)?.run());
+  };
+  return (
+    <Dialog title={t("palette")} layout="palette" close={close}>
+      <OptionList label={t("palette")} placeholder={t("paletteHint")} options={options} onSearch={(typed) => setText(typed.trim().slice(0, MAX_FILTER_LENGTH))} onPick={pick} />
+    </Dialog>
+  );
+}
+
+function describeCommand({ id, title, group, keys, Icon = ArrowRightIcon }: Command): PickerOption {
+  return { value: id, label: title, group, leading: <Icon />, keys: keys?.[0] && keysLabel(keys[0]) };
+}
+
+/** Their values are addresses. Results of an earlier text are hidden, so that Enter cannot open one. */
+function useFoundLinks(text: string): PickerOption[] {
+  const searches = !/^[a-z]?$/i.test(text);
+  const customers = usePagedAnswer("ListCustomers", searches ? { query: text, pageSize: 3 } : undefined);
+  const found = usePagedAnswer("SearchConversations", searches ? { text, pageSize: 5 } : undefined);
+  const person = (label: string) => ({ label, leading: <Avatar name={label} size="xs" /> });
+  if (!text) return [];
+  return [
+    ...((customers.status === "loaded" && customers.pages[0]?.customers) || []).map((customer) => ({
+      ...person(getRecordName(customer)),
+      value: routeHref(["customers", customer.customerId]),
+      hint: customer.name && customer.addresses?.[0]?.address,
+      group: t("customers"),
+    })),
+    ...((found.status === "loaded" && found.pages[0]?.hits) || []).map((hit) => ({
+      ...person(getCustomerName(hit.conversation?.visitor)),
+      value: conversationHref(hit.conversation?.conversationId ?? ""),
+      hint: <HitExcerpt hit={hit} />,
+      group: t("conversations"),
+    })),
+    { value: routeHref(["search"], { q: text }), label: t("searchFor", { text }), leading: <SearchIcon />, group: t("conversations") },
+  ];
+}
