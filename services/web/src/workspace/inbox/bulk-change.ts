@@ -1,0 +1,64 @@
+// Makes one change in several conversations. The rows show it at once, and refused ones come back.
+
+import type { ApiRequest } from "@frontdesk/client/api";
+import type { ConversationState } from "@frontdesk/client/staff";
+import { requestErrorText } from "../store/request-error-texts";
+import type { StaffStore } from "../store/staff-store";
+import { listStaff } from "./conditions";
+import { t } from "./texts";
+import type { ConversationList } from "./use-conversation-list";
+
+const MAX_BATCH_SIZE = 100;
+
+export type BulkChange = Omit<ApiRequest<"BatchUpdateConversations">, "conversationIds">;
+
+/** Reports the outcome in a toast, and returns the conversations that were not changed. */
+export async function changeRows(store: StaffStore, list: ConversationList, ids: string[], change: BulkChange): Promise<string[]> {
+  const result = predictResult(store, change);
+  for (const id of ids) list.expected.set(id, result);
+  store.notifyChange();
+  const { changed, reason } = await sendInBatches(store, ids, change);
+  const refused = ids.filter((id) => !changed.includes(id));
+  const undo = { label: t("undo"), run: () => changeRows(store, list, changed, { reopen: {} }) };
+  if (reason) store.showToast(t("notChanged", { count: refused.length, reason }));
+  else if (change.resolve) store.showToast(t("resolvedRows", { count: ids.length }), undo);
+  else store.showToast(t("changedRows", { count: ids.length }));
+  // A page may still list them, but it has their new state.
+  await list.pages.reload();
+  for (const id of ids) list.expected.delete(id);
+  store.notifyChange();
+  return refused;
+}
+
+async function sendInBatches(store: StaffStore, ids: string[], change: BulkChange) {
+  const changed: string[] = [];
+  let reason = "";
+  try {
+    for (let start = 0; start < ids.length; start += MAX_BATCH_SIZE) {
+      const conversationIds = ids.slice(start, start + MAX_BATCH_SIZE);
+      const answer = await store.call("BatchUpdateConversations", { conversationIds, ...change });
+      for (const { conversationId = "", error } of answer.results ?? []) {
+        if (error) reason = refusalText(change, error.code);
+        else changed.push(conversationId);
+      }
+    }
+  } catch (error) {
+    reason = requestErrorText(error);
+  }
+  return { changed, reason };
+}
+
+function refusalText({ resolve, assign }: BulkChange, code = ""): string {
+  if (/PERMISSION_DENIED|NOT_FOUND/.test(code)) return t("refusedAccess");
+  if (code !== "ERROR_CODE_FAILED_PRECONDITION" || !(resolve ?? assign)) return requestErrorText(undefined);
+  return t(resolve ? "refusedResolve" : "refusedAssign");
+}
+
+function predictResult(store: StaffStore, change: BulkChange): Partial<ConversationState> {
+  const { resolve, snooze, reopen, update, assign } = change;
+  if (resolve) return { phase: "CONVERSATION_PHASE_RESOLVED" };
+  if (snooze) return { phase: "CONVERSATION_PHASE_SNOOZED", snoozed: snooze };
+  if (reopen) return { phase: "CONVERSATION_PHASE_INBOX", snoozed: undefined };
+  if (update) return update.queue ? { queue: update.queue } : {};
+  return { assignee: listStaff(store).find(({ id }) => id === assign?.agentId) };
+}

@@ -1,0 +1,69 @@
+// The conditions that the filter offers, and their words.
+
+import type { ConversationState } from "@frontdesk/client/staff";
+import { agentName } from "../agents/agent-name";
+import { customerCache } from "../customers/customer-name";
+import { PAGE_LANGUAGE } from "../page-language";
+import type { StaffStore } from "../store/staff-store";
+import { titleOf } from "../tickets/ticket-texts";
+import type { Condition, ConditionName } from "./list-query";
+import { t } from "./texts";
+
+/** Everybody with an account, by name. */
+export function listStaff({ team }: StaffStore): { id: string; name: string }[] {
+  return [...(team?.agents ?? []).map(({ agent }) => agent), ...(team?.offlineAgents ?? [])]
+    .map((agent) => ({ id: agent?.id ?? "", name: agentName(agent) }))
+    .sort((a, b) => a.name.localeCompare(b.name));
+}
+
+export function listTags(rows: ConversationState[]): string[] {
+  return [...new Set(rows.flatMap((row) => row.tags ?? []))].sort();
+}
+
+export function offerConditions(store: StaffStore, rows: ConversationState[]): Condition[] {
+  const colleagues = listStaff(store).flatMap(({ id }) => (id === store.me.id ? [] : id));
+  const midnight = (daysAgo: number) => new Date(new Date().setHours(-24 * daysAgo, 0, 0, 0)).toJSON();
+  const offered: Partial<Record<ConditionName, string[]>> = {
+    queue: store.team?.queues ?? [],
+    channel: ["web", "email", "form"],
+    priority: store.welcome?.priorities?.map(({ name }) => name) ?? [],
+    needsAttention: ["true"],
+    sla: ["SLA_STATE_RUNNING", "SLA_STATE_MET", "SLA_STATE_MISSED"],
+    state: ["LISTED_STATE_OPEN", "LISTED_STATE_SNOOZED", "LISTED_STATE_RESOLVED"],
+    assignee: ["me", "none", ...colleagues],
+    tags: listTags(rows),
+    ratings: ["1", "2", "3", "4", "5", "0"],
+    startedFrom: [0, 7, 30].map(midnight),
+    startedBefore: [0, 7, 30].map(midnight),
+  };
+  return Object.entries(offered).flatMap(([name, values]) => values.map((value): Condition => [name as ConditionName, value]));
+}
+
+/** "Queue: Billing". */
+export function conditionText(store: StaffStore, condition: Condition): string {
+  const name = t.optional(`filter.${condition[0]}`) ?? "";
+  const value = t.optional(`value.${condition.join(".")}`) ?? valueText(store, condition);
+  return value ? t("condition", { name, value }) : name;
+}
+
+function valueText(store: StaffStore, [name, value]: Condition): string | undefined {
+  switch (name) {
+    case "queue":
+      return store.queueTitle(value);
+    case "priority":
+      return titleOf(store.welcome?.priorities?.find((one) => one.name === value) ?? { name: value });
+    case "assignee":
+    case "mentioned":
+      return value === "me" ? t("me") : listStaff(store).find(({ id }) => id === value)?.name;
+    case "customerId":
+      return customerCache.get(value)?.displayName;
+    case "startedFrom":
+    case "startedBefore": {
+      const time = new Date(value);
+      const timeStyle = time.getHours() || time.getMinutes() ? "short" : undefined;
+      return time.toLocaleString(PAGE_LANGUAGE, { dateStyle: "medium", timeStyle });
+    }
+    default:
+      return name === "needsAttention" || name === "phases" ? undefined : value;
+  }
+}

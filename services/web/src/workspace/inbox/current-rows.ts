@@ -1,0 +1,56 @@
+// The server's lists follow a change a second late, and a live chat's message up to a minute late.
+// These functions correct their rows with the newer facts that this tab has.
+
+import type { ConversationEvent, ConversationState } from "@frontdesk/client/staff";
+import { isVisitorMessage, type StaffChat } from "../store/staff-chat";
+import type { ListQuery } from "./list-query";
+
+/** As long as the server's preview. */
+const MAX_PREVIEW_LENGTH = 200;
+
+export function applyFollowedChat(row: ConversationState, chat: StaffChat | undefined): ConversationState {
+  if (!chat?.phase || chat.isInaccessible) return row;
+  const seq = row.headSeq ?? 0;
+  const hasEvents = (chat.events.at(-1)?.seq ?? -1) >= seq;
+  if (!hasEvents && !chat.stateIncludes({ seq } as ConversationEvent)) return row;
+  const { phase, queue, channel, tags, alarms, guests, extraPriorityMinutes, ticket } = chat;
+  return {
+    visitor: chat.visitor,
+    ...row,
+    ...{ phase, queue, channel, tags, alarms, guests, extraPriorityMinutes },
+    ...{ assignee: ticket.assignee, snoozed: ticket.snooze, dueTimes: ticket.dueTimes },
+    ...(hasEvents && describeEvents(row, chat)),
+  };
+}
+
+function describeEvents(row: ConversationState, chat: StaffChat): Partial<ConversationState> {
+  const last = chat.events.findLast(isVisitorMessage);
+  const words = last?.message?.text || last?.message?.attachments?.[0]?.name;
+  const { waitingSince } = chat;
+  const readSeq = Math.max(chat.ownReadSeq, row.agentReadSeq ?? 0);
+  const isUnchanged = chat.events.at(-1)?.seq === row.headSeq;
+  return {
+    lastCustomerMessage: last ? words?.slice(0, MAX_PREVIEW_LENGTH) : row.lastCustomerMessage,
+    unread: waitingSince !== undefined && (last?.seq ?? 0) > readSeq,
+    ...(!isUnchanged && {
+      lastEventAt: new Date(chat.lastEventAt).toJSON(),
+      waitingSince: waitingSince ? new Date(waitingSince).toJSON() : undefined,
+    }),
+  };
+}
+
+export function getListedState({ phase }: ConversationState) {
+  if (phase === "CONVERSATION_PHASE_RESOLVED") return "LISTED_STATE_RESOLVED";
+  return phase === "CONVERSATION_PHASE_SNOOZED" ? "LISTED_STATE_SNOOZED" : "LISTED_STATE_OPEN";
+}
+
+/** Checks only the conditions that the staff's everyday actions change. */
+export function stillMatches(row: ConversationState, query: ListQuery, ownId = ""): boolean {
+  const assignee = query.assignee === "me" ? ownId : query.assignee;
+  return (
+    (!query.state || query.state === getListedState(row)) &&
+    (!assignee || assignee === (row.assignee?.id ?? "none")) &&
+    (!query.queue || query.queue === row.queue) &&
+    (query.tags ?? []).every((tag) => row.tags?.includes(tag))
+  );
+}

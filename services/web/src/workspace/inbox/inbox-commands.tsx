@@ -1,0 +1,33 @@
+// The commands of the inbox that work on every page.
+
+import { SearchIcon, SquarePenIcon } from "lucide-preact";
+import { useEffect, useState } from "preact/hooks";
+import { removeStoredKey } from "../../ui/browser-storage";
+import { useCommands } from "../app/commands";
+import { lazyComponent } from "../app/lazy";
+import { navigate, routeHref } from "../app/router";
+import type { StaffStore } from "../store/staff-store";
+import { useWorkspace } from "../store/use-workspace";
+import { t } from "./texts";
+import { listViews } from "./views";
+
+const NewConversationDialog = lazyComponent(async () => (await import("./new-conversation-dialog")).NewConversationDialog);
+
+export const firstMessageKey = ({ me }: StaffStore) => `frontdesk:inbox:first-message:${me.id}`;
+
+export function InboxCommands() {
+  const store = useWorkspace();
+  const [isWriting, setWriting] = useState(false);
+  useEffect(() => {
+    store.beforeSignOut.add(async () => removeStoredKey("localStorage", firstMessageKey(store)));
+  }, [store]);
+  const group = t("inbox");
+  useCommands([
+    { id: "new-conversation", title: t("newConversation"), group, keys: ["c"], Icon: SquarePenIcon, run: () => setWriting(true) },
+    { id: "search", title: t("search"), group, keys: ["/"], Icon: SearchIcon, run: () => navigate(routeHref(["search"])) },
+    ...listViews(store).map(({ id, title, Icon, keys, isUnlisted }) => !isUnlisted && {
+      id: `view-${id}`, title, group: t("views"), keys: keys ? [keys] : [], Icon, run: () => navigate(routeHref(["inbox", id])),
+    }),
+  ]);
+  return isWriting && <NewConversationDialog close={() => setWriting(false)} />;
+}

@@ -1,0 +1,79 @@
+// The conversation beside a list, with the customer column. In a narrow window the column is a drawer.
+
+import type { ConversationState } from "@frontdesk/client/staff";
+import { MessagesSquareIcon, PanelRightIcon } from "lucide-preact";
+import { useEffect, useState } from "preact/hooks";
+import { readStoredText, writeStoredText } from "../../ui/browser-storage";
+import { keysLabel, runCommand, useCommands } from "../app/commands";
+import { lazyComponent } from "../app/lazy";
+import { Button, Dialog, EmptyState, IconButton, Keys } from "../kit";
+import { useWorkspace } from "../store/use-workspace";
+import { ConversationPane } from "../thread/conversation-pane";
+import { t } from "./texts";
+import type { RowSteps } from "./use-row-steps";
+
+const CustomerColumn = lazyComponent(async () => (await import("../customers/customer-column")).CustomerColumn);
+const HIDES_COLUMN_KEY = "frontdesk:inbox:hides-customer";
+const HINTS = [["next", "j"], ["new-conversation", "c"], ["palette", "mod+k"], ["shortcuts", "?"]] as const;
+
+interface OpenConversationProps {
+  id: string | undefined;
+  rows: ConversationState[];
+  steps: RowSteps;
+}
+
+export function OpenConversation({ id, rows, steps }: OpenConversationProps) {
+  const chat = useWorkspace().chats.get(id);
+  const { isColumn, isShown, toggle } = useCustomerDetails(id);
+  const title = t("customerDetails");
+  useEffect(() => void CustomerColumn.preload(), []);
+  useCommands([!!id && { id: "customer-details", title, group: t("inbox"), keys: ["i"], Icon: PanelRightIcon, run: toggle }]);
+  if (!id) return <NoConversation hasRows={rows.length > 0} />;
+  const details = chat?.phase && <CustomerColumn key={id} chat={chat} />;
+  return (
+    <div class="inbox-detail" data-full-screen>
+      <ConversationPane
+        key={id}
+        conversationId={id}
+        state={rows.find((row) => row.conversationId === id)}
+        onBack={steps.close}
+        onDone={steps.advance}
+        headerEnd={<IconButton Icon={PanelRightIcon} label={title} data-keys="I" aria-expanded={isShown} onClick={toggle} />}
+      />
+      {isShown && isColumn && <div class="inbox-customer">{details}</div>}
+      {isShown && !isColumn && <Dialog title={title} layout="drawer" close={toggle}>{details}</Dialog>}
+    </div>
+  );
+}
+
+function useCustomerDetails(id: string | undefined) {
+  const [wideWindow] = useState(() => matchMedia("(min-width: 1180px)"));
+  const [isColumn, setColumn] = useState(wideWindow.matches);
+  const [hidesColumn, setHidesColumn] = useState(() => !!readStoredText("localStorage", HIDES_COLUMN_KEY));
+  const [isDrawerOpen, setDrawerOpen] = useState(false);
+  useEffect(() => {
+    const followWindow = () => setColumn(wideWindow.matches);
+    wideWindow.addEventListener("change", followWindow);
+    return () => wideWindow.removeEventListener("change", followWindow);
+  }, []);
+  useEffect(() => setDrawerOpen(false), [id]);
+  const toggle = () => {
+    if (!isColumn) return setDrawerOpen(!isDrawerOpen);
+    writeStoredText("localStorage", HIDES_COLUMN_KEY, hidesColumn ? "" : "yes");
+    setHidesColumn(!hidesColumn);
+  };
+  return { isColumn, isShown: isColumn ? !hidesColumn : isDrawerOpen, toggle };
+}
+
+function NoConversation({ hasRows }: { hasRows: boolean }) {
+  const hints = HINTS.slice(hasRows ? 0 : 1).map(([id, keys]) => (
+    <Button key={id} class="nav-item" onClick={() => runCommand(id)}>
+      <span class="grow">{t(`hint.${id}`)}</span> <Keys keys={keysLabel(keys)} />
+    </Button>
+  ));
+  return (
+    <div class="inbox-detail inbox-blank">
+      <EmptyState Icon={MessagesSquareIcon} title={t("noConversation")} action={<div class="inbox-actions muted">{hints}</div>} />
+    </div>
+  );
+}

@@ -1,0 +1,93 @@
+// Saves, changes and deletes views.
+
+import { HttpError } from "@frontdesk/client/api";
+import { createRandomId } from "@frontdesk/client/staff";
+import { PencilIcon, Trash2Icon } from "lucide-preact";
+import { useState } from "preact/hooks";
+import { currentRoute, navigate, routeHref } from "../app/router";
+import { Button, ConfirmDialog, FormDialog, Labeled, Menu, Notice, Switch } from "../kit";
+import { requestErrorText } from "../store/request-error-texts";
+import type { StaffStore } from "../store/staff-store";
+import { useStaffStore } from "../store/use-workspace";
+import type { ListQuery } from "./list-query";
+import { t } from "./texts";
+import type { InboxView } from "./views";
+
+const mayChange = (store: StaffStore, view: InboxView) => view.name && (!view.shared || store.isSupervisor);
+
+async function showSavedView(store: StaffStore, viewId: string | undefined): Promise<void> {
+  await store.reloadViews();
+  navigate(routeHref(["inbox", viewId, currentRoute().path[1]]));
+}
+
+export function SaveViewButtons({ view, query }: { view: InboxView; query: ListQuery }) {
+  const store = useStaffStore();
+  const [isNaming, setNaming] = useState(false);
+  const update = async () => {
+    await store.call("UpdateView", { viewId: view.id, query });
+    await showSavedView(store, view.id);
+  };
+  return (
+    <>
+      {mayChange(store, view) && <Button class="ghost small" onClick={() => store.attempt(update)}>{t("updateView")}</Button>}
+      <Button class="ghost small" onClick={() => setNaming(true)}>{t("saveView")}</Button>
+      {isNaming && <ViewNameDialog query={query} close={() => setNaming(false)} />}
+    </>
+  );
+}
+
+export function SavedViewMenu({ view }: { view: InboxView }) {
+  const store = useStaffStore();
+  const [dialog, setDialog] = useState<"rename" | "delete">();
+  if (!mayChange(store, view)) return null;
+  const close = () => setDialog(undefined);
+  const remove = async () => {
+    await store.call("DeleteView", { viewId: view.id });
+    navigate(routeHref(["inbox", "mine"]), { replace: true });
+    await store.reloadViews();
+  };
+  const items = [
+    { label: t("renameView"), Icon: PencilIcon, run: () => setDialog("rename") },
+    { label: t("deleteView"), Icon: Trash2Icon, danger: true, run: () => setDialog("delete") },
+  ];
+  return (
+    <>
+      <Menu label={t("editView")} items={items} />
+      {dialog === "rename" && <ViewNameDialog view={view} close={close} />}
+      {dialog === "delete" && (
+        <ConfirmDialog title={t("deleteView")} confirmLabel={t("deleteView")} danger confirm={() => store.attempt(remove)} close={close}>
+          <p>{t(view.shared ? "deleteSharedViewHint" : "deleteViewHint", { name: view.title })}</p>
+        </ConfirmDialog>
+      )}
+    </>
+  );
+}
+
+/** Renames `view`, or else creates one from `query`. */
+function ViewNameDialog({ view, query, close }: { view?: InboxView; query?: ListQuery; close(): void }) {
+  const store = useStaffStore();
+  const [name, setName] = useState(view?.name ?? "");
+  const [shared, setShared] = useState(false);
+  const [requestId] = useState(createRandomId);
+  const [problem, setProblem] = useState("");
+  const submit = async () => {
+    try {
+      const saved = await (view ? store.call("UpdateView", { viewId: view.id, name }) : store.call("CreateView", { name, query, shared, requestId }));
+      await showSavedView(store, saved.viewId);
+      return true;
+    } catch (error) {
+      const isFull = error instanceof HttpError && error.status === 409;
+      setProblem(isFull ? t("tooManyViews") : requestErrorText(error));
+      return false;
+    }
+  };
+  return (
+    <FormDialog title={t(view ? "renameView" : "saveView")} submitLabel={t("save")} canSubmit={name.trim() !== ""} submit={submit} close={close}>
+      <Labeled label={t("viewName")}>
+        <input autofocus maxLength={80} value={name} onInput={(event) => setName(event.currentTarget.value)} />
+      </Labeled>
+      {!view && store.isSupervisor && <Switch label={t("shareView")} checked={shared} onChange={setShared} />}
+      {problem && <Notice tone="bad">{problem}</Notice>}
+    </FormDialog>
+  );
+}
