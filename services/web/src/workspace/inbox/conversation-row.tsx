@@ -55,7 +55,7 @@ export function ConversationRow(props: ConversationRowProps) {
         </span>
         {row.assignee && !query?.assignee && (
           <Described as={t("assignedTo", { name: agentName(row.assignee) })}>
-            <AgentAvatar agent={row.assignee} size="xs" />
+            <AgentAvatar store={store} agent={row.assignee} size="xs" />
           </Described>
         )}
       </span>

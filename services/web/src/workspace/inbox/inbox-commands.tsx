@@ -19,7 +19,7 @@ export function InboxCommands() {
   const store = useWorkspace();
   const [isWriting, setWriting] = useState(false);
   useEffect(() => {
-    store.beforeSignOut.add(async () => removeStoredKey("localStorage", firstMessageKey(store)));
+    store.beforeSignOut.add(async () => removeStoredKey("sessionStorage", firstMessageKey(store)));
   }, [store]);
   const group = t("inbox");
   useCommands([

@@ -4,7 +4,7 @@
 import type { ConversationState } from "@frontdesk/client/staff";
 import { useEffect, useRef } from "preact/hooks";
 import { useCommands } from "../app/commands";
-import { currentRoute, navigate } from "../app/router";
+import { navigate } from "../app/router";
 import { useStaffStore } from "../store/use-workspace";
 import { t } from "./texts";
 
@@ -51,8 +51,6 @@ export function useRowSteps(rows: ConversationState[], currentId: string | undef
   return {
     close,
     advance() {
-      // The agent may have gone elsewhere while the server answered.
-      if (currentRoute().path.at(-1) !== currentId) return;
       if (next ?? previous) open(next ?? previous);
       else close();
     },
