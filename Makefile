@@ -91,7 +91,7 @@ microbench: pages ## Measure single parts with criterion: make microbench ARGS="
 	cargo build --release --locked -p frontdesk-node
 	cargo bench --locked -p frontdesk-microbench $(ARGS)
 
-click-bench: pages ## Time clicks in the browser with 10,000 open chats: make click-bench ARGS="--chats 500"
+click-bench: pages ## Time clicks in the browser with 10,000 open and 1,000,000 resolved conversations.
 	tests/browser/click-bench/run.sh $(ARGS)
 
 rivals: rivals-needs pages $(RIVALS)/node_modules/.installed $(CENTRIFUGO) $(NATS_SERVER) ## Compare Frontdesk with Socket.IO, Centrifugo, NATS JetStream and a minimal relay.

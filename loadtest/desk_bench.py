@@ -42,8 +42,8 @@ class Sqlite:
     command, json_elements = ONE_PROCESS, "json_each(terms)"
     blob = bytes
 
-    def __init__(self, server):
-        self.folder = server.folder / "data"
+    def __init__(self, server=None, folder=None):
+        self.folder = folder or server.folder / "data"
 
     def connect(self, sql):
         connection = sqlite3.connect(self.folder / ("journal.db" if " conversations" in sql else "desk.db"), timeout=60)

@@ -76,7 +76,7 @@ test("the agent sees the address", async () => {
   await acceptOffer(agent, "My invoice is wrong");
   await agent.page.getByText("emmy@shop.example").first().waitFor();
   await agent.page.getByText(/^version 7, /).waitFor();
-  await saveScreenshot(agent.page, "console-contact-details");
+  await saveScreenshot(agent.page, "inbox-contact-details");
 });
 
 test("no page had an error", () => {

@@ -1,9 +1,15 @@
-// Fills a server with open chats. Every visitor and agent has its own WebSocket.
+// Fills a server with resolved conversations, forms and live chats. Every visitor and agent has its own WebSocket.
 
+import { execFile } from "node:child_process";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+import { callApi } from "@frontdesk/client/api";
 import { Agent, Frontdesk } from "@frontdesk/client/staff";
 import { retryUntilPassing } from "../support/browser.mjs";
 
-const QUEUES = ["general", "orders", "returns", "billing", "shipping", "sales", "tech", "vip"];
+const FILL_SCRIPT = fileURLToPath(new URL("../../../loadtest/fill_resolved.py", import.meta.url));
+/** Those of the script's conversations. */
+const QUEUES = ["general", "sales", "billing", "legal", ...[0, 1, 2, 3, 4, 5].map((n) => `team-${n}`)];
 const TAGS = ["refund", "late parcel", "invoice", "voucher", "defect", "praise"];
 const ASSIGNED_SHARE = 0.8;
 const CHATS_PER_AGENT = 40;
@@ -11,7 +17,7 @@ const CANNED_REPLIES = 100;
 const STARTS_AT_ONCE = 16;
 const SETTLE_TIMEOUT_MS = 600_000;
 
-/** The number of agents who have four fifths of the chats, besides the one in the console. */
+/** The number of agents who have four fifths of the chats, besides the one in the browser. */
 export function countExtraAgents(chatCount) {
   return Math.max(1, Math.round((chatCount * ASSIGNED_SHARE) / CHATS_PER_AGENT) - 1);
 }
@@ -44,15 +50,12 @@ export class BusyDesk {
   }
 
   /** Resolves when all chats are open and all agents are full. The other visitors wait. */
-  async fill(chatCount) {
+  async fill({ chats: chatCount, open, resolved }) {
     await this.#frontdesk.apply(JSON.stringify(createDocument(this.#frontdesk)));
+    await this.#fillInbox(open - chatCount, resolved);
     for (const account of this.#frontdesk.agents)
       if (account.role === "agent") await this.#startAgent(account);
-    let started = 0;
-    const startChats = async () => {
-      while (started < chatCount) await this.#startChat(started++);
-    };
-    await Promise.all(Array.from({ length: STARTS_AT_ONCE }, startChats));
+    await repeatInParallel(chatCount, (number) => this.#startChat(number));
     const wanted = Math.min(chatCount, this.#agents.length * CHATS_PER_AGENT);
     await retryUntilPassing(() => {
       const { assigned } = this.countChats();
@@ -85,6 +88,34 @@ export class BusyDesk {
     for (const client of [...this.#visitors, ...this.#agents]) client.close();
   }
 
+  async #fillInbox(formCount, resolvedCount) {
+    const { listen: baseUrl, loginOf, data } = this.#frontdesk;
+    let token;
+    const signIn = async () => ({ token } = await callApi({ baseUrl }, "SignIn", loginOf("supervisor")));
+    const call = (method, request) => callApi({ baseUrl, token }, method, request);
+    const receiveForm = (number) =>
+      call("CreateConversation", {
+        kind: "FIRST_MESSAGE_KIND_FORM",
+        customer: { name: `Customer ${number}`, email: `customer${number}@shop.example` },
+        text: `My order ${number} has not arrived. `.repeat(8),
+        queue: QUEUES[number % QUEUES.length],
+      });
+    const waitUntilListed = (state, count) =>
+      retryUntilPassing(async () => {
+        const { totalSize = 0 } = await call("ListConversations", { state, pageSize: 1 });
+        if (totalSize < count) throw new Error(`${totalSize} of ${count} conversations are listed`);
+      }, SETTLE_TIMEOUT_MS);
+    await signIn();
+    await call("ResolveConversation", { conversationId: (await receiveForm(0)).conversationId });
+    await waitUntilListed("LISTED_STATE_RESOLVED", 1);
+    console.error(`writing ${resolvedCount} resolved conversations, then ${formCount} open forms`);
+    await promisify(execFile)("python3", ["-B", FILL_SCRIPT, data, resolvedCount]);
+    // The fill may take longer than a token lasts.
+    await signIn();
+    await repeatInParallel(formCount, receiveForm);
+    await waitUntilListed("LISTED_STATE_OPEN", formCount);
+  }
+
   async #startAgent({ email, password }) {
     const { listen, site } = this.#frontdesk;
     const agent = new Agent(listen, { site, email, password, transport: "websocket" });
@@ -104,6 +135,14 @@ export class BusyDesk {
     });
     if ((number + 1) % 1_000 === 0) console.error(`${number + 1} chats are open`);
   }
+}
+
+function repeatInParallel(count, action) {
+  let started = 0;
+  const work = async () => {
+    while (started < count) await action(started++);
+  };
+  return Promise.all(Array.from({ length: STARTS_AT_ONCE }, work));
 }
 
 async function greetEachChat(agent) {

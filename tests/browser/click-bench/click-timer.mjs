@@ -1,6 +1,6 @@
 // Measures a click inside the page, so that the way to the browser and back does not count.
 
-const TIMEOUT_MS = 120_000;
+const TIMEOUT_MS = Number(process.env.WAIT_MS ?? 120_000);
 
 /** Runs in each page before its scripts. */
 function countOpenRequests() {
@@ -18,7 +18,7 @@ function countOpenRequests() {
 }
 
 /** Runs in the page. Leaves the times of the next click in `clickTimes`. */
-function watchNextClick({ shows, loads, timeoutMs }) {
+function watchNextClick({ input, shows, loads, timeoutMs }) {
   if (document.querySelector(shows)) throw new Error(`${shows} is there before the click`);
   const earlierRequests = new Set(globalThis.openRequests);
   const isLoaded = () =>
@@ -44,12 +44,12 @@ function watchNextClick({ shows, loads, timeoutMs }) {
       const loadedAt = isLoaded() ? paintedAt : await paintWhen(isLoaded);
       resolve({ paintMs: paintedAt - timeStamp, loadMs: loadedAt - timeStamp });
     };
-    addEventListener("click", measure, { capture: true, once: true });
+    addEventListener(input, measure, { capture: true, once: true });
   });
 }
 
 /**
- * Prepares a page that has not loaded yet. The result clicks `target` and returns three times:
+ * Prepares a page that has not loaded yet. The result clicks `target` or presses `key`, and returns three times:
  *
  * - `paintMs`: from the input to the first painted frame in which the selector `shows` matches.
  * - `loadMs`: the same, but it also waits for the selector `loads` and for new HTTP requests.
@@ -63,12 +63,12 @@ export async function createClickTimer({ context, page }) {
     const { metrics } = await devTools.send("Performance.getMetrics");
     return metrics.find(({ name }) => name === "TaskDuration").value * 1_000;
   };
-  return async ({ target, shows, loads }) => {
-    await page.evaluate(watchNextClick, { shows, loads, timeoutMs: TIMEOUT_MS });
-    const element = page.locator(target).first();
-    await element.hover();
+  return async ({ target, key, shows, loads }) => {
+    const element = target && page.locator(target).first();
+    await element?.hover();
+    await page.evaluate(watchNextClick, { input: key ? "keydown" : "click", shows, loads, timeoutMs: TIMEOUT_MS });
     const cpuBeforeMs = await readCpuMs();
-    await element.click();
+    await (key ? page.keyboard.press(key) : element.click());
     const times = await page.evaluate(() => globalThis.clickTimes);
     return { ...times, cpuMs: (await readCpuMs()) - cpuBeforeMs };
   };

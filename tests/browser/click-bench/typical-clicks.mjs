@@ -2,58 +2,56 @@
 
 const DIALOG = "dialog[open]";
 const MESSAGE = "[role=log] .message-bubble";
+/** Even a quick agent looks at a conversation for this long. */
+const GLANCE_MS = 500;
 
-export async function clickInConsole(page, click, round) {
-  const row = `.chat-list > ul:first-of-type > li:nth-child(${(round % 10) + 2}) .chat-row`;
-  await click("open a chat", { target: row, shows: `${row}[aria-current=true]`, loads: MESSAGE });
-  await page.locator(".composer textarea").fill(`Answer ${round}`);
-  const lineCount = await page.locator(MESSAGE).count();
-  await click("send a message", {
-    target: ".composer [type=submit]",
-    shows: ".composer [type=submit]:disabled",
-  });
-  await page.locator(MESSAGE).nth(lineCount).waitFor();
-  for (const name of ["Transfer", "Invite"]) {
-    const target = `.chat-header button:has-text("${name}")`;
-    await click(`open ${name}`, { target, shows: DIALOG, loads: `${DIALOG} [type=radio]` });
-    await page.keyboard.press("Escape");
-    await page.locator(DIALOG).waitFor({ state: "detached" });
+export const NEXT_CONVERSATION = "open the next conversation";
+
+const row = (index) => `.list-rows [data-index="${index}"] .conversation-row`;
+const link = (target, loads) => ({ target, shows: `${target}[aria-current=page]`, loads });
+const view = (name) => link(`.inbox-views [href="#/inbox/${name}"]`, row(8));
+
+export async function clickInInbox(page, click, round) {
+  for (const name of ["all", "resolved", "unassigned"]) await click("open a view", view(name));
+  // Each round takes rows that the page has not loaded before.
+  const first = 4 * round + 1;
+  while ((await page.locator(row(first + 2)).count()) === 0) {
+    await page.locator(".list-rows").evaluate((list) => list.scrollBy(0, 100));
+    await page.evaluate(() => new Promise(requestAnimationFrame));
   }
-  await click("open the status menu", { target: ".status-button", shows: ".status-menu" });
-  await page.locator(".status-button").click();
-}
-
-export async function clickOnBoard(_page, click, round) {
-  for (const [table, name] of [
-    [".queues", "a queue"],
-    [".agents", "an agent"],
+  const current = (index) => `main:has(${row(index)}[aria-current=true])`;
+  await click("open a conversation", { target: row(first), shows: current(first), loads: MESSAGE });
+  await page.waitForTimeout(GLANCE_MS);
+  await click(NEXT_CONVERSATION, { key: "j", shows: `${current(first + 1)} ${MESSAGE}` });
+  await page.waitForTimeout(GLANCE_MS);
+  const href = await page.locator(row(first + 2)).getAttribute("href");
+  await click("resolve and go on", { key: "e", shows: `main:has([href="${href}"][aria-current=true]) ${MESSAGE}` });
+  for (const [name, key, shows] of [
+    ["open Snooze", "s", DIALOG],
+    ["open Ctrl-K", "Control+k", DIALOG],
+    ["open the filter", "f", ".option-list"],
+    ["select a row", "x", ".bulk-panel"],
   ]) {
-    const pressed = `${table} .row-button[aria-pressed=true]`;
-    await click(`filter by ${name}`, { target: `${table} .row-button`, shows: pressed });
-    await click("remove the filter", { target: pressed, shows: `main:not(:has(${pressed}))` });
+    await click(name, { key, shows });
+    await page.keyboard.press("Escape");
+    await page.locator(shows).waitFor({ state: "detached" });
   }
-  const target = `.conversations tbody tr:nth-child(${(round % 10) + 1}) .row-button`;
-  await click("watch a chat", { target, shows: ".watched-chat", loads: MESSAGE });
-  await click("stop watching", {
-    target: ".watched-chat [aria-label='Stop watching']",
-    shows: "main[data-watching=false]",
-  });
+  await click("open a view", view("mine"));
+  await click("open a live chat", { target: row(round % 8), shows: current(round % 8), loads: MESSAGE });
+  await page.locator(".composer-field").fill(`Answer ${round}`);
+  await click("send a message", { target: ".send-button", shows: ".composer-field[data-empty=true]" });
 }
 
-/** Opens every page of the navigation. The last one comes first, because the first is open. */
-export async function clickInSettings(page, click) {
-  const links = page.locator(".admin-sidebar .admin-page-links a");
-  const pages = await links.evaluateAll((all) => all.map((a) => [a.hash, a.textContent.trim()]));
-  for (const [hash, name] of pages.reverse()) {
-    const target = `.admin-sidebar a[href="${hash}"]`;
-    await click(`open ${name}`, { target, shows: `${target}[aria-current=page]` });
-    if (hash === "#/reports") await clickInReports(click);
-  }
-}
-
-async function clickInReports(click) {
-  for (const position of [2, 3, 4, 5]) {
-    const target = `.report .segments label:nth-child(${position})`;
-    await click("regroup a report", { target, shows: `${target}:has(:checked)` });
-  }
+export async function clickInFeatures(page, click, round) {
+  const open = (name, loads) => click(`open ${name}`, link(`.rail [aria-label="${name}"]`, loads));
+  await open("Customers", ".row-link");
+  await click("open a customer", { target: `.row-link >> nth=${round % 10}`, shows: ".back-link" });
+  await open("Live", ".live-columns a");
+  await open("Reports", ".report");
+  await click("open the ratings", link(".tabs a:nth-child(2)", ".report"));
+  await open("Settings", ".settings-content h1");
+  const links = page.locator(".settings-sidebar .nav-item:not([aria-current])");
+  for (const hash of await links.evaluateAll((all) => all.map((a) => a.hash)))
+    await click(`open ${hash}`, link(`.settings-sidebar [href="${hash}"]`, ".settings-content h1"));
+  await open("Inbox", ".inbox-list");
 }

@@ -45,6 +45,7 @@ export async function startFrontdesk({ settings, listen = "127.0.0.1:0", extraAg
   };
   return {
     ...running.ready,
+    data,
     ctl,
     loginOf,
     /** Signs in with the account of this role, and calls a method of the API. */
