@@ -163,4 +163,15 @@ test("an agent writes first, and the text outlasts Esc", async () => {
   await expectMessages(page, ["Is green fine?"]);
 });
 
+test("the browser's language holds until the agent chooses another", async (t) => {
+  const { page } = await fixture.openWorkspace(t, "agent", { locale: "fr-CH" });
+  await page.getByRole("link", { name: "Non attribuées" }).waitFor();
+  assert.equal(await page.locator("html").getAttribute("lang"), "fr-CH");
+  await page.locator(".status-button").click();
+  await page.locator(".language-chooser").selectOption("de");
+  await page.getByRole("link", { name: "Nicht zugewiesen" }).click();
+  await findChatRow(page, "Ada").click();
+  await page.getByRole("log").getByText(/^(Heute|Gestern)$/).first().waitFor();
+});
+
 test("the inbox had no error", () => assert.deepEqual(fixture.agent.problems, []));
