@@ -91,6 +91,7 @@ test("with nobody online the visitor reads one text and is asked for an address"
 
 test("contact details are stored, or the form stays and says what is wrong", async (t) => {
   const { page } = await visitWithOpenPanel(t, pageWithTag('data-queue="closed"'));
+  await page.locator(".team-card").getByText("We are not here right now.").waitFor();
   await startChat(page, "Please call me");
   const form = findContactForm(page);
   const send = async (email, phone) => {
@@ -198,6 +199,12 @@ test("an answer rings and shows in the title; the end has stars and a transcript
   await page.keyboard.press("Escape");
   for (const text of ["Hush", "Hush again"]) await sendAgentMessage(fixture.agent, text);
   await expectOnPage(page, () => [document.title, tones], ["2 new messages · Shop", 2]);
+  await page.getByRole("button", { name: "Alex Hush again" }).waitFor();
+  await expectAccessible(visitor);
+  await page.getByRole("button", { name: "Hide this message" }).click();
+  await page.reload();
+  await page.getByRole("button", { name: "Open chat (2)" }).waitFor();
+  assert.equal(await page.locator(".answer-preview").count(), 0);
 
   await openPanel(page);
   await page.getByRole("button", { name: "Options" }).click();

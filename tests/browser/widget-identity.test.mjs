@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { expectMessages, retryUntilPassing, saveScreenshot } from "./support/browser.mjs";
 import { signJwt } from "./support/samples.mjs";
-import { acceptOffer, sendVisitorMessage } from "./support/user-actions.mjs";
+import { acceptOffer, click, sendVisitorMessage } from "./support/user-actions.mjs";
 import {
   callWidget,
   expectConsoleMessage,
@@ -57,7 +57,7 @@ test("a customer finds the chat on another device, while short JWTs are renewed"
   const laptop = await fixture.visit(t, address);
   await openPanel(laptop.page);
   await laptop.page.getByText("Hi Grace").waitFor();
-  assert.equal(await laptop.page.getByLabel("Your name").count(), 0);
+  assert.equal(await laptop.page.getByText("Your name").count(), 0);
   await fixture.startAcceptedChat(laptop.page, "From the laptop");
   await fixture.agent.page.getByText("id-Grace").waitFor();
   await retryUntilPassing(() => assert.ok(session.requestCount >= 3));
@@ -75,12 +75,15 @@ test("a customer sees what the staff has written first, and the reply rings", as
   const writeFirst = (text) => fixture.frontdesk.callAs("agent", "CreateConversation", { ...first, text });
   await writeFirst("Your lamp is ready");
   const visitor = await fixture.visit(t, addPageWithSession({ name: "Rosa" }));
-  await openPanel(visitor.page);
+  await click(visitor, "Alex Your lamp is ready");
   await expectMessages(visitor.page, ["Your lamp is ready"]);
   await callWidget(visitor.page, "close");
   await writeFirst("Your chair too");
   await callWidget(visitor.page, "open");
   await expectMessages(visitor.page, ["Your chair too"]);
+  await click(visitor, "Back");
+  await visitor.page.getByRole("button", { name: "Message from our team" }).nth(1).click();
+  await expectMessages(visitor.page, ["Your lamp is ready"]);
   await saveScreenshot(visitor.page, "widget-written-first");
   await sendVisitorMessage(visitor, "I will fetch both");
   await acceptOffer(fixture.agent, "I will fetch both");

@@ -141,6 +141,7 @@ test("the widget follows the page's language and loads only that one", async (t)
 test("the panel takes the page's direction, and each field that of its text", async (t) => {
   const { page } = await fixture.visit(t, fixture.shop.addPage());
   await openPanel(page);
+  await page.getByRole("button", { name: "Add your name" }).click();
   for (const field of [page.getByLabel("Your name"), findFirstMessageField(page)]) {
     await field.fill(ARABIC);
     await expectStyle(field, "direction", "rtl");

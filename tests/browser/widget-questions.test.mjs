@@ -45,11 +45,9 @@ const findOwnMessage = (page, text) => page.locator("[data-ours=true] .message-b
 test("quick replies work by keyboard, in all tabs, and lead to a person", async (t) => {
   const visitor = await visitWithOpenPanel(t);
   const { page } = visitor;
-  await page.getByRole("button", { name: "Common questions" }).waitFor();
-  await saveScreenshot(page, "widget-start");
-  await page.getByRole("button", { name: "Common questions" }).click();
-  await findQuestion(page, "What is it about?").waitFor();
-  assert.equal(await page.locator(".queue-position").count(), 0);
+  await page.getByText("We are online").waitFor();
+  await page.getByRole("img", { name: "Alex" }).waitFor();
+  await expectAccessible(visitor);
   const otherTab = await visitor.context.newPage();
   await otherTab.goto(page.url());
   await openPanel(otherTab);
@@ -60,7 +58,9 @@ test("quick replies work by keyboard, in all tabs, and lead to a person", async 
   await expectMessages(otherTab, thread);
   await expectAccessible(visitor);
   await saveScreenshot(page, "widget-choices");
-  for (const key of ["Tab", "Tab", "Tab", "Enter"]) await page.keyboard.press(key);
+  assert.equal(await page.locator(".queue-position").count(), 0);
+  await page.getByRole("button", { name: "My order" }).focus();
+  for (const key of ["Tab", "Enter"]) await page.keyboard.press(key);
   await findOwnMessage(otherTab, "Talk to a person").waitFor();
   assert.equal(await otherTab.locator(".question").count(), 0);
   await page.reload();
@@ -77,7 +77,6 @@ test("a visitor gives a code, an address, a number and a text, and corrects mist
     await page.locator(".question").getByLabel(label).fill(value);
     await page.getByRole("button", { name: "Send answer" }).click();
   };
-  await page.getByRole("button", { name: "Common questions" }).click();
   await page.getByRole("button", { name: "My order" }).click();
   await answer("Code", "A 4711");
   await answer("E-mail address", "ada");

@@ -58,6 +58,7 @@ export async function expectChatFollowsSignIn(page, { signIn, signOut }) {
 export async function expectAnonymousChat(page, url) {
   await page.goto(url);
   await openChat(page);
+  await page.getByRole("button", { name: "Add your name" }).click();
   await page.getByLabel("Your name").fill("Stranger");
   await startChat(page, "Do you ship to Norway?");
   await page.reload();

@@ -15,6 +15,7 @@ export async function openWidget(visitor, demo) {
 }
 
 export async function submitStartForm(visitor, name, text) {
+  await click(visitor, "Add your name");
   await visitor.page.getByLabel("Your name").fill(name);
   await visitor.page.getByLabel("How can we help?").fill(text);
   await visitor.page.getByRole("button", { name: "Start chat" }).click();

@@ -51,6 +51,8 @@ export interface FrontdeskState extends ConnectionState {
 export interface StartOptions {
   /** The first message. */
   text?: string | undefined;
+  /** In place of `text`: a label from `quickReplies` of the call `DescribeWidgetHome`. */
+  quickReply?: string | undefined;
   /** Default: the site's routes choose the queue. */
   queue?: string | undefined;
   /** The visitor's display name. It is cut to 80 characters. */

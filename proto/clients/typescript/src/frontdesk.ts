@@ -171,7 +171,7 @@ export class Frontdesk extends Observable {
     if (this.#isClosed) throw createCancellation("the client is closed");
     // The storage still holds a customer's data, and this page has not identified that customer.
     if (!this.#session.visitor) this.#forgetPerson("reset");
-    const { text, name = "", ...details } = options;
+    const { text, quickReply, name = "", ...details } = options;
     const conversationId = createUuidV7(this.serverTimeMs());
     const id = createRandomId();
     const chat = this.#current.open(conversationId, true);
@@ -181,6 +181,7 @@ export class Frontdesk extends Observable {
       { start: { ...details, conversationId, visitorName, firstMessage } },
       id,
     );
+    if (quickReply) chat.send(quickReply);
     await new Promise((resolve, reject) => {
       const stopListening = this.on("error", reject);
       stored.then(resolve, reject).finally(stopListening);

@@ -8,7 +8,7 @@ import { type ComponentChild, render } from "preact";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { ChatPanel } from "../widget/chat-panel";
 import { PanelStore } from "../widget/panel-store";
-import { StartForm } from "../widget/start-form";
+import { HomeScreen } from "../widget/home/home-screen";
 import en from "../widget/texts/en.json";
 import {
   connectAsParticipant,
@@ -156,7 +156,7 @@ describe("the consent text", () => {
         const consent = welcome?.consent && { ...welcome.consent, ...(replaced && { link }) };
         const state = { ...store.desk.state, consent };
         vi.spyOn(store.desk, "state", "get").mockReturnValue(state);
-        expect(renderToText(<StartForm store={store} />)).toContain(en.greetingTitle);
+        expect(renderToText(<HomeScreen store={store} />)).toContain(en.greetingTitle);
         store.close();
         vi.clearAllTimers();
       }),

@@ -15,6 +15,8 @@ export const WIDGET_HOST: WidgetHost = {
   preview: undefined,
   invitation: undefined,
   addStyles: () => {},
+  launcher: {} as HTMLElement,
+  open: () => {},
   close: () => {},
   showUnreadCount: () => {},
   forgetTrackedValues: () => {},

@@ -5,6 +5,9 @@ import baseStyles from "../ui/base.css?inline";
 import emojiStyles from "../ui/emoji-picker.css?inline";
 import { hideInputMethodKeys } from "../ui/input-method";
 import threadStyles from "../ui/messages.css?inline";
+import { AnswerPreview } from "./answer-preview";
+import homeStyles from "./home/home.css?inline";
+import bubbleStyles from "./invitations/invitation-bubble.css?inline";
 import { ChatAnnouncer } from "./chat-announcer";
 import { ChatPanel } from "./chat-panel";
 import styles from "./chat-panel.css?inline";
@@ -22,6 +25,8 @@ const STYLE_SHEETS = [
   threadStyles,
   messageStyles,
   questionStyles,
+  bubbleStyles,
+  homeStyles,
 ];
 
 export function mountApp(host: WidgetHost): WidgetApp {
@@ -31,10 +36,12 @@ export function mountApp(host: WidgetHost): WidgetApp {
   let wasOpen = host.isOpen;
   const update = () => {
     if (host.isOpen && !wasOpen) void store.desk.findOpenChat();
+    if (!host.isOpen && wasOpen) store.returnToOpenChat();
     wasOpen = host.isOpen;
     store.followInvitation();
     store.markSeenEventsRead();
-    render(host.isOpen && <ChatPanel key={store.personNumber} store={store} />, host.container);
+    const View = host.isOpen ? ChatPanel : AnswerPreview;
+    render(<View key={store.personNumber} store={store} />, host.container);
     announcer.announceChanges();
   };
   const unsubscribe = store.subscribe(update);
@@ -52,6 +59,7 @@ export function mountApp(host: WidgetHost): WidgetApp {
       if (!store.draft.trim()) store.setDraft(text);
     },
     checkIdentity: () => store.checkIdentity(),
+    findUnseenChat: () => void store.desk.findOpenChat(),
     unmount() {
       listeners.abort();
       unsubscribe();

@@ -1,5 +1,5 @@
-// The open panel: its header, the state of the connection, and either the form, the conversation or
-// its end.
+// The open panel: its header, the state of the connection, and either the home screen or a
+// conversation.
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { ChatEndedView } from "./chat-ended";
@@ -9,7 +9,7 @@ import { useFullScreenLayout } from "./full-screen-layout";
 import { type PanelDialog, PanelHeader } from "./panel-header";
 import type { PanelStore } from "./panel-store";
 import { SampleQuestion } from "./questions/open-question";
-import { StartForm } from "./start-form";
+import { HomeScreen } from "./home/home-screen";
 import { TicketStatus } from "./ticket-status";
 import { TranscriptForm } from "./transcript-form";
 import { VisitorComposer } from "./visitor-composer";
@@ -19,7 +19,7 @@ import type { WidgetTexts } from "./widget-texts";
 const FOCUSABLE_SELECTOR = "button:not([disabled]), input, textarea, a[href], [tabindex='0']";
 
 export function ChatPanel({ store }: { store: PanelStore }) {
-  const { chat, texts } = store;
+  const { shownChat: chat, texts } = store;
   const { portal } = store.host;
   const [dialog, setDialog] = useState<PanelDialog>();
   const panel = useRef<HTMLElement>(null);
@@ -90,7 +90,7 @@ export function ChatPanel({ store }: { store: PanelStore }) {
       ) : store.awaitsStoredChat || portal ? (
         <span class="spinner panel-spinner" />
       ) : (
-        <StartForm store={store} />
+        <HomeScreen store={store} />
       )}
       {dialog === "mail-transcript" && chat && (
         <TranscriptForm store={store} chat={chat} onDone={() => setDialog(undefined)} />

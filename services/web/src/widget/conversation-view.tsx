@@ -3,7 +3,7 @@
 import type { Chat } from "@frontdesk/client";
 import { AttachmentView } from "../ui/attachment-view";
 import { formatDay, formatTimeOfDay } from "../ui/format";
-import { AlertIcon, CheckIcon, ClockIcon, DoubleCheckIcon } from "../ui/icons";
+import { CircleAlertIcon, CheckIcon, ClockIcon, CheckCheckIcon } from "lucide-preact";
 import { MessageText } from "../ui/markdown-text";
 import { useScrollToEnd } from "../ui/scroll-to-end";
 import type { DeliveryStatus, MessageLine, ThreadLine } from "../ui/thread-lines";
@@ -126,8 +126,8 @@ function VisitorMessageMeta({ line, store }: { line: MessageLine; store: PanelSt
 const DELIVERY_STATUS_ICONS = {
   waiting: { Icon: ClockIcon, text: "statusWaiting" },
   sent: { Icon: CheckIcon, text: "statusSent" },
-  read: { Icon: DoubleCheckIcon, text: "statusRead" },
-  failed: { Icon: AlertIcon, text: "statusFailed" },
+  read: { Icon: CheckCheckIcon, text: "statusRead" },
+  failed: { Icon: CircleAlertIcon, text: "statusFailed" },
 } as const;
 
 function VisitorDeliveryStatusIcon({

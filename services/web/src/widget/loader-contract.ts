@@ -68,6 +68,7 @@ export interface WidgetHost {
   readonly siteKey: string;
   /** The app renders into this element. */
   readonly container: HTMLElement;
+  readonly launcher: HTMLElement;
   readonly isOpen: boolean;
   readonly startDetails: StartDetails;
   readonly customerJwtSource: CustomerJwtSource | undefined;
@@ -84,6 +85,7 @@ export interface WidgetHost {
   /** The first line of the next chat. */
   readonly invitation: AcceptedInvitation | undefined;
   addStyles(css: string): void;
+  open(): void;
   close(): void;
   showUnreadCount(count: number): void;
   forgetTrackedValues(): void;
@@ -99,6 +101,8 @@ export interface WidgetApp {
   prefill(text: string): void;
   /** Called when another customer may have signed in. */
   checkIdentity(): void;
+  /** Called when the staff has written first. */
+  findUnseenChat(): void;
   /** Ends the connection and removes the panel. The app stores nothing afterwards. */
   unmount(): void;
 }
@@ -112,9 +116,8 @@ export interface WidgetAppModule {
 export interface InviterHost
   extends Pick<
     WidgetHost,
-    "baseUrl" | "siteKey" | "isOpen" | "siteDocument" | "preview" | "addStyles"
+    "baseUrl" | "siteKey" | "isOpen" | "siteDocument" | "preview" | "addStyles" | "launcher" | "open"
   > {
-  readonly launcher: HTMLElement;
   /** Whether the panel or a chat is open, or a message is unread. */
   readonly isInUse: boolean;
   /** The language tags of the page and the browser, the most wanted one first. */
@@ -122,9 +125,8 @@ export interface InviterHost
   /** When the page last tracked each name. The inviter removes the events that it has used. */
   readonly eventTimesMs: Map<string, number>;
   invitation: AcceptedInvitation | undefined;
-  open(): void;
   /** Resolves with whether the server has sent the site's document. */
-  loadDocument(cache: RequestCache): Promise<boolean>;
+  loadDocument(): Promise<boolean>;
 }
 
 export interface Inviter {

@@ -2,7 +2,7 @@
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Avatar } from "../ui/avatar";
-import { ChatIcon, ChevronDownIcon, MoreIcon } from "../ui/icons";
+import { MessageCircleIcon, ChevronDownIcon, ChevronLeftIcon, EllipsisIcon } from "lucide-preact";
 import { saveBlob } from "../ui/save-blob";
 import type { ChatViewProps } from "./conversation-view";
 import type { PanelStore } from "./panel-store";
@@ -17,13 +17,16 @@ interface MenuProps {
 }
 
 export function PanelHeader({ store, showDialog }: MenuProps) {
-  const { chat, texts } = store;
+  const { shownChat: chat, texts } = store;
   const { portal } = store.host;
   const { agent, phase } = chat?.state ?? {};
   const isBot = agent?.kind === "PARTICIPANT_KIND_BOT";
   return (
     <div class="panel-header" part="header">
       {portal && <h1 class="visually-hidden">{portal.siteTitle || texts.chatTitle}</h1>}
+{chat && !portal && !store.isChatLive && (
+<button type="button" class="icon-button back-button" onClick={() => store.showHome()} aria-label={texts.backToHome} title={texts.backToHome}><ChevronLeftIcon /></button>
+)}
       {agent?.name ? (
         <Picture class="avatar" url={store.findAgentPictureUrl(agent)}>
           <Avatar name={agent.name} />
@@ -31,7 +34,7 @@ export function PanelHeader({ store, showDialog }: MenuProps) {
       ) : (
         <Picture class="logo" url={store.findImageUrl("logo")}>
           <span class="avatar">
-            <ChatIcon />
+            <MessageCircleIcon />
           </span>
         </Picture>
       )}
@@ -109,7 +112,7 @@ function ChatMenu({ store, chat, showDialog }: ChatViewProps & MenuProps) {
         aria-expanded={isOpen}
         onClick={() => setOpen(!isOpen)}
       >
-        <MoreIcon />
+        <EllipsisIcon />
       </button>
       {isOpen && (
         <div class="menu-items">

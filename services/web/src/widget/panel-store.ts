@@ -6,6 +6,7 @@ import {
   type Chat,
   Frontdesk,
   hasOpenChat,
+  type Message,
   type Participant,
   Refused,
   type UploadOptions,
@@ -39,6 +40,10 @@ export class PanelStore extends ObservableStore {
   #knowsPerson = false;
   #draftOwner: string | undefined;
   #followedInvitation: AcceptedInvitation | undefined;
+  #isAtHome = false;
+  /** The open conversation that the visitor has left to read an earlier one. */
+  #leftChatId: string | undefined;
+  #dismissedAnswer = "";
   chat: Chat | undefined;
   /** Stays true after the visitor has lost the chat, for example by an erasure. */
   hadChat = false;
@@ -111,12 +116,66 @@ export class PanelStore extends ObservableStore {
     return !this.#knowsPerson && hasOpenChat(this.host.siteKey);
   }
 
+  /** The values by which routes and rules treat the next chat. */
+  get visit() {
+    const { queue, attributes } = this.host.startDetails;
+    const page = (globalThis.location?.href.split("#")[0] ?? "").slice(0, MAX_PAGE_URL_LENGTH);
+    return { queue, attributes, page, language: this.language };
+  }
+
+  /** An agent expects the visitor in such a chat, so it has no way to the home screen. */
+  get isChatLive(): boolean {
+    return ["starting", "waiting", "assigned"].includes(this.chat?.state.phase ?? "");
+  }
+
+  /** Undefined on the home screen. */
+  get shownChat(): Chat | undefined {
+    return this.#isAtHome ? undefined : this.chat;
+  }
+
+  /** The newest unread answer. A person's words come before an automatic message after them. */
+  get previewedAnswer(): Message | undefined {
+    const { chat } = this;
+    if (!chat?.state.loaded) return undefined;
+    const [chatId, seq] = (this.#storage.read("dismissed") || this.#dismissedAnswer).split(" ");
+    const knownSeq = Math.max(chat.state.readSeq, (chatId === chat.id && Number(seq)) || 0);
+    const answers = chat.messages.filter(
+      ({ seq = 0, by, text, attachments }) =>
+        seq > knownSeq && by.kind !== "PARTICIPANT_KIND_VISITOR" && (text || attachments[0]),
+    );
+    return answers.filter(({ by }) => by.kind !== "PARTICIPANT_KIND_SYSTEM").at(-1) ?? answers.at(-1);
+  }
+
+  dismissAnswerPreview(): void {
+    this.#dismissedAnswer = `${this.chat?.id} ${this.chat?.state.events.at(-1)?.seq}`;
+    this.#storage.write("dismissed", this.#dismissedAnswer);
+    this.notifyChange();
+  }
+
+  showHome(): void {
+    this.#isAtHome = true;
+    this.notifyChange();
+  }
+
+  openChat(id: string): void {
+    if (this.chat && this.chat.state.phase !== "resolved") this.#leftChatId = this.chat.id;
+    this.#isAtHome = false;
+    void this.desk.openChat(id);
+  }
+
+  /** A minimised widget follows one conversation, which must be the one that can get an answer. */
+  returnToOpenChat(): void {
+    const hasOpenOne = this.chat && this.chat.state.phase !== "resolved";
+    if (this.#leftChatId && !hasOpenOne) void this.desk.openChat(this.#leftChatId);
+    this.#leftChatId = undefined;
+  }
+
   findImageUrl(name: "logo" | "team_picture"): string | undefined {
     return imageUrl(this.host.baseUrl, this.host.siteDocument[name]);
   }
 
-  findAgentPictureUrl({ id = "" }: Participant): string | undefined {
-    const path = `sites/${this.desk.state.welcome?.site ?? ""}/agents/${id}/picture`;
+  findAgentPictureUrl({ id = "" }: Participant, site = this.desk.state.welcome?.site): string | undefined {
+    const path = `sites/${site ?? ""}/agents/${id}/picture`;
     return /^[\w-]+(\/[\w-]+){4}$/.test(path) ? `${this.host.baseUrl}/v1/${path}` : undefined;
   }
 
@@ -138,24 +197,21 @@ export class PanelStore extends ObservableStore {
     if (source) this.desk.identify(source).catch(() => {});
   }
 
-  /** Starts a chat with the draft. The visitor has agreed to the consent text, if there is one. */
-  async startChat(name: string): Promise<void> {
+  /** Starts a chat with the draft or a quick reply. The visitor has agreed to any consent text. */
+  async startChat(name: string, quickReply?: string): Promise<void> {
     if (this.host.preview) return;
-    const { queue, attributes } = this.host.startDetails;
     const { invitation } = this.host;
-    const text = this.draft.trim();
+    const text = quickReply ? "" : this.draft.trim();
     this.startRefusal = undefined;
     const consentVersion = this.desk.state.consent?.version;
-    this.setDraft("");
+    if (text) this.setDraft("");
     try {
       const chat = await this.desk.start({
+        ...this.visit,
         text,
-        queue,
-        attributes,
+        quickReply,
         name: name.trim(),
         channel: "web",
-        page: (location.href.split("#")[0] ?? "").slice(0, MAX_PAGE_URL_LENGTH),
-        language: this.language,
         timeZone: Intl.DateTimeFormat().resolvedOptions().timeZone,
         invitation: invitation && { rule: invitation.rule, variant: invitation.variant },
         consentVersion,
@@ -200,7 +256,7 @@ export class PanelStore extends ObservableStore {
     const lastSeq = chat?.state.events.at(-1)?.seq ?? 0;
     if (!chat || lastSeq <= chat.state.readSeq) return;
     const lastEvent = `${chat.id} ${lastSeq}`;
-    if (this.host.isOpen && document.visibilityState === "visible")
+    if (this.host.isOpen && this.shownChat && document.visibilityState === "visible")
       this.#storage.write("seen", lastEvent);
     else if (this.#storage.read("seen") !== lastEvent) return;
     chat.markRead();
@@ -235,11 +291,12 @@ export class PanelStore extends ObservableStore {
 
   #returnToForm(text: string): void {
     this.desk.forgetChat();
-    this.setDraft(text);
+    if (text) this.setDraft(text);
   }
 
   #forgetInput(): void {
     this.host.forgetTrackedValues();
+    this.#leftChatId = undefined;
     // Input from before the first answer of the shop is that of the new person.
     if (!this.#knowsPerson) return;
     this.personNumber += 1;
@@ -267,7 +324,11 @@ export class PanelStore extends ObservableStore {
     else this.#connectionWarning.hide();
     if (chat !== this.chat) {
       this.#unsubscribeFromChat?.();
-      this.#unsubscribeFromChat = chat?.subscribe(() => this.notifyChange());
+      this.#unsubscribeFromChat = chat?.subscribe(() => {
+if (chat.state.unread > 0 || this.isChatLive) this.#isAtHome = false;
+this.notifyChange();
+});
+this.#isAtHome = false;
       this.chat = chat;
       this.hadChat = true;
       this.uploads.removeAllUploads();

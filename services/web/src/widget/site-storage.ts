@@ -11,6 +11,7 @@ type ValueName =
   | "muted"
   | "seen"
   | "chimed"
+  | "dismissed"
   | "invitations";
 
 export class SiteStorage {

@@ -4,7 +4,7 @@
 import { useRef, useState } from "preact/hooks";
 import { EmojiPicker } from "../ui/emoji-picker";
 import { FilePicker, UploadListView, type UploadTexts } from "../ui/file-upload";
-import { SendIcon } from "../ui/icons";
+import { SendHorizontalIcon } from "lucide-preact";
 import { countExcessCharacters } from "../ui/text-limit";
 import type { ChatViewProps } from "./conversation-view";
 import { directionOfField, excessText, FieldError } from "./form-field";
@@ -84,7 +84,7 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
           aria-label={texts.send}
           title={texts.send}
         >
-          <SendIcon />
+          <SendHorizontalIcon />
         </button>
       </div>
       <FieldError text={error} />

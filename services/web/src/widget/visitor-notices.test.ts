@@ -1,7 +1,7 @@
 import type { ConversationEvent, QueuePosition } from "@frontdesk/client";
 import { describe, expect, it } from "vitest";
 import en from "./texts/en.json";
-import { expectedWaitText, visitorNoticeText } from "./visitor-notices";
+import { availabilityTexts, firstLineText, expectedWaitText, visitorNoticeText } from "./visitor-notices";
 
 const noticeTextOf = (body: Partial<ConversationEvent>) =>
   visitorNoticeText({ conversationId: "c", seq: 1, at: "2026-01-01T00:00:00Z", ...body }, en);
@@ -74,4 +74,20 @@ describe("expectedWaitText", () => {
   it("shows when the wait is unknown", () => {
     expect(expectedWait({})).toBe("Connecting you…");
   });
+});
+
+it("promises a reply time only while the team is there", () => {
+  const home = { hasAgentsOnline: true, usualReplyTime: "61s" };
+  const say = (change: object) => availabilityTexts({ ...home, ...change }, en, "en", 0).join(" ");
+  expect(say({})).toBe("We are online Usual reply time: 2 minutes");
+  expect(say({ usualReplyTime: "7000s" })).toContain("2 hours");
+  expect(say({ hasAgentsOnline: false })).toBe(`${en.contactNobodyOnline} ${en.leaveMessage}`);
+  expect(say({ closed: true, opensAt: "1970-01-05T12:00:00Z" })).toMatch(/not here.*back \w+day/);
+});
+
+it.each([
+  ["\n> **Hi** _Ada_, see [this](https://a.example)\\\nmore", "Hi Ada, see this"],
+  ["- `order_id` is 2 * 3\\*", "order_id is 2 * 3*"],
+])("shows the first line of %j without marks", (markdown, line) => {
+  expect(firstLineText(markdown)).toBe(line);
 });

@@ -8,9 +8,12 @@ import {
   type QueuePosition,
   type ResolvedReason,
 } from "@frontdesk/client";
+import type { WidgetHome } from "@frontdesk/client/api";
 import { emptyStars, filledStars, formatFutureTime } from "../ui/format";
 import { fillPlaceholders, type WidgetTexts } from "./widget-texts";
 
+/** Far more than two lines of the preview show. */
+const MAX_FIRST_LINE_LENGTH = 1_000;
 /** For these reasons the form below shows the explanation. */
 const UNSERVED_REASONS: readonly ResolvedReason[] = [
   "RESOLVED_REASON_OUT_OF_HOURS",
@@ -98,4 +101,29 @@ export function expectedWaitText(
   const duration =
     from < to ? `${from.toLocaleString(language)}–${minutes.format(to)}` : minutes.format(to);
   return fillPlaceholders(texts.expectedWait, { duration });
+}
+
+/** Whether the team is there, and when the visitor may expect an answer. */
+export function availabilityTexts(home: WidgetHome, texts: WidgetTexts, language: string, now: number): [title: string, detail: string] {
+  const opensAt = parseTimestampMs(home.opensAt, -1);
+  const when = opensAt > now && formatFutureTime(opensAt, language, now);
+  const later = when ? fillPlaceholders(texts.openingTime, { when }) : texts.leaveMessage;
+  if (home.closed) return [texts.contactOutOfHours, later];
+  if (!home.hasAgentsOnline) return [texts.contactNobodyOnline, later];
+  if (!home.usualReplyTime) return [texts.teamOnline, ""];
+  const minutes = Math.ceil(parseDurationMs(home.usualReplyTime, 0) / 60_000) || 1;
+  const [count, unit] = minutes < 60 ? [minutes, "minute"] : [Math.round(minutes / 60), "hour"];
+  const duration = count.toLocaleString(language, { style: "unit", unit, unitDisplay: "long" });
+  return [texts.teamOnline, fillPlaceholders(texts.usualReplyTime, { duration })];
+}
+
+/** The first line of a Markdown text without its marks. It is only ever shown as plain text. */
+export function firstLineText(markdown: string): string {
+  const line = markdown.split("\n").find((one) => /[^\s`>*_-]/.test(one)) ?? "";
+  return line
+    .slice(0, MAX_FIRST_LINE_LENGTH)
+    .replace(/^\s*(?:[>#]+|[-+*]) |\\$/g, "")
+    .replace(/!?\[([^\]]*)\]\([^)]*\)/g, "$1")
+    .replace(/\\([^\p{L}\d])|( \* )|[*`]|\b_+|_+\b/gu, "$1$2")
+    .trim();
 }

@@ -27,8 +27,6 @@ const CHECKED_MEMBERS = {
   team_picture: decodeImage,
   /** By language, and then by the key in `texts/en.json`. */
   texts: mapDecoder(mapDecoder(decodeString)),
-  /** Whether a chat may start without a message, because the site then offers choices. */
-  quick_replies: decodeBool,
   /** The code for invitations decodes them. Only sites that have some load it. */
   invitations: (value: unknown) =>
     Array.isArray(value) && value[0] ? (value as unknown[]) : undefined,

@@ -3,6 +3,7 @@
 
 import { type InvitationStep, methods } from "@frontdesk/client/api";
 import type { Inviter, InviterHost } from "../loader-contract";
+import { postAnonymously } from "../post-anonymously";
 import { SiteStorage } from "../site-storage";
 import { chooseTranslation } from "../widget-texts";
 import { InvitationBubble } from "./invitation-bubble";
@@ -135,7 +136,7 @@ class PageInviter implements Inviter {
   /** The team may have gone home since the page loaded, so a fresh document decides. */
   async #confirmAndShow(): Promise<void> {
     this.#isConfirming = true;
-    if (!(await this.#host.loadDocument("no-cache"))) this.#isPaused = true;
+    if (!(await this.#host.loadDocument())) this.#isPaused = true;
     this.#isConfirming = false;
     const rule = this.#isPaused || document.hidden ? undefined : this.#findDueRule();
     if (rule) this.#show(rule);
@@ -171,16 +172,7 @@ class PageInviter implements Inviter {
   }
 
   #count(rule: string, variant: string, step: InvitationStep): void {
-    const body = JSON.stringify({ siteKey: this.#host.siteKey, rule, variant, step });
-    // Unlike `sendBeacon`, this sends no cookies and no address of the page. Unlike `callApi`, it
-    // needs no preflight request and outlives the page.
-    fetch(this.#host.baseUrl + methods.CountInvitation.path, {
-      method: methods.CountInvitation.verb,
-      body,
-      keepalive: true,
-      credentials: "omit",
-      referrerPolicy: "origin",
-    }).catch(() => {});
+    void postAnonymously(this.#host, methods.CountInvitation, { rule, variant, step });
   }
 
   /** Another tab may have changed the history. */

@@ -1,5 +1,5 @@
 // The widget as the page sees it: its settings, the customer, and whether the panel is open. The app
-// loads when the panel opens, or at once when a chat is still open.
+// loads when the panel opens, when a chat is still open, and when the staff has written first.
 
 import { forgetVisitor, hasOpenChat } from "@frontdesk/client";
 import type {
@@ -20,6 +20,7 @@ import { AppFiles } from "./app-files";
 import { PageEventEmitter } from "./page-events";
 import { choosePageLanguage, chooseSiteTexts, listWantedLanguages } from "./page-language";
 import { changeAttributes, changeSettings, DEFAULT_PAGE_SETTINGS } from "./page-settings";
+import { watchUnseenConversations } from "./unseen-conversations";
 import { type ElementState, WidgetElement } from "./widget-element";
 
 /** After this time the launcher appears in its default colour. */
@@ -49,6 +50,8 @@ export class WidgetController implements WidgetHost, InviterHost {
   #textsLanguage = "en";
   #requestedTextsLanguage = "";
   #unreadCount = 0;
+  #hasUnseenChat = false;
+  #stopWatchingUnseen: (() => void) | undefined;
   #isStarted = false;
   #awaitsDocument = true;
   #inviter: Inviter | undefined;
@@ -84,7 +87,7 @@ export class WidgetController implements WidgetHost, InviterHost {
       this.#refresh();
     };
     setTimeout(stopWaiting, MAX_DOCUMENT_WAIT_MS);
-    void this.loadDocument("default").then(stopWaiting);
+    void this.loadDocument().then(stopWaiting);
   }
 
   /** Shows the widget. The page's queued calls have been applied by now. */
@@ -118,12 +121,12 @@ export class WidgetController implements WidgetHost, InviterHost {
 
   identify(source: CustomerJwtSource): void {
     this.#jwtFromCall = source;
-    this.#app?.checkIdentity();
+    this.#followIdentity();
   }
 
   setIdentityUrl(source: CustomerJwtSource): void {
     this.#jwtFromUrl = source;
-    this.#app?.checkIdentity();
+    this.#followIdentity();
   }
 
   /** Finishes before it returns, because pages often navigate next. */
@@ -221,10 +224,10 @@ export class WidgetController implements WidgetHost, InviterHost {
     return this.#needsApp || this.#unreadCount > 0;
   }
 
-  async loadDocument(cache: RequestCache): Promise<boolean> {
+  async loadDocument(): Promise<boolean> {
     try {
       const url = `${this.baseUrl}/v1/widget/${this.siteKey}`;
-      const response = await fetch(url, { cache, credentials: "omit", referrerPolicy: "origin" });
+      const response = await fetch(url, { credentials: "omit", referrerPolicy: "origin" });
       if (response.ok) this.#applyDocument(await response.json());
       return response.ok;
     } catch {
@@ -234,6 +237,16 @@ export class WidgetController implements WidgetHost, InviterHost {
   }
 
   // ---- Internals -----------------------------------------------------------
+
+  #followIdentity(): void {
+    this.#app?.checkIdentity();
+    this.#stopWatchingUnseen?.();
+    this.#stopWatchingUnseen = watchUnseenConversations(this, () => {
+      this.#hasUnseenChat = true;
+      this.#app?.findUnseenChat();
+      this.#loadAppIfNeeded();
+    });
+  }
 
   #applyDocument(json: unknown): void {
     this.siteDocument = decodeWidgetDocument(json);
@@ -256,6 +269,8 @@ export class WidgetController implements WidgetHost, InviterHost {
   #setOpen(isOpen: boolean): void {
     if (isOpen === this.isOpen) return;
     this.isOpen = isOpen;
+    // The page may be older than the site's settings.
+    if (isOpen && !this.preview && !this.#awaitsDocument) void this.loadDocument();
     this.#storage.write("panel-open", isOpen ? "1" : "");
     this.emit(isOpen ? "open" : "close", {});
   }
@@ -263,6 +278,8 @@ export class WidgetController implements WidgetHost, InviterHost {
   /** The app stays away until the next click: the shop may not have ended its session yet. */
   #forgetPerson(): void {
     this.close();
+    this.#stopWatchingUnseen?.();
+    this.#hasUnseenChat = false;
     this.#app?.unmount();
     this.#app = this.#jwtFromCall = this.#prefillText = this.#queueOfOpenCall = undefined;
     if (this.#appState === "mounted") this.#appState = "absent";
@@ -277,7 +294,7 @@ export class WidgetController implements WidgetHost, InviterHost {
   }
 
   get #needsApp(): boolean {
-    return this.#isStarted && (this.isOpen || hasOpenChat(this.siteKey));
+    return this.#isStarted && (this.isOpen || this.#hasUnseenChat || hasOpenChat(this.siteKey));
   }
 
   #loadAppIfNeeded(): void {

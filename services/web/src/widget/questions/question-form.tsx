@@ -2,7 +2,7 @@
 
 import type { Ask } from "@frontdesk/client";
 import { useState } from "preact/hooks";
-import { StarIcon } from "../../ui/icons";
+import { StarIcon } from "lucide-preact";
 import { countExcessCharacters, MAX_TEXT_BYTES } from "../../ui/text-limit";
 import { EMAIL_PATTERN, excessText, FieldError, FormField } from "../form-field";
 import type { PanelStore } from "../panel-store";

@@ -1,0 +1,101 @@
+// The first screen: a column of cards between the greeting and one field. The field works before
+// any card has loaded.
+
+import type { ConversationState } from "@frontdesk/client";
+import type { WidgetHome } from "@frontdesk/client/api";
+import { ChevronRightIcon } from "lucide-preact";
+import { useState } from "preact/hooks";
+import { formatDay, initials } from "../../ui/format";
+import type { PanelStore } from "../panel-store";
+import { Picture } from "../picture";
+import { SiteMessage } from "../questions/open-question";
+import { availabilityTexts } from "../visitor-notices";
+import { fillPlaceholders } from "../widget-texts";
+import { useEarlierChats, useWidgetHome } from "./home-content";
+import { StartForm } from "./start-form";
+
+const FOLDED_CHAT_COUNT = 2;
+const STATE_TEXT_KEYS = {
+  CUSTOMER_STATE_IN_PROGRESS: "stateWeAreOnIt",
+  CUSTOMER_STATE_YOUR_TURN: "stateYourTurn",
+  CUSTOMER_STATE_RESOLVED: "stateResolved",
+} as const;
+
+export function HomeScreen({ store }: { store: PanelStore }) {
+  const { texts, customerName: name, host } = store;
+  const home = useWidgetHome(store);
+  const chats = useEarlierChats(store);
+  const showCards = (chooseQuickReply: (label: string) => void) => (
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: people without a mouse scroll it by keys.
+    <div class="home-cards" tabIndex={0}>
+      <div class="greeting" part="header">
+        <h3>{name ? fillPlaceholders(texts.greetingByName, { name }) : texts.greetingTitle}</h3>
+        <p>{texts.greetingText}</p>
+      </div>
+      {home && <TeamCard store={store} home={home} />}
+      {host.invitation && <SiteMessage text={host.invitation.text} />}
+      {chats[0] && <EarlierChatsCard store={store} chats={chats} />}
+      {home?.quickReplies?.[0] && (
+        <div class="home-card" part="card">
+          <h4>{texts.commonQuestions}</h4>
+          {home.quickReplies.map((label) => (
+            <button key={label} type="button" class="home-row" onClick={() => chooseQuickReply(label)}>
+              <bdi>{label}</bdi>
+              <ChevronRightIcon />
+            </button>
+          ))}
+        </div>
+      )}
+    </div>
+  );
+  return <StartForm store={store} showCards={showCards} />;
+}
+
+function TeamCard({ store, home }: { store: PanelStore; home: WidgetHome }) {
+  const [title, detail] = availabilityTexts(home, store.texts, store.language, store.nowMs);
+  return (
+    <div class="home-card team-card" part="card">
+      <p role="status">
+        <strong data-online={!home.closed && home.hasAgentsOnline}>{title}</strong> <small>{detail}</small>
+      </p>
+      <Picture class="team-picture" url={store.findImageUrl("team_picture")}>
+        {home.team?.map(({ id = "", name = "" }) => (
+          <span key={name + id} class="face" role="img" aria-label={name} title={name}>
+            <Picture class="" url={store.findAgentPictureUrl({ id }, home.site)}>
+              {initials(name)}
+            </Picture>
+          </span>
+        ))}
+      </Picture>
+    </div>
+  );
+}
+
+function EarlierChatsCard({ store, chats }: { store: PanelStore; chats: ConversationState[] }) {
+  const { texts, language, nowMs } = store;
+  const [showsAll, setShowsAll] = useState(false);
+  return (
+    <div class="home-card" part="card">
+      {chats.length > FOLDED_CHAT_COUNT && (
+        <button type="button" class="link-button" onClick={() => setShowsAll(!showsAll)}>
+          {showsAll ? texts.showFewer : texts.showAll}
+        </button>
+      )}
+      <h4>{texts.earlierChats}</h4>
+      {(showsAll ? chats : chats.slice(0, FOLDED_CHAT_COUNT)).map(
+        ({ conversationId: id, preview, startedAt = "", customerState }) => (
+          <button key={id} type="button" class="home-row" onClick={() => store.openChat(id)}>
+            <span>
+              <bdi class="truncated">{preview || texts.messageFromTeam}</bdi>
+              <small data-state={customerState}>
+                {formatDay(Date.parse(startedAt) || nowMs, language, nowMs)}
+                {customerState && ` · ${texts[STATE_TEXT_KEYS[customerState]]}`}
+              </small>
+            </span>
+            <ChevronRightIcon />
+          </button>
+        ),
+      )}
+    </div>
+  );
+}

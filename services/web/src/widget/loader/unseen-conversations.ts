@@ -1,0 +1,31 @@
+// Finds out whether the staff has written first to a signed-in customer. It needs neither the app
+// nor a connection, and stores nothing in the browser.
+
+import { methods } from "@frontdesk/client/api";
+import type { WidgetHost } from "../loader-contract";
+import { postAnonymously } from "../post-anonymously";
+
+/** The page's own requests go first. */
+const FIRST_CHECK_MS = 2_000;
+const CHECK_INTERVAL_MS = 60_000;
+
+/** Ends when the shop or the server gives no answer about a customer. Returns a way to stop it. */
+export function watchUnseenConversations(host: WidgetHost, onFound: () => void): () => void {
+  let isStopped = false;
+  const check = async () => {
+    if (isStopped) return;
+    if (!host.isOpen && !document.hidden && navigator.onLine) {
+      const source = host.customerJwtSource;
+      const identityToken = typeof source === "function" ? await source().catch(() => "") : source;
+      if (!identityToken) return;
+      const answer = await postAnonymously(host, methods.CheckUnseenConversation, { identityToken });
+      if (!answer || isStopped) return;
+      if (answer.exists) onFound();
+    }
+    setTimeout(check, CHECK_INTERVAL_MS);
+  };
+  setTimeout(check, FIRST_CHECK_MS);
+  return () => {
+    isStopped = true;
+  };
+}
