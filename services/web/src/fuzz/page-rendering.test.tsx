@@ -7,8 +7,8 @@ import fc from "fast-check";
 import { type ComponentChild, render } from "preact";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { ChatPanel } from "../widget/chat-panel";
-import { PanelStore } from "../widget/panel-store";
 import { HomeScreen } from "../widget/home/home-screen";
+import { PanelStore } from "../widget/panel-store";
 import en from "../widget/texts/en.json";
 import {
   connectAsParticipant,

@@ -14,7 +14,11 @@ export function AnswerPreview({ store }: { store: PanelStore }) {
   };
   // A screen reader only announces changes of a region that was there before.
   return (
-    <div class="invitation-region" role="status" onKeyDown={({ key }) => key === "Escape" && dismiss()}>
+    <div
+      class="invitation-region"
+      role="status"
+      onKeyDown={({ key }) => key === "Escape" && dismiss()}
+    >
       {answer && (
         <div class="invitation answer-preview" part="preview">
           <button type="button" class="invitation-accept" onClick={() => host.open()}>
@@ -30,7 +34,12 @@ export function AnswerPreview({ store }: { store: PanelStore }) {
               <bdi>{firstLineText(answer.text) || answer.attachments[0]?.name}</bdi>
             </span>
           </button>
-          <button type="button" class="invitation-dismiss" aria-label={texts.hidePreview} onClick={dismiss} />
+          <button
+            type="button"
+            class="invitation-dismiss"
+            aria-label={texts.hidePreview}
+            onClick={dismiss}
+          />
         </div>
       )}
     </div>

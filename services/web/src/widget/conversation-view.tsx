@@ -1,9 +1,9 @@
 // Shows the messages and the notices between and below them.
 
 import type { Chat } from "@frontdesk/client";
+import { CheckCheckIcon, CheckIcon, CircleAlertIcon, ClockIcon } from "lucide-preact";
 import { AttachmentView } from "../ui/attachment-view";
 import { formatDay, formatTimeOfDay } from "../ui/format";
-import { CircleAlertIcon, CheckIcon, ClockIcon, CheckCheckIcon } from "lucide-preact";
 import { MessageText } from "../ui/markdown-text";
 import { useScrollToEnd } from "../ui/scroll-to-end";
 import type { DeliveryStatus, MessageLine, ThreadLine } from "../ui/thread-lines";

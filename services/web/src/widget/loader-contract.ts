@@ -116,7 +116,14 @@ export interface WidgetAppModule {
 export interface InviterHost
   extends Pick<
     WidgetHost,
-    "baseUrl" | "siteKey" | "isOpen" | "siteDocument" | "preview" | "addStyles" | "launcher" | "open"
+    | "baseUrl"
+    | "siteKey"
+    | "isOpen"
+    | "siteDocument"
+    | "preview"
+    | "addStyles"
+    | "launcher"
+    | "open"
   > {
   /** Whether the panel or a chat is open, or a message is unread. */
   readonly isInUse: boolean;

@@ -1,8 +1,8 @@
 // The top of the panel: who is in the chat, the menu, and the one button that closes the panel.
 
+import { ChevronDownIcon, ChevronLeftIcon, EllipsisIcon, MessageCircleIcon } from "lucide-preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Avatar } from "../ui/avatar";
-import { MessageCircleIcon, ChevronDownIcon, ChevronLeftIcon, EllipsisIcon } from "lucide-preact";
 import { saveBlob } from "../ui/save-blob";
 import type { ChatViewProps } from "./conversation-view";
 import type { PanelStore } from "./panel-store";
@@ -24,9 +24,17 @@ export function PanelHeader({ store, showDialog }: MenuProps) {
   return (
     <div class="panel-header" part="header">
       {portal && <h1 class="visually-hidden">{portal.siteTitle || texts.chatTitle}</h1>}
-{chat && !portal && !store.isChatLive && (
-<button type="button" class="icon-button back-button" onClick={() => store.showHome()} aria-label={texts.backToHome} title={texts.backToHome}><ChevronLeftIcon /></button>
-)}
+      {chat && !portal && !store.isChatLive && (
+        <button
+          type="button"
+          class="icon-button back-button"
+          onClick={() => store.showHome()}
+          aria-label={texts.backToHome}
+          title={texts.backToHome}
+        >
+          <ChevronLeftIcon />
+        </button>
+      )}
       {agent?.name ? (
         <Picture class="avatar" url={store.findAgentPictureUrl(agent)}>
           <Avatar name={agent.name} />

@@ -143,7 +143,9 @@ export class PanelStore extends ObservableStore {
       ({ seq = 0, by, text, attachments }) =>
         seq > knownSeq && by.kind !== "PARTICIPANT_KIND_VISITOR" && (text || attachments[0]),
     );
-    return answers.filter(({ by }) => by.kind !== "PARTICIPANT_KIND_SYSTEM").at(-1) ?? answers.at(-1);
+    return (
+      answers.filter(({ by }) => by.kind !== "PARTICIPANT_KIND_SYSTEM").at(-1) ?? answers.at(-1)
+    );
   }
 
   dismissAnswerPreview(): void {
@@ -174,7 +176,10 @@ export class PanelStore extends ObservableStore {
     return imageUrl(this.host.baseUrl, this.host.siteDocument[name]);
   }
 
-  findAgentPictureUrl({ id = "" }: Participant, site = this.desk.state.welcome?.site): string | undefined {
+  findAgentPictureUrl(
+    { id = "" }: Participant,
+    site = this.desk.state.welcome?.site,
+  ): string | undefined {
     const path = `sites/${site ?? ""}/agents/${id}/picture`;
     return /^[\w-]+(\/[\w-]+){4}$/.test(path) ? `${this.host.baseUrl}/v1/${path}` : undefined;
   }
@@ -325,10 +330,10 @@ export class PanelStore extends ObservableStore {
     if (chat !== this.chat) {
       this.#unsubscribeFromChat?.();
       this.#unsubscribeFromChat = chat?.subscribe(() => {
-if (chat.state.unread > 0 || this.isChatLive) this.#isAtHome = false;
-this.notifyChange();
-});
-this.#isAtHome = false;
+        if (chat.state.unread > 0 || this.isChatLive) this.#isAtHome = false;
+        this.notifyChange();
+      });
+      this.#isAtHome = false;
       this.chat = chat;
       this.hadChat = true;
       this.uploads.removeAllUploads();

@@ -1,10 +1,10 @@
 // The visitor's text field. Enter sends and Shift+Enter inserts a line break. Files can be chosen,
 // pasted or dropped.
 
+import { SendHorizontalIcon } from "lucide-preact";
 import { useRef, useState } from "preact/hooks";
 import { EmojiPicker } from "../ui/emoji-picker";
 import { FilePicker, UploadListView, type UploadTexts } from "../ui/file-upload";
-import { SendHorizontalIcon } from "lucide-preact";
 import { countExcessCharacters } from "../ui/text-limit";
 import type { ChatViewProps } from "./conversation-view";
 import { directionOfField, excessText, FieldError } from "./form-field";

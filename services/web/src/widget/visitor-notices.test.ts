@@ -1,7 +1,12 @@
 import type { ConversationEvent, QueuePosition } from "@frontdesk/client";
 import { describe, expect, it } from "vitest";
 import en from "./texts/en.json";
-import { availabilityTexts, firstLineText, expectedWaitText, visitorNoticeText } from "./visitor-notices";
+import {
+  availabilityTexts,
+  expectedWaitText,
+  firstLineText,
+  visitorNoticeText,
+} from "./visitor-notices";
 
 const noticeTextOf = (body: Partial<ConversationEvent>) =>
   visitorNoticeText({ conversationId: "c", seq: 1, at: "2026-01-01T00:00:00Z", ...body }, en);

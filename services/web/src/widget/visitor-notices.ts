@@ -104,7 +104,12 @@ export function expectedWaitText(
 }
 
 /** Whether the team is there, and when the visitor may expect an answer. */
-export function availabilityTexts(home: WidgetHome, texts: WidgetTexts, language: string, now: number): [title: string, detail: string] {
+export function availabilityTexts(
+  home: WidgetHome,
+  texts: WidgetTexts,
+  language: string,
+  now: number,
+): [title: string, detail: string] {
   const opensAt = parseTimestampMs(home.opensAt, -1);
   const when = opensAt > now && formatFutureTime(opensAt, language, now);
   const later = when ? fillPlaceholders(texts.openingTime, { when }) : texts.leaveMessage;

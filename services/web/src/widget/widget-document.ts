@@ -4,7 +4,6 @@
 import {
   type Decoded,
   type Decoder,
-  decodeBool,
   decodeString,
   mapDecoder,
   messageDecoder,

@@ -41,7 +41,11 @@ export function useEarlierChats({ desk, chat }: PanelStore): ConversationState[]
   const { welcome } = desk.state;
   const [list, setList] = useState({ welcome, chats: [] as ConversationState[] });
   useEffect(() => {
-    if (welcome) desk.listChats().then((chats) => setList({ welcome, chats }), () => {});
+    if (welcome)
+      desk.listChats().then(
+        (chats) => setList({ welcome, chats }),
+        () => {},
+      );
   }, [welcome, chat?.state.customerState]);
   const rank = ({ phase }: ConversationState) => +(phase === "CONVERSATION_PHASE_RESOLVED");
   const chats = list.welcome === welcome ? list.chats : [];

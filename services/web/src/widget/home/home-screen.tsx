@@ -39,7 +39,12 @@ export function HomeScreen({ store }: { store: PanelStore }) {
         <div class="home-card" part="card">
           <h4>{texts.commonQuestions}</h4>
           {home.quickReplies.map((label) => (
-            <button key={label} type="button" class="home-row" onClick={() => chooseQuickReply(label)}>
+            <button
+              key={label}
+              type="button"
+              class="home-row"
+              onClick={() => chooseQuickReply(label)}
+            >
               <bdi>{label}</bdi>
               <ChevronRightIcon />
             </button>
@@ -56,7 +61,8 @@ function TeamCard({ store, home }: { store: PanelStore; home: WidgetHome }) {
   return (
     <div class="home-card team-card" part="card">
       <p role="status">
-        <strong data-online={!home.closed && home.hasAgentsOnline}>{title}</strong> <small>{detail}</small>
+        <strong data-online={!home.closed && home.hasAgentsOnline}>{title}</strong>{" "}
+        <small>{detail}</small>
       </p>
       <Picture class="team-picture" url={store.findImageUrl("team_picture")}>
         {home.team?.map(({ id = "", name = "" }) => (

@@ -49,29 +49,41 @@ export function StartForm({ store, showCards }: StartFormProps) {
     start(canStart);
   };
   return (
-<form ref={form} class="start-form" noValidate onSubmit={submit}>
-{showCards((label) => start(!nameError, label))}
-<div class="composer" part="composer">
-{showsName && <FormField kind="name" label={texts.yourName} error={nameError} value={name} onInput={setTypedName} />}
-      {consent && (
-        <div>
-          <label class="consent-checkbox">
-            <input
-              type="checkbox"
-              checked={!lacksConsent}
-              onChange={() => setAgreedVersion(lacksConsent ? consent.version : undefined)}
-            />
-            <ConsentLabel consent={consent} store={store} />
-          </label>
-          <FieldError text={wasSubmitted && lacksConsent ? texts.consentMissing : ""} />
-        </div>
-      )}
-<FirstMessageField store={store} isValid={!textError} canStart={canStart} submit={submit} />
-<FieldError text={textError || refusalText(store.startRefusal, texts)} />
-{!customerName && !showsName && (
-<button type="button" class="link-button add-name" onClick={() => setTypedName("")}>{texts.addName}</button>
-)}
-</div></form>);
+    <form ref={form} class="start-form" noValidate onSubmit={submit}>
+      {showCards((label) => start(!nameError, label))}
+      <div class="composer" part="composer">
+        {showsName && (
+          <FormField
+            kind="name"
+            label={texts.yourName}
+            error={nameError}
+            value={name}
+            onInput={setTypedName}
+          />
+        )}
+        {consent && (
+          <div>
+            <label class="consent-checkbox">
+              <input
+                type="checkbox"
+                checked={!lacksConsent}
+                onChange={() => setAgreedVersion(lacksConsent ? consent.version : undefined)}
+              />
+              <ConsentLabel consent={consent} store={store} />
+            </label>
+            <FieldError text={wasSubmitted && lacksConsent ? texts.consentMissing : ""} />
+          </div>
+        )}
+        <FirstMessageField store={store} isValid={!textError} canStart={canStart} submit={submit} />
+        <FieldError text={textError || refusalText(store.startRefusal, texts)} />
+        {!customerName && !showsName && (
+          <button type="button" class="link-button add-name" onClick={() => setTypedName("")}>
+            {texts.addName}
+          </button>
+        )}
+      </div>
+    </form>
+  );
 }
 
 interface FirstMessageProps {
@@ -86,12 +98,31 @@ function FirstMessageField({ store, isValid, canStart, submit }: FirstMessagePro
   // The keyboard of a telephone would cover the cards.
   const isTouchScreen = globalThis.matchMedia?.("(pointer: coarse)").matches;
   return (
-<div class="row">
-<textarea rows={1} part="field" dir={directionOfField(draft)} data-autofocus={isTouchScreen ? undefined : true} aria-label={texts.yourMessage} aria-invalid={!isValid} placeholder={texts.yourMessage} value={draft}
- onInput={({ currentTarget }) => store.setDraft(currentTarget.value)}
- onKeyDown={(event) => event.key === "Enter" && !event.shiftKey && submit(event)} />
-<button type="submit" class="send-button" part="button" disabled={!canStart} aria-label={texts.startChat} title={texts.startChat}><SendHorizontalIcon /></button>
-</div>);
+    <div class="row">
+      <textarea
+        rows={1}
+        part="field"
+        dir={directionOfField(draft)}
+        data-autofocus={isTouchScreen ? undefined : true}
+        aria-label={texts.yourMessage}
+        aria-invalid={!isValid}
+        placeholder={texts.yourMessage}
+        value={draft}
+        onInput={({ currentTarget }) => store.setDraft(currentTarget.value)}
+        onKeyDown={(event) => event.key === "Enter" && !event.shiftKey && submit(event)}
+      />
+      <button
+        type="submit"
+        class="send-button"
+        part="button"
+        disabled={!canStart}
+        aria-label={texts.startChat}
+        title={texts.startChat}
+      >
+        <SendHorizontalIcon />
+      </button>
+    </div>
+  );
 }
 
 function ConsentLabel({ consent, store }: { consent: ConsentText; store: PanelStore }) {

@@ -18,7 +18,9 @@ export function watchUnseenConversations(host: WidgetHost, onFound: () => void):
       const source = host.customerJwtSource;
       const identityToken = typeof source === "function" ? await source().catch(() => "") : source;
       if (!identityToken) return;
-      const answer = await postAnonymously(host, methods.CheckUnseenConversation, { identityToken });
+      const answer = await postAnonymously(host, methods.CheckUnseenConversation, {
+        identityToken,
+      });
       if (!answer || isStopped) return;
       if (answer.exists) onFound();
     }

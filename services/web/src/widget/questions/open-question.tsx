@@ -24,9 +24,11 @@ function AnswerableQuestion({ store, chat }: ChatViewProps) {
   const [delivery, watchDelivery] = useDelivery();
   const element = useRef<HTMLDivElement>(null);
   const hasAnswer = chat.messages.some(
-    ({ answer, seq, status }) => question && status !== "failed" &&
-// A button of the home screen is on its way as a plain message.
-(answer?.askSeq === question.seq || (chat.state.inQuickReplies && !seq)),
+    ({ answer, seq, status }) =>
+      question &&
+      status !== "failed" &&
+      // A button of the home screen is on its way as a plain message.
+      (answer?.askSeq === question.seq || (chat.state.inQuickReplies && !seq)),
   );
   const send = (value: string, comment?: string) => {
     // The controls disappear. From the thread, Tab leads to the next question, and no keyboard opens.

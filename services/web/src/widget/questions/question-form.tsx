@@ -1,8 +1,8 @@
 // The controls with which a visitor answers a question or a survey.
 
 import type { Ask } from "@frontdesk/client";
-import { useState } from "preact/hooks";
 import { StarIcon } from "lucide-preact";
+import { useState } from "preact/hooks";
 import { countExcessCharacters, MAX_TEXT_BYTES } from "../../ui/text-limit";
 import { EMAIL_PATTERN, excessText, FieldError, FormField } from "../form-field";
 import type { PanelStore } from "../panel-store";
