@@ -13,7 +13,12 @@ const MAX_BATCH_SIZE = 100;
 export type BulkChange = Omit<ApiRequest<"BatchUpdateConversations">, "conversationIds">;
 
 /** Reports the outcome in a toast, and returns the conversations that were not changed. */
-export async function changeRows(store: StaffStore, list: ConversationList, ids: string[], change: BulkChange): Promise<string[]> {
+export async function changeRows(
+  store: StaffStore,
+  list: ConversationList,
+  ids: string[],
+  change: BulkChange,
+): Promise<string[]> {
   const result = predictResult(store, change);
   for (const id of ids) list.expected.set(id, result);
   store.notifyChange();
@@ -50,7 +55,8 @@ async function sendInBatches(store: StaffStore, ids: string[], change: BulkChang
 
 function refusalText({ resolve, assign }: BulkChange, code = ""): string {
   if (/PERMISSION_DENIED|NOT_FOUND/.test(code)) return t("refusedAccess");
-  if (code !== "ERROR_CODE_FAILED_PRECONDITION" || !(resolve ?? assign)) return requestErrorText(undefined);
+  if (code !== "ERROR_CODE_FAILED_PRECONDITION" || !(resolve ?? assign))
+    return requestErrorText(undefined);
   return t(resolve ? "refusedResolve" : "refusedAssign");
 }
 

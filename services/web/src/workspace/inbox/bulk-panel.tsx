@@ -1,7 +1,16 @@
 // The actions for the ticked rows. They take the conversation's place and its keys, so that a key
 // never has two meanings.
 
-import { AlarmClockIcon, ArrowRightLeftIcon, CheckIcon, FlagIcon, RotateCcwIcon, TagIcon, UserRoundCheckIcon, UserRoundIcon } from "lucide-preact";
+import {
+  AlarmClockIcon,
+  ArrowRightLeftIcon,
+  CheckIcon,
+  FlagIcon,
+  RotateCcwIcon,
+  TagIcon,
+  UserRoundCheckIcon,
+  UserRoundIcon,
+} from "lucide-preact";
 import { useState } from "preact/hooks";
 import { keysLabel, runCommand, useCommands } from "../app/commands";
 import { getCustomerName } from "../customers/customer-name";
@@ -43,20 +52,39 @@ export function BulkPanel(props: BulkPanelProps) {
   const title = t("selected", { count: rows.length });
   const clear = () => replace([]);
   useCommands([
-    ...actions.map(({ name, key, Icon, run }) => ({ id: `bulk-${name}`, title: t(`bulk.${name}`), group: title, keys: [key], Icon, run })),
-    { id: "clear-selection", title: t("clearSelection"), group: title, keys: ["escape"], run: clear },
+    ...actions.map(({ name, key, Icon, run }) => ({
+      id: `bulk-${name}`,
+      title: t(`bulk.${name}`),
+      group: title,
+      keys: [key],
+      Icon,
+      run,
+    })),
+    {
+      id: "clear-selection",
+      title: t("clearSelection"),
+      group: title,
+      keys: ["escape"],
+      run: clear,
+    },
   ]);
   return (
     <section class="inbox-detail inbox-blank bulk-panel" aria-label={title}>
       <div class="bulk-faces">
-        {rows.slice(0, MAX_FACES).map((row) => <Avatar key={row.conversationId} name={getCustomerName(row.visitor)} size="lg" />)}
+        {rows.slice(0, MAX_FACES).map((row) => (
+          <Avatar key={row.conversationId} name={getCustomerName(row.visitor)} size="lg" />
+        ))}
       </div>
       <h2 aria-live="polite">{title}</h2>
       <div class="cluster muted">
         {rows.length < props.list.rows.length && (
-          <Button class="ghost small" onClick={() => runCommand("select-all")}>{t("selectCount", { count: props.list.rows.length })}</Button>
+          <Button class="ghost small" onClick={() => runCommand("select-all")}>
+            {t("selectCount", { count: props.list.rows.length })}
+          </Button>
         )}
-        <Button class="ghost small" onClick={clear}>{t("clearSelection")}</Button>
+        <Button class="ghost small" onClick={clear}>
+          {t("clearSelection")}
+        </Button>
       </div>
       <div class="inbox-actions">
         {actions.map(({ name, key, Icon, run }) => (
@@ -65,7 +93,9 @@ export function BulkPanel(props: BulkPanelProps) {
           </Button>
         ))}
       </div>
-      {asked === "snooze" && <SnoozeDialog onSnooze={(until) => apply({ snooze: { until } })} close={close} />}
+      {asked === "snooze" && (
+        <SnoozeDialog onSnooze={(until) => apply({ snooze: { until } })} close={close} />
+      )}
       {asked && asked !== "snooze" && (
         <Dialog title={t(`bulk.${asked}`)} layout="palette" close={close}>
           <BulkOptions {...props} choice={asked} apply={apply} />
@@ -84,10 +114,17 @@ function useBulkActions({ list, selection, closeConversation }: BulkPanelProps) 
     closeConversation();
     // After a tag or a priority, the agent often does more with the same rows.
     if (!change.update) selection.replace([]);
-    const refused = await changeRows(store, list, rows.map((row) => row.conversationId), change);
+    const refused = await changeRows(
+      store,
+      list,
+      rows.map((row) => row.conversationId),
+      change,
+    );
     if (refused.length > 0) selection.replace(refused);
   };
-  const unresolved = selection.rows.filter((row) => getListedState(row) !== "LISTED_STATE_RESOLVED");
+  const unresolved = selection.rows.filter(
+    (row) => getListedState(row) !== "LISTED_STATE_RESOLVED",
+  );
   const notOpen = selection.rows.filter((row) => getListedState(row) !== "LISTED_STATE_OPEN");
   const runAction = (name: (typeof ACTIONS)[number]["name"]) => {
     if (name === "resolve") return apply({ resolve: {} }, unresolved);
@@ -100,15 +137,26 @@ function useBulkActions({ list, selection, closeConversation }: BulkPanelProps) 
     priority: !!store.welcome?.priorities?.length,
     queue: store.team?.queues?.length !== 1,
   };
-  const actions = ACTIONS.filter(({ name }) => isOffered[name] ?? true).map((action) => ({ ...action, run: () => runAction(action.name) }));
+  const actions = ACTIONS.filter(({ name }) => isOffered[name] ?? true).map((action) => ({
+    ...action,
+    run: () => runAction(action.name),
+  }));
   return { actions, asked, apply, close };
 }
 
-function BulkOptions({ list, selection, choice, apply }: BulkPanelProps & { choice: Choice; apply(change: BulkChange): void }) {
+function BulkOptions({
+  list,
+  selection,
+  choice,
+  apply,
+}: BulkPanelProps & { choice: Choice; apply(change: BulkChange): void }) {
   const { welcome, team, queueTitle } = useStaffStore();
   const minutes = new Set([...(welcome?.priorities ?? []).map((one) => one.minutes ?? 0), 0]);
-  const sharedTags = listTags(selection.rows).filter((tag) => selection.rows.every((row) => row.tags?.includes(tag)));
-  const toggleTag = (tag: string) => apply({ update: sharedTags.includes(tag) ? { removeTags: [tag] } : { addTags: [tag] } });
+  const sharedTags = listTags(selection.rows).filter((tag) =>
+    selection.rows.every((row) => row.tags?.includes(tag)),
+  );
+  const toggleTag = (tag: string) =>
+    apply({ update: sharedTags.includes(tag) ? { removeTags: [tag] } : { addTags: [tag] } });
   const choices = {
     assign: {
       options: useAssigneeOptions(),
@@ -121,7 +169,10 @@ function BulkOptions({ list, selection, choice, apply }: BulkPanelProps & { choi
       create: toggleTag,
     },
     priority: {
-      options: [...minutes].map((value) => ({ value: `${value}`, label: priorityText(welcome, value) })),
+      options: [...minutes].map((value) => ({
+        value: `${value}`,
+        label: priorityText(welcome, value),
+      })),
       onPick: (value: string) => apply({ update: { extraPriorityMinutes: Number(value) } }),
     },
     queue: {

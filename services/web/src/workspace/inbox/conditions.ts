@@ -22,7 +22,8 @@ export function listTags(rows: ConversationState[]): string[] {
 
 export function offerConditions(store: StaffStore, rows: ConversationState[]): Condition[] {
   const colleagues = listStaff(store).flatMap(({ id }) => (id === store.me.id ? [] : id));
-  const midnight = (daysAgo: number) => new Date(new Date().setHours(-24 * daysAgo, 0, 0, 0)).toJSON();
+  const midnight = (daysAgo: number) =>
+    new Date(new Date().setHours(-24 * daysAgo, 0, 0, 0)).toJSON();
   const offered: Partial<Record<ConditionName, string[]>> = {
     queue: store.team?.queues ?? [],
     channel: ["web", "email", "form"],
@@ -36,7 +37,9 @@ export function offerConditions(store: StaffStore, rows: ConversationState[]): C
     startedFrom: [0, 7, 30].map(midnight),
     startedBefore: [0, 7, 30].map(midnight),
   };
-  return Object.entries(offered).flatMap(([name, values]) => values.map((value): Condition => [name as ConditionName, value]));
+  return Object.entries(offered).flatMap(([name, values]) =>
+    values.map((value): Condition => [name as ConditionName, value]),
+  );
 }
 
 /** "Queue: Billing". */
@@ -51,7 +54,9 @@ function valueText(store: StaffStore, [name, value]: Condition): string | undefi
     case "queue":
       return store.queueTitle(value);
     case "priority":
-      return titleOf(store.welcome?.priorities?.find((one) => one.name === value) ?? { name: value });
+      return titleOf(
+        store.welcome?.priorities?.find((one) => one.name === value) ?? { name: value },
+      );
     case "assignee":
     case "mentioned":
       return value === "me" ? t("me") : listStaff(store).find(({ id }) => id === value)?.name;

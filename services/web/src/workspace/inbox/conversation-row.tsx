@@ -3,10 +3,17 @@
 
 import "./conversation-row.css";
 import type { ConversationState } from "@frontdesk/client/staff";
-import { ClipboardListIcon, FlagIcon, MailIcon, MessageCircleIcon, PencilIcon, StarIcon } from "lucide-preact";
+import {
+  ClipboardListIcon,
+  FlagIcon,
+  MailIcon,
+  MessageCircleIcon,
+  PencilIcon,
+  StarIcon,
+} from "lucide-preact";
 import type { ComponentChildren } from "preact";
-import { agentName } from "../agents/agent-name";
 import { AgentAvatar } from "../agents/agent-avatar";
+import { agentName } from "../agents/agent-name";
 import { useCustomerName } from "../customers/customer-name";
 import { Avatar, Badge } from "../kit";
 import { useStaffStore } from "../store/use-workspace";
@@ -17,7 +24,10 @@ import type { ListQuery } from "./list-query";
 import { chooseRowClock } from "./row-clock";
 import { t } from "./texts";
 
-const CHANNEL_ICONS = new Map([["email", MailIcon], ["form", ClipboardListIcon]]);
+const CHANNEL_ICONS = new Map([
+  ["email", MailIcon],
+  ["form", ClipboardListIcon],
+]);
 
 interface ConversationRowProps {
   conversation: ConversationState;
@@ -34,7 +44,8 @@ export function ConversationRow(props: ConversationRowProps) {
   const store = useStaffStore();
   const name = useCustomerName(row.visitor, row.visitor?.name || row.mailAddress);
   const chat = store.chats.get(row.conversationId);
-  const isTyping = chat?.typingIndicator.visible && chat.typingParticipant?.kind === "PARTICIPANT_KIND_VISITOR";
+  const isTyping =
+    chat?.typingIndicator.visible && chat.typingParticipant?.kind === "PARTICIPANT_KIND_VISITOR";
   const channel = row.channel || "web";
   const ChannelIcon = CHANNEL_ICONS.get(channel) ?? MessageCircleIcon;
   const now = store.serverTimeMs();
@@ -47,10 +58,16 @@ export function ConversationRow(props: ConversationRowProps) {
       <Avatar name={name} status={isHere ? "AGENT_STATUS_ONLINE" : undefined} />
       <span class="row-heading">
         <bdi class="row-name truncated">{name}</bdi>
-        <Described as={t.optional(`value.channel.${channel}`) ?? channel}><ChannelIcon /></Described>
+        <Described as={t.optional(`value.channel.${channel}`) ?? channel}>
+          <ChannelIcon />
+        </Described>
         <span class="grow truncated">{showsQueue && store.queueTitle(row.queue)}</span>
         <span class="row-clock" data-tone={clock.tone} data-tooltip={clock.meaning}>
-          {clock.Icon && <Described as={clock.meaning}><clock.Icon /></Described>}
+          {clock.Icon && (
+            <Described as={clock.meaning}>
+              <clock.Icon />
+            </Described>
+          )}
           {clock.text}
         </span>
         {row.assignee && !query?.assignee && (
@@ -60,7 +77,12 @@ export function ConversationRow(props: ConversationRowProps) {
         )}
       </span>
       <span class="row-words truncated" dir="auto">
-        {children ?? (isTyping ? <em>{t("isTyping")}</em> : row.lastCustomerMessage || row.preview || <em>{t("noWords")}</em>)}
+        {children ??
+          (isTyping ? (
+            <em>{t("isTyping")}</em>
+          ) : (
+            row.lastCustomerMessage || row.preview || <em>{t("noWords")}</em>
+          ))}
       </span>
       <RowBadges {...props} />
       {isUnread && <span class="row-unread" role="img" aria-label={t("unread")} />}
@@ -69,7 +91,11 @@ export function ConversationRow(props: ConversationRowProps) {
 }
 
 function Described({ as, children }: { as: string; children: ComponentChildren }) {
-  return <span role="img" aria-label={as} data-tooltip={as}>{children}</span>;
+  return (
+    <span role="img" aria-label={as} data-tooltip={as}>
+      {children}
+    </span>
+  );
 }
 
 function RowBadges({ conversation: row, isCurrent, query }: ConversationRowProps) {
@@ -78,21 +104,37 @@ function RowBadges({ conversation: row, isCurrent, query }: ConversationRowProps
   const { rating = 0, extraPriorityMinutes: minutes = 0 } = row;
   const isResolved = row.phase === "CONVERSATION_PHASE_RESOLVED";
   const alarm = !isResolved && (row.alarms?.map(alarmName).at(-1) ?? row.flaggedByRule);
-  const hasLeft = row.phase === "CONVERSATION_PHASE_ASSIGNED" && chat?.hasVisitorLeft(store.serverTimeMs());
+  const hasLeft =
+    row.phase === "CONVERSATION_PHASE_ASSIGNED" && chat?.hasVisitorLeft(store.serverTimeMs());
   return (
     <span class="row-badges">
-      {!!chat?.draft && !isCurrent && <Badge tone="info"><PencilIcon /> {t("draft")}</Badge>}
+      {!!chat?.draft && !isCurrent && (
+        <Badge tone="info">
+          <PencilIcon /> {t("draft")}
+        </Badge>
+      )}
       {!!alarm && <Badge tone="bad">{alarm}</Badge>}
-      {isResolved && !query?.state && <Badge tone="good">{t("value.state.LISTED_STATE_RESOLVED")}</Badge>}
+      {isResolved && !query?.state && (
+        <Badge tone="good">{t("value.state.LISTED_STATE_RESOLVED")}</Badge>
+      )}
       {minutes !== 0 && !isResolved && (
-        <Badge tone={minutes > 0 ? "warning" : "neutral"}><FlagIcon /> {priorityText(store.welcome, minutes)}</Badge>
+        <Badge tone={minutes > 0 ? "warning" : "neutral"}>
+          <FlagIcon /> {priorityText(store.welcome, minutes)}
+        </Badge>
       )}
       {rating > 0 && (
-        <Badge tone={rating <= 2 ? "bad" : "neutral"}><Described as={t("filter.ratings")}><StarIcon /></Described>{rating}</Badge>
+        <Badge tone={rating <= 2 ? "bad" : "neutral"}>
+          <Described as={t("filter.ratings")}>
+            <StarIcon />
+          </Described>
+          {rating}
+        </Badge>
       )}
       {chat?.role === "guest" && <Badge>{t("guest")}</Badge>}
       {hasLeft && <Badge>{t("hasLeft")}</Badge>}
-      {row.tags?.map((tag) => <Badge key={tag}>{tag}</Badge>)}
+      {row.tags?.map((tag) => (
+        <Badge key={tag}>{tag}</Badge>
+      ))}
     </span>
   );
 }

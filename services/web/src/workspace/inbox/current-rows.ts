@@ -8,7 +8,10 @@ import type { ListQuery } from "./list-query";
 /** As long as the server's preview. */
 const MAX_PREVIEW_LENGTH = 200;
 
-export function applyFollowedChat(row: ConversationState, chat: StaffChat | undefined): ConversationState {
+export function applyFollowedChat(
+  row: ConversationState,
+  chat: StaffChat | undefined,
+): ConversationState {
   if (!chat?.phase || chat.isInaccessible) return row;
   const seq = row.headSeq ?? 0;
   const hasEvents = (chat.events.at(-1)?.seq ?? -1) >= seq;

@@ -11,7 +11,9 @@ import { useWorkspace } from "../store/use-workspace";
 import { t } from "./texts";
 import { listViews } from "./views";
 
-const NewConversationDialog = lazyComponent(async () => (await import("./new-conversation-dialog")).NewConversationDialog);
+const NewConversationDialog = lazyComponent(
+  async () => (await import("./new-conversation-dialog")).NewConversationDialog,
+);
 
 export const firstMessageKey = ({ me }: StaffStore) => `frontdesk:inbox:first-message:${me.id}`;
 
@@ -23,11 +25,33 @@ export function InboxCommands() {
   }, [store]);
   const group = t("inbox");
   useCommands([
-    { id: "new-conversation", title: t("newConversation"), group, keys: ["c"], Icon: SquarePenIcon, run: () => setWriting(true) },
-    { id: "search", title: t("search"), group, keys: ["/"], Icon: SearchIcon, run: () => navigate(routeHref(["search"])) },
-    ...listViews(store).map(({ id, title, Icon, keys, isUnlisted }) => !isUnlisted && {
-      id: `view-${id}`, title, group: t("views"), keys: keys ? [keys] : [], Icon, run: () => navigate(routeHref(["inbox", id])),
-    }),
+    {
+      id: "new-conversation",
+      title: t("newConversation"),
+      group,
+      keys: ["c"],
+      Icon: SquarePenIcon,
+      run: () => setWriting(true),
+    },
+    {
+      id: "search",
+      title: t("search"),
+      group,
+      keys: ["/"],
+      Icon: SearchIcon,
+      run: () => navigate(routeHref(["search"])),
+    },
+    ...listViews(store).map(
+      ({ id, title, Icon, keys, isUnlisted }) =>
+        !isUnlisted && {
+          id: `view-${id}`,
+          title,
+          group: t("views"),
+          keys: keys ? [keys] : [],
+          Icon,
+          run: () => navigate(routeHref(["inbox", id])),
+        },
+    ),
   ]);
   return isWriting && <NewConversationDialog close={() => setWriting(false)} />;
 }

@@ -24,7 +24,8 @@ export function InboxPage() {
   const views = listViews(useWorkspace());
   const [viewId = "mine", currentId] = useRoute().path;
   // A colleague's link to a conversation may name a view that only the colleague has.
-  const view = views.find(({ id }) => id === viewId) ?? views.find(({ id }) => currentId && id === "all");
+  const view =
+    views.find(({ id }) => id === viewId) ?? views.find(({ id }) => currentId && id === "all");
   usePageTitle(view?.title);
   useEffect(() => void BulkPanel.preload(), []);
   return view?.query ? <ShownView view={view} /> : <MissingView key={viewId} viewId={viewId} />;
@@ -37,7 +38,9 @@ function ShownView({ view }: { view: InboxView }) {
   const isFiltered = [...address.keys()].some((name) => name !== "order");
   const list = useConversationList(query, view.id === "mine" && !isFiltered);
   const selection = useSelection(list, currentId);
-  const steps = useRowSteps(list.rows, currentId, (id) => routeHref(["inbox", view.id, id], address));
+  const steps = useRowSteps(list.rows, currentId, (id) =>
+    routeHref(["inbox", view.id, id], address),
+  );
   const isSelecting = selection.rows.length > 0;
   const countsAsView = !isFiltered && query.state && query.state !== "LISTED_STATE_RESOLVED";
   return (
@@ -67,7 +70,11 @@ function MissingView({ viewId }: { viewId: string }) {
       <div class="inbox-list">
         {!hasAsked && <Loading rows={4} />}
         <LoadFailure error={hasAsked && views.length === 0} reload={reloadViews} />
-        {hasAsked && views.length > 0 && <EmptyState Icon={BookmarkXIcon} title={t("unknownView")}>{t("unknownViewHint")}</EmptyState>}
+        {hasAsked && views.length > 0 && (
+          <EmptyState Icon={BookmarkXIcon} title={t("unknownView")}>
+            {t("unknownViewHint")}
+          </EmptyState>
+        )}
       </div>
     </div>
   );

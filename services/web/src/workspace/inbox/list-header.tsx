@@ -9,7 +9,13 @@ import { Button, Menu, OptionList, Popover } from "../kit";
 import { listOptions } from "../kit/picker";
 import { useStaffStore, useTeam } from "../store/use-workspace";
 import { conditionText, offerConditions } from "./conditions";
-import { type Condition, canBeSorted, type ListQuery, listConditions, toggleCondition } from "./list-query";
+import {
+  type Condition,
+  canBeSorted,
+  type ListQuery,
+  listConditions,
+  toggleCondition,
+} from "./list-query";
 import { t } from "./texts";
 import type { ConversationList } from "./use-conversation-list";
 import { type InboxView, LIST_ORDERS, rememberOrder } from "./views";
@@ -24,13 +30,31 @@ interface ListHeaderProps {
 }
 
 export function ListHeader(props: ListHeaderProps) {
-  const { view, query, list: { count, pages } } = props;
+  const {
+    view,
+    query,
+    list: { count, pages },
+  } = props;
   const filterButton = useRef<HTMLButtonElement>(null);
   const orderButton = useRef<HTMLButtonElement>(null);
   const group = t("list");
   useCommands([
-    { id: "filter", title: t("filter"), group, keys: ["f"], Icon: ListFilterIcon, run: () => filterButton.current?.click() },
-    canBeSorted(query) && { id: "sort", title: t("sort"), group, keys: ["o"], Icon: ArrowDownWideNarrowIcon, run: () => orderButton.current?.click() },
+    {
+      id: "filter",
+      title: t("filter"),
+      group,
+      keys: ["f"],
+      Icon: ListFilterIcon,
+      run: () => filterButton.current?.click(),
+    },
+    canBeSorted(query) && {
+      id: "sort",
+      title: t("sort"),
+      group,
+      keys: ["o"],
+      Icon: ArrowDownWideNarrowIcon,
+      run: () => orderButton.current?.click(),
+    },
   ]);
   const orders = LIST_ORDERS.map((order) => ({
     label: t(`order.${order}`),
@@ -42,11 +66,22 @@ export function ListHeader(props: ListHeaderProps) {
     <>
       <div class="pane-header">
         <h2 class="truncated">{view.title}</h2>
-        <span class="count">{!!count && t("count", { count })}{isCapped && "+"}</span>
+        <span class="count">
+          {!!count && t("count", { count })}
+          {isCapped && "+"}
+        </span>
         <Popover label={t("filter")} Icon={ListFilterIcon} keys="F" buttonRef={filterButton}>
           {(close) => <FilterOptions {...props} close={close} />}
         </Popover>
-        {canBeSorted(query) && <Menu label={t("sort")} Icon={ArrowDownWideNarrowIcon} keys="O" buttonRef={orderButton} items={orders} />}
+        {canBeSorted(query) && (
+          <Menu
+            label={t("sort")}
+            Icon={ArrowDownWideNarrowIcon}
+            keys="O"
+            buttonRef={orderButton}
+            items={orders}
+          />
+        )}
         {view.name && <SavedViewMenu view={view} />}
       </div>
       <ActiveFilters {...props} />
@@ -78,7 +113,10 @@ function FilterOptions({ view, query, list, close }: ListHeaderProps & { close()
   const store = useStaffStore();
   useTeam();
   const [text, setText] = useState("");
-  const toOption = (condition: Condition) => ({ value: JSON.stringify(condition), label: conditionText(store, condition) });
+  const toOption = (condition: Condition) => ({
+    value: JSON.stringify(condition),
+    label: conditionText(store, condition),
+  });
   const offered = offerConditions(store, list.rows).filter((one) => !isFixed(view, one));
   const options = listOptions({ options: offered.map(toOption) }, text);
   // Only the tags of the loaded rows are known, so any text may be a tag.
@@ -107,7 +145,12 @@ function ActiveFilters({ view, query }: ListHeaderProps) {
       {conditions.map((condition) => {
         const name = conditionText(store, condition);
         return (
-          <Button key={condition.join()} class="secondary small" aria-label={t("removeFilter", { name })} onClick={() => toggleFilter(view, condition)}>
+          <Button
+            key={condition.join()}
+            class="secondary small"
+            aria-label={t("removeFilter", { name })}
+            onClick={() => toggleFilter(view, condition)}
+          >
             <span class="truncated">{name}</span> <XIcon />
           </Button>
         );

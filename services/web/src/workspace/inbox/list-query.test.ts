@@ -5,8 +5,14 @@ const view: ListQuery = { queue: "sales", tags: ["vip"], order: "LIST_ORDER_DUE"
 
 describe("the address of a list", () => {
   it("overrides the view, without what the server would refuse", () => {
-    const address = new URLSearchParams("ratings=0&ratings=2&tags=*&state=LISTED_STATE_RESOLVED&x=1");
-    expect(applyAddress(view, address)).toEqual({ queue: "sales", ratings: [0, 2], state: "LISTED_STATE_RESOLVED" });
+    const address = new URLSearchParams(
+      "ratings=0&ratings=2&tags=*&state=LISTED_STATE_RESOLVED&x=1",
+    );
+    expect(applyAddress(view, address)).toEqual({
+      queue: "sales",
+      ratings: [0, 2],
+      state: "LISTED_STATE_RESOLVED",
+    });
   });
 
   it.each([

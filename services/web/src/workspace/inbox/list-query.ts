@@ -4,8 +4,21 @@
 import type { ListConversationsRequest } from "@frontdesk/client/api";
 
 const NAMES = [
-  "state", "phases", "assignee", "mentioned", "queue", "channel", "priority", "sla", "needsAttention",
-  "tags", "ratings", "customerId", "startedFrom", "startedBefore", "order",
+  "state",
+  "phases",
+  "assignee",
+  "mentioned",
+  "queue",
+  "channel",
+  "priority",
+  "sla",
+  "needsAttention",
+  "tags",
+  "ratings",
+  "customerId",
+  "startedFrom",
+  "startedBefore",
+  "order",
 ] as const;
 const REPEATED_NAMES: readonly ConditionName[] = ["phases", "tags", "ratings"];
 /** In an address, it removes a condition of the view. */
@@ -47,7 +60,11 @@ export function listConditions(query: ListQuery): Condition[] {
 }
 
 /** The address with the condition added, or removed if the list has it. */
-export function toggleCondition(view: ListQuery, address: URLSearchParams, [name, value]: Condition): URLSearchParams {
+export function toggleCondition(
+  view: ListQuery,
+  address: URLSearchParams,
+  [name, value]: Condition,
+): URLSearchParams {
   const present = valuesOf(applyAddress(view, address), name);
   const values = REPEATED_NAMES.includes(name) ? present.filter((other) => other !== value) : [];
   if (!present.includes(value)) values.push(value);

@@ -33,14 +33,31 @@ export function ListRows({ view, query, isFiltered, list, selection, currentId }
     <>
       <LoadFailure error={pages.error} reload={pages.reload} />
       <div ref={scroller} class="list-rows">
-        <ul aria-label={view.title} style={{ height: `${virtualizer.getTotalSize()}px`, paddingTop: `${items[0]?.start ?? 0}px` }}>
+        <ul
+          aria-label={view.title}
+          style={{
+            height: `${virtualizer.getTotalSize()}px`,
+            paddingTop: `${items[0]?.start ?? 0}px`,
+          }}
+        >
           {items.map(({ index }) => {
             const row = rows[index];
             if (!row) return null;
             const id = row.conversationId;
             return (
-              <li key={id} ref={virtualizer.measureElement} data-index={index} aria-posinset={index + 1} aria-setsize={list.count}>
-                <ConversationRow conversation={row} href={conversationHref(id)} isCurrent={id === currentId} query={query} />
+              <li
+                key={id}
+                ref={virtualizer.measureElement}
+                data-index={index}
+                aria-posinset={index + 1}
+                aria-setsize={list.count}
+              >
+                <ConversationRow
+                  conversation={row}
+                  href={conversationHref(id)}
+                  isCurrent={id === currentId}
+                  query={query}
+                />
                 <label class="row-tick">
                   <input
                     type="checkbox"
@@ -82,5 +99,9 @@ function useShownRows({ pages, rows }: ConversationList, currentId = "") {
 function NoRows({ view, isFiltered }: Pick<ListRowsProps, "view" | "isFiltered">) {
   const title = !isFiltered && t.optional(`empty.${view.id}`);
   if (!title) return <EmptyState Icon={SearchXIcon} title={t("noMatch")} />;
-  return <EmptyState Icon={view.Icon} title={title}>{t.optional(`emptyHint.${view.id}`)}</EmptyState>;
+  return (
+    <EmptyState Icon={view.Icon} title={title}>
+      {t.optional(`emptyHint.${view.id}`)}
+    </EmptyState>
+  );
 }

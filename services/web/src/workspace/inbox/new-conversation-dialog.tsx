@@ -18,8 +18,18 @@ import { firstMessageKey } from "./inbox-commands";
 import { t } from "./texts";
 
 /** `openedFor` is the customer on whose page the draft began. Without `email` it goes to the widget. */
-const DRAFT_FIELDS = ["openedFor", "customerId", "name", "email", "subject", "text", "requestId"] as const;
-const decodeDrafts = listDecoder(messageDecoder(Object.fromEntries(DRAFT_FIELDS.map((name) => [name, decodeString]))));
+const DRAFT_FIELDS = [
+  "openedFor",
+  "customerId",
+  "name",
+  "email",
+  "subject",
+  "text",
+  "requestId",
+] as const;
+const decodeDrafts = listDecoder(
+  messageDecoder(Object.fromEntries(DRAFT_FIELDS.map((name) => [name, decodeString]))),
+);
 
 type Draft = Partial<Record<(typeof DRAFT_FIELDS)[number], string>>;
 type Recipient = Required<Pick<Draft, "customerId" | "name" | "email">>;
@@ -37,7 +47,11 @@ function useDraft(customer: Customer | undefined) {
   const readDrafts = (): Draft[] => readStoredJson("sessionStorage", key, decodeDrafts) ?? [];
   const [draft, setDraft] = useState<Draft>(() => {
     const ways = customer ? listWays(customer) : [];
-    return readDrafts().find((one) => one.openedFor === openedFor) ?? { ...(ways.length === 1 && ways[0]) };
+    return (
+      readDrafts().find((one) => one.openedFor === openedFor) ?? {
+        ...(ways.length === 1 && ways[0]),
+      }
+    );
   });
   const change = (changes: Draft) => {
     // Only the same message may count as a repetition.
@@ -51,8 +65,14 @@ function useDraft(customer: Customer | undefined) {
 
 function listWays(customer: Customer): Recipient[] {
   const { customerId = "", addresses = [], externalId } = customer;
-  const emails = addresses.flatMap(({ channel = "email", address }) => (channel === "email" && address) || []);
-  return [...emails, ...(externalId ? [""] : [])].map((email) => ({ customerId, name: getRecordName(customer), email }));
+  const emails = addresses.flatMap(
+    ({ channel = "email", address }) => (channel === "email" && address) || [],
+  );
+  return [...emails, ...(externalId ? [""] : [])].map((email) => ({
+    customerId,
+    name: getRecordName(customer),
+    email,
+  }));
 }
 
 function RecipientStep({ customer, change, close }: StepProps) {
@@ -93,7 +113,13 @@ function MessageStep({ draft, change, close }: StepProps) {
   const submit = async () => {
     const kind = email ? "FIRST_MESSAGE_KIND_MAIL" : "FIRST_MESSAGE_KIND_WIDGET";
     try {
-      const state = await store.call("CreateConversation", { kind, customer: { customerId, email }, subject, text, requestId });
+      const state = await store.call("CreateConversation", {
+        kind,
+        customer: { customerId, email },
+        subject,
+        text,
+        requestId,
+      });
       change({ text: "" });
       store.chats.follow(state);
       store.openConversation(state.conversationId);
@@ -105,22 +131,39 @@ function MessageStep({ draft, change, close }: StepProps) {
     }
   };
   return (
-    <FormDialog title={t("newConversation")} layout="wide" submitLabel={t("send")} canSubmit={text.trim() !== ""} submit={submit} close={close}>
+    <FormDialog
+      title={t("newConversation")}
+      layout="wide"
+      submitLabel={t("send")}
+      canSubmit={text.trim() !== ""}
+      submit={submit}
+      close={close}
+    >
       <div class="first-recipient cluster">
         {email ? <MailIcon /> : <MessageCircleIcon />}
         <span class="row-text">
           <strong>{name}</strong>
           {email !== name && <span class="muted">{email || t("inWidget")}</span>}
         </span>
-        <Button class="ghost small" onClick={() => change({ name: "" })}>{t("changeRecipient")}</Button>
+        <Button class="ghost small" onClick={() => change({ name: "" })}>
+          {t("changeRecipient")}
+        </Button>
       </div>
       {!!email && (
         <Labeled label={t("subject")}>
-          <input autofocus required maxLength={200} value={subject} onInput={(event) => change({ subject: event.currentTarget.value })} />
+          <input
+            autofocus
+            required
+            maxLength={200}
+            value={subject}
+            onInput={(event) => change({ subject: event.currentTarget.value })}
+          />
         </Labeled>
       )}
       <MessageField text={text} takesFocus={!email} onInput={(text) => change({ text })} />
-      {(problem || lacksMail) && <Notice tone={problem ? "bad" : "warning"}>{problem || t("mailRefused.409")}</Notice>}
+      {(problem || lacksMail) && (
+        <Notice tone={problem ? "bad" : "warning"}>{problem || t("mailRefused.409")}</Notice>
+      )}
     </FormDialog>
   );
 }

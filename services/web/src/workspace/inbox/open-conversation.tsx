@@ -12,9 +12,16 @@ import { ConversationPane } from "../thread/conversation-pane";
 import { t } from "./texts";
 import type { RowSteps } from "./use-row-steps";
 
-const CustomerColumn = lazyComponent(async () => (await import("../customers/customer-column")).CustomerColumn);
+const CustomerColumn = lazyComponent(
+  async () => (await import("../customers/customer-column")).CustomerColumn,
+);
 const HIDES_COLUMN_KEY = "frontdesk:inbox:hides-customer";
-const HINTS = [["next", "j"], ["new-conversation", "c"], ["palette", "mod+k"], ["shortcuts", "?"]] as const;
+const HINTS = [
+  ["next", "j"],
+  ["new-conversation", "c"],
+  ["palette", "mod+k"],
+  ["shortcuts", "?"],
+] as const;
 
 interface OpenConversationProps {
   id: string | undefined;
@@ -27,7 +34,16 @@ export function OpenConversation({ id, rows, steps }: OpenConversationProps) {
   const { isColumn, isShown, toggle } = useCustomerDetails(id);
   const title = t("customerDetails");
   useEffect(() => void CustomerColumn.preload(), []);
-  useCommands([!!id && { id: "customer-details", title, group: t("inbox"), keys: ["i"], Icon: PanelRightIcon, run: toggle }]);
+  useCommands([
+    !!id && {
+      id: "customer-details",
+      title,
+      group: t("inbox"),
+      keys: ["i"],
+      Icon: PanelRightIcon,
+      run: toggle,
+    },
+  ]);
   if (!id) return <NoConversation hasRows={rows.length > 0} />;
   const details = chat?.phase && <CustomerColumn key={id} chat={chat} />;
   return (
@@ -38,10 +54,22 @@ export function OpenConversation({ id, rows, steps }: OpenConversationProps) {
         state={rows.find((row) => row.conversationId === id)}
         onBack={steps.close}
         onDone={steps.advance}
-        headerEnd={<IconButton Icon={PanelRightIcon} label={title} data-keys="I" aria-expanded={isShown} onClick={toggle} />}
+        headerEnd={
+          <IconButton
+            Icon={PanelRightIcon}
+            label={title}
+            data-keys="I"
+            aria-expanded={isShown}
+            onClick={toggle}
+          />
+        }
       />
       {isShown && isColumn && <div class="inbox-customer">{details}</div>}
-      {isShown && !isColumn && <Dialog title={title} layout="drawer" close={toggle}>{details}</Dialog>}
+      {isShown && !isColumn && (
+        <Dialog title={title} layout="drawer" close={toggle}>
+          {details}
+        </Dialog>
+      )}
     </div>
   );
 }
@@ -49,7 +77,9 @@ export function OpenConversation({ id, rows, steps }: OpenConversationProps) {
 function useCustomerDetails(id: string | undefined) {
   const [wideWindow] = useState(() => matchMedia("(min-width: 1180px)"));
   const [isColumn, setColumn] = useState(wideWindow.matches);
-  const [hidesColumn, setHidesColumn] = useState(() => !!readStoredText("localStorage", HIDES_COLUMN_KEY));
+  const [hidesColumn, setHidesColumn] = useState(
+    () => !!readStoredText("localStorage", HIDES_COLUMN_KEY),
+  );
   const [isDrawerOpen, setDrawerOpen] = useState(false);
   useEffect(() => {
     const followWindow = () => setColumn(wideWindow.matches);
@@ -73,7 +103,11 @@ function NoConversation({ hasRows }: { hasRows: boolean }) {
   ));
   return (
     <div class="inbox-detail inbox-blank">
-      <EmptyState Icon={MessagesSquareIcon} title={t("noConversation")} action={<div class="inbox-actions muted">{hints}</div>} />
+      <EmptyState
+        Icon={MessagesSquareIcon}
+        title={t("noConversation")}
+        action={<div class="inbox-actions muted">{hints}</div>}
+      />
     </div>
   );
 }

@@ -10,7 +10,12 @@ function createList() {
     return { conversations, nextPageToken: rest.length > 50 ? `${rest[49]}` : "" };
   });
   const list = new PagedList(loadPage);
-  return { server, loadPage, list, shown: () => list.rows.map((row) => Number(row.conversationId)) };
+  return {
+    server,
+    loadPage,
+    list,
+    shown: () => list.rows.map((row) => Number(row.conversationId)),
+  };
 }
 
 describe("a paged list", () => {

@@ -45,9 +45,15 @@ export class PagedList extends ObservableStore {
   };
 
   readonly #loadShownPages = serialTask(async () => {
+    // A list that appears is shown and reloaded in one step, which needs only one call.
+    await Promise.resolve();
     const version = this.#version;
     try {
-      for (let index = 0, start = 0; this.#shown && start <= this.#shown.last + ROWS_AHEAD; index++) {
+      for (
+        let index = 0, start = 0;
+        this.#shown && start <= this.#shown.last + ROWS_AHEAD;
+        index++
+      ) {
         const end = () => start + (this.#pages[index]?.conversations?.length ?? 0);
         const known = this.#pages[index];
         if (!known || (known.version < version && end() >= this.#shown.first))

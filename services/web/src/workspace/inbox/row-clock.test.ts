@@ -10,5 +10,7 @@ it.each([
   [{ waitingSince: at(-9), dueTimes: [{ at: at(12) }] }, "in 12m"],
   [{ snoozed: {}, dueTimes: [{ at: at(-5) }] }, "5m overdue"],
 ])("a row with %j shows only %s", (facts, text) => {
-  expect(chooseRowClock({ conversationId: "a", lastEventAt: at(-2), ...facts }, now).text).toBe(text);
+  expect(chooseRowClock({ conversationId: "a", lastEventAt: at(-2), ...facts }, now).text).toBe(
+    text,
+  );
 });

@@ -13,7 +13,8 @@ import type { ListQuery } from "./list-query";
 import { t } from "./texts";
 import type { InboxView } from "./views";
 
-const mayChange = (store: StaffStore, view: InboxView) => view.name && (!view.shared || store.isSupervisor);
+const mayChange = (store: StaffStore, view: InboxView) =>
+  view.name && (!view.shared || store.isSupervisor);
 
 async function showSavedView(store: StaffStore, viewId: string | undefined): Promise<void> {
   await store.reloadViews();
@@ -29,8 +30,14 @@ export function SaveViewButtons({ view, query }: { view: InboxView; query: ListQ
   };
   return (
     <>
-      {mayChange(store, view) && <Button class="ghost small" onClick={() => store.attempt(update)}>{t("updateView")}</Button>}
-      <Button class="ghost small" onClick={() => setNaming(true)}>{t("saveView")}</Button>
+      {mayChange(store, view) && (
+        <Button class="ghost small" onClick={() => store.attempt(update)}>
+          {t("updateView")}
+        </Button>
+      )}
+      <Button class="ghost small" onClick={() => setNaming(true)}>
+        {t("saveView")}
+      </Button>
       {isNaming && <ViewNameDialog query={query} close={() => setNaming(false)} />}
     </>
   );
@@ -55,7 +62,13 @@ export function SavedViewMenu({ view }: { view: InboxView }) {
       <Menu label={t("editView")} items={items} />
       {dialog === "rename" && <ViewNameDialog view={view} close={close} />}
       {dialog === "delete" && (
-        <ConfirmDialog title={t("deleteView")} confirmLabel={t("deleteView")} danger confirm={() => store.attempt(remove)} close={close}>
+        <ConfirmDialog
+          title={t("deleteView")}
+          confirmLabel={t("deleteView")}
+          danger
+          confirm={() => store.attempt(remove)}
+          close={close}
+        >
           <p>{t(view.shared ? "deleteSharedViewHint" : "deleteViewHint", { name: view.title })}</p>
         </ConfirmDialog>
       )}
@@ -64,7 +77,15 @@ export function SavedViewMenu({ view }: { view: InboxView }) {
 }
 
 /** Renames `view`, or else creates one from `query`. */
-function ViewNameDialog({ view, query, close }: { view?: InboxView; query?: ListQuery; close(): void }) {
+function ViewNameDialog({
+  view,
+  query,
+  close,
+}: {
+  view?: InboxView;
+  query?: ListQuery;
+  close(): void;
+}) {
   const store = useStaffStore();
   const [name, setName] = useState(view?.name ?? "");
   const [shared, setShared] = useState(false);
@@ -72,7 +93,9 @@ function ViewNameDialog({ view, query, close }: { view?: InboxView; query?: List
   const [problem, setProblem] = useState("");
   const submit = async () => {
     try {
-      const saved = await (view ? store.call("UpdateView", { viewId: view.id, name }) : store.call("CreateView", { name, query, shared, requestId }));
+      const saved = await (view
+        ? store.call("UpdateView", { viewId: view.id, name })
+        : store.call("CreateView", { name, query, shared, requestId }));
       await showSavedView(store, saved.viewId);
       return true;
     } catch (error) {
@@ -82,11 +105,24 @@ function ViewNameDialog({ view, query, close }: { view?: InboxView; query?: List
     }
   };
   return (
-    <FormDialog title={t(view ? "renameView" : "saveView")} submitLabel={t("save")} canSubmit={name.trim() !== ""} submit={submit} close={close}>
+    <FormDialog
+      title={t(view ? "renameView" : "saveView")}
+      submitLabel={t("save")}
+      canSubmit={name.trim() !== ""}
+      submit={submit}
+      close={close}
+    >
       <Labeled label={t("viewName")}>
-        <input autofocus maxLength={80} value={name} onInput={(event) => setName(event.currentTarget.value)} />
+        <input
+          autofocus
+          maxLength={80}
+          value={name}
+          onInput={(event) => setName(event.currentTarget.value)}
+        />
       </Labeled>
-      {!view && store.isSupervisor && <Switch label={t("shareView")} checked={shared} onChange={setShared} />}
+      {!view && store.isSupervisor && (
+        <Switch label={t("shareView")} checked={shared} onChange={setShared} />
+      )}
       {problem && <Notice tone="bad">{problem}</Notice>}
     </FormDialog>
   );

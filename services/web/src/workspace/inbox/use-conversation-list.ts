@@ -32,7 +32,9 @@ export function useConversationList(query: ListQuery, addsOwnChats: boolean) {
   const isGuest = (row: ConversationState) => row.guests?.some(({ id }) => id === store.me.id);
   const rows = listed
     .map((row) => applyFollowedChat(row, store.chats.get(row.conversationId)))
-    .map((row) => expected.has(row.conversationId) ? { ...row, ...expected.get(row.conversationId) } : row)
+    .map((row) =>
+      expected.has(row.conversationId) ? { ...row, ...expected.get(row.conversationId) } : row,
+    )
     .filter((row) => stillMatches(row, query, store.me.id) || (addsOwnChats && isGuest(row)));
   const unloaded = pages.isComplete ? 0 : (pages.firstPage?.totalSize ?? 0) - pages.rows.length;
   const count = pages.firstPage && rows.length + Math.max(0, unloaded);
@@ -41,18 +43,28 @@ export function useConversationList(query: ListQuery, addsOwnChats: boolean) {
 
 function findPagedList(store: StaffStore, query: ListQuery): PagedList {
   const [key, lists] = [JSON.stringify(query), keptLists.get(store)];
-  const list = lists?.get(key) ?? new PagedList((pageToken) => store.call("ListConversations", { ...query, pageToken }));
+  const list =
+    lists?.get(key) ??
+    new PagedList((pageToken) => store.call("ListConversations", { ...query, pageToken }));
   keptLists.set(store, new Map([...(lists ?? [])].slice(-MAX_KEPT_LISTS)).set(key, list));
   return list;
 }
 
 /** In the usual order, live chats come first and keep their places while customers write. */
-function addOwnChats(store: StaffStore, pages: PagedList, { order }: ListQuery): ConversationState[] {
+function addOwnChats(
+  store: StaffStore,
+  pages: PagedList,
+  { order }: ListQuery,
+): ConversationState[] {
   const listed = new Map(pages.rows.map((row) => [row.conversationId, row]));
   const { own } = store.chats;
   const first = [
-    ...own.filter((chat) => !chat.isInInbox && (order === "LIST_ORDER_ACTIVITY" || !listed.has(chat.id))),
+    ...own.filter(
+      (chat) => !chat.isInInbox && (order === "LIST_ORDER_ACTIVITY" || !listed.has(chat.id)),
+    ),
     ...own.filter((chat) => chat.isInInbox && pages.isComplete && !listed.has(chat.id)),
   ];
-  return [...new Set([...first.map(({ id }) => listed.get(id) ?? { conversationId: id }), ...pages.rows])];
+  return [
+    ...new Set([...first.map(({ id }) => listed.get(id) ?? { conversationId: id }), ...pages.rows]),
+  ];
 }

@@ -15,12 +15,17 @@ const ROW_NUMBERS = [1, 2, 3, 4, 5, 6, 7, 8, 9];
 export type RowSteps = ReturnType<typeof useRowSteps>;
 
 /** `hrefOf` without an id gives the address of the list alone. */
-export function useRowSteps(rows: ConversationState[], currentId: string | undefined, hrefOf: (id?: string) => string) {
+export function useRowSteps(
+  rows: ConversationState[],
+  currentId: string | undefined,
+  hrefOf: (id?: string) => string,
+) {
   const store = useStaffStore();
   // A conversation that leaves the list while it is open keeps its place for the next step.
   const place = useRef({ id: currentId, index: 0 });
   const found = rows.findIndex((row) => row.conversationId === currentId);
-  if (found >= 0 || place.current.id !== currentId) place.current = { id: currentId, index: Math.max(0, found) };
+  if (found >= 0 || place.current.id !== currentId)
+    place.current = { id: currentId, index: Math.max(0, found) };
   const index = Math.min(place.current.index, rows.length);
   const [previous, next] = [rows[index - 1], rows[found < 0 ? index : index + 1]];
 
@@ -43,9 +48,27 @@ export function useRowSteps(rows: ConversationState[], currentId: string | undef
   const close = () => navigate(hrefOf());
   const shared = { group: t("list"), hidden: true };
   useCommands([
-    { ...shared, id: "next", title: t("next"), keys: ["j", "alt+arrowdown"], run: () => open(next) },
-    { ...shared, id: "previous", title: t("previous"), keys: ["k", "alt+arrowup"], run: () => open(previous) },
-    ...ROW_NUMBERS.map((number) => ({ ...shared, id: `row-${number}`, title: t("openByNumber"), keys: [`alt+${number}`], run: () => open(rows[number - 1]) })),
+    {
+      ...shared,
+      id: "next",
+      title: t("next"),
+      keys: ["j", "alt+arrowdown"],
+      run: () => open(next),
+    },
+    {
+      ...shared,
+      id: "previous",
+      title: t("previous"),
+      keys: ["k", "alt+arrowup"],
+      run: () => open(previous),
+    },
+    ...ROW_NUMBERS.map((number) => ({
+      ...shared,
+      id: `row-${number}`,
+      title: t("openByNumber"),
+      keys: [`alt+${number}`],
+      run: () => open(rows[number - 1]),
+    })),
     { ...shared, id: "back-to-list", title: t("backToList"), keys: ["u"], run: close },
   ]);
   return {

@@ -24,13 +24,29 @@ export function useSelection({ key, rows }: ConversationList, currentId = ""): R
   const toggle = (id: string, isRange = false) => {
     const ids = [...ticked.ids];
     if (ticked.ids.has(id)) return replace(ids.filter((other) => other !== id));
-    const ends = [id, isRange && ids.at(-1)].map((end) => listedIds.indexOf(end || id)).filter((index) => index >= 0);
+    const ends = [id, isRange && ids.at(-1)]
+      .map((end) => listedIds.indexOf(end || id))
+      .filter((index) => index >= 0);
     replace([...ids, ...listedIds.slice(Math.min(...ends), Math.max(...ends) + 1)]);
   };
   const group = t("list");
   useCommands([
-    { id: "select", title: t("selectCurrent"), group, keys: ["x"], hidden: true, run: () => toggle(currentId) },
-    { id: "select-all", title: t("selectAll"), group, keys: ["shift+x"], Icon: ListChecksIcon, run: () => replace(listedIds) },
+    {
+      id: "select",
+      title: t("selectCurrent"),
+      group,
+      keys: ["x"],
+      hidden: true,
+      run: () => toggle(currentId),
+    },
+    {
+      id: "select-all",
+      title: t("selectAll"),
+      group,
+      keys: ["shift+x"],
+      Icon: ListChecksIcon,
+      run: () => replace(listedIds),
+    },
   ]);
   return { rows: selected, toggle, replace };
 }

@@ -1,6 +1,11 @@
 // Connects TanStack Virtual to Preact, so that a long list draws only the rows on the screen.
 
-import { elementScroll, observeElementOffset, observeElementRect, Virtualizer } from "@tanstack/virtual-core";
+import {
+  elementScroll,
+  observeElementOffset,
+  observeElementRect,
+  Virtualizer,
+} from "@tanstack/virtual-core";
 import { useLayoutEffect, useMemo, useReducer, useRef, useState } from "preact/hooks";
 
 const USUAL_ROW_HEIGHT = 62;

@@ -22,7 +22,12 @@ export function ViewLinks({ current, count }: { current: string; count?: number 
   const renderLink = ({ id, title, Icon, unresolvedCount = 0 }: InboxView) => {
     const shown = id === current ? (count ?? unresolvedCount) : unresolvedCount;
     return (
-      <a key={id} class="nav-item" href={routeHref(["inbox", id])} aria-current={id === current ? "page" : undefined}>
+      <a
+        key={id}
+        class="nav-item"
+        href={routeHref(["inbox", id])}
+        aria-current={id === current ? "page" : undefined}
+      >
         <Icon />
         <span class="grow truncated">{title}</span>
         {shown > 0 && (
@@ -37,8 +42,18 @@ export function ViewLinks({ current, count }: { current: string; count?: number 
     <div class="inbox-views">
       <div class="pane-header">
         <h1 class="grow truncated">{t("inbox")}</h1>
-        <IconButton Icon={SearchIcon} label={t("search")} data-keys="/" onClick={() => runCommand("search")} />
-        <IconButton Icon={SquarePenIcon} label={t("newConversation")} data-keys="C" onClick={() => runCommand("new-conversation")} />
+        <IconButton
+          Icon={SearchIcon}
+          label={t("search")}
+          data-keys="/"
+          onClick={() => runCommand("search")}
+        />
+        <IconButton
+          Icon={SquarePenIcon}
+          label={t("newConversation")}
+          data-keys="C"
+          onClick={() => runCommand("new-conversation")}
+        />
       </div>
       <nav ref={nav} aria-label={t("views")}>
         {views.filter((view) => !view.name).map(renderLink)}

@@ -1,12 +1,27 @@
 // The views of the inbox, with their titles. The server has all but the two that have no count.
 
 import type { View } from "@frontdesk/client/api";
-import { AlarmClockIcon, AtSignIcon, BookmarkIcon, CircleCheckIcon, CircleDashedIcon, CircleUserRoundIcon, LayersIcon, UsersRoundIcon } from "lucide-preact";
+import {
+  AlarmClockIcon,
+  AtSignIcon,
+  BookmarkIcon,
+  CircleCheckIcon,
+  CircleDashedIcon,
+  CircleUserRoundIcon,
+  LayersIcon,
+  UsersRoundIcon,
+} from "lucide-preact";
 import { readStoredText, writeStoredText } from "../../ui/browser-storage";
 import type { StaffStore } from "../store/staff-store";
 import { t } from "./texts";
 
-export const LIST_ORDERS = ["LIST_ORDER_ACTIVITY", "LIST_ORDER_WAITING", "LIST_ORDER_DUE", "LIST_ORDER_WAKING", "LIST_ORDER_UNSPECIFIED"] as const;
+export const LIST_ORDERS = [
+  "LIST_ORDER_ACTIVITY",
+  "LIST_ORDER_WAITING",
+  "LIST_ORDER_DUE",
+  "LIST_ORDER_WAKING",
+  "LIST_ORDER_UNSPECIFIED",
+] as const;
 
 const BUILT_IN_VIEWS = [
   { id: "mine", Icon: CircleUserRoundIcon, keys: "g m" },
@@ -50,5 +65,6 @@ export function rememberOrder(view: InboxView, order: string): void {
 
 export function recallOrder(view: InboxView) {
   const stored = readStoredText("localStorage", orderKey(view));
-  return LIST_ORDERS.find((order) => order === stored) ?? view.query?.order;
+  const order = LIST_ORDERS.find((order) => order === stored) ?? view.query?.order;
+  return order === "LIST_ORDER_UNSPECIFIED" ? undefined : order;
 }

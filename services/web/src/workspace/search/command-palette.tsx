@@ -26,23 +26,42 @@ export function CommandPalette({ close }: { close(): void }) {
     close();
     if (value.startsWith("#")) return navigate(value);
     // A command may move the focus, which the dialog holds until it is gone.
-    queueMicrotask(() => listAll().find(({ id }) => id === value)?.run());
+    queueMicrotask(() =>
+      listAll()
+        .find(({ id }) => id === value)
+        ?.run(),
+    );
   };
   return (
     <Dialog title={t("palette")} layout="palette" close={close}>
-      <OptionList label={t("palette")} placeholder={t("paletteHint")} options={options} onSearch={(typed) => setText(typed.trim().slice(0, MAX_FILTER_LENGTH))} onPick={pick} />
+      <OptionList
+        label={t("palette")}
+        placeholder={t("paletteHint")}
+        options={options}
+        onSearch={(typed) => setText(typed.trim().slice(0, MAX_FILTER_LENGTH))}
+        onPick={pick}
+      />
     </Dialog>
   );
 }
 
 function describeCommand({ id, title, group, keys, Icon = ArrowRightIcon }: Command): PickerOption {
-  return { value: id, label: title, group, leading: <Icon />, keys: keys?.[0] && keysLabel(keys[0]) };
+  return {
+    value: id,
+    label: title,
+    group,
+    leading: <Icon />,
+    keys: keys?.[0] && keysLabel(keys[0]),
+  };
 }
 
 /** Their values are addresses. Results of an earlier text are hidden, so that Enter cannot open one. */
 function useFoundLinks(text: string): PickerOption[] {
   const searches = !/^[a-z]?$/i.test(text);
-  const customers = usePagedAnswer("ListCustomers", searches ? { query: text, pageSize: 3 } : undefined);
+  const customers = usePagedAnswer(
+    "ListCustomers",
+    searches ? { query: text, pageSize: 3 } : undefined,
+  );
   const found = usePagedAnswer("SearchConversations", searches ? { text, pageSize: 5 } : undefined);
   const person = (label: string) => ({ label, leading: <Avatar name={label} size="xs" /> });
   if (!text) return [];
@@ -59,6 +78,11 @@ function useFoundLinks(text: string): PickerOption[] {
       hint: <HitExcerpt hit={hit} />,
       group: t("conversations"),
     })),
-    { value: routeHref(["search"], { q: text }), label: t("searchFor", { text }), leading: <SearchIcon />, group: t("conversations") },
+    {
+      value: routeHref(["search"], { q: text }),
+      label: t("searchFor", { text }),
+      leading: <SearchIcon />,
+      group: t("conversations"),
+    },
   ];
 }

@@ -2,7 +2,12 @@
 
 import { listStaff } from "../inbox/conditions";
 import { useStaffStore, useTeam } from "../store/use-workspace";
-import { type SearchFilter, type FilterKey, MAX_FILTER_LENGTH, SEARCHED_STATES } from "./search-filter";
+import {
+  type FilterKey,
+  MAX_FILTER_LENGTH,
+  SEARCHED_STATES,
+  type SearchFilter,
+} from "./search-filter";
 import { t } from "./texts";
 
 interface FilterFieldsProps {
@@ -29,7 +34,9 @@ export function FilterFields({ filter, onChange }: FilterFieldsProps) {
   });
   const selectField = (key: "state" | "agent" | "queue", choices: Choice[]) => (
     <div class="field">
-      <label class="field-label" for={fieldProps(key).id}>{t(`filter.${key}`)}</label>
+      <label class="field-label" for={fieldProps(key).id}>
+        {t(`filter.${key}`)}
+      </label>
       <select {...fieldProps(key)}>
         <option value="">{t("any")}</option>
         {choices.map(([value, title]) => (
@@ -42,7 +49,9 @@ export function FilterFields({ filter, onChange }: FilterFieldsProps) {
   );
   const inputField = (key: Exclude<FilterKey, "q">, type: "text" | "date") => (
     <div class="field">
-      <label class="field-label" for={fieldProps(key).id}>{t(`filter.${key}`)}</label>
+      <label class="field-label" for={fieldProps(key).id}>
+        {t(`filter.${key}`)}
+      </label>
       {type === "date" ? (
         <input type="date" {...fieldProps(key)} />
       ) : (

@@ -10,14 +10,21 @@ export function findCommands(commands: readonly Command[], text: string): Comman
   const ranked = commands.flatMap((command) => {
     const title = foldText(command.title);
     const everything = `${title} ${foldText(`${command.group} ${command.keywords ?? ""}`)}`;
-    const rank = [title === wanted, title.startsWith(wanted), hasWords(title), hasWords(everything)].indexOf(true);
+    const rank = [
+      title === wanted,
+      title.startsWith(wanted),
+      hasWords(title),
+      hasWords(everything),
+    ].indexOf(true);
     return rank < 0 || command.hidden ? [] : { command, rank };
   });
   return ranked.sort((a, b) => a.rank - b.rank).map(({ command }) => command);
 }
 
 /** The groups keep the order in which they first occur. */
-export function groupCommands<Entry extends { group: string }>(entries: readonly Entry[]): Entry[][] {
+export function groupCommands<Entry extends { group: string }>(
+  entries: readonly Entry[],
+): Entry[][] {
   const groups = new Set(entries.map(({ group }) => group));
   return [...groups].map((group) => entries.filter((entry) => entry.group === group));
 }

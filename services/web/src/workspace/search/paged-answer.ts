@@ -41,7 +41,7 @@ export function usePagedAnswer<Method extends SearchMethod>(
     latestCall = latestCall
       .then(async () => {
         if (!isNewest()) return;
-        const page = request && await store.call(method, { ...request, pageToken });
+        const page = request && (await store.call(method, { ...request, pageToken }));
         if (!isNewest()) return;
         setPages(page ? [...earlierPages, page] : []);
         setStatus("loaded");

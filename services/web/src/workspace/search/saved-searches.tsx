@@ -1,12 +1,12 @@
 // Searches that an agent has saved under a name. The browser keeps them for each account.
 
 import { decodeString, listDecoder, messageDecoder } from "@frontdesk/client/decode";
+import { BookmarkIcon, Trash2Icon } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { readStoredJson, writeStoredJson } from "../../ui/browser-storage";
-import { BookmarkIcon, Trash2Icon } from "lucide-preact";
 import { FormDialog, Labeled, Menu } from "../kit";
 import { useStaffStore } from "../store/use-workspace";
-import { type SearchFilter, filterFromQuery, filterToQuery } from "./search-filter";
+import { filterFromQuery, filterToQuery, type SearchFilter } from "./search-filter";
 import { t } from "./texts";
 
 const MAX_SAVED_SEARCHES = 20;
@@ -34,14 +34,29 @@ export function SavedSearches({ filter, onChange }: SavedSearchesProps) {
   const current = searches.find(({ query }) => query === currentQuery)?.name;
   const canSave = currentQuery !== "" && searches.length < MAX_SAVED_SEARCHES;
   const saved = searches.map(({ name = "", query = "" }) => ({
-    label: name, checked: name === current, run: () => onChange(filterFromQuery(query)),
+    label: name,
+    checked: name === current,
+    run: () => onChange(filterFromQuery(query)),
   }));
   const action = current
-    ? { label: t("removeSearch", { name: current }), Icon: Trash2Icon, run: () => replaceSearches(without(current)) }
-    : { label: t("saveSearch"), Icon: BookmarkIcon, disabled: !canSave, run: () => setNaming(true) };
+    ? {
+        label: t("removeSearch", { name: current }),
+        Icon: Trash2Icon,
+        run: () => replaceSearches(without(current)),
+      }
+    : {
+        label: t("saveSearch"),
+        Icon: BookmarkIcon,
+        disabled: !canSave,
+        run: () => setNaming(true),
+      };
   return (
     <>
-      <Menu label={t("savedSearches")} Icon={BookmarkIcon} items={[...saved, "separator", action]} />
+      <Menu
+        label={t("savedSearches")}
+        Icon={BookmarkIcon}
+        items={[...saved, "separator", action]}
+      />
       {isNaming && <NameDialog save={save} close={() => setNaming(false)} />}
     </>
   );
@@ -54,9 +69,20 @@ function NameDialog({ save, close }: { save(name: string): void; close(): void }
     return true;
   };
   return (
-    <FormDialog title={t("saveSearch")} submitLabel={t("save")} canSubmit={name.trim() !== ""} submit={submit} close={close}>
+    <FormDialog
+      title={t("saveSearch")}
+      submitLabel={t("save")}
+      canSubmit={name.trim() !== ""}
+      submit={submit}
+      close={close}
+    >
       <Labeled label={t("searchName")}>
-        <input autofocus maxLength={MAX_NAME_LENGTH} value={name} onInput={(event) => setName(event.currentTarget.value)} />
+        <input
+          autofocus
+          maxLength={MAX_NAME_LENGTH}
+          value={name}
+          onInput={(event) => setName(event.currentTarget.value)}
+        />
       </Labeled>
     </FormDialog>
   );

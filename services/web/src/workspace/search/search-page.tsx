@@ -2,9 +2,9 @@
 
 import "../inbox/inbox.css";
 import "./search.css";
+import type { ApiResponse } from "@frontdesk/client/api";
 import { ListFilterIcon, SearchXIcon } from "lucide-preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { ApiResponse } from "@frontdesk/client/api";
 import { useCommands } from "../app/commands";
 import { navigate, routeHref, usePageTitle, useRoute } from "../app/router";
 import { ConversationRow } from "../inbox/conversation-row";
@@ -17,7 +17,14 @@ import { FilterFields } from "./filter-fields";
 import { HitExcerpt } from "./hit-excerpt";
 import { type PagedAnswer, usePagedAnswer } from "./paged-answer";
 import { SavedSearches } from "./saved-searches";
-import { FILTER_KEYS, filterFromQuery, filterToQuery, filterToRequest, MAX_FILTER_LENGTH, type SearchFilter } from "./search-filter";
+import {
+  FILTER_KEYS,
+  filterFromQuery,
+  filterToQuery,
+  filterToRequest,
+  MAX_FILTER_LENGTH,
+  type SearchFilter,
+} from "./search-filter";
 import { t } from "./texts";
 
 type SearchAnswer = PagedAnswer<ApiResponse<"SearchConversations">>;
@@ -26,7 +33,9 @@ export function SearchPage() {
   const { path, query } = useRoute();
   const filter = filterFromQuery(`${query}`);
   const answer = usePagedAnswer("SearchConversations", filterToRequest(filter));
-  const rows = answer.pages.flatMap(({ hits = [] }) => hits.flatMap((hit) => hit.conversation ?? []));
+  const rows = answer.pages.flatMap(({ hits = [] }) =>
+    hits.flatMap((hit) => hit.conversation ?? []),
+  );
   const steps = useRowSteps(rows, path[0], (id) => routeHref(["search", id], query));
   usePageTitle(t("title"));
   return (
@@ -49,9 +58,19 @@ function SearchForm({ filter, reload }: { filter: SearchFilter; reload(): void }
     field.current?.select();
   };
   useLayoutEffect(focusField, []);
-  useCommands([{ id: "edit-search", title: t("editSearch"), group: t("title"), keys: ["/"], hidden: true, run: focusField }]);
+  useCommands([
+    {
+      id: "edit-search",
+      title: t("editSearch"),
+      group: t("title"),
+      keys: ["/"],
+      hidden: true,
+      run: focusField,
+    },
+  ]);
   // Typing must not fill the browser's history.
-  const change = (changed: SearchFilter) => navigate(routeHref(["search"], changed), { replace: true });
+  const change = (changed: SearchFilter) =>
+    navigate(routeHref(["search"], changed), { replace: true });
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
     reload();
@@ -60,15 +79,34 @@ function SearchForm({ filter, reload }: { filter: SearchFilter; reload(): void }
     <>
       <div class="pane-header">
         <h1 class="grow">{t("title")}</h1>
-        {filterToQuery(filter) && <Button class="ghost" onClick={() => change({})}>{t("clear")}</Button>}
-        <Button class="ghost" aria-expanded={showsFilters} onClick={() => setShowsFilters(!showsFilters)}>
+        {filterToQuery(filter) && (
+          <Button class="ghost" onClick={() => change({})}>
+            {t("clear")}
+          </Button>
+        )}
+        <Button
+          class="ghost"
+          aria-expanded={showsFilters}
+          onClick={() => setShowsFilters(!showsFilters)}
+        >
           <ListFilterIcon /> {t("filters")}
-          {filterCount > 0 && <span class="count" data-tone="accent">{filterCount}</span>}
+          {filterCount > 0 && (
+            <span class="count" data-tone="accent">
+              {filterCount}
+            </span>
+          )}
         </Button>
         <SavedSearches filter={filter} onChange={change} />
       </div>
       <form class="search-form" onSubmit={submit}>
-        <SearchField inputRef={field} label={t("field")} placeholder={t("fieldHint")} maxLength={MAX_FILTER_LENGTH} value={filter.q ?? ""} onInput={(q) => change({ ...filter, q })} />
+        <SearchField
+          inputRef={field}
+          label={t("field")}
+          placeholder={t("fieldHint")}
+          maxLength={MAX_FILTER_LENGTH}
+          value={filter.q ?? ""}
+          onInput={(q) => change({ ...filter, q })}
+        />
         {showsFilters && <FilterFields filter={filter} onChange={change} />}
       </form>
     </>
@@ -84,23 +122,37 @@ function SearchResults({ answer }: { answer: SearchAnswer }) {
     <div class="list-rows">
       <LoadFailure error={status === "failed"} reload={answer.reload} />
       {isIncomplete && status !== "failed" && <Notice tone="warning">{t("incomplete")}</Notice>}
-      <p class="visually-hidden" role="status">{status === "loaded" && t("resultCount", { count: hits.length })}</p>
+      <p class="visually-hidden" role="status">
+        {status === "loaded" && t("resultCount", { count: hits.length })}
+      </p>
       <ul aria-label={t("results")}>
         {hits.map((hit) => {
           if (!hit.conversation) return null;
           const { conversationId: id, reference } = hit.conversation;
           return (
             <li key={id}>
-              <ConversationRow conversation={applyFollowedChat(hit.conversation, store.chats.get(id))} href={routeHref(["search", id], query)} isCurrent={id === path[0]}>
-                <span class="search-excerpt"><HitExcerpt hit={hit} /></span>
-                <small>{[hit.addresses?.[0]?.address, reference].filter(Boolean).join(" · ")}</small>
+              <ConversationRow
+                conversation={applyFollowedChat(hit.conversation, store.chats.get(id))}
+                href={routeHref(["search", id], query)}
+                isCurrent={id === path[0]}
+              >
+                <span class="search-excerpt">
+                  <HitExcerpt hit={hit} />
+                </span>
+                <small>
+                  {[hit.addresses?.[0]?.address, reference].filter(Boolean).join(" · ")}
+                </small>
               </ConversationRow>
             </li>
           );
         })}
       </ul>
       {hits.length === 0 && status === "loading" && <Loading rows={4} />}
-      {hits.length === 0 && status === "loaded" && !loadMore && <EmptyState Icon={SearchXIcon} title={t("noResults")}>{t("noResultsHint")}</EmptyState>}
+      {hits.length === 0 && status === "loaded" && !loadMore && (
+        <EmptyState Icon={SearchXIcon} title={t("noResults")}>
+          {t("noResultsHint")}
+        </EmptyState>
+      )}
       {loadMore && <Button onClick={loadMore}>{t("showMore")}</Button>}
       {!store.isSupervisor && <p class="caption">{t("agentScope")}</p>}
     </div>

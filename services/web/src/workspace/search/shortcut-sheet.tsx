@@ -9,10 +9,20 @@ import { t } from "./texts";
 type Shortcut = Pick<Command, "title" | "group" | "keys">;
 
 /** The composer handles these itself. */
-const WRITING_KEYS = [["send", "mod+enter"], ["newLine", "shift+enter"], ["cannedReply", "/"], ["mention", "@"], ["leave", "escape"]] as const;
+const WRITING_KEYS = [
+  ["send", "mod+enter"],
+  ["newLine", "shift+enter"],
+  ["cannedReply", "/"],
+  ["mention", "@"],
+  ["leave", "escape"],
+] as const;
 
 export function ShortcutSheet({ close }: { close(): void }) {
-  const writing = WRITING_KEYS.map(([name, keys]) => ({ title: t(`writing.${name}`), group: t("writing"), keys: [keys] }));
+  const writing = WRITING_KEYS.map(([name, keys]) => ({
+    title: t(`writing.${name}`),
+    group: t("writing"),
+    keys: [keys],
+  }));
   const shortcuts: Shortcut[] = [...listCommands().filter(({ keys }) => keys?.length), ...writing];
   return (
     <Dialog title={t("shortcuts")} layout="wide" close={close}>
@@ -25,7 +35,11 @@ export function ShortcutSheet({ close }: { close(): void }) {
               {[...new Set(group.map(({ title }) => title))].map((title) => (
                 <div key={title}>
                   <dt class="grow">{title}</dt>
-                  {listKeys(group, title).map((keys) => <dd key={keys}><Keys keys={keys} /></dd>)}
+                  {listKeys(group, title).map((keys) => (
+                    <dd key={keys}>
+                      <Keys keys={keys} />
+                    </dd>
+                  ))}
                 </div>
               ))}
             </dl>
