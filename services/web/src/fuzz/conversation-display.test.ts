@@ -3,7 +3,6 @@
 import { decodeServerBatch } from "@frontdesk/client/decode";
 import type {
   ConversationEvent,
-  ConversationState,
   OutboxEntry,
   Participant,
 } from "@frontdesk/client/staff";
@@ -221,7 +220,10 @@ describe("the page Live", () => {
   it("lists each agent once, the online ones first, and writes any wait", () => {
     fc.assert(
       fc.property(boards, (board) => {
-        const team = listTeam(board, board.agents?.flatMap(({ state }) => state?.agent ?? []));
+        const team = listTeam(
+          board,
+          board.agents?.flatMap(({ state }) => state?.agent ?? []),
+        );
         expect(new Set(team.map(({ id }) => id)).size).toBe(team.length);
         const areOthers = team.map(({ status }) => status !== "AGENT_STATUS_ONLINE");
         expect(areOthers).toEqual(areOthers.toSorted());

@@ -19,7 +19,10 @@ const LISTS = {
   attention: { needsAttention: true },
   waiting: { phases: ["CONVERSATION_PHASE_WAITING", "CONVERSATION_PHASE_OFFERED"] },
   unanswered: { phases: ["CONVERSATION_PHASE_INBOX"] },
-  due: { phases: ["CONVERSATION_PHASE_INBOX", "CONVERSATION_PHASE_SNOOZED"], sla: "SLA_STATE_RUNNING" },
+  due: {
+    phases: ["CONVERSATION_PHASE_INBOX", "CONVERSATION_PHASE_SNOOZED"],
+    sla: "SLA_STATE_RUNNING",
+  },
   chatting: { phases: ["CONVERSATION_PHASE_ASSIGNED"] },
 } satisfies Record<string, ListRequest>;
 
@@ -32,7 +35,11 @@ export function useLiveList(name: keyof typeof LISTS, filter: ListRequest) {
   const options = { deps: [store.inboxChangedAt], intervalMs: REFRESH_INTERVAL_MS };
   // Only the first page has the count, so it stays current behind a later one.
   const first = useQuery("ListConversations", request, options);
-  const later = useQuery("ListConversations", tokens[0] ? { ...request, pageToken: tokens.at(-1) } : undefined, options);
+  const later = useQuery(
+    "ListConversations",
+    tokens[0] ? { ...request, pageToken: tokens.at(-1) } : undefined,
+    options,
+  );
   const page = tokens[0] ? later : first;
   const { conversations = [], nextPageToken } = page.data ?? first.data ?? {};
   // The answered conversations stand at the end of this order.
@@ -67,9 +74,19 @@ export function ConversationSection({ list, team, shownAbove = [] }: SectionProp
       {countAbove > 0 && <span class="caption">{t("shownAbove", { value: countAbove })}</span>}
       {hasPages && (
         <>
-          <IconButton label={t("previousPage")} Icon={ChevronLeftIcon} disabled={!tokens[0]} onClick={() => turnTo(tokens.slice(0, -1))} />
+          <IconButton
+            label={t("previousPage")}
+            Icon={ChevronLeftIcon}
+            disabled={!tokens[0]}
+            onClick={() => turnTo(tokens.slice(0, -1))}
+          />
           <span class="caption">{t("page", { value: tokens.length + 1 })}</span>
-          <IconButton label={t("nextPage")} Icon={ChevronRightIcon} disabled={!nextToken} onClick={() => turnTo([...tokens, nextToken])} />
+          <IconButton
+            label={t("nextPage")}
+            Icon={ChevronRightIcon}
+            disabled={!nextToken}
+            onClick={() => turnTo([...tokens, nextToken])}
+          />
         </>
       )}
     </>
@@ -80,7 +97,9 @@ export function ConversationSection({ list, team, shownAbove = [] }: SectionProp
       {list.isLoading && list.total === undefined && <Loading rows={1} />}
       {rows.length > 0 && (
         <ul class="figure-rows" aria-label={t(`list.${name}`)} aria-busy={list.isLoading}>
-          {rows.map((state) => <LiveRow key={state.conversationId} state={state} team={team} onChange={list.reload} />)}
+          {rows.map((state) => (
+            <LiveRow key={state.conversationId} state={state} team={team} onChange={list.reload} />
+          ))}
         </ul>
       )}
     </Card>

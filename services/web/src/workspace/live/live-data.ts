@@ -1,6 +1,12 @@
 // Prepares the numbers and the team of the page Live. Pure.
 
-import { type AgentState, type BoardPush, type BoardQueue, type Participant, parseTimestampMs } from "@frontdesk/client/staff";
+import {
+  type AgentState,
+  type BoardPush,
+  type BoardQueue,
+  type Participant,
+  parseTimestampMs,
+} from "@frontdesk/client/staff";
 import { formatWaitingTime } from "../durations";
 import { PAGE_LANGUAGE } from "../page-language";
 
@@ -15,7 +21,9 @@ export function formatCount(count: number | undefined): string {
 
 /** `undefined` if nobody waits. */
 export function formatLongestWait(queues: BoardQueue[], nowMs: number): string | undefined {
-  const startMs = Math.min(...queues.map(({ state }) => parseTimestampMs(state?.longestWaitSince, Infinity)));
+  const startMs = Math.min(
+    ...queues.map(({ state }) => parseTimestampMs(state?.longestWaitSince, Infinity)),
+  );
   return Number.isFinite(startMs) ? formatWaitingTime(nowMs - startMs) : undefined;
 }
 

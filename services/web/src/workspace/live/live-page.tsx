@@ -49,11 +49,23 @@ export function LivePage() {
     useLiveList("chatting", filter),
   ];
   const team = listTeam(board, store.team?.offlineAgents);
-  const queues = (board?.queues ?? []).map(({ state }) => [state?.queue ?? "", store.queueTitle(state?.queue)] as const);
+  const queues = (board?.queues ?? []).map(
+    ({ state }) => [state?.queue ?? "", store.queueTitle(state?.queue)] as const,
+  );
   const actions = (
     <div class="cluster figure-toolbar">
-      <QuerySelect name="queue" label={t("queue")} value={queue} options={[["", t("allQueues")], ...queues]} />
-      <Segments label={t("orderLabel")} value={order} options={ORDERS.map((value) => ({ value, label: t(`order.${value}`) }))} onChange={(order) => changeQuery({ order })} />
+      <QuerySelect
+        name="queue"
+        label={t("queue")}
+        value={queue}
+        options={[["", t("allQueues")], ...queues]}
+      />
+      <Segments
+        label={t("orderLabel")}
+        value={order}
+        options={ORDERS.map((value) => ({ value, label: t(`order.${value}`) }))}
+        onChange={(order) => changeQuery({ order })}
+      />
     </div>
   );
   return (
@@ -63,7 +75,14 @@ export function LivePage() {
       <div class="live-columns">
         <div class="stack">
           <ConversationSection list={attention} team={team} />
-          {others.map((list) => <ConversationSection key={list.name} list={list} team={team} shownAbove={attention.rows} />)}
+          {others.map((list) => (
+            <ConversationSection
+              key={list.name}
+              list={list}
+              team={team}
+              shownAbove={attention.rows}
+            />
+          ))}
         </div>
         {board ? <TeamList team={team} selectedId={assignee} /> : <Loading />}
       </div>
@@ -76,20 +95,47 @@ function LiveTotals(props: { board?: BoardPush; queue: string; attentionCount?: 
   const { board, queue, attentionCount } = props;
   const store = useStaffStore();
   const request = { state: "LISTED_STATE_SNOOZED", queue, pageSize: 1 } as const;
-  const snoozed = useQuery("ListConversations", request, { intervalMs: SLOW_REFRESH_INTERVAL_MS }).data;
+  const snoozed = useQuery("ListConversations", request, {
+    intervalMs: SLOW_REFRESH_INTERVAL_MS,
+  }).data;
   const queues = (board?.queues ?? []).filter(({ state }) => !queue || state?.queue === queue);
   const sum = (read: (queue: BoardQueue) => number | undefined) =>
     formatCount(board && queues.reduce((total, queue) => total + (read(queue) ?? 0), 0));
   // Agents can serve several queues, so the queues' numbers cannot be added up.
-  const online = board && (board.agents ?? []).filter(({ state }) => state?.status === "AGENT_STATUS_ONLINE");
+  const online =
+    board && (board.agents ?? []).filter(({ state }) => state?.status === "AGENT_STATUS_ONLINE");
   const longestWait = formatLongestWait(queues, store.serverTimeMs());
   const tiles = [
-    { title: t("list.attention"), value: formatCount(attentionCount), isAlarming: Boolean(attentionCount) },
-    { title: t("list.waiting"), value: sum(({ state }) => (state?.waiting ?? 0) + (state?.offered ?? 0)), note: longestWait && t("upTo", { time: longestWait }) },
+    {
+      title: t("list.attention"),
+      value: formatCount(attentionCount),
+      isAlarming: Boolean(attentionCount),
+    },
+    {
+      title: t("list.waiting"),
+      value: sum(({ state }) => (state?.waiting ?? 0) + (state?.offered ?? 0)),
+      note: longestWait && t("upTo", { time: longestWait }),
+    },
     { title: t("list.chatting"), value: sum((one) => one.assigned) },
-    { title: t("agentsOnline"), value: queue ? sum((one) => one.agentsOnline) : formatCount(online?.length) },
-    { title: t("snoozed"), value: formatCount(snoozed && (snoozed.totalSize ?? 0)), href: routeHref(["inbox", "any"], { state: request.state, queue }) },
-    { title: t("today"), value: sum((one) => one.arrivals), note: t("abandonedCount", { value: sum((one) => one.abandoned) }), href: routeHref(["reports"], { period: "today", zone: board?.timeZone, filter: queue && `queue=${queue}` }) },
+    {
+      title: t("agentsOnline"),
+      value: queue ? sum((one) => one.agentsOnline) : formatCount(online?.length),
+    },
+    {
+      title: t("snoozed"),
+      value: formatCount(snoozed && (snoozed.totalSize ?? 0)),
+      href: routeHref(["inbox", "any"], { state: request.state, queue }),
+    },
+    {
+      title: t("today"),
+      value: sum((one) => one.arrivals),
+      note: t("abandonedCount", { value: sum((one) => one.abandoned) }),
+      href: routeHref(["reports"], {
+        period: "today",
+        zone: board?.timeZone,
+        filter: queue && `queue=${queue}`,
+      }),
+    },
   ];
   return <FigureTiles tiles={tiles} />;
 }

@@ -2,13 +2,13 @@
 
 import { type ConversationState, parseTimestampMs, Refused } from "@frontdesk/client/staff";
 import { UserPlusIcon } from "lucide-preact";
+import { AgentAvatar } from "../agents/agent-avatar";
 import { agentStatusName } from "../agents/agent-status-menu";
 import { conversationHref } from "../app/router";
 import { getCustomerName } from "../customers/customer-name";
 import { formatWaitingTime } from "../durations";
 import { Avatar, Badge, OptionList, Popover } from "../kit";
 import { languageName } from "../page-language";
-import { AgentAvatar } from "../agents/agent-avatar";
 import { requestErrorText } from "../store/request-error-texts";
 import { useStaffStore } from "../store/use-workspace";
 import { alarmName } from "../thread/staff-notices";
@@ -28,7 +28,11 @@ export function LiveRow(props: LiveRowProps) {
   const store = useStaffStore();
   const { state } = props;
   const { assignee, waitingSince, extraPriorityMinutes = 0, guests = [], tags = [] } = state;
-  const [name, now, due] = [getCustomerName(state.visitor), store.serverTimeMs(), state.dueTimes?.[0]];
+  const [name, now, due] = [
+    getCustomerName(state.visitor),
+    store.serverTimeMs(),
+    state.dueTimes?.[0],
+  ];
   const facts = [
     store.queueTitle(state.queue),
     state.language && languageName(state.language),
@@ -49,17 +53,33 @@ export function LiveRow(props: LiveRowProps) {
         <span class="cluster">
           <strong>{name}</strong>
           <span class="caption">{facts.filter(Boolean).join(" · ")}</span>
-          {due && <Badge tone={URGENCY_TONES[getUrgency(due, now)]}>{targetName(due.target)} · {remainingTimeText(due, now)}</Badge>}
-          {state.alarms?.map((kind) => <Badge key={kind} tone="bad">{alarmName(kind)}</Badge>)}
+          {due && (
+            <Badge tone={URGENCY_TONES[getUrgency(due, now)]}>
+              {targetName(due.target)} · {remainingTimeText(due, now)}
+            </Badge>
+          )}
+          {state.alarms?.map((kind) => (
+            <Badge key={kind} tone="bad">
+              {alarmName(kind)}
+            </Badge>
+          ))}
           {state.flaggedByRule && <Badge tone="bad">{state.flaggedByRule}</Badge>}
-          {extraPriorityMinutes !== 0 && <Badge>{priorityText(store.welcome, extraPriorityMinutes)}</Badge>}
+          {extraPriorityMinutes !== 0 && (
+            <Badge>{priorityText(store.welcome, extraPriorityMinutes)}</Badge>
+          )}
         </span>
         <p class="truncated">{state.lastCustomerMessage || state.preview}</p>
       </a>
       <span class="caption numeric">
-        {waitingSince && t("waits", { time: formatWaitingTime(now - parseTimestampMs(waitingSince, now)) })}
+        {waitingSince &&
+          t("waits", { time: formatWaitingTime(now - parseTimestampMs(waitingSince, now)) })}
       </span>
-      <Popover label={t("assign")} class={assignee ? "ghost small" : "secondary small"} placement="bottom-end" trigger={trigger}>
+      <Popover
+        label={t("assign")}
+        class={assignee ? "ghost small" : "secondary small"}
+        placement="bottom-end"
+        trigger={trigger}
+      >
         {(close) => <AssigneeOptions {...props} close={close} />}
       </Popover>
     </li>
@@ -69,21 +89,32 @@ export function LiveRow(props: LiveRowProps) {
 function AssigneeOptions({ state, team, onChange, close }: LiveRowProps & { close(): void }) {
   const store = useStaffStore();
   const { conversationId = "", assignee } = state;
-  const options = team.map(({ id, name, status = "AGENT_STATUS_OFFLINE", usedSlots = 0, capacity }) => ({
-    value: id,
-    label: name,
-    leading: <AgentAvatar store={store} agent={{ id, name }} size="xs" status={status} />,
-    hint: status === "AGENT_STATUS_ONLINE" ? `${usedSlots}/${capacity}` : agentStatusName(status),
-  }));
+  const options = team.map(
+    ({ id, name, status = "AGENT_STATUS_OFFLINE", usedSlots = 0, capacity }) => ({
+      value: id,
+      label: name,
+      leading: <AgentAvatar store={store} agent={{ id, name }} size="xs" status={status} />,
+      hint: status === "AGENT_STATUS_ONLINE" ? `${usedSlots}/${capacity}` : agentStatusName(status),
+    }),
+  );
   const assign = async (agentId: string) => {
     try {
       if (agentId) await store.call("AssignConversation", { conversationId, agentId });
       else await store.call("UnassignConversation", { conversationId });
     } catch (error) {
-      const isUnavailable = agentId && error instanceof Refused && error.code === "ERROR_CODE_FAILED_PRECONDITION";
+      const isUnavailable =
+        agentId && error instanceof Refused && error.code === "ERROR_CODE_FAILED_PRECONDITION";
       store.showToast(isUnavailable ? t("agentUnavailable") : requestErrorText(error));
     }
     onChange();
   };
-  return <OptionList label={t("assign")} options={assignee ? [...options, { value: "", label: t("unassign") }] : options} value={assignee?.id} onPick={assign} close={close} />;
+  return (
+    <OptionList
+      label={t("assign")}
+      options={assignee ? [...options, { value: "", label: t("unassign") }] : options}
+      value={assignee?.id}
+      onPick={assign}
+      close={close}
+    />
+  );
 }

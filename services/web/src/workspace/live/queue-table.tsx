@@ -31,17 +31,27 @@ export function QueueTable({ queues, selected }: { queues: BoardQueue[]; selecte
   return (
     <Card title={t("queues")}>
       <div class="live-queues">
-      <Table label={t("queues")}>
-        <thead>
-          <tr>
-            <th scope="col">{t("queue")}</th>
-            {COLUMNS.map(([title]) => <th key={title} scope="col" class="numeric">{title}</th>)}
-          </tr>
-        </thead>
-        <tbody>
-          {queues.map((queue) => <QueueRow key={queue.state?.queue} queue={queue} isSelected={queue.state?.queue === selected} />)}
-        </tbody>
-      </Table>
+        <Table label={t("queues")}>
+          <thead>
+            <tr>
+              <th scope="col">{t("queue")}</th>
+              {COLUMNS.map(([title]) => (
+                <th key={title} scope="col" class="numeric">
+                  {title}
+                </th>
+              ))}
+            </tr>
+          </thead>
+          <tbody>
+            {queues.map((queue) => (
+              <QueueRow
+                key={queue.state?.queue}
+                queue={queue}
+                isSelected={queue.state?.queue === selected}
+              />
+            ))}
+          </tbody>
+        </Table>
       </div>
     </Card>
   );
@@ -53,12 +63,22 @@ function QueueRow({ queue, isSelected }: { queue: BoardQueue; isSelected: boolea
   return (
     <tr>
       <th scope="row">
-        <Button class="row-link" aria-pressed={isSelected} onClick={() => changeQuery({ queue: isSelected ? "" : name })}>{store.queueTitle(name)}</Button>{" "}
+        <Button
+          class="row-link"
+          aria-pressed={isSelected}
+          onClick={() => changeQuery({ queue: isSelected ? "" : name })}
+        >
+          {store.queueTitle(name)}
+        </Button>{" "}
         {!queue.isOpen && <Badge>{t("closed")}</Badge>}
       </th>
       {COLUMNS.map(([title, read]) => {
         const value = read(queue, store.serverTimeMs()) ?? 0;
-        return <td key={title} class="numeric">{typeof value === "number" ? formatCount(value) : value}</td>;
+        return (
+          <td key={title} class="numeric">
+            {typeof value === "number" ? formatCount(value) : value}
+          </td>
+        );
       })}
     </tr>
   );

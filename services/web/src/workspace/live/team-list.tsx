@@ -15,20 +15,37 @@ const ROWS_PER_STEP = 30;
 
 export function TeamList({ team, selectedId }: { team: TeamMember[]; selectedId: string }) {
   const [rowCount, setRowCount] = useState(ROWS_PER_STEP);
-  const showAll = selectedId && <Button class="link-button" onClick={() => changeQuery({ assignee: "" })}>{t("showEverybody")}</Button>;
+  const showAll = selectedId && (
+    <Button class="link-button" onClick={() => changeQuery({ assignee: "" })}>
+      {t("showEverybody")}
+    </Button>
+  );
   return (
     <Card title={t("team")} actions={showAll}>
       <ul class="figure-rows live-team">
-        {team.slice(0, rowCount).map((member) => <TeamRow key={member.id} member={member} isSelected={member.id === selectedId} />)}
+        {team.slice(0, rowCount).map((member) => (
+          <TeamRow key={member.id} member={member} isSelected={member.id === selectedId} />
+        ))}
       </ul>
-      {rowCount < team.length && <Button onClick={() => setRowCount(rowCount + ROWS_PER_STEP)}>{t("showMore", { count: team.length - rowCount })}</Button>}
+      {rowCount < team.length && (
+        <Button onClick={() => setRowCount(rowCount + ROWS_PER_STEP)}>
+          {t("showMore", { count: team.length - rowCount })}
+        </Button>
+      )}
     </Card>
   );
 }
 
 function TeamRow({ member, isSelected }: { member: TeamMember; isSelected: boolean }) {
   const store = useStaffStore();
-  const { id, name, status = "AGENT_STATUS_OFFLINE", usedSlots = 0, capacity = 0, missedOffers = 0 } = member;
+  const {
+    id,
+    name,
+    status = "AGENT_STATUS_OFFLINE",
+    usedSlots = 0,
+    capacity = 0,
+    missedOffers = 0,
+  } = member;
   const sinceMs = parseTimestampMs(member.statusSince, 0);
   const facts = [
     agentStatusName(status),
@@ -41,7 +58,13 @@ function TeamRow({ member, isSelected }: { member: TeamMember; isSelected: boole
   return (
     <li>
       <AgentAvatar store={store} agent={{ id, name }} status={status} />
-      <button type="button" class="row-link grow" aria-pressed={isSelected} data-tooltip={t("filterByAgent")} onClick={() => changeQuery({ assignee: isSelected ? "" : id })}>
+      <button
+        type="button"
+        class="row-link grow"
+        aria-pressed={isSelected}
+        data-tooltip={t("filterByAgent")}
+        onClick={() => changeQuery({ assignee: isSelected ? "" : id })}
+      >
         <span class="cluster">
           <strong>{name}</strong>
           {missedOffers > 0 && <Badge tone="bad">{t("missed", { count: missedOffers })}</Badge>}

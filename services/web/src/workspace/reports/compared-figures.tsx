@@ -7,7 +7,13 @@ import { useStaffStore } from "../store/use-workspace";
 import { FigureTiles } from "./figure-tiles";
 import { conversationsHref } from "./report-address";
 import { describeChange, FIGURES, type FigureName, formatFigure } from "./report-figures";
-import { groupName, listGroups, periodName, type ReportGroup, timeDimensionOf } from "./report-groups";
+import {
+  groupName,
+  listGroups,
+  periodName,
+  type ReportGroup,
+  timeDimensionOf,
+} from "./report-groups";
 import { periodBefore } from "./report-period";
 import { t } from "./texts";
 import type { ComparedReport } from "./use-report";

@@ -5,7 +5,17 @@ import { MessagesSquareIcon, StarIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { conversationHref, currentRoute } from "../app/router";
 import { getCustomerName } from "../customers/customer-name";
-import { Avatar, Badge, Button, Card, EmptyState, LoadFailure, Loading, Page, Segments } from "../kit";
+import {
+  Avatar,
+  Badge,
+  Button,
+  Card,
+  EmptyState,
+  LoadFailure,
+  Loading,
+  Page,
+  Segments,
+} from "../kit";
 import { PAGE_LANGUAGE } from "../page-language";
 import { useStaffStore } from "../store/use-workspace";
 import { changeQuery, type ReportScope, readChoice, reportHref } from "./report-address";
@@ -16,7 +26,14 @@ import { useReport } from "./use-report";
 
 type ListRequest = ApiRequest<"ListCountedConversations">;
 
-export const SURVEY_LISTS = ["ratings", "badRatings", "goodRatings", "npsAnswers", "detractors", "promoters"] as const;
+export const SURVEY_LISTS = [
+  "ratings",
+  "badRatings",
+  "goodRatings",
+  "npsAnswers",
+  "detractors",
+  "promoters",
+] as const;
 /** A list offers the others of its family. */
 const LIST_FAMILIES: (readonly CountedListName[])[] = [
   ["arrivals", "live", "served", "abandoned", "unserved"],
@@ -35,7 +52,11 @@ export function CountedConversationsPage({ scope }: { scope: ReportScope }) {
   const { data } = useReport("GetStatistics", { ...request, breakdowns });
   const names = filters.map((filter) => groupName(filter, store, data));
   return (
-    <Page title={t(`figure.${list}`)} description={[periodName(scope.period), ...names].join(" · ")} back={{ href: reportHref(""), label: t("title") }}>
+    <Page
+      title={t(`figure.${list}`)}
+      description={[periodName(scope.period), ...names].join(" · ")}
+      back={{ href: reportHref(""), label: t("title") }}
+    >
       <CountedList list={list} request={request} totals={data && (data.rows?.[0] ?? {})} />
     </Page>
   );
@@ -52,14 +73,28 @@ export function CountedList({ title, list, request, totals }: CountedListProps) 
   const family = LIST_FAMILIES.find((lists) => lists.includes(list)) ?? [];
   const options = family.map((value) => {
     const [all, leftOut = 0] = COUNTED_LISTS[value].map((name) => totals?.counts?.[name]);
-    const count = all !== undefined && <span class="count">{formatFigure("count", all - leftOut)}</span>;
-    return { value, label: <span>{t(`figure.${value}`)} {count}</span> };
+    const count = all !== undefined && (
+      <span class="count">{formatFigure("count", all - leftOut)}</span>
+    );
+    return {
+      value,
+      label: (
+        <span>
+          {t(`figure.${value}`)} {count}
+        </span>
+      ),
+    };
   });
   const [figure, without] = COUNTED_LISTS[list];
   const firstPage = { ...request, figure, without, includeSurveys: family === SURVEY_LISTS };
   return (
     <Card title={title}>
-      <Segments label={t("show")} value={list} options={options} onChange={(list) => changeQuery({ list })} />
+      <Segments
+        label={t("show")}
+        value={list}
+        options={options}
+        onChange={(list) => changeQuery({ list })}
+      />
       <ul class="figure-rows counted-rows">
         <CountedRows key={JSON.stringify(firstPage)} request={firstPage} />
       </ul>
@@ -68,25 +103,45 @@ export function CountedList({ title, list, request, totals }: CountedListProps) 
 }
 
 /** One page, and the later ones after it. */
-function CountedRows({ request, hasEarlierRows }: { request: ListRequest; hasEarlierRows?: boolean }) {
+function CountedRows({
+  request,
+  hasEarlierRows,
+}: {
+  request: ListRequest;
+  hasEarlierRows?: boolean;
+}) {
   const page = useReport("ListCountedConversations", request);
   const [wantsMore, setWantsMore] = useState(false);
-  if (!page.data) return <li class="list-state">{page.error ? <LoadFailure {...page} /> : <Loading />}</li>;
+  if (!page.data)
+    return <li class="list-state">{page.error ? <LoadFailure {...page} /> : <Loading />}</li>;
   const { conversations = [], nextPageToken: pageToken } = page.data;
   const hasRows = hasEarlierRows || conversations.length > 0;
   const goesOn = pageToken && (wantsMore || conversations.length === 0);
-  const { format } = new Intl.DateTimeFormat(PAGE_LANGUAGE, { timeZone: request.timeZone, dateStyle: "medium", timeStyle: "short" });
+  const { format } = new Intl.DateTimeFormat(PAGE_LANGUAGE, {
+    timeZone: request.timeZone,
+    dateStyle: "medium",
+    timeStyle: "short",
+  });
   return (
     <>
       {conversations.map((counted) => (
-        <CountedRow key={counted} counted={counted} figure={request.figure} time={format(Date.parse(counted.beganAt ?? "") || 0)} />
+        <CountedRow
+          key={counted}
+          counted={counted}
+          figure={request.figure}
+          time={format(Date.parse(counted.beganAt ?? "") || 0)}
+        />
       ))}
       {goesOn && <CountedRows request={{ ...request, pageToken }} hasEarlierRows={hasRows} />}
       {pageToken && !goesOn && (
-        <li><Button onClick={() => setWantsMore(true)}>{t("showMore")}</Button></li>
+        <li>
+          <Button onClick={() => setWantsMore(true)}>{t("showMore")}</Button>
+        </li>
       )}
       {!pageToken && !hasRows && (
-        <li class="list-state"><EmptyState title={t("nothingMeasured")} Icon={MessagesSquareIcon} /></li>
+        <li class="list-state">
+          <EmptyState title={t("nothingMeasured")} Icon={MessagesSquareIcon} />
+        </li>
       )}
     </>
   );
@@ -94,8 +149,8 @@ function CountedRows({ request, hasEarlierRows }: { request: ListRequest; hasEar
 
 function CountedRow(props: { counted: CountedConversation; figure?: string; time: string }) {
   const store = useStaffStore();
-  const { conversation = {}, rating, nps } = props.counted;
-  const { conversationId = "", visitor, assignee, queue, preview } = conversation;
+  const { conversation, rating, nps } = props.counted;
+  const { conversationId = "", visitor, assignee, queue, preview } = conversation ?? {};
   const name = getCustomerName(visitor);
   const comments = [rating?.comment, nps?.comment].filter(Boolean);
   const facts = [props.time, store.queueTitle(queue), assignee?.name].filter(Boolean);
@@ -106,7 +161,9 @@ function CountedRow(props: { counted: CountedConversation; figure?: string; time
         <span class="cluster">
           <strong>{name}</strong> <span class="caption">{facts.join(" · ")}</span>
         </span>
-        {comments.map((comment) => <q key={comment}>{comment}</q>)}
+        {comments.map((comment) => (
+          <q key={comment}>{comment}</q>
+        ))}
         {comments.length === 0 && <p class="muted truncated">{preview}</p>}
       </a>
       <CountedValue {...props} />
@@ -121,8 +178,16 @@ function CountedValue({ counted, figure }: { counted: CountedConversation; figur
   if (rating || nps)
     return (
       <span class="actions">
-        {nps && <Badge tone={toneOf(nps.score, 9, 6)}>{t("figure.nps")} {nps.score ?? 0}</Badge>}
-        {rating && <Badge tone={toneOf(rating.score, 4, 2)}><StarIcon /> {rating.score}/5</Badge>}
+        {nps && (
+          <Badge tone={toneOf(nps.score, 9, 6)}>
+            {t("figure.nps")} {nps.score ?? 0}
+          </Badge>
+        )}
+        {rating && (
+          <Badge tone={toneOf(rating.score, 4, 2)}>
+            <StarIcon /> {rating.score}/5
+          </Badge>
+        )}
       </span>
     );
   const list = figure === "resolution" || figure === "handling" ? figure : "firstResponse";

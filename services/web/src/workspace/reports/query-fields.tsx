@@ -15,9 +15,16 @@ interface QuerySelectProps {
 export function QuerySelect({ name, label, value, options, onChange }: QuerySelectProps) {
   const change = onChange ?? ((value: string) => changeQuery({ [name]: value }));
   return (
-    <select name={name} aria-label={label} value={value} onChange={(event) => change(event.currentTarget.value)}>
+    <select
+      name={name}
+      aria-label={label}
+      value={value}
+      onChange={(event) => change(event.currentTarget.value)}
+    >
       {options.map(([value, label]) => (
-        <option key={value} value={value}>{label}</option>
+        <option key={value} value={value}>
+          {label}
+        </option>
       ))}
     </select>
   );

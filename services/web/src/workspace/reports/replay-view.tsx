@@ -5,7 +5,17 @@ import { HttpError } from "@frontdesk/client/staff";
 import { FlaskConicalIcon, UserMinusIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { currentRoute } from "../app/router";
-import { Button, Card, EmptyState, Labeled, LoadFailure, Loading, Notice, Picker, Table } from "../kit";
+import {
+  Button,
+  Card,
+  EmptyState,
+  Labeled,
+  LoadFailure,
+  Loading,
+  Notice,
+  Picker,
+  Table,
+} from "../kit";
 import { describeProblem } from "../settings/document/problem-texts";
 import { useStaffStore } from "../store/use-workspace";
 import { FigureTiles } from "./figure-tiles";
@@ -48,7 +58,9 @@ export function ReplayView({ scope }: { scope: ReportScope }) {
   };
   return (
     <>
-      <div class="cluster figure-toolbar"><PeriodFields scope={scope} /></div>
+      <div class="cluster figure-toolbar">
+        <PeriodFields scope={scope} />
+      </div>
       <div class="report-plan">
         <Card title={t("scenario")} description={t("scenarioHelp")}>
           <form class="stack" onSubmit={submit}>
@@ -56,14 +68,18 @@ export function ReplayView({ scope }: { scope: ReportScope }) {
             <QueryNumber label={t("capacity")} placeholder={t("asToday")} {...CAPACITY} />
             <AbsentAgentsField ids={request.absentAgentIds} />
             <DocumentField text={document} onChange={setDocument} />
-            <button type="submit" class="primary" disabled={!scope.request}>{t("simulate")}</button>
+            <button type="submit" class="primary" disabled={!scope.request}>
+              {t("simulate")}
+            </button>
           </form>
         </Card>
         {/* A result never stands beside another scenario than its own. */}
         {JSON.stringify(submitted) === JSON.stringify(request) ? (
           <ReplayResult request={request} />
         ) : (
-          <EmptyState title={t("replayIntro")} Icon={FlaskConicalIcon}>{t("replayHelp")}</EmptyState>
+          <EmptyState title={t("replayIntro")} Icon={FlaskConicalIcon}>
+            {t("replayHelp")}
+          </EmptyState>
         )}
       </div>
     </>
@@ -75,21 +91,41 @@ function AbsentAgentsField({ ids }: { ids: string[] }) {
   const people = [...agents.map(({ agent }) => agent), ...offlineAgents];
   const options = people.map((one) => ({ value: one?.id ?? "", label: one?.name ?? "" }));
   const names = options.filter(({ value }) => ids.includes(value)).map(({ label }) => label);
-  const toggle = (id: string) => changeQuery({ absent: ids.includes(id) ? ids.filter((one) => one !== id) : [...ids, id] });
+  const toggle = (id: string) =>
+    changeQuery({ absent: ids.includes(id) ? ids.filter((one) => one !== id) : [...ids, id] });
   return (
-    <Picker label={t("leaveOut")} Icon={UserMinusIcon} options={options} value={ids} onPick={toggle}>
-      <span class="truncated">{ids[0] ? t("without", { names: names.join(", ") }) : t("leaveOut")}</span>
+    <Picker
+      label={t("leaveOut")}
+      Icon={UserMinusIcon}
+      options={options}
+      value={ids}
+      onPick={toggle}
+    >
+      <span class="truncated">
+        {ids[0] ? t("without", { names: names.join(", ") }) : t("leaveOut")}
+      </span>
     </Picker>
   );
 }
 
 function DocumentField({ text, onChange }: { text: string; onChange(text: string): void }) {
   const store = useStaffStore();
-  const insert = () => store.attempt(async () => onChange((await store.call("GetConfiguration", {})).yaml ?? ""));
-  const help = store.isAdministrator && !text && <Button class="link-button" onClick={insert}>{t("insertSettings")}</Button>;
+  const insert = () =>
+    store.attempt(async () => onChange((await store.call("GetConfiguration", {})).yaml ?? ""));
+  const help = store.isAdministrator && !text && (
+    <Button class="link-button" onClick={insert}>
+      {t("insertSettings")}
+    </Button>
+  );
   return (
     <Labeled label={t("otherSettings")} help={help}>
-      <textarea rows={text ? 14 : 2} spellcheck={false} placeholder={t("asToday")} value={text} onInput={(event) => onChange(event.currentTarget.value)} />
+      <textarea
+        rows={text ? 14 : 2}
+        spellcheck={false}
+        placeholder={t("asToday")}
+        value={text}
+        onInput={(event) => onChange(event.currentTarget.value)}
+      />
     </Labeled>
   );
 }
@@ -101,7 +137,9 @@ function ReplayResult({ request }: { request: ApiRequest<"ReplayChats"> }) {
       <Notice tone="bad">
         {t(error.problems[0] ? "badScenario" : "tooManyChats")}
         {error.problems.map((problem) => (
-          <p key={problem}><code>{problem.field}</code> {describeProblem(problem.reason ?? "")}</p>
+          <p key={problem}>
+            <code>{problem.field}</code> {describeProblem(problem.reason ?? "")}
+          </p>
         ))}
       </Notice>
     );
@@ -133,25 +171,35 @@ function QueueComparisons({ result }: { result: ReplayChatsResponse }) {
   return (
     <Card title={t("realAndSimulated")} description={description}>
       <div class="report-table">
-      <Table label={t("realAndSimulated")}>
-        <thead>
-          <tr>
-            <th scope="col">{t("dimension.queue")}</th>
-            {COMPARED_FIGURES.map(({ title }) => <th key={title} scope="col" class="numeric">{title}</th>)}
-          </tr>
-        </thead>
-        <tbody>
-          {result.queues?.map(({ queue, real, replayed }) => (
-            <tr key={queue}>
-              <th scope="row">{store.queueTitle(queue)}</th>
-              {COMPARED_FIGURES.map(({ name, unit }) => {
-                const [was, is] = [real, replayed].map((one) => formatFigure(unit, { ...NO_CHATS, ...one }[name]));
-                return <td key={name} class="numeric">{was !== is && <span class="muted">{was} →</span>} {is}</td>;
-              })}
+        <Table label={t("realAndSimulated")}>
+          <thead>
+            <tr>
+              <th scope="col">{t("dimension.queue")}</th>
+              {COMPARED_FIGURES.map(({ title }) => (
+                <th key={title} scope="col" class="numeric">
+                  {title}
+                </th>
+              ))}
             </tr>
-          ))}
-        </tbody>
-      </Table>
+          </thead>
+          <tbody>
+            {result.queues?.map(({ queue, real, replayed }) => (
+              <tr key={queue}>
+                <th scope="row">{store.queueTitle(queue)}</th>
+                {COMPARED_FIGURES.map(({ name, unit }) => {
+                  const [was, is] = [real, replayed].map((one) =>
+                    formatFigure(unit, { ...NO_CHATS, ...one }[name]),
+                  );
+                  return (
+                    <td key={name} class="numeric">
+                      {was !== is && <span class="muted">{was} →</span>} {is}
+                    </td>
+                  );
+                })}
+              </tr>
+            ))}
+          </tbody>
+        </Table>
       </div>
     </Card>
   );

@@ -12,7 +12,10 @@ type QueryChanges = Record<string, string | string[] | undefined>;
 export type ReportScope = ReturnType<typeof parseScope>;
 
 /** The first choice is the default. */
-export function readChoice<const Choice extends string>(name: string, choices: readonly [Choice, ...Choice[]]): Choice {
+export function readChoice<const Choice extends string>(
+  name: string,
+  choices: readonly [Choice, ...Choice[]],
+): Choice {
   return choices.find((choice) => choice === currentRoute().query.get(name)) ?? choices[0];
 }
 
@@ -36,7 +39,9 @@ export function parseScope(query: URLSearchParams, nowMs: number) {
   const businessHours = query.has("businessHours");
   // The common part of all requests. There is none while the chosen days are no period.
   const request =
-    listDays(period).length > 0 ? { ...rangeOfPeriod(period), timeZone, filters, businessHours } : undefined;
+    listDays(period).length > 0
+      ? { ...rangeOfPeriod(period), timeZone, filters, businessHours }
+      : undefined;
   return { preset: isCustom ? "custom" : preset, period, filters, businessHours, request };
 }
 

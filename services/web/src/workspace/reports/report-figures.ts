@@ -49,7 +49,8 @@ export function parseSeconds(duration: string | undefined): number | undefined {
 }
 
 function durationFigure(list: CountedListName, part: "p50" | "mean"): ReportFigure {
-  const read = (row: StatisticsRow) => parseSeconds(row.durations?.[COUNTED_LISTS[list][0]]?.[part]);
+  const read = (row: StatisticsRow) =>
+    parseSeconds(row.durations?.[COUNTED_LISTS[list][0]]?.[part]);
   return { unit: "seconds", list, better: -1, read };
 }
 
@@ -82,11 +83,17 @@ export const FIGURE_NAMES = Object.keys(FIGURES) as FigureName[];
 const POINTS = { share: 100, rating: 10, nps: 1 };
 
 /** Counts and times change in per cent, the others in points. `undefined` if that says nothing. */
-export function describeChange({ unit, better }: Pick<ReportFigure, "unit" | "better">, value: number | undefined, before: number | undefined) {
+export function describeChange(
+  { unit, better }: Pick<ReportFigure, "unit" | "better">,
+  value: number | undefined,
+  before: number | undefined,
+) {
   const isRelative = unit === "count" || unit === "seconds";
   if (value === undefined || before === undefined || (isRelative && before === 0)) return undefined;
   // Points are rounded first, so that the change is the difference of the two shown values.
-  const steps = isRelative ? Math.round((value / before - 1) * 100) : Math.round(value * POINTS[unit]) - Math.round(before * POINTS[unit]);
+  const steps = isRelative
+    ? Math.round((value / before - 1) * 100)
+    : Math.round(value * POINTS[unit]) - Math.round(before * POINTS[unit]);
   if (steps === 0) return undefined;
   const size = Math.abs(steps);
   const points = t("points", { value: unit === "rating" ? size / 10 : size });

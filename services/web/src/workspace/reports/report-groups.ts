@@ -35,7 +35,11 @@ export function timeDimensionOf({ firstDay, lastDay }: ReportPeriod) {
 }
 
 /** The filter may come from an address, so it can be any text. */
-export function groupName(filter: string, store: StaffStore, statistics?: GetStatisticsResponse): string {
+export function groupName(
+  filter: string,
+  store: StaffStore,
+  statistics?: GetStatisticsResponse,
+): string {
   const [dimension, key = ""] = filter.split(/=(.*)/s);
   if (!key) return t.optional(`none.${dimension}`) ?? filter;
   if (dimension === "day") return DAY.format(Date.parse(key) || 0);
@@ -47,10 +51,18 @@ export function groupName(filter: string, store: StaffStore, statistics?: GetSta
 }
 
 /** Lists all days or hours, also the empty ones. Other groups begin with the most conversations. */
-export function listGroups(statistics: GetStatisticsResponse | undefined, dimension: string, period: ReportPeriod): ReportGroup[] {
+export function listGroups(
+  statistics: GetStatisticsResponse | undefined,
+  dimension: string,
+  period: ReportPeriod,
+): ReportGroup[] {
   const breakdown = statistics?.breakdowns?.find((one) => one.dimension === dimension);
   const rows = new Map(breakdown?.rows?.map((row) => [row.key?.[0] ?? "", row]));
-  const toGroup = (key: string) => ({ key, filter: `${dimension}=${key}`, row: rows.get(key) ?? {} });
+  const toGroup = (key: string) => ({
+    key,
+    filter: `${dimension}=${key}`,
+    row: rows.get(key) ?? {},
+  });
   if (dimension === "day") return listDays(period).map(toGroup);
   if (dimension === "hour_of_day") return HOUR_KEYS.map(toGroup);
   const count = ({ row }: ReportGroup) => row.counts?.arrivals ?? 0;

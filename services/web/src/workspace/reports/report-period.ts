@@ -48,7 +48,11 @@ export function periodOfPreset(
 export function listDays({ firstDay, lastDay }: ReportPeriod): string[] {
   const length = (Date.parse(lastDay) - Date.parse(firstDay)) / DAY_MS + 1;
   // A date field reports the years 2, 20 and 202 while somebody types 2026.
-  if (![firstDay, lastDay].every((day) => /^2\d{3}-\d\d-\d\d$/.test(day)) || !(length <= MAX_PERIOD_DAYS)) return [];
+  if (
+    ![firstDay, lastDay].every((day) => /^2\d{3}-\d\d-\d\d$/.test(day)) ||
+    !(length <= MAX_PERIOD_DAYS)
+  )
+    return [];
   return Array.from({ length }, (_, index) => addDays(firstDay, index));
 }
 

@@ -1,6 +1,17 @@
 // Draws a figure over time beside the period before. The table has the same values for the keyboard.
 
-import { BarController, BarElement, CategoryScale, Chart, type ChartConfiguration, LinearScale, LineController, LineElement, PointElement, Tooltip } from "chart.js";
+import {
+  BarController,
+  BarElement,
+  CategoryScale,
+  Chart,
+  type ChartConfiguration,
+  LinearScale,
+  LineController,
+  LineElement,
+  PointElement,
+  Tooltip,
+} from "chart.js";
 import { useEffect, useRef } from "preact/hooks";
 import { navigate } from "../app/router";
 import { type FigureUnit, formatFigure } from "./report-figures";

@@ -30,11 +30,22 @@ export function ReportTable({ report: { scope, present } }: { report: ComparedRe
   const request = { ...scope.request, breakdowns: [dimension] };
   const own = useReport("GetStatistics", isLoaded ? undefined : request);
   const { data, isLoading } = isLoaded ? present : own;
-  const groups = listGroups(data, dimension, scope.period).map((group) => ({ ...group, label: groupName(group.filter, store, data) }));
+  const groups = listGroups(data, dimension, scope.period).map((group) => ({
+    ...group,
+    label: groupName(group.filter, store, data),
+  }));
   const actions = (
     <>
-      <Segments label={t("groupBy")} value={dimension} options={DIMENSIONS.map((value) => ({ value, label: t(`dimension.${value}`) }))} onChange={(by) => changeQuery({ by })} />
-      <Button disabled={isLoading || !data} onClick={() => downloadCsv({ dimension, groups }, scope.period)}>
+      <Segments
+        label={t("groupBy")}
+        value={dimension}
+        options={DIMENSIONS.map((value) => ({ value, label: t(`dimension.${value}`) }))}
+        onChange={(by) => changeQuery({ by })}
+      />
+      <Button
+        disabled={isLoading || !data}
+        onClick={() => downloadCsv({ dimension, groups }, scope.period)}
+      >
         <DownloadIcon /> {t("downloadCsv")}
       </Button>
     </>
@@ -42,7 +53,11 @@ export function ReportTable({ report: { scope, present } }: { report: ComparedRe
   return (
     <Card title={t("allFigures")} description={t(`note.${dimension}`)} actions={actions}>
       <LoadFailure {...own} />
-      {own.isLoading ? <Loading /> : data && <GroupTable key={dimension} {...{ dimension, groups }} />}
+      {own.isLoading ? (
+        <Loading />
+      ) : (
+        data && <GroupTable key={dimension} {...{ dimension, groups }} />
+      )}
     </Card>
   );
 }
@@ -56,7 +71,14 @@ function GroupTable({ dimension, groups }: GroupTableProps) {
           <tr>
             <th scope="col">{t(`dimension.${dimension}`)}</th>
             {FIGURE_NAMES.map((name) => (
-              <th key={name} scope="col" class="numeric" data-tooltip={t.optional(`meaning.${name}`)}>{t(`figure.${name}`)}</th>
+              <th
+                key={name}
+                scope="col"
+                class="numeric"
+                data-tooltip={t.optional(`meaning.${name}`)}
+              >
+                {t(`figure.${name}`)}
+              </th>
             ))}
           </tr>
         </thead>
@@ -68,7 +90,9 @@ function GroupTable({ dimension, groups }: GroupTableProps) {
                 const isEmpty = read(row) === (unit === "count" ? 0 : undefined);
                 return (
                   <td key={name} class="numeric">
-                    <a href={isEmpty ? undefined : conversationsHref(list, filter)}>{formatFigure(unit, read(row))}</a>
+                    <a href={isEmpty ? undefined : conversationsHref(list, filter)}>
+                      {formatFigure(unit, read(row))}
+                    </a>
                   </td>
                 );
               })}
@@ -76,7 +100,9 @@ function GroupTable({ dimension, groups }: GroupTableProps) {
           ))}
         </tbody>
       </Table>
-      {rowCount < groups.length && <Button onClick={() => setRowCount(rowCount + ROWS_PER_STEP)}>{t("showMore")}</Button>}
+      {rowCount < groups.length && (
+        <Button onClick={() => setRowCount(rowCount + ROWS_PER_STEP)}>{t("showMore")}</Button>
+      )}
     </div>
   );
 }

@@ -5,7 +5,12 @@ import { GlobeIcon, ListFilterIcon, XIcon } from "lucide-preact";
 import { Button, Picker, ProblemText, Switch } from "../kit";
 import { useStaffStore } from "../store/use-workspace";
 import { QuerySelect } from "./query-fields";
-import { BROWSER_TIME_ZONE, changeQuery, GROUP_DIMENSIONS, type ReportScope } from "./report-address";
+import {
+  BROWSER_TIME_ZONE,
+  changeQuery,
+  GROUP_DIMENSIONS,
+  type ReportScope,
+} from "./report-address";
 import { groupName, listGroups } from "./report-groups";
 import { MAX_PERIOD_DAYS, PERIOD_PRESETS } from "./report-period";
 import { t } from "./texts";
@@ -16,14 +21,27 @@ const ZONE_OPTIONS = [...ZONES].map((value) => ({ value, label: zoneName(value) 
 
 export function PeriodFields({ scope: { preset, period, request } }: { scope: ReportScope }) {
   const days = { first: period.firstDay, last: period.lastDay };
-  const choose = (period: string) => changeQuery({ period, ...(period === "custom" ? days : { first: "", last: "" }) });
+  const choose = (period: string) =>
+    changeQuery({ period, ...(period === "custom" ? days : { first: "", last: "" }) });
   const presets = [...PERIOD_PRESETS, "custom" as const];
   return (
     <>
-      <QuerySelect name="period" label={t("periodLabel")} value={preset} options={presets.map((one) => [one, t(`period.${one}`)])} onChange={choose} />
+      <QuerySelect
+        name="period"
+        label={t("periodLabel")}
+        value={preset}
+        options={presets.map((one) => [one, t(`period.${one}`)])}
+        onChange={choose}
+      />
       {preset === "custom" &&
         (["first", "last"] as const).map((name) => (
-          <input key={name} type="date" aria-label={t(name === "first" ? "firstDay" : "lastDay")} value={days[name]} onChange={(event) => changeQuery({ [name]: event.currentTarget.value })} />
+          <input
+            key={name}
+            type="date"
+            aria-label={t(name === "first" ? "firstDay" : "lastDay")}
+            value={days[name]}
+            onChange={(event) => changeQuery({ [name]: event.currentTarget.value })}
+          />
         ))}
       {!request && <ProblemText>{t("badPeriod", { value: MAX_PERIOD_DAYS })}</ProblemText>}
     </>
@@ -32,7 +50,14 @@ export function PeriodFields({ scope: { preset, period, request } }: { scope: Re
 
 export function ZonePicker({ zone }: { zone: string }) {
   return (
-    <Picker class="ghost" label={t("timeZone")} Icon={GlobeIcon} options={ZONE_OPTIONS} value={zone} onPick={(zone) => changeQuery({ zone })}>
+    <Picker
+      class="ghost"
+      label={t("timeZone")}
+      Icon={GlobeIcon}
+      options={ZONE_OPTIONS}
+      value={zone}
+      onPick={(zone) => changeQuery({ zone })}
+    >
       {zoneName(zone)}
     </Picker>
   );
@@ -58,16 +83,29 @@ export function ReportToolbar({ scope, statistics }: ToolbarProps) {
     <div class="cluster figure-toolbar">
       <PeriodFields scope={scope} />
       {filters.map((filter) => (
-        <Button key={filter} data-tooltip={t("removeFilter")} onClick={() => changeQuery({ filter: filters.filter((other) => other !== filter) })}>
+        <Button
+          key={filter}
+          data-tooltip={t("removeFilter")}
+          onClick={() => changeQuery({ filter: filters.filter((other) => other !== filter) })}
+        >
           <span class="muted">{t.optional(`dimension.${filter.split("=")[0]}`)}</span>
           {groupName(filter, store, statistics)} <XIcon />
         </Button>
       ))}
-      <Picker label={t("filter")} Icon={ListFilterIcon} options={options} onPick={(filter) => changeQuery({ filter: [...filters, filter] })}>
+      <Picker
+        label={t("filter")}
+        Icon={ListFilterIcon}
+        options={options}
+        onPick={(filter) => changeQuery({ filter: [...filters, filter] })}
+      >
         {t("filter")}
       </Picker>
       <span class="grow" />
-      <Switch label={t("businessHours")} checked={scope.businessHours} onChange={(isOn) => changeQuery({ businessHours: isOn ? "true" : "" })} />
+      <Switch
+        label={t("businessHours")}
+        checked={scope.businessHours}
+        onChange={(isOn) => changeQuery({ businessHours: isOn ? "true" : "" })}
+      />
       <ZonePicker zone={period.timeZone} />
     </div>
   );

@@ -9,7 +9,13 @@ import { ComparedTotals, PlotCard } from "./compared-figures";
 import { CountedConversationsPage, CountedList, SURVEY_LISTS } from "./counted-conversations";
 import { QuerySelect } from "./query-fields";
 import { ReplayView } from "./replay-view";
-import { conversationsHref, parseScope, type ReportScope, readChoice, reportHref } from "./report-address";
+import {
+  conversationsHref,
+  parseScope,
+  type ReportScope,
+  readChoice,
+  reportHref,
+} from "./report-address";
 import { FIGURE_NAMES } from "./report-figures";
 import { ReportTable } from "./report-table";
 import { ReportToolbar } from "./report-toolbar";
@@ -31,7 +37,8 @@ export function ReportsPage() {
   // The store changes with each message. Only the titles of queues matter here.
   return useMemo(() => {
     const [page, scope] = [route.path[0], parseScope(route.query, store.serverTimeMs())];
-    if (page === "conversations" && scope.request) return <CountedConversationsPage scope={scope} />;
+    if (page === "conversations" && scope.request)
+      return <CountedConversationsPage scope={scope} />;
     const tab = TABS.find((tab) => tab === page) ?? "overview";
     const tabs = TABS.map((id) => ({ id, label: t(`tab.${id}`), href: reportHref(id) }));
     return (
@@ -63,7 +70,11 @@ function MeasuredView({ scope, tab }: { scope: ReportScope; tab: "overview" | "r
       ) : present.isLoading ? (
         <Loading rows={8} />
       ) : (
-        present.data && <EmptyState title={t("noConversations")} Icon={ChartColumnIcon}>{t("noConversationsHelp")}</EmptyState>
+        present.data && (
+          <EmptyState title={t("noConversations")} Icon={ChartColumnIcon}>
+            {t("noConversationsHelp")}
+          </EmptyState>
+        )
       )}
     </>
   );
@@ -72,7 +83,12 @@ function MeasuredView({ scope, tab }: { scope: ReportScope; tab: "overview" | "r
 function Overview({ report }: { report: ComparedReport }) {
   const plotted = readChoice("plot", ["firstResponse", ...FIGURE_NAMES]);
   const choice = (
-    <QuerySelect name="plot" label={t("show")} value={plotted} options={FIGURE_NAMES.slice(1).map((name) => [name, t(`figure.${name}`)])} />
+    <QuerySelect
+      name="plot"
+      label={t("show")}
+      value={plotted}
+      options={FIGURE_NAMES.slice(1).map((name) => [name, t(`figure.${name}`)])}
+    />
   );
   return (
     <>
@@ -109,7 +125,12 @@ function Ratings({ report }: { report: ComparedReport }) {
     <>
       <ComparedTotals report={report} names={["csat", "rating", "ratings", "nps"]} />
       <div class="report-plots report-ratings">
-        <CountedList title={t("comments")} list={readChoice("list", SURVEY_LISTS)} request={{ ...report.scope.request }} totals={report.present.data?.rows?.[0]} />
+        <CountedList
+          title={t("comments")}
+          list={readChoice("list", SURVEY_LISTS)}
+          request={{ ...report.scope.request }}
+          totals={report.present.data?.rows?.[0]}
+        />
         <div class="stack">
           <PlotCard report={report} name="csat" />
           <PlotCard report={report} name="nps" />

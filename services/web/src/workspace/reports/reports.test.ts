@@ -26,8 +26,13 @@ describe("a period", () => {
 
   it("is compared with an equally long time while it runs", () => {
     const nowMs = Date.parse("2026-06-14T09:30:00Z");
-    expect(comparedRange(periodOfPreset("7", "UTC", nowMs), nowMs)).toEqual({ from: "2026-06-01T00:00:00.000Z", to: "2026-06-07T09:30:00.000Z" });
-    expect(comparedRange(periodOfPreset("yesterday", "UTC", nowMs), nowMs).to).toBe("2026-06-13T00:00:00.000Z");
+    expect(comparedRange(periodOfPreset("7", "UTC", nowMs), nowMs)).toEqual({
+      from: "2026-06-01T00:00:00.000Z",
+      to: "2026-06-07T09:30:00.000Z",
+    });
+    expect(comparedRange(periodOfPreset("yesterday", "UTC", nowMs), nowMs).to).toBe(
+      "2026-06-13T00:00:00.000Z",
+    );
   });
 
   it("survives a damaged address", () => {

@@ -43,7 +43,10 @@ function createPlanRequest(period: ReportPeriod | undefined, filters: string[]) 
     maxOccupancy: read("occupancy") / 100,
     shrinkage: read("shrinkage") / 100,
   };
-  const expectedLoad = { arrivalsPerHour: read("arrivals"), handlingSeconds: read("handling") * 60 };
+  const expectedLoad = {
+    arrivalsPerHour: read("arrivals"),
+    handlingSeconds: read("handling") * 60,
+  };
   if (!period) return { ...goal, expectedLoad };
   const measured = { ...rangeOfPeriod(period), timeZone: period.timeZone, filters };
   return { ...goal, ...measured, typicalWeek: true, volumeFactor: read("volume") / 100 };
@@ -53,16 +56,33 @@ export function StaffingView({ timeZone }: { timeZone: string }) {
   const store = useStaffStore();
   const source = readChoice("source", SOURCES);
   const { lastDay } = periodOfPreset("yesterday", timeZone, store.serverTimeMs());
-  const period = source === "expected" ? undefined : { firstDay: addDays(lastDay, 1 - 7 * Number(source)), lastDay, timeZone };
-  const filters = currentRoute().query.getAll("filter").filter((one) => one.startsWith("queue="));
-  const queues = (store.team?.queues ?? []).map((queue) => [`queue=${queue}`, store.queueTitle(queue)] as const);
-  const sources = SOURCES.map((one) => [one, one === "expected" ? t("ownNumbers") : t("lastWeeks", { count: Number(one) })] as const);
+  const period =
+    source === "expected"
+      ? undefined
+      : { firstDay: addDays(lastDay, 1 - 7 * Number(source)), lastDay, timeZone };
+  const filters = currentRoute()
+    .query.getAll("filter")
+    .filter((one) => one.startsWith("queue="));
+  const queues = (store.team?.queues ?? []).map(
+    (queue) => [`queue=${queue}`, store.queueTitle(queue)] as const,
+  );
+  const sources = SOURCES.map(
+    (one) =>
+      [one, one === "expected" ? t("ownNumbers") : t("lastWeeks", { count: Number(one) })] as const,
+  );
   const load: NumberName[] = period ? ["volume"] : ["arrivals", "handling"];
   return (
     <>
       <div class="cluster figure-toolbar">
         <QuerySelect name="source" label={t("source")} value={source} options={sources} />
-        {period && <QuerySelect name="filter" label={t("dimension.queue")} value={filters[0] ?? ""} options={[["", t("allQueues")], ...queues]} />}
+        {period && (
+          <QuerySelect
+            name="filter"
+            label={t("dimension.queue")}
+            value={filters[0] ?? ""}
+            options={[["", t("allQueues")], ...queues]}
+          />
+        )}
         <span class="grow" />
         {period && <ZonePicker zone={timeZone} />}
       </div>
@@ -70,7 +90,13 @@ export function StaffingView({ timeZone }: { timeZone: string }) {
         <Card title={t("goal")} description={t("goalHelp")}>
           <FieldRow>
             {load.concat("level", "within", "atOnce", "occupancy", "shrinkage").map((name) => (
-              <QueryNumber key={name} name={name} label={t(`plan.${name}`)} placeholder={name !== "atOnce" ? "" : period ? t("asMeasured") : "1"} {...NUMBERS[name]} />
+              <QueryNumber
+                key={name}
+                name={name}
+                label={t(`plan.${name}`)}
+                placeholder={name !== "atOnce" ? "" : period ? t("asMeasured") : "1"}
+                {...NUMBERS[name]}
+              />
             ))}
           </FieldRow>
         </Card>
@@ -84,8 +110,15 @@ function StaffingPlan({ period, filters }: { period?: ReportPeriod; filters: str
   const plan = useReport("PlanStaffing", createPlanRequest(period, filters));
   if (!plan.data) return plan.error ? <LoadFailure {...plan} /> : <Loading rows={6} />;
   const { rows = [] } = plan.data;
-  const [peak] = rows.toSorted((a, b) => countAgents(b) - countAgents(a) || Number(b.arrivals) - Number(a.arrivals));
-  if (!peak) return <EmptyState title={t("noLiveChats")} Icon={UsersIcon}>{t("noLiveChatsHelp")}</EmptyState>;
+  const [peak] = rows.toSorted(
+    (a, b) => countAgents(b) - countAgents(a) || Number(b.arrivals) - Number(a.arrivals),
+  );
+  if (!peak)
+    return (
+      <EmptyState title={t("noLiveChats")} Icon={UsersIcon}>
+        {t("noLiveChatsHelp")}
+      </EmptyState>
+    );
   const days = { period: "custom", first: period?.firstDay, last: period?.lastDay };
   const cells = rows.map((row) => {
     const { key = [], arrivals = 0 } = row;
@@ -107,7 +140,8 @@ function StaffingPlan({ period, filters }: { period?: ReportPeriod; filters: str
 }
 
 function listWeekTiles(rows: StaffingRow[], peak: StaffingRow) {
-  const sum = (read: (row: StaffingRow) => number) => rows.reduce((total, row) => total + read(row), 0);
+  const sum = (read: (row: StaffingRow) => number) =>
+    rows.reduce((total, row) => total + read(row), 0);
   const chats = sum((row) => row.arrivals ?? 0);
   const seconds = sum(({ arrivals = 0, handlingSeconds = 0 }) => arrivals * handlingSeconds);
   const [day = "", hour = ""] = peak.key ?? [];
@@ -116,7 +150,11 @@ function listWeekTiles(rows: StaffingRow[], peak: StaffingRow) {
     { title: t("peakAgents"), value: formatFigure("count", countAgents(peak)), note },
     { title: t("agentHours"), value: formatFigure("count", sum(countAgents)), note: t("perWeek") },
     { title: t("figure.live"), value: formatFigure("count", chats), note: t("perWeek") },
-    { title: t("figure.handling"), value: formatFigure("seconds", seconds / chats), note: t("average") },
+    {
+      title: t("figure.handling"),
+      value: formatFigure("seconds", seconds / chats),
+      note: t("average"),
+    },
   ];
 }
 

@@ -11,7 +11,10 @@ import { comparedRange } from "./report-period";
 let previousCall: Promise<unknown> = Promise.resolve();
 
 /** The previous answer stays while the next one loads. Loads nothing without a request. */
-export function useReport<Method extends MethodName>(method: Method, request: ApiRequest<Method> | undefined) {
+export function useReport<Method extends MethodName>(
+  method: Method,
+  request: ApiRequest<Method> | undefined,
+) {
   type Outcome = { key?: string; data?: ApiResponse<Method>; error?: unknown };
   const store = useStaffStore();
   const [outcome, setOutcome] = useState<Outcome>({});
@@ -49,7 +52,13 @@ export function useComparedReport(scope: ReportScope) {
     () => request && comparedRange(period, store.serverTimeMs()),
     [JSON.stringify(request)],
   );
-  const present = useReport("GetStatistics", request && { ...request, breakdowns: [byTime, ...GROUP_DIMENSIONS] });
-  const before = useReport("GetStatistics", request && { ...request, ...rangeBefore, breakdowns: [byTime] });
+  const present = useReport(
+    "GetStatistics",
+    request && { ...request, breakdowns: [byTime, ...GROUP_DIMENSIONS] },
+  );
+  const before = useReport(
+    "GetStatistics",
+    request && { ...request, ...rangeBefore, breakdowns: [byTime] },
+  );
   return { scope, present, before };
 }

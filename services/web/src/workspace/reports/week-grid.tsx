@@ -5,7 +5,12 @@ import { formatFigure } from "./report-figures";
 import { HOUR_KEYS, hourName, weekdayName } from "./report-groups";
 
 const WEEKDAY_KEYS = [..."1234567"];
-const CELL_STEPS: Record<string, number> = { ArrowLeft: -1, ArrowRight: 1, ArrowUp: -24, ArrowDown: 24 };
+const CELL_STEPS: Record<string, number> = {
+  ArrowLeft: -1,
+  ArrowRight: 1,
+  ArrowUp: -24,
+  ArrowDown: 24,
+};
 
 export interface WeekCell {
   /** The weekday and the hour. */
@@ -26,7 +31,13 @@ export function WeekGrid({ label, cells }: { label: string; cells: WeekCell[] })
     const text = `${weekdayName(day)} ${hourName(hour)} · ${cell.text}`;
     return (
       <td key={hour} style={{ "--strength": `${8 + (62 * cell.value) / highest}%` }}>
-        <a href={cell.href} aria-label={text} data-tooltip={text} tabIndex={cell === cells[0] ? 0 : -1} onKeyDown={moveFocus}>
+        <a
+          href={cell.href}
+          aria-label={text}
+          data-tooltip={text}
+          tabIndex={cell === cells[0] ? 0 : -1}
+          onKeyDown={moveFocus}
+        >
           {formatFigure("count", cell.value)}
         </a>
       </td>
@@ -39,7 +50,9 @@ export function WeekGrid({ label, cells }: { label: string; cells: WeekCell[] })
           <tr>
             <td />
             {HOUR_KEYS.map((hour) => (
-              <th key={hour} scope="col">{Number(hour)}</th>
+              <th key={hour} scope="col">
+                {Number(hour)}
+              </th>
             ))}
           </tr>
         </thead>
