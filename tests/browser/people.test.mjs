@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { expectGoodPage, expectOnlyRefusal, retryUntilPassing } from "./support/browser.mjs";
 import { frontdesk, setUpFixture } from "./support/fixture.mjs";
-import { click, sendAgentMessage, setStatusOnline, signInOnPage, startAcceptedChat } from "./support/user-actions.mjs";
+import { click, sendAgentMessage, setStatusOnline, signIn, startAcceptedChat } from "./support/user-actions.mjs";
 
 const EMAIL = "kim@shop.example";
 
@@ -17,9 +17,15 @@ setUpFixture(async (openUsers) => {
   [supervisor, kim, visitor] = await openUsers(3, { reducedMotion: "reduce" });
 });
 
+async function expectOwnName({ page }, name) {
+  await page.locator(".status-button").click();
+  await page.locator(".status-menu").getByText(name).waitFor();
+  await page.keyboard.press("Escape");
+}
+
 test("a supervisor invites a colleague", async () => {
   const { page } = supervisor;
-  await signInOnPage(supervisor, frontdesk, "supervisor", `${frontdesk.listen}/admin/#/people`);
+  await signIn(supervisor, frontdesk, "supervisor", "#/settings/people");
   await click(supervisor, "Invite a colleague");
   await page.getByLabel("E-mail").fill(EMAIL);
   await page.getByLabel("Name").fill("Kim");
@@ -39,8 +45,8 @@ test("the colleague joins with the link, which works once", async () => {
   await kim.page.getByLabel("New password").fill("first password");
   await expectGoodPage(kim, "people-join");
   await click(kim, "Join the team");
-  await kim.page.getByText("Kim Novak").waitFor();
-  assert.equal(new URL(kim.page.url()).hash, "");
+  await expectOwnName(kim, "Kim Novak");
+  assert.doesNotMatch(kim.page.url(), /link=/);
   await visitor.page.goto(link);
   await visitor.page.getByRole("alert").getByText("already used").waitFor();
   expectOnlyRefusal(visitor, 404);
@@ -83,25 +89,26 @@ test("a chat goes on after a new name, picture and password", async () => {
   await dialog.getByLabel("Your name").fill("Kim N.");
   await expectGoodPage(kim, "people-profile");
   await click(kim, "Save");
-  await page.locator(".agent-profile", { hasText: "Kim N." }).waitFor();
+  await expectOwnName(kim, "Kim N.");
   await sendAgentMessage(kim, "How can I help?");
   await visitor.page.getByRole("log").getByText("How can I help?").waitFor();
 });
 
 test("the agent blocks the visitor, and the supervisor lifts the block", async () => {
-  await click(kim, "Block visitor");
+  await click(kim, "More actions");
+  await kim.page.getByRole("menuitem", { name: "Block" }).click();
   await kim.page.getByRole("dialog").getByLabel("Reason").fill("Insults");
   await expectGoodPage(kim, "people-block");
   await click(kim, "Block");
   await kim.page.getByText("Mallory is blocked.").waitFor();
   await visitor.page.getByRole("textbox", { name: "Write a message…" }).waitFor({ state: "hidden" });
 
-  await supervisor.page.getByRole("main").getByRole("link", { name: "People" }).click();
+  await supervisor.page.getByRole("main").getByRole("link", { name: "Blocked visitors" }).click();
   await supervisor.page.getByText("Insults").waitFor();
   await supervisor.page.getByText("Blocked by Kim N. until").waitFor();
   await expectGoodPage(supervisor, "people-list");
   await click(supervisor, "Unblock Mallory");
-  await supervisor.page.getByText("Nobody is blocked.").waitFor();
+  await supervisor.page.getByText("Nobody is blocked").waitFor();
 });
 
 test("the form asks for a site only if the account exists in several", async () => {
@@ -110,7 +117,7 @@ test("the form asks for a site only if the account exists in several", async () 
   const details = { [frontdesk.site]: "Demo shop", other: "Other shop" };
   const refuse = (route) => route.fulfill({ status: 409, json: { reason: "site_required", details } });
   await page.route("**/v1/auth:signIn", refuse, { times: 1 });
-  await page.goto(`${frontdesk.listen}/console/`);
+  await page.goto(frontdesk.workspace);
   await page.getByLabel("E-mail").fill(EMAIL);
   await page.getByLabel("Password").fill("second password");
   assert.equal(await page.getByRole("radio").count(), 0);
@@ -118,7 +125,7 @@ test("the form asks for a site only if the account exists in several", async () 
   await page.getByRole("radio", { name: "Demo shop" }).check();
   await expectGoodPage(visitor, "people-sites");
   await click(visitor, "Sign in");
-  await page.locator(".agent-profile", { hasText: "Kim N." }).waitFor();
+  await expectOwnName(visitor, "Kim N.");
   expectOnlyRefusal(visitor, 409);
   assert.deepEqual([...supervisor.problems, ...kim.problems], []);
 });

@@ -1,15 +1,26 @@
 // Actions of an administrator on the settings pages.
 
-import { signInOnPage } from "./user-actions.mjs";
+import { signIn } from "./user-actions.mjs";
 
 export async function signInToAdmin(user, frontdesk) {
-  await signInOnPage(user, frontdesk, "supervisor", frontdesk.admin);
+  await signIn(user, frontdesk, "supervisor", "#/settings");
   await user.page.getByRole("heading", { level: 1, name: "Welcome" }).waitFor();
 }
 
 export async function openAdminPage({ page }, name) {
-  await page.getByRole("navigation").getByRole("link", { name, exact: true }).click();
-  await page.getByRole("heading", { level: 1, name }).waitFor();
+  await page.getByRole("navigation", { name: "Settings" }).getByRole("link", { name, exact: true }).click();
+  await page.getByRole("heading", { level: 1, name, exact: true }).waitFor();
+}
+
+export async function openQueueSettings(user, name) {
+  await openAdminPage(user, "Queues");
+  await user.page.locator(".rule-row").getByRole("link", { name }).click();
+}
+
+/** Adds a condition, an action or an alarm from the last menu of this name. */
+export async function addFromMenu({ page }, menu, name) {
+  await page.getByRole("button", { name: menu }).last().click();
+  await page.getByRole("menuitem", { name }).click();
 }
 
 export function saveBar({ page }) {
@@ -25,7 +36,7 @@ export async function saveDraft(user) {
   await saveBar(user).waitFor({ state: "detached" });
 }
 
-/** Opens a row that hides its content, such as a queue or a step, and returns it. */
+/** Opens a row that hides its content, such as a step, and returns it. */
 export async function openEntry({ page }, title) {
   const entry = page.locator(".disclosure-list > li", {
     has: page.locator("summary", { hasText: title }),

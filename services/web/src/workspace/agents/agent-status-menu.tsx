@@ -36,7 +36,7 @@ export function AgentStatusMenu() {
   const { status = "AGENT_STATUS_OFFLINE" } = store.agentState;
   const [dialog, setDialog] = useState<"profile" | "signOut">();
   const closeDialog = () => setDialog(undefined);
-  const signOut = () => (store.hasUnsavedSettings ? setDialog("signOut") : store.signOut());
+  const signOut = () => (store.unsavedSettingsCount ? setDialog("signOut") : store.signOut());
   const actions = [
     { id: "profile", title: app("profile"), Icon: UserRoundIcon, run: () => setDialog("profile") },
     { id: "sign-out", title: t("signOut"), Icon: LogOutIcon, run: signOut },

@@ -32,6 +32,7 @@ export function Rail() {
   const counts: Record<string, RailCount> = {
     inbox: unread > 0 ? { kind: "unread", count: unread } : { kind: "open", count: mine },
     live: { kind: "waiting", count: waiting },
+    settings: { kind: "unsaved", count: store.unsavedSettingsCount },
   };
   const title = useCurrentPageTitle() || t.optional(`feature.${route.feature}`);
   const urgent = unread + store.offers.length + store.staffRequestList.requests.length;
@@ -58,11 +59,11 @@ export function Rail() {
 }
 
 interface RailCount {
-  kind?: "unread" | "open" | "waiting";
+  kind?: "unread" | "open" | "waiting" | "unsaved";
   count?: number;
 }
 
-const COUNT_TONES = { unread: "accent", open: "neutral", waiting: "warning" };
+const COUNT_TONES = { unread: "accent", open: "neutral", waiting: "warning", unsaved: "warning" };
 
 /** Leads back to where the person left the feature. */
 function RailLink({ feature, kind = "open", count = 0 }: RailCount & { feature: Feature }) {

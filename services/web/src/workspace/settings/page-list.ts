@@ -1,80 +1,120 @@
-// All settings pages, in the order of the navigation.
+// All settings pages in their four groups. Each page loads when it is first opened.
 
+import {
+  BanIcon,
+  ClockIcon,
+  GlobeIcon,
+  HandIcon,
+  HistoryIcon,
+  KeyRoundIcon,
+  LayersIcon,
+  ListChecksIcon,
+  type LucideIcon,
+  MailIcon,
+  MessageCircleIcon,
+  RocketIcon,
+  ShieldIcon,
+  SlidersHorizontalIcon,
+  SplitIcon,
+  SquareSlashIcon,
+  TextCursorInputIcon,
+  UsersIcon,
+  WebhookIcon,
+  ZapIcon,
+} from "lucide-preact";
 import type { ComponentType } from "preact";
-import { ClockIcon, PersonIcon } from "../../ui/icons";
-import { REPORTS_PAGE } from "../reports/reports-page";
-import { EnvelopeIcon, GlobeIcon, HistoryIcon, HomeIcon, PaletteIcon } from "./admin-icons";
-import type { DocumentPath } from "./document/document-path";
-import type { SiteDocument } from "./document/site-document";
-import { HistoryPage } from "./history/history-page";
-import { MailPage } from "./mail/mail-page";
-import { BLOCKS_PAGE } from "./people/blocked-visitors";
-import { PEOPLE_TITLE, PeoplePage } from "./people/people-page";
-import { QueuesPage } from "./queues/queues-page";
-import { RULE_PAGES } from "./rules/rule-page-list";
-import { SitesPage } from "./sites/sites-page";
-import { StartPage } from "./start/start-page";
+import { lazyComponent } from "../app/lazy";
 import { t } from "./texts";
-import { TICKETS_PAGE } from "./tickets/tickets-page";
-import { WEBHOOKS_PAGE } from "./webhooks/webhooks-page";
-import { WidgetPage } from "./widget/widget-page";
 
-export interface AdminPage {
-  /** The page's address after `#/`. */
-  path: string;
-  title(): string;
-  Icon: ComponentType;
-  /** `rest` is the part of the address after the page's path. */
-  View: ComponentType<{ rest: string }>;
-  /** The sections of the document that the page edits. Their problems link to it. */
-  sections?: readonly string[];
-  /** The address of the form for a place in one of these sections, if it is not the page itself. */
-  routeOfPlace?(path: DocumentPath, draft: SiteDocument): string;
+/** `rest` is the part of the address after the page's path. */
+type LoadView = () => Promise<ComponentType<{ rest: string }>>;
+
+function page(path: string, Icon: LucideIcon, load: LoadView) {
+  return { path, Icon, title: t.optional(`page.${path}`) ?? path, View: lazyComponent(load) };
 }
 
-export const ADMIN_PAGES: readonly AdminPage[] = [
-  { path: "start", title: () => t("page.start"), Icon: HomeIcon, View: StartPage },
-  { path: "widget", title: () => t("page.widget"), Icon: PaletteIcon, View: WidgetPage },
+const GROUPS = {
+  desk: [
+    page("start", RocketIcon, async () => (await import("./start/start-page")).StartPage),
+    page(
+      "general",
+      SlidersHorizontalIcon,
+      async () => (await import("./general/general-page")).GeneralPage,
+    ),
+    page("privacy", ShieldIcon, async () => (await import("./general/privacy-page")).PrivacyPage),
+    page("blocked", BanIcon, async () => (await import("./people/blocked-page")).BlockedPage),
+    page("history", HistoryIcon, async () => (await import("./history/history-page")).HistoryPage),
+  ],
+  channels: [
+    page(
+      "widget",
+      MessageCircleIcon,
+      async () => (await import("./widget/widget-page")).WidgetPage,
+    ),
+    page("sites", GlobeIcon, async () => (await import("./sites/sites-page")).SitesPage),
+    page("mail", MailIcon, async () => (await import("./mail/mail-page")).MailPage),
+    page("keys", KeyRoundIcon, async () => (await import("./sites/api-keys-page")).ApiKeysPage),
+    page(
+      "webhooks",
+      WebhookIcon,
+      async () => (await import("./webhooks/webhooks-page")).WebhooksPage,
+    ),
+  ],
+  team: [
+    page("people", UsersIcon, async () => (await import("./people/people-page")).PeoplePage),
+    page("queues", LayersIcon, async () => (await import("./queues/queues-page")).QueuesPage),
+    page("hours", ClockIcon, async () => (await import("./queues/hours-page")).HoursPage),
+    page(
+      "fields",
+      TextCursorInputIcon,
+      async () => (await import("./fields/fields-page")).FieldsPage,
+    ),
+  ],
+  automation: [
+    page("routes", SplitIcon, async () => (await import("./rules/routes-page")).RoutesPage),
+    page("rules", ZapIcon, async () => (await import("./rules/rules-page")).RulesPage),
+    page("greetings", HandIcon, async () => (await import("./rules/greetings-page")).GreetingsPage),
+    page(
+      "questions",
+      ListChecksIcon,
+      async () => (await import("./rules/questions-page")).QuestionsPage,
+    ),
+    page(
+      "replies",
+      SquareSlashIcon,
+      async () => (await import("./rules/replies-page")).RepliesPage,
+    ),
+  ],
+};
 
-  {
-    path: "people",
-    title: () => PEOPLE_TITLE,
-    Icon: PersonIcon,
-    View: PeoplePage,
-    sections: ["agents"],
-  },
+/** The sections of the document that a page edits, besides the one of its own name. */
+const SECTIONS: Record<string, string[]> = {
+  general: [
+    "title",
+    "languages",
+    "require_second_factor",
+    "limit_agents_to_own_queues",
+    "away_after_missed",
+    "proof_of_work_bits",
+  ],
+  privacy: ["consent", "retention", "keep_card_numbers", "page_parameters", "file_extensions"],
+  sites: ["origins", "identity"],
+  people: ["agents"],
+  queues: ["default_queue"],
+  hours: ["calendars"],
+  fields: ["priorities"],
+};
 
-  {
-    path: "queues",
-    title: () => t("page.queues"),
-    Icon: ClockIcon,
-    View: QueuesPage,
-    sections: ["queues", "calendars", "default_queue"],
-  },
-  TICKETS_PAGE,
+export function pageOfSection(section: string): string {
+  return Object.keys(SECTIONS).find((path) => SECTIONS[path]?.includes(section)) ?? section;
+}
 
-  ...RULE_PAGES,
-
-  {
-    path: "mail",
-    title: () => t("page.mail"),
-    Icon: EnvelopeIcon,
-    View: MailPage,
-    sections: ["mail"],
-  },
-
-  REPORTS_PAGE,
-
-  {
-    path: "sites",
-    title: () => t("page.sites"),
-    Icon: GlobeIcon,
-    View: SitesPage,
-    sections: ["title", "origins"],
-  },
-  WEBHOOKS_PAGE,
-  { path: "history", title: () => t("page.history"), Icon: HistoryIcon, View: HistoryPage },
-];
-
-/** These pages must work without the document. */
-export const SUPERVISOR_PAGES: readonly AdminPage[] = [REPORTS_PAGE, BLOCKS_PAGE];
+/** A supervisor gets the one page that works without the document. */
+export function listPageGroups(role: { isAdministrator: boolean; isSupervisor: boolean }) {
+  const mayOpen = (path: string) => (path === "blocked" ? role.isSupervisor : role.isAdministrator);
+  const groups = Object.entries(GROUPS).map(([name, pages]) => ({
+    title: t.optional(`group.${name}`),
+    pages: pages.filter(({ path }) => mayOpen(path)),
+  }));
+  return groups.filter(({ pages }) => pages.length > 0);
+}

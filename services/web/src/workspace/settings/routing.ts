@@ -1,37 +1,26 @@
-// The address after `#/` names the page, such as `#/queues/sales`.
+// Addresses within the settings. A path such as `queues/sales` follows `#/settings/`.
 
-import { useEffect, useState } from "preact/hooks";
+import { currentRoute, navigate, type Route, routeHref, useRoute } from "../app/router";
 
-export interface AdminRoute {
-  page: string;
-  /** The part after the page's name. */
-  rest: string;
+/** The field of `setting`, such as `retention.resolved`, gets the focus. */
+export function settingsHref(path: string, setting?: string): string {
+  const [page = "", ...name] = path.split("/");
+  return routeHref(["settings", page, name.join("/")], { setting });
 }
 
-export function pageHref(path: string): string {
-  return `#/${path.split("/").map(encodeURIComponent).join("/")}`;
+export function openSettings(path: string, setting?: string): void {
+  navigate(settingsHref(path, setting));
 }
 
-export function navigate(path: string): void {
-  location.hash = pageHref(path);
+const namesBeforeRenaming = new WeakMap<Route, string>();
+
+/** `rest` stays while its item is being renamed, so that the form keeps the focus. */
+export function useSettingsRoute() {
+  const route = useRoute();
+  return { name: route.path[0], rest: namesBeforeRenaming.get(route) ?? route.path[1] ?? "" };
 }
 
-function readRoute(): AdminRoute {
-  const [page = "", ...rest] = location.hash.replace(/^#\/?/, "").split("/");
-  try {
-    return { page, rest: decodeURIComponent(rest.join("/")) };
-  } catch {
-    return { page, rest: "" };
-  }
-}
-
-export function useRoute(): AdminRoute {
-  const [route, setRoute] = useState(readRoute);
-  useEffect(() => {
-    const update = () => setRoute(readRoute());
-    addEventListener("hashchange", update);
-    update();
-    return () => removeEventListener("hashchange", update);
-  }, []);
-  return route;
+export function renameInAddress(rest: string, name: string): void {
+  navigate(settingsHref(`${currentRoute().path[0]}/${name}`), { replace: true });
+  namesBeforeRenaming.set(currentRoute(), rest);
 }

@@ -96,7 +96,7 @@ export class StaffStore extends ObservableStore {
   views: View[] = [];
   team: Team | undefined;
   toast: Toast | undefined;
-  hasUnsavedSettings = false;
+  unsavedSettingsCount = 0;
   /** Part of the own picture's address after a change, so that the page loads it again. */
   ownPictureChangedAt = 0;
 

@@ -1,51 +1,54 @@
 // Names places and values of the document in plain words.
 
-import { PAGE_LANGUAGE } from "../../page-language";
+import { languageName, PAGE_LANGUAGE } from "../../page-language";
 import { describeDuration, parseDuration } from "../kit/durations";
-import { languageName, VISITOR_LANGUAGES } from "../kit/languages";
 import { calendarTitle } from "../queues/calendar-title";
 import { describeDate, isDate, isWeekday, weekdayName } from "../queues/opening-hours";
+import { shorten, targetTitle, textForStaff } from "../rules/rule-sentences";
 import { t as ruleText } from "../rules/texts";
 import { t } from "../texts";
-import { itemName, type NamedPath, type NamedStep, namedItems } from "./document-changes";
-import { type DocumentPath, getAtPath, isJsonObject } from "./document-path";
-import { queueTitle, type SiteDocument } from "./site-document";
+import { itemName, type NamedPath, namedItems } from "./document-changes";
+import { type DocumentPath, getAtPath, type JsonObject } from "./document-path";
+import type { SiteDocument } from "./site-document";
+import { settingName, settingTexts } from "./site-schema";
 
 const IMAGE_MEMBERS: readonly unknown[] = ["logo", "team_picture"];
 const QUEUE_MEMBERS: readonly unknown[] = ["queue", "queues", "default_queue"];
+const QUESTION_MEMBERS: readonly unknown[] = ["ask", "question", "agreed"];
 const CALENDAR_MEMBERS: readonly unknown[] = ["hours", "during", "outside"];
 /** The members whose values are words of the document's format. */
-const WORD_MEMBERS = /^(when_.*|position|theme|role|acceptance|agent_selection)$/;
+const WORD_MEMBERS = /^(when_.*|position|theme|role|acceptance|agent_selection|audience|by)$/;
 
-function describeMember(name: string): string {
+function describeMember(name: string, path: NamedPath): string {
   if (isWeekday(name)) return weekdayName(name, PAGE_LANGUAGE);
   if (isDate(name)) return describeDate(name, PAGE_LANGUAGE);
-  if (VISITOR_LANGUAGES.includes(name)) return languageName(name);
-  return t.optional(`field.${name}`) ?? name.replaceAll("_", " ");
+  if (/^[a-d]$/.test(name)) return ruleText("variant", { letter: name.toUpperCase() });
+  const parent = settingName(path).split(".").at(-2);
+  if (parent === "when") return ruleText.optional(`condition.${name}`) ?? name;
+  const action = parent === "do" && ruleText.optional(`action.${name}`);
+  return action || settingTexts(path).label || (/^..(-|$)/.test(name) ? languageName(name) : name);
 }
 
-function describeQueue(name: string, document: SiteDocument): string {
-  return queueTitle(document.queues?.find((queue) => queue.name === name) ?? { name });
+function findItem(path: NamedPath, document: SiteDocument): unknown {
+  return path.reduce<unknown>((parent, step) => {
+    if (typeof step === "string") return getAtPath(parent, [step]);
+    return "item" in step ? namedItems(parent)?.get(step.item) : undefined;
+  }, document);
 }
 
-function describeTitledItem(list: unknown, name: string): string {
-  const title = getAtPath(namedItems(list)?.get(name), ["title"]);
-  return typeof title === "string" ? title : name;
+/** Names the last step of the path. The document supplies the titles. */
+export function describeStep(path: NamedPath, document: SiteDocument): string {
+  const step = path.at(-1) ?? "";
+  if (typeof step === "string") return describeMember(step, path);
+  if ("order" in step) return t("order");
+  if (path.at(-2) === "calendars") return calendarTitle(step.item);
+  const { title, text, label, name } = (findItem(path, document) ?? {}) as JsonObject;
+  return `${title || shorten(textForStaff(text ?? label)) || name || step.item}`;
 }
 
-/** Such as "Queues › Sales › Longest wait". The document supplies the titles. */
+/** Such as "Queues › Sales › Longest wait". */
 export function describePlace(path: NamedPath, document: SiteDocument): string {
-  const describeStep = (step: NamedStep) => {
-    if (step === "kind" && path[0] === "fields") return t("fieldKind");
-    if (typeof step === "string") return describeMember(step);
-    if ("order" in step) return t("order");
-    if (path[0] === "queues") return describeQueue(step.item, document);
-    if (path[0] === "fields" || path[0] === "priorities")
-      return describeTitledItem(document[path[0]], step.item);
-    if (path[0] === "calendars") return calendarTitle(step.item);
-    return document.agents?.find(({ email }) => email === step.item)?.name ?? step.item;
-  };
-  return path.map(describeStep).join(" › ");
+  return path.map((_, index) => describeStep(path.slice(0, index + 1), document)).join(" › ");
 }
 
 /** Replaces positions in lists by the names of their items. */
@@ -60,38 +63,30 @@ export function isImagePlace(path: NamedPath): boolean {
   return path[0] === "widget" && IMAGE_MEMBERS.includes(path.at(-1));
 }
 
-/** `member` is the name under which the value stands. */
-export function describeValue(
-  value: unknown,
-  member: NamedStep | undefined,
-  document: SiteDocument,
-): string {
+/** Describes a single value, or a list of such values. */
+export function describeValue(value: unknown, path: NamedPath, document: SiteDocument): string {
+  const member = settingName(path).split(".").at(-1) ?? "";
   if (value === undefined) return t("notSet");
   if (typeof value === "boolean") return value ? t("yes") : t("no");
   if (Array.isArray(value)) {
     if (value.length > 0)
-      return value.map((item) => describeValue(item, member, document)).join(", ");
-    return typeof member === "string" && isDate(member) ? t("closed") : t("none");
-  }
-  if (isJsonObject(value)) {
-    // A text in one language, or a greeting with one variant, needs no label.
-    const [only = "", ...others] = Object.keys(value);
-    if (others.length === 0 && VISITOR_LANGUAGES.includes(only)) return `“${value[only]}”`;
-    if (others.length === 0 && member === "invite")
-      return describeValue(value[only], only, document);
-    const describeEntry = ([name, child]: [string, unknown]) =>
-      `${describeMember(name)}: ${describeValue(child, name, document)}`;
-    return Object.entries(value).map(describeEntry).join(" · ");
+      return value.map((item) => describeValue(item, path, document)).join(", ");
+    return isDate(member) ? t("closed") : t("none");
   }
   const text = String(value);
   if (CALENDAR_MEMBERS.includes(member)) return calendarTitle(text);
+  if (/^(languages?|outdated_translations)$/.test(member)) return languageName(text);
+  if (member === "do") return ruleText.optional(`action.${text}`) ?? text;
+  if (member === "target") return targetTitle(text);
+  if (QUESTION_MEMBERS.includes(member))
+    return describeStep(["questions", { item: text }], document);
   if (member === "on")
     return ruleText.optional(`trigger.${text}`) ?? t.optional(`value.${text}`) ?? text;
   if (member === "kind")
     return t.optional(`fieldKind.${text}`) ?? ruleText.optional(`kind.${text}`) ?? text;
-  if (QUEUE_MEMBERS.includes(member)) return describeQueue(text, document);
-  if (typeof member === "string" && WORD_MEMBERS.test(member))
-    return t.optional(`value.${text}`) ?? text;
+  if (QUEUE_MEMBERS.includes(member)) return describeStep(["queues", { item: text }], document);
+  const word = WORD_MEMBERS.test(member) && t.optional(`value.${text}`);
+  if (word) return word;
   const seconds = parseDuration(text);
   return seconds === undefined ? text : describeDuration(seconds, PAGE_LANGUAGE);
 }

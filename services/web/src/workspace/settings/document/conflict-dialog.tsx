@@ -1,8 +1,8 @@
 // Lets a person choose between their own change and a colleague's, place by place.
 
 import { useState } from "preact/hooks";
-import { useAdmin } from "../admin-store";
 import { FormDialog } from "../kit";
+import { useDocument } from "../settings-store";
 import { t } from "../texts";
 import { DocumentValue } from "./change-list";
 import { describePlace } from "./change-texts";
@@ -18,7 +18,7 @@ interface ConflictDialogProps {
 const choiceKey = ({ path, theirs }: MergeConflict) => JSON.stringify([path, theirs]);
 
 export function ConflictDialog({ places, authorName, close }: ConflictDialogProps) {
-  const { document } = useAdmin();
+  const document = useDocument();
   const [choices, setChoices] = useState<Record<string, MergeSide>>({});
   const sideNames = { mine: t("keepMine"), theirs: t("keepTheirs", { name: authorName }) };
   const submit = async () => {

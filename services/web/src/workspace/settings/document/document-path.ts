@@ -60,6 +60,12 @@ export function memberNames(...objects: unknown[]): string[] {
   return [...new Set(objects.filter(isJsonObject).flatMap(Object.keys))];
 }
 
+/** The names and values of all members, at any depth. */
+export function listNestedMembers(value: unknown): [string, unknown][] {
+  if (typeof value !== "object" || value === null) return [];
+  return Object.entries(value).flatMap((member) => [member, ...listNestedMembers(member[1])]);
+}
+
 /** Compares as JSON does. The order of members does not matter, and null counts as absent. */
 export function isSameJson(a: unknown, b: unknown): boolean {
   if (a === b) return true;

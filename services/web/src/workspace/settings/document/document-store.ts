@@ -14,6 +14,7 @@ import {
 } from "./document-path";
 import { describeProblem } from "./problem-texts";
 import type { SiteDocument } from "./site-document";
+import { withoutUnusedMarks } from "./translations";
 
 type DocumentMethod = "GetConfiguration" | "ApplyConfiguration";
 
@@ -110,7 +111,8 @@ export class DocumentStore {
 
   /** Changes the draft. `undefined` removes the value. */
   set(path: DocumentPath, value: unknown): void {
-    this.#state = { ...this.#state, draft: setAtPath(this.draft, path, value) as SiteDocument };
+    const draft = withoutUnusedMarks(setAtPath(this.draft, path, value) as SiteDocument);
+    this.#state = { ...this.#state, draft };
     this.problems = this.problems.filter(
       ({ field }) =>
         !isFieldWithin(field, path) && !isFieldWithin(formatPath(path), parsePath(field)),
@@ -177,7 +179,8 @@ export class DocumentStore {
   replaceSaved(document: SiteDocument, expectedVersion: number): Promise<string[]> {
     return this.#inTurn(async () => {
       const { problems } = await this.#apply(document, expectedVersion);
-      await this.#fetchVersion();
+      // The next refresh makes up for a failure.
+      await this.#fetchVersion().catch(() => undefined);
       return problems.map(({ reason }) => reason);
     });
   }

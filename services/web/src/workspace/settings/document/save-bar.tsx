@@ -2,40 +2,36 @@
 // saving.
 
 import { useEffect, useState } from "preact/hooks";
-import { useAdmin } from "../admin-store";
 import { Button, Dialog, ProblemText } from "../kit";
-import type { AdminPage } from "../page-list";
-import { pageHref } from "../routing";
+import { focusField } from "../kit/page";
+import { pageOfSection } from "../page-list";
+import { settingsHref } from "../routing";
+import { pageOfRule } from "../rules/rule-document";
+import { useDocument, useSettings } from "../settings-store";
 import { t } from "../texts";
 import { ChangeList } from "./change-list";
 import { describePlace, toNamedPath } from "./change-texts";
 import { ConflictDialog } from "./conflict-dialog";
-import { listChanges } from "./document-changes";
-import { parsePath } from "./document-path";
+import { itemName } from "./document-changes";
+import { type DocumentPath, getAtPath, parsePath } from "./document-path";
+import type { SiteDocument } from "./site-document";
 
-export function focusFirstProblem(): void {
-  document.querySelector<HTMLElement>("main [aria-invalid=true]")?.focus();
-}
-
-export function SaveBar({ pages }: { pages: readonly AdminPage[] }) {
-  const admin = useAdmin();
-  const { saved, draft, conflict, isSaving } = admin.document;
+export function SaveBar() {
+  const settings = useSettings();
+  const { saved, draft, conflict, isSaving } = settings.document;
   const [dialog, setDialog] = useState<"changes" | "conflict">();
   const [refusalCount, setRefusalCount] = useState(0);
   useEffect(() => {
-    if (refusalCount > 0) focusFirstProblem();
+    if (refusalCount > 0) focusField();
   }, [refusalCount]);
-  const count = listChanges(saved, draft).length;
+  const count = settings.staff.unsavedSettingsCount;
   useEffect(() => {
     if (count === 0) setDialog(undefined);
   }, [count]);
   if (count === 0) return null;
   const save = async () => {
-    if (isSaving) return;
-    admin.showToast(undefined);
-    // Saving may come across a colleague's change, whose notice must stay.
-    if (await admin.document.save()) admin.showToast(`${t("saved")} ${admin.toastText ?? ""}`);
-    else if (admin.document.conflict) setDialog("conflict");
+    if (isSaving || (await settings.saveDraft())) return;
+    if (settings.document.conflict) setDialog("conflict");
     else setRefusalCount(refusalCount + 1);
   };
   const close = () => setDialog(undefined);
@@ -44,20 +40,20 @@ export function SaveBar({ pages }: { pages: readonly AdminPage[] }) {
     <section class="save-bar" aria-label={t("unsavedChanges")}>
       <div role="alert">
         {conflict && <ProblemText>{t("conflictNotice", { name: authorName })}</ProblemText>}
-        <ProblemList pages={pages} />
+        <ProblemList />
       </div>
       <div class="save-bar-actions">
         <Button class="link-button" onClick={() => setDialog("changes")}>
           {t("unsavedCount", { count })}
         </Button>
-        <Button onClick={() => admin.document.discard()}>{t("discard")}</Button>
+        <Button onClick={() => settings.document.discard()}>{t("discard")}</Button>
         <Button class="primary" onClick={save}>
           {isSaving && <span class="spinner" />}
           {conflict ? t("compare") : t("save")}
         </Button>
       </div>
       {dialog === "changes" && (
-        <Dialog title={t("unsavedChanges")} close={close}>
+        <Dialog layout="wide" title={t("unsavedChanges")} close={close}>
           <ChangeList before={saved} after={draft} />
         </Dialog>
       )}
@@ -68,9 +64,17 @@ export function SaveBar({ pages }: { pages: readonly AdminPage[] }) {
   );
 }
 
+/** The path of the page that has the field for a place of the document. */
+function pageOfPlace(path: DocumentPath, draft: SiteDocument): string {
+  const [section, index] = path;
+  const rule = section === "rules" ? draft.rules?.[Number(index)] : undefined;
+  const name = itemName(getAtPath(draft, path.slice(0, 2))) ?? "";
+  return `${rule ? pageOfRule(rule) : pageOfSection(`${section}`)}/${name}`;
+}
+
 /** Lists all problems, because their fields may be on other pages. */
-function ProblemList({ pages }: { pages: readonly AdminPage[] }) {
-  const { problems, draft } = useAdmin().document;
+function ProblemList() {
+  const { problems, draft } = useDocument();
   if (problems.length === 0) return null;
   return (
     <div class="save-bar-problems">
@@ -79,18 +83,12 @@ function ProblemList({ pages }: { pages: readonly AdminPage[] }) {
         {problems.map(({ field, reason }) => {
           const path = parsePath(field);
           const place = describePlace(toNamedPath(path, draft), draft);
-          const page = pages.find(({ path: name, sections = [name] }) =>
-            sections.includes(`${path[0]}`),
-          );
-          const route = page?.routeOfPlace?.(path, draft) ?? page?.path;
           return (
             <li key={field + reason}>
-              {route ? (
-                <a onClick={focusFirstProblem} href={pageHref(route)}>
+              {field && (
+                <a onClick={() => focusField()} href={settingsHref(pageOfPlace(path, draft))}>
                   {place}
                 </a>
-              ) : (
-                <strong>{place}</strong>
               )}{" "}
               {reason}
             </li>

@@ -1,30 +1,32 @@
 // The versions of the document: who changed what, and the way back to an earlier version.
 
 import type { ConfigurationVersion } from "@frontdesk/client/api";
+import { ChevronDownIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { Avatar } from "../../../ui/avatar";
-import { ChevronDownIcon } from "../../../ui/icons";
-import { useAdmin } from "../admin-store";
+import { useQuery } from "../../store/use-workspace";
 import { ChangeList } from "../document/change-list";
 import type { SiteDocument } from "../document/site-document";
-import { Badge, Button, Card, LoadFailure, Page } from "../kit";
+import { Avatar, Badge, Button, Card, LoadFailure, Loading, Page } from "../kit";
 import { describeTime } from "../kit/dates";
+import { useDocument, useSettings } from "../settings-store";
 import { t } from "../texts";
-import { useAdminCall } from "../use-admin-call";
 import { RestoreDialog } from "./restore-dialog";
 
 const PAGE_SIZE = 20;
 
 export function HistoryPage() {
-  const { document } = useAdmin();
+  const document = useDocument();
   const [pageToken, setPageToken] = useState("");
-  const list = useAdminCall("ListConfigurationVersions", { pageToken, pageSize: PAGE_SIZE }, [
-    document.version,
-  ]);
+  const list = useQuery(
+    "ListConfigurationVersions",
+    { pageToken, pageSize: PAGE_SIZE },
+    { deps: [document.version] },
+  );
   const { versions = [], nextPageToken } = list.data ?? {};
   return (
     <Page title={t("page.history")} description={t("historyText")}>
       <LoadFailure {...list} />
+      {!list.data && !list.error && <Loading />}
       {versions.length > 0 && (
         <Card>
           <ul class="disclosure-list card-rows">
@@ -56,7 +58,7 @@ interface VersionEntryProps {
 }
 
 function VersionEntry({ entry, isOldest, opensAtFirst }: VersionEntryProps) {
-  const { document } = useAdmin();
+  const document = useDocument();
   const { version = 0, authorName, createdAt } = entry;
   const [isOpen, setOpen] = useState(opensAtFirst);
   return (
@@ -80,13 +82,13 @@ function VersionEntry({ entry, isOldest, opensAtFirst }: VersionEntryProps) {
 }
 
 function useVersionDocument(version: number) {
-  const call = useAdminCall("GetConfigurationVersion", { version });
+  const call = useQuery("GetConfigurationVersion", { version });
   const json = call.data?.json;
   return { ...call, document: json ? (JSON.parse(json) as SiteDocument) : undefined };
 }
 
 function VersionDetails({ version, isOldest }: { version: number; isOldest: boolean }) {
-  const admin = useAdmin();
+  const settings = useSettings();
   const { document, ...call } = useVersionDocument(version);
   const [isRestoring, setRestoring] = useState(false);
   if (!document) return <LoadFailure {...call} />;
@@ -97,7 +99,7 @@ function VersionDetails({ version, isOldest }: { version: number; isOldest: bool
       ) : (
         <ChangesSince version={version - 1} after={document} />
       )}
-      {version !== admin.document.version && (
+      {version !== settings.document.version && (
         <Button onClick={() => setRestoring(true)}>{t("restoreThis")}</Button>
       )}
       {isRestoring && (

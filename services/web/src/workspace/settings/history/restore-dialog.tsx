@@ -1,10 +1,10 @@
 // Shows what an earlier version would change, and applies it as a new version.
 
 import { useState } from "preact/hooks";
-import { useAdmin } from "../admin-store";
 import { ChangeList } from "../document/change-list";
 import type { SiteDocument } from "../document/site-document";
 import { ConfirmDialog, ProblemText } from "../kit";
+import { useSettings } from "../settings-store";
 import { t } from "../texts";
 
 interface RestoreDialogProps {
@@ -22,23 +22,23 @@ function withCurrentAccounts(earlier: SiteDocument, current: SiteDocument): Site
 }
 
 export function RestoreDialog({ version, earlier, close }: RestoreDialogProps) {
-  const admin = useAdmin();
-  const { saved, version: expectedVersion, isDirty } = admin.document;
+  const settings = useSettings();
+  const { saved, version: expectedVersion, isDirty } = settings.document;
   const restored = withCurrentAccounts(earlier, saved);
   const [problems, setProblems] = useState<string[]>([]);
   const restore = async () => {
-    const reasons = await admin.document.replaceSaved(restored, expectedVersion);
+    const reasons = await settings.document.replaceSaved(restored, expectedVersion);
     setProblems(reasons);
     if (reasons.length > 0) return false;
-    admin.document.discard();
-    admin.showToast(t("restored", { version }));
+    settings.document.discard();
+    settings.staff.showToast(t("restored", { version }));
     return true;
   };
   return (
     <ConfirmDialog
       title={t("restoreTitle", { version })}
       confirmLabel={t("restore")}
-      confirm={async () => (await admin.attempt(restore)) ?? false}
+      confirm={async () => (await settings.attempt(restore)) ?? false}
       close={close}
     >
       <p class="muted">{t("restoreText")}</p>

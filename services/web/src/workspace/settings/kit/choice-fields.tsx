@@ -1,5 +1,6 @@
 // Fields that choose among given values.
 
+import type { RenderableProps } from "preact";
 import { useId } from "preact/hooks";
 import { Field, FieldGroup, type FieldProps, useFieldNotes } from "./field";
 
@@ -81,7 +82,7 @@ export function SwitchField(
   );
 }
 
-export function CheckboxGroup(props: FieldProps<string[]> & Options<string>) {
+export function CheckboxGroup(props: RenderableProps<FieldProps<string[]> & Options<string>>) {
   const { value: chosen = [], onChange, options } = props;
   const toggle = (value: string) => {
     const others = chosen.filter((other) => other !== value);
@@ -101,6 +102,7 @@ export function CheckboxGroup(props: FieldProps<string[]> & Options<string>) {
             {label}
           </label>
         ))}
+        {props.children}
       </div>
     </FieldGroup>
   );

@@ -1,9 +1,9 @@
 // A text that people copy to somewhere else, such as a key.
 
+import { CheckIcon, CopyIcon } from "lucide-preact";
 import type { ComponentChildren } from "preact";
 import { useRef, useState } from "preact/hooks";
-import { Button } from "../../../ui/buttons";
-import { CheckIcon, CopyIcon } from "../../../ui/icons";
+import { Button } from "../../kit";
 import { t } from "../texts";
 import { Field } from "./field";
 

@@ -13,20 +13,24 @@ import { Field, type FieldProps } from "./field";
 
 interface DurationFieldProps extends FieldProps<string> {
   units?: readonly DurationUnit[];
-  placeholder?: string;
+  /** The duration that applies while the field is empty. */
+  usual?: string;
 }
 
 export function DurationField(props: DurationFieldProps) {
-  const { value, onChange, placeholder, units = ["s", "m", "h", "d"] } = props;
+  const { value, onChange, units = ["s", "m", "h", "d"] } = props;
   const seconds = parseDuration(value);
   // The typed amount stays as it is, or "60" seconds would turn into "1" minute under the fingers.
   const [typed, setTyped] = useState<{ amount: string; unit: DurationUnit; seconds?: number }>();
   const isTyped = typed !== undefined && typed.seconds === seconds;
-  const emptyUnit = units.find((unit) => unit !== "s") ?? "s";
+  const usual = parseDuration(props.usual);
+  const emptyUnit = usual ? largestWholeUnit(usual) : (units.find((unit) => unit !== "s") ?? "s");
   const unit = isTyped ? typed.unit : seconds ? largestWholeUnit(seconds) : emptyUnit;
   const amount = isTyped
     ? typed.amount
     : `${seconds ? seconds / UNIT_SECONDS[unit] : (seconds ?? "")}`;
+  const usualAmount = Number(usual) / UNIT_SECONDS[unit];
+  const placeholder = Number.isInteger(usualAmount) ? `${usualAmount}` : undefined;
   const change = (amount: string, unit: DurationUnit) => {
     const seconds =
       amount === "" ? undefined : Math.round(Math.abs(Number(amount)) * UNIT_SECONDS[unit]);

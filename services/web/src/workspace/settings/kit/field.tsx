@@ -2,9 +2,10 @@
 
 import type { ComponentChildren } from "preact";
 import { useId } from "preact/hooks";
-import { AlertIcon } from "../../../ui/icons";
-import { useAdmin } from "../admin-store";
+import { ProblemText } from "../../kit";
 import type { DocumentPath } from "../document/document-path";
+import { settingName } from "../document/site-schema";
+import { useDocument } from "../settings-store";
 
 export interface FieldLabels {
   label: string;
@@ -26,16 +27,19 @@ export interface ControlProps {
   id: string;
   "aria-describedby": string;
   "aria-invalid": true | undefined;
+  /** A link to a setting finds its field by this. */
+  "data-setting": string | undefined;
 }
 
 export function useFieldNotes({ help, path, problem }: Omit<FieldLabels, "label">) {
-  const { document } = useAdmin();
+  const document = useDocument();
   const id = useId();
   const text = problem || (path ? document.problemsAt(path).join(" ") : "");
   const control: ControlProps = {
     id,
     "aria-describedby": `${id}-notes`,
     "aria-invalid": text ? true : undefined,
+    "data-setting": path && settingName(path),
   };
   const notes = (
     <div class="field-notes" id={`${id}-notes`}>
@@ -44,14 +48,6 @@ export function useFieldNotes({ help, path, problem }: Omit<FieldLabels, "label"
     </div>
   );
   return { control, notes };
-}
-
-export function ProblemText({ children }: { children: ComponentChildren }) {
-  return (
-    <p class="field-problem">
-      <AlertIcon /> <span>{children}</span>
-    </p>
-  );
 }
 
 export function Field(props: FieldLabels & { children(control: ControlProps): ComponentChildren }) {
@@ -70,8 +66,9 @@ export function Field(props: FieldLabels & { children(control: ControlProps): Co
 /** The same around several controls. */
 export function FieldGroup(props: FieldLabels & { children: ComponentChildren }) {
   const { control, notes } = useFieldNotes(props);
+  const { "aria-invalid": _, ...group } = control;
   return (
-    <fieldset class="field" aria-describedby={control["aria-describedby"]}>
+    <fieldset class="field" {...group}>
       <legend class={props.hideLabel ? "visually-hidden" : "field-label"}>{props.label}</legend>
       {props.children}
       {notes}

@@ -1,23 +1,14 @@
-// The parts from which the settings pages are made.
+// The parts from which the settings pages are made: the workspace's kit, and fields for the document.
 
-export {
-  Badge,
-  Button,
-  Card,
-  ConfirmDialog,
-  Dialog,
-  EmptyState,
-  FieldRow,
-  FormDialog,
-  IconButton,
-  LoadFailure,
-  Page,
-} from "../../kit";
+export * from "../../kit";
 export { CheckboxGroup, SegmentedField, SelectField, SwitchField } from "./choice-fields";
 export { CopyField } from "./copy-field";
 export { DurationField } from "./duration-field";
-export { Field, type FieldProps, ProblemText } from "./field";
-export { ListEditor, StringListField } from "./list-fields";
+export { Field, type FieldProps } from "./field";
+export { LanguagesField } from "./languages-field";
+export { ListEditor, MapField, StringListField } from "./list-fields";
 export { LocalizedTextField } from "./localized-text-field";
-export { NameDialog } from "./name-dialog";
+export { AddNamedButton } from "./name-dialog";
+export { Page } from "./page";
+export { Setting, SettingRow, useQueueOptions, useSetting } from "./setting";
 export { NumberField, TextField } from "./text-fields";

@@ -1,10 +1,9 @@
 // Editors of lists: of short texts, and of items with their own fields.
 
+import { ArrowDownIcon, ArrowUpIcon, PlusIcon, Trash2Icon, XIcon } from "lucide-preact";
 import type { ComponentChildren } from "preact";
 import { useRef, useState } from "preact/hooks";
-import { Button, IconButton } from "../../../ui/buttons";
-import { CloseIcon } from "../../../ui/icons";
-import { DownIcon, PlusIcon, TrashIcon, UpIcon } from "../admin-icons";
+import { Button, IconButton } from "../../kit";
 import { t } from "../texts";
 import { Field, type FieldProps } from "./field";
 
@@ -29,7 +28,7 @@ export function StringListField(props: StringListFieldProps) {
     input.current?.focus();
   };
   const onKeyDown = (event: KeyboardEvent) => {
-    if (event.key !== "Enter" || event.isComposing) return;
+    if (event.key !== "Enter") return;
     event.preventDefault();
     add();
   };
@@ -54,7 +53,7 @@ export function StringListField(props: StringListFieldProps) {
                 <li key={entry}>
                   <span>{entry}</span>
                   <IconButton
-                    Icon={CloseIcon}
+                    Icon={XIcon}
                     label={t("removeItem", { name: entry })}
                     onClick={() => remove(entry)}
                   />
@@ -68,9 +67,37 @@ export function StringListField(props: StringListFieldProps) {
   );
 }
 
+interface MapFieldProps<Entry> extends FieldProps<Record<string, Entry>> {
+  normalize?(text: string): string;
+  firstEntry: Entry;
+  renderEntry(name: string, field: Omit<FieldProps<Entry>, "label">): ComponentChildren;
+}
+
+/** A list of names, and a field for the value of each. */
+export function MapField<Entry>(props: MapFieldProps<Entry>) {
+  const { value, onChange, firstEntry, renderEntry } = props;
+  const entries = new Map(Object.entries(value ?? {}));
+  const withEntry = (name: string) => [name, entries.get(name) ?? firstEntry];
+  const bindEntry = (name: string) => ({
+    value: entries.get(name),
+    onChange: (entry = firstEntry) => onChange({ ...value, [name]: entry }),
+  });
+  const names = [...entries.keys()];
+  return (
+    <div class="stack">
+      <StringListField
+        {...props}
+        value={names}
+        onChange={(next) => onChange(next && Object.fromEntries(next.map(withEntry)))}
+      />
+      <div class="setting-row">{names.map((name) => renderEntry(name, bindEntry(name)))}</div>
+    </div>
+  );
+}
+
 interface ListEditorProps<Item> {
   value: readonly Item[] | undefined;
-  onChange(items: Item[]): void;
+  onChange(items: Item[] | undefined): void;
   renderItem(item: Item, index: number): ComponentChildren;
   /** Names the item in the labels of its buttons. */
   itemLabel(item: Item, index: number): string;
@@ -97,21 +124,21 @@ export function ListEditor<Item>(props: ListEditorProps<Item>) {
           {props.sortable && items.length > 1 && (
             <>
               <IconButton
-                Icon={UpIcon}
+                Icon={ArrowUpIcon}
                 label={t("moveUp", { name })}
                 onClick={() => move(item, index, index - 1)}
               />
               <IconButton
-                Icon={DownIcon}
+                Icon={ArrowDownIcon}
                 label={t("moveDown", { name })}
                 onClick={() => move(item, index, index + 1)}
               />
             </>
           )}
           <IconButton
-            Icon={TrashIcon}
+            Icon={Trash2Icon}
             label={t("removeItem", { name })}
-            onClick={() => onChange(without(index))}
+            onClick={() => onChange(items.length > 1 ? without(index) : undefined)}
           />
         </div>
       </li>

@@ -1,27 +1,68 @@
-// One text for visitors in several languages. It shows one language at a time.
+// One text for customers in several languages. It shows one language at a time.
 
-import { useState } from "preact/hooks";
-import { TEXTS_LANGUAGE } from "../../page-language";
+import { useRef, useState } from "preact/hooks";
+import { Button, Notice } from "../../kit";
+import { languageName, TEXTS_LANGUAGE } from "../../page-language";
+import { isSameJson } from "../document/document-path";
+import type { DocumentLocalizedText as Texts } from "../document/site-document";
+import {
+  findOutdatedMarks,
+  listOutdatedLanguages,
+  translationChecksum,
+} from "../document/translations";
+import { useDocument } from "../settings-store";
 import { t } from "../texts";
 import { Field, type FieldProps } from "./field";
-import { languageName, VISITOR_LANGUAGES } from "./languages";
+import { siteLanguages, VISITOR_LANGUAGES } from "./languages";
 
-interface LocalizedTextFieldProps extends FieldProps<Record<string, string>> {
+interface LocalizedTextFieldProps extends FieldProps<Texts> {
   multiline?: boolean;
   placeholder?: string;
   maxLength?: number;
+  /** For a form that chooses the language of all its fields at once. */
+  sharedLanguage?: [string, (language: string) => void];
+}
+
+/** Changes the texts, and marks the translations that the change leaves behind. */
+function useTranslations({ value: texts = {}, onChange }: FieldProps<Texts>) {
+  const document = useDocument();
+  const outdated = Object.values(findOutdatedMarks(texts, document.draft.outdated_translations));
+  // An edit lasts until it is saved or the texts change elsewhere, so undoing it lifts its marks.
+  const newEdit = { texts, outdated, latest: texts, version: document.version };
+  const edit = useRef(newEdit);
+  if (edit.current.version !== document.version || !isSameJson(edit.current.latest, texts))
+    edit.current = newEdit;
+  const setMarks = (all: Texts, languages: string[]) => {
+    for (const [tag, text] of Object.entries(all)) {
+      const path = ["outdated_translations", translationChecksum(tag, text)];
+      document.set(path, languages.includes(tag) ? tag : undefined);
+    }
+  };
+  const write = (language: string, text: string) => {
+    const filled = Object.entries({ ...texts, [language]: text }).filter(([, one]) => one !== "");
+    const latest = Object.fromEntries(filled);
+    edit.current.latest = latest;
+    onChange(filled.length > 0 ? latest : undefined);
+    setMarks(latest, listOutdatedLanguages(edit.current, latest));
+  };
+  const confirm = () => {
+    edit.current = { ...newEdit, outdated: [] };
+    setMarks(texts, []);
+  };
+  return { texts, outdated, write, confirm };
 }
 
 export function LocalizedTextField(props: LocalizedTextFieldProps) {
-  const { value: texts = {}, onChange, placeholder, maxLength } = props;
+  const { placeholder, maxLength, sharedLanguage } = props;
+  const { texts, outdated, write, confirm } = useTranslations(props);
+  const ofSite = siteLanguages(useDocument().draft);
   const written = Object.keys(texts);
-  const [chosen, setChosen] = useState<string>();
-  const language = chosen ?? (TEXTS_LANGUAGE in texts ? undefined : written[0]) ?? TEXTS_LANGUAGE;
+  const first = [TEXTS_LANGUAGE, ...ofSite, ...written].find((tag) => tag in texts) ?? ofSite[0];
+  const ownLanguage = useState<string>();
+  const [language = first ?? TEXTS_LANGUAGE, setLanguage] = sharedLanguage ?? ownLanguage;
   const onInput = (event: { currentTarget: { value: string } }) => {
-    const entries = Object.entries({ ...texts, [language]: event.currentTarget.value });
-    const filled = entries.filter(([, text]) => text !== "");
-    setChosen(language);
-    onChange(filled.length > 0 ? Object.fromEntries(filled) : undefined);
+    setLanguage(language);
+    write(language, event.currentTarget.value);
   };
   const text = { value: texts[language] ?? "", lang: language, onInput, placeholder, maxLength };
   const others = written.filter((other) => other !== language);
@@ -34,25 +75,56 @@ export function LocalizedTextField(props: LocalizedTextFieldProps) {
           ) : (
             <input dir="auto" {...control} {...text} />
           )}
-          <div class="localized-languages">
-            <select
-              aria-label={t("languageOf", { label: props.label })}
-              value={language}
-              onChange={(event) => setChosen(event.currentTarget.value)}
-            >
-              {[...new Set([...written, ...VISITOR_LANGUAGES, language])].map((tag) => (
-                <option key={tag} value={tag}>
-                  {languageName(tag)}
-                  {tag in texts && " ✓"}
-                </option>
-              ))}
-            </select>
-            {others.length > 0 && (
-              <span>{t("alsoWrittenIn", { languages: others.map(languageName).join(", ") })}</span>
-            )}
-          </div>
+          {!sharedLanguage && (
+            <div class="localized-languages">
+              <select
+                aria-label={t("languageOf", { label: props.label })}
+                value={language}
+                onChange={(event) => setLanguage(event.currentTarget.value)}
+              >
+                {[...new Set([...ofSite, ...written, ...VISITOR_LANGUAGES, language])].map(
+                  (tag) => (
+                    <option key={tag} value={tag}>
+                      {languageName(tag)}
+                      {tag in texts && !outdated.includes(tag) && " ✓"}
+                    </option>
+                  ),
+                )}
+              </select>
+              {others.length > 0 && (
+                <span>
+                  {t("alsoWrittenIn", { languages: others.map(languageName).join(", ") })}
+                </span>
+              )}
+            </div>
+          )}
+          {outdated.length > 0 && <OutdatedNotice {...{ outdated, setLanguage, confirm }} />}
         </div>
       )}
     </Field>
+  );
+}
+
+function OutdatedNotice(props: {
+  outdated: string[];
+  setLanguage(tag: string): void;
+  confirm(): void;
+}) {
+  const action = (
+    <Button class="secondary small" onClick={props.confirm}>
+      {t("stillCorrect")}
+    </Button>
+  );
+  return (
+    <Notice tone="warning" action={action}>
+      <span class="cluster">
+        {t("outOfDate")}
+        {props.outdated.map((tag) => (
+          <Button key={tag} class="link-button" onClick={() => props.setLanguage(tag)}>
+            {languageName(tag)}
+          </Button>
+        ))}
+      </span>
+    </Notice>
   );
 }

@@ -1,18 +1,31 @@
 // Asks for the name of a new item.
 
+import { PlusIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { FormDialog } from "../../dialog";
+import { Button, FormDialog } from "../../kit";
 import { t } from "../texts";
 import { TextField } from "./text-fields";
 
 interface NameDialogProps {
   title: string;
-  example: string;
+  example?: string;
   add(name: string): void;
   close(): void;
 }
 
-export function NameDialog({ title, example, add, close }: NameDialogProps) {
+export function AddNamedButton(props: Omit<NameDialogProps, "close"> & { class?: string }) {
+  const [isAsking, setAsking] = useState(false);
+  return (
+    <>
+      <Button class={props.class ?? "secondary"} onClick={() => setAsking(true)}>
+        <PlusIcon /> {props.title}
+      </Button>
+      {isAsking && <NameDialog {...props} close={() => setAsking(false)} />}
+    </>
+  );
+}
+
+function NameDialog({ title, example, add, close }: NameDialogProps) {
   const [typed, setTyped] = useState<string>();
   const name = typed?.trim() ?? "";
   const submit = async () => {

@@ -3,17 +3,17 @@
 import type { ApiResponse } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
 import { PAGE_LANGUAGE } from "../../page-language";
-import { useAdmin } from "../admin-store";
+import { useQuery, useStaffStore } from "../../store/use-workspace";
 import { Badge, Card, LoadFailure, ProblemText, TextField } from "../kit";
-import { useAdminCall } from "../use-admin-call";
+import { useSettings } from "../settings-store";
 import { t } from "./texts";
 import { useMailSending } from "./use-mail-sending";
 
 type ServerStatus = ApiResponse<"GetMailServerStatus">;
 
 export function ServerCard() {
-  const { baseUrl } = useAdmin();
-  const call = useAdminCall("GetMailServerStatus", {});
+  const { baseUrl } = useStaffStore().session;
+  const call = useQuery("GetMailServerStatus", {});
   const status = call.data;
   const hasServer = status?.hasSmtpServer || status?.usesDevMailbox;
   return (
@@ -43,15 +43,17 @@ function ServerBadge({ status }: { status: ServerStatus | undefined }) {
 }
 
 function TestMailForm() {
-  const admin = useAdmin();
+  const settings = useSettings();
   const [email, setEmail] = useState<string>();
   const { send, isBusy, result } = useMailSending();
-  if (!admin.document.saved.mail?.sender_address)
+  if (!settings.document.saved.mail?.sender_address)
     return <p class="muted">{t("testNeedsSender")}</p>;
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
     if (email)
-      void send(email, () => admin.call("SendTestMail", { email, language: PAGE_LANGUAGE }));
+      void send(email, () =>
+        settings.staff.call("SendTestMail", { email, language: PAGE_LANGUAGE }),
+      );
   };
   return (
     <>

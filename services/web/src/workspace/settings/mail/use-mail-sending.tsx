@@ -3,7 +3,7 @@
 import "./mail.css";
 import { HttpError } from "@frontdesk/client/staff";
 import { useState } from "preact/hooks";
-import { describeFailure } from "../admin-store";
+import { describeFailure, translateReason } from "../document/problem-texts";
 import { ProblemText } from "../kit";
 import { t } from "./texts";
 
@@ -22,8 +22,10 @@ export function useMailSending() {
       await call();
       setSending({ sentTo: email });
     } catch (error) {
-      const hasReason = error instanceof HttpError && error.status >= 400 && error.status < 500;
-      const reason = hasReason ? error.message : describeFailure(error);
+      const hasReason = error instanceof HttpError && error.status === 409;
+      const reason = hasReason
+        ? (translateReason(error.message) ?? error.message)
+        : describeFailure(error);
       setSending({ problem: t("notSent", { reason }) });
     }
   };

@@ -1,16 +1,16 @@
 // Adds a person to the team at once, and shows the link of the invitation.
 
-import { HttpError } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
-import { type AdminStore, describeFailure, useAdmin } from "../admin-store";
-import type { DocumentAgent, SiteDocument } from "../document/site-document";
+import { describeFailure } from "../document/problem-texts";
+import type { DocumentAgent } from "../document/site-document";
 import { FormDialog, ProblemText, TextField } from "../kit";
+import { type SettingsStore, useSettings } from "../settings-store";
 import { type CreatedLink, createLink, LinkDialog } from "./link-dialog";
 import { type HigherRole, RoleField } from "./role-field";
 import { t } from "./texts";
 
 export function InviteDialog({ onInvited, close }: { onInvited(): void; close(): void }) {
-  const admin = useAdmin();
+  const settings = useSettings();
   const [email, setEmail] = useState<string>();
   const [name, setName] = useState<string>();
   const [role, setRole] = useState<HigherRole>();
@@ -22,9 +22,9 @@ export function InviteDialog({ onInvited, close }: { onInvited(): void; close():
     const person = { email: email?.trim().toLowerCase() ?? "", name: name?.trim() ?? "", role };
     setBusy(true);
     try {
-      const refusal = await addAccount(admin, person);
+      const refusal = await addAccount(settings, person);
       setProblem(refusal);
-      if (!refusal) setLink(await createLink(admin, person, "PASSWORD_LINK_PURPOSE_INVITATION"));
+      if (!refusal) setLink(await createLink(settings, person, "PASSWORD_LINK_PURPOSE_INVITATION"));
       onInvited();
     } catch (error) {
       setProblem(describeFailure(error));
@@ -61,18 +61,11 @@ export function InviteDialog({ onInvited, close }: { onInvited(): void; close():
 }
 
 /** Changes the version in force, so that the draft stays unsaved. Returns why it was refused. */
-async function addAccount(admin: AdminStore, person: DocumentAgent): Promise<string | undefined> {
-  const { version, json = "{}" } = await admin.call("GetConfiguration", {});
-  const { agents = [], ...others } = JSON.parse(json) as SiteDocument;
+async function addAccount(settings: SettingsStore, person: DocumentAgent): Promise<string> {
+  await settings.document.refresh();
+  const { saved, version } = settings.document;
+  const { agents = [] } = saved;
   if (agents.some(({ email }) => email === person.email)) return t("emailTaken");
-  const document = JSON.stringify({ ...others, agents: [...agents, person] });
-  try {
-    await admin.call("ApplyConfiguration", { document, expectedVersion: version });
-  } catch (error) {
-    if (!(error instanceof HttpError) || error.problems.length === 0) throw error;
-    return error.problems.map(({ reason }) => reason).join(" ");
-  }
-  // The page's next poll makes up for a failure.
-  await admin.document.refresh().catch(() => undefined);
-  return undefined;
+  const document = { ...saved, agents: [...agents, person] };
+  return (await settings.document.replaceSaved(document, version)).join(" ");
 }

@@ -2,11 +2,10 @@
 
 import { fetchSignInMethods } from "../../account/provider-sign-in";
 import { PAGE_LANGUAGE } from "../../page-language";
-import type { AdminStore } from "../admin-store";
-import { useAdmin } from "../admin-store";
 import type { DocumentAgent } from "../document/site-document";
 import { Button, CopyField, Dialog } from "../kit";
 import { useMailSending } from "../mail/use-mail-sending";
+import { type SettingsStore, useSettings } from "../settings-store";
 import { formatEnd } from "./format-end";
 import { t } from "./texts";
 
@@ -24,13 +23,13 @@ export interface CreatedLink {
 
 /** Rejects with `HttpError`. */
 export async function createLink(
-  admin: AdminStore,
+  settings: SettingsStore,
   person: DocumentAgent,
   purpose: LinkPurpose,
 ): Promise<CreatedLink> {
-  const url = `${admin.baseUrl}/console/`;
+  const url = `${settings.staff.session.baseUrl}/`;
   if (!(await fetchSignInMethods()).password) return { person, purpose, url };
-  const { token, link } = await admin.call("CreatePasswordLink", {
+  const { token, link } = await settings.staff.call("CreatePasswordLink", {
     account: person.email,
     purpose,
   });
@@ -39,11 +38,13 @@ export async function createLink(
 
 export function LinkDialog({ link, close }: { link: CreatedLink; close(): void }) {
   const { person, purpose, url, token, expiresAt } = link;
-  const admin = useAdmin();
+  const settings = useSettings();
   const { send, isBusy, result } = useMailSending();
   const sendLink = () =>
-    send(person.email, () => admin.call("MailPasswordLink", { token, language: PAGE_LANGUAGE }));
-  const values = { name: person.name, site: admin.document.saved.title ?? "Frontdesk" };
+    send(person.email, () =>
+      settings.staff.call("MailPasswordLink", { token, language: PAGE_LANGUAGE }),
+    );
+  const values = { name: person.name, site: settings.document.saved.title ?? "Frontdesk" };
   const [subject, greeting] =
     purpose === "PASSWORD_LINK_PURPOSE_INVITATION"
       ? [t("invitationSubject", values), t("invitationMail", values)]
@@ -61,7 +62,7 @@ export function LinkDialog({ link, close }: { link: CreatedLink; close(): void }
       </p>
       {result}
       <div class="actions">
-        {token && admin.document.saved.mail?.sender_address && (
+        {token && settings.document.saved.mail?.sender_address && (
           <Button aria-disabled={isBusy} onClick={sendLink}>
             {t("sendByMail")}
           </Button>

@@ -1,18 +1,16 @@
-// The page People: the team, and the blocked visitors.
+// The list of the team.
 
+import { foldText } from "../../../ui/fold-text";
 import "./people.css";
 import type { PasswordLink } from "@frontdesk/client/api";
+import { ChevronRightIcon, UserPlusIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { Avatar } from "../../../ui/avatar";
-import { InviteIcon } from "../../../ui/icons";
-import { ForwardIcon } from "../admin-icons";
-import { useAdmin } from "../admin-store";
+import { useQuery } from "../../store/use-workspace";
 import type { DocumentAgent } from "../document/site-document";
-import { Badge, Button, Card, Page, SwitchField, TextField } from "../kit";
-import { pageHref } from "../routing";
+import { Avatar, Badge, Button, Card, Page, TextField } from "../kit";
+import { settingsHref } from "../routing";
+import { useDocument } from "../settings-store";
 import { t as common } from "../texts";
-import { useAdminCall } from "../use-admin-call";
-import { BlockedVisitors } from "./blocked-visitors";
 import { InviteDialog } from "./invite-dialog";
 import { PersonPage } from "./person-page";
 import { t } from "./texts";
@@ -21,11 +19,9 @@ const PEOPLE_PER_STEP = 50;
 /** A shorter list is read faster than it is searched. */
 const MIN_SEARCHED_PEOPLE = 10;
 
-export const PEOPLE_TITLE = t("people");
-
 export function PeoplePage({ rest: email }: { rest: string }) {
-  const { document } = useAdmin();
-  const { data, reload } = useAdminCall("ListPasswordLinks", {}, [document.version, email]);
+  const document = useDocument();
+  const { data, reload } = useQuery("ListPasswordLinks", {}, { deps: [document.version, email] });
   const invitations = new Map(
     (data?.links ?? [])
       .filter(({ purpose }) => purpose === "PASSWORD_LINK_PURPOSE_INVITATION")
@@ -35,27 +31,12 @@ export function PeoplePage({ rest: email }: { rest: string }) {
   if (email) return <PersonPage key={email} email={email} isInvited={invitations.has(email)} />;
   const invite = (
     <Button class="primary" onClick={() => setInviting(true)}>
-      <InviteIcon /> {t("invite")}
+      <UserPlusIcon /> {t("invite")}
     </Button>
   );
   return (
-    <Page title={PEOPLE_TITLE} description={t("peopleDescription")} actions={invite}>
+    <Page title={common("page.people")} description={t("peopleDescription")} actions={invite}>
       <TeamList people={document.draft.agents ?? []} invitations={invitations} />
-      <Card title={t("reading")}>
-        <SwitchField
-          label={common("field.limit_agents_to_own_queues")}
-          help={t("ownQueuesHelp")}
-          {...document.bindSwitch(["limit_agents_to_own_queues"])}
-        />
-      </Card>
-      <Card title={t("access")}>
-        <SwitchField
-          label={common("field.require_second_factor")}
-          help={t("requireFactorHelp")}
-          {...document.bindSwitch(["require_second_factor"])}
-        />
-      </Card>
-      <BlockedVisitors />
       {isInviting && <InviteDialog onInvited={reload} close={() => setInviting(false)} />}
     </Page>
   );
@@ -69,9 +50,9 @@ interface TeamListProps {
 function TeamList({ people, invitations }: TeamListProps) {
   const [query, setQuery] = useState<string>();
   const [shownCount, setShownCount] = useState(PEOPLE_PER_STEP);
-  const words = (query ?? "").trim().toLowerCase();
+  const words = foldText(query ?? "").trim();
   const found = people
-    .filter(({ name, email }) => `${name} ${email}`.toLowerCase().includes(words))
+    .filter(({ name, email }) => foldText(`${name} ${email}`).includes(words))
     .sort((a, b) => Number(a.disabled ?? false) - Number(b.disabled ?? false));
   return (
     <Card title={t("team")}>
@@ -89,7 +70,7 @@ function TeamList({ people, invitations }: TeamListProps) {
       <ul class="people-list">
         {found.slice(0, shownCount).map((person) => (
           <li key={person.email}>
-            <a href={pageHref(`people/${person.email}`)}>
+            <a href={settingsHref(`people/${person.email}`)}>
               <Avatar name={person.name} />
               <span class="row-text">
                 <strong>{person.name}</strong>
@@ -97,11 +78,11 @@ function TeamList({ people, invitations }: TeamListProps) {
               </span>
               <span class="person-badges">
                 <AccessBadge person={person} invitation={invitations.get(person.email)} />
-                <Badge tone={person.role ? "good" : "neutral"}>
+                <Badge tone={person.role ? "info" : "neutral"}>
                   {person.bot ? t("bot") : t(`role.${person.role ?? "agent"}`)}
                 </Badge>
               </span>
-              <ForwardIcon />
+              <ChevronRightIcon />
             </a>
           </li>
         ))}

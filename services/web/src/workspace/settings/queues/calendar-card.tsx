@@ -1,13 +1,13 @@
 // One calendar: its week, its time zone, its holidays, and what visitors meet outside of it.
 
+import { Trash2Icon } from "lucide-preact";
 import { useMemo, useState } from "preact/hooks";
 import { PAGE_LANGUAGE } from "../../page-language";
-import { TrashIcon } from "../admin-icons";
-import { useAdmin } from "../admin-store";
 import { type DocumentPath, formatPath, isSameJson } from "../document/document-path";
 import { type DocumentCalendar, queueTitle } from "../document/site-document";
 import { Card, FieldRow, IconButton, ProblemText, SelectField, TextField } from "../kit";
 import { FieldGroup } from "../kit/field";
+import { useDocument } from "../settings-store";
 import { t as common } from "../texts";
 import { calendarTitle } from "./calendar-title";
 import { describeDate, isDate } from "./opening-hours";
@@ -16,7 +16,7 @@ import { t } from "./texts";
 import { DayRow, WeekEditor } from "./week-editor";
 
 export function CalendarCard({ calendar, index }: { calendar: DocumentCalendar; index: number }) {
-  const { document } = useAdmin();
+  const document = useDocument();
   const path = ["calendars", index];
   const title = calendarTitle(calendar.name);
   const users = (document.draft.queues ?? []).filter(({ hours }) => hours === calendar.name);
@@ -30,7 +30,7 @@ export function CalendarCard({ calendar, index }: { calendar: DocumentCalendar; 
       description={users.length > 0 ? t("appliesTo", { queues }) : t("appliesToNone")}
       actions={
         <IconButton
-          Icon={TrashIcon}
+          Icon={Trash2Icon}
           label={common("removeItem", { name: title })}
           onClick={remove}
         />
@@ -61,7 +61,7 @@ function listTimeZones() {
 
 /** Sets all queues of the calendar at once. */
 function WhenClosedField({ calendarName }: { calendarName: string }) {
-  const { document } = useAdmin();
+  const document = useDocument();
   const queues = document.draft.queues ?? [];
   const [first, ...others] = queues.filter(({ hours }) => hours === calendarName);
   const policy = first?.when_closed;
@@ -88,7 +88,7 @@ function WhenClosedField({ calendarName }: { calendarName: string }) {
 }
 
 function Holidays({ path }: { path: DocumentPath }) {
-  const { document } = useAdmin();
+  const document = useDocument();
   const dates = Object.keys(document.get<object>(path) ?? {}).sort();
   const [date = "", setDate] = useState<string>();
   const add = (event: SubmitEvent) => {
@@ -107,7 +107,7 @@ function Holidays({ path }: { path: DocumentPath }) {
             return (
               <DayRow key={holiday} name={name} path={[...path, holiday]} closedValue={[]}>
                 <IconButton
-                  Icon={TrashIcon}
+                  Icon={Trash2Icon}
                   label={common("removeItem", { name })}
                   onClick={remove}
                 />

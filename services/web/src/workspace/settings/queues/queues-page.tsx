@@ -1,84 +1,62 @@
-// The opening hours and the queues.
+// The list of the queues.
 
-import "./queues.css";
-import { useState } from "preact/hooks";
-import { ClockIcon } from "../../../ui/icons";
-import { PlusIcon } from "../admin-icons";
-import { useAdmin } from "../admin-store";
-import { Button, Card, EmptyState, NameDialog, Page } from "../kit";
+import { useRoute } from "../../app/router";
+import { describeValue } from "../document/change-texts";
+import { type DocumentQueue, queueTitle } from "../document/site-document";
+import { AddNamedButton, Card, Page, SelectField, useQueueOptions, useSetting } from "../kit";
+import { openSettings } from "../routing";
+import { ItemRow } from "../rules/list-parts";
+import { useDocument } from "../settings-store";
 import { t as common } from "../texts";
-import { CalendarCard } from "./calendar-card";
-import { addCalendar, MAIN_CALENDAR, toUniqueName } from "./queue-edits";
-import { QueueEntry } from "./queue-entry";
+import { calendarTitle } from "./calendar-title";
+import { defaultQueueName, toUniqueName } from "./queue-edits";
+import { QueuePage } from "./queue-page";
 import { t } from "./texts";
 
-export function QueuesPage() {
-  const { document } = useAdmin();
+export function QueuesPage({ rest }: { rest: string }) {
+  const { draft } = useDocument();
+  // Ctrl-K names a setting, but no queue.
+  const wantsSetting = useRoute().query.get("setting")?.startsWith("queues.");
+  const name = rest || (wantsSetting && defaultQueueName(draft));
+  const index = draft.queues?.findIndex((queue) => queue.name === name) ?? -1;
+  const queue = draft.queues?.[index];
+  return queue ? <QueuePage key={name} queue={queue} path={["queues", index]} /> : <QueueList />;
+}
+
+function summarize({ hours, answer_within: target }: DocumentQueue): string {
+  const open = hours ? calendarTitle(hours) : t("alwaysOpen");
+  return target ? `${open} · ${t("targetSummary", { time: describeValue(target, [], {}) })}` : open;
+}
+
+function QueueList() {
+  const document = useDocument();
   const { calendars = [], queues = [] } = document.draft;
-  const [adding, setAdding] = useState<"queue" | "calendar">();
-  const [addedQueue, setAddedQueue] = useState<string>();
-  const addHours = (name: string) => {
-    const zone = calendars[0]?.zone ?? Intl.DateTimeFormat().resolvedOptions().timeZone;
-    document.set([], addCalendar(document.draft, name, zone));
-  };
   const add = (title: string) => {
-    if (adding === "calendar") return addHours(toUniqueName(title, "hours", calendars));
     const name = toUniqueName(title, "queue", queues);
     document.set(["queues", queues.length], { name, title, hours: calendars[0]?.name });
-    setAddedQueue(name);
+    openSettings(`queues/${name}`);
   };
-  const addButton = (kind: "queue" | "calendar") => (
-    <Button onClick={() => setAdding(kind)}>
-      <PlusIcon /> {t(`add.${kind}`)}
-    </Button>
+  const addButton = (
+    <AddNamedButton class="primary" title={t("add.queue")} example={t("example.queue")} add={add} />
   );
   return (
-    <Page title={common("page.queues")} description={t("intro")}>
-      {calendars.length === 0 && <AlwaysOpenCard setHours={() => addHours(MAIN_CALENDAR)} />}
-      {calendars.map((calendar, index) => (
-        <CalendarCard key={calendar.name} {...{ calendar, index }} />
-      ))}
-      <Card
-        title={common("field.queues")}
-        description={t("queuesHelp")}
-        actions={addButton("queue")}
-      >
-        <ul class="disclosure-list card-rows">
+    <Page title={common("page.queues")} description={t("queuesHelp")} actions={addButton}>
+      <Card>
+        <ul class="card-rows">
           {queues.map((queue, index) => (
-            <QueueEntry key={queue.name} {...{ queue, index }} isNew={queue.name === addedQueue} />
+            <ItemRow
+              key={queue.name}
+              route={`queues/${queue.name}`}
+              path={["queues", index]}
+              title={queueTitle(queue)}
+              summary={summarize(queue)}
+            />
           ))}
         </ul>
       </Card>
-      {calendars.length > 0 && (
-        <Card
-          title={t("otherHours")}
-          description={t("otherHoursHelp")}
-          actions={addButton("calendar")}
-        />
-      )}
-      {adding && (
-        <NameDialog
-          title={t(`add.${adding}`)}
-          example={t(`example.${adding}`)}
-          add={add}
-          close={() => setAdding(undefined)}
-        />
-      )}
+      <Card>
+        <SelectField {...useSetting<string>(["default_queue"])} options={useQueueOptions()} />
+      </Card>
     </Page>
-  );
-}
-
-function AlwaysOpenCard({ setHours }: { setHours(): void }) {
-  const button = (
-    <Button class="primary" onClick={setHours}>
-      {t("setHours")}
-    </Button>
-  );
-  return (
-    <Card title={common("field.calendars")}>
-      <EmptyState title={t("alwaysOpenTitle")} Icon={ClockIcon} action={button}>
-        {t("alwaysOpenText")}
-      </EmptyState>
-    </Card>
   );
 }

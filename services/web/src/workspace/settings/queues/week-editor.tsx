@@ -1,14 +1,13 @@
 // The week as a picture, with the times of each day beside it.
 
+import { CopyIcon, PlusIcon, XIcon } from "lucide-preact";
 import type { ComponentChildren } from "preact";
-import { CloseIcon, CopyIcon } from "../../../ui/icons";
 import { PAGE_LANGUAGE } from "../../page-language";
-import { PlusIcon } from "../admin-icons";
-import { useAdmin } from "../admin-store";
 import type { DocumentPath } from "../document/document-path";
 import type { ShiftsByDay } from "../document/site-document";
 import { IconButton, SwitchField } from "../kit";
 import { useFieldNotes } from "../kit/field";
+import { useDocument } from "../settings-store";
 import { t as common } from "../texts";
 import {
   formatShift,
@@ -25,7 +24,7 @@ import { t } from "./texts";
 const SCALE_HOURS = [0, 6, 12, 18, 24];
 
 export function WeekEditor({ path }: { path: DocumentPath }) {
-  const { document } = useAdmin();
+  const document = useDocument();
   const week = document.get<ShiftsByDay>(path) ?? {};
   const [firstOpen, ...otherOpen] = WEEKDAYS.filter((day) => week[day]?.length);
   const copyFirst = () => {
@@ -70,7 +69,7 @@ interface DayRowProps {
 }
 
 export function DayRow({ name, path, closedValue, children }: DayRowProps) {
-  const { document } = useAdmin();
+  const document = useDocument();
   const shifts = document.get<string[]>(path) ?? [];
   const { control, notes } = useFieldNotes({ path });
   const { id: _id, ...description } = control;
@@ -98,7 +97,7 @@ export function DayRow({ name, path, closedValue, children }: DayRowProps) {
         />
         {index > 0 && (
           <IconButton
-            Icon={CloseIcon}
+            Icon={XIcon}
             label={common("removeItem", { name: day })}
             onClick={() => document.set([...path, index], undefined)}
           />

@@ -1,9 +1,10 @@
 // The actions of a rule, or of the answer to a question.
 
-import { useAdmin } from "../admin-store";
 import type { DocumentPath } from "../document/document-path";
+import { settingName } from "../document/site-schema";
 import { ListEditor, SelectField, TextField } from "../kit";
 import { FieldGroup } from "../kit/field";
+import { useDocument } from "../settings-store";
 import {
   MailActionFields,
   PriorityActionFields,
@@ -57,7 +58,7 @@ function actionLabel(action: RuleAction): string {
 }
 
 export function ActionFields({ path, allowed, askedQuestion }: ActionFieldsProps) {
-  const { document } = useAdmin();
+  const document = useDocument();
   const wholeSite = useRuleContext();
   const questions = wholeSite.questions.filter(({ name }) => name !== askedQuestion);
   const site = { ...wholeSite, questions };
@@ -80,11 +81,13 @@ export function ActionFields({ path, allowed, askedQuestion }: ActionFieldsProps
     <div class="action-fields">
       <ListEditor
         value={actions}
-        onChange={(changed) => document.set(path, changed.length > 0 ? changed : undefined)}
+        onChange={(changed) => document.set(path, changed)}
         sortable
         itemLabel={actionLabel}
         renderItem={(action, index) => (
-          <ActionField action={action} path={[...path, index]} site={site} />
+          <div data-setting={settingName([...path, kinds[index]])}>
+            <ActionField action={action} path={[...path, index]} site={site} />
+          </div>
         )}
       />
       <AddMenu
@@ -100,7 +103,7 @@ export function ActionFields({ path, allowed, askedQuestion }: ActionFieldsProps
 
 function ActionField(props: { action: RuleAction; path: DocumentPath; site: RuleContext }) {
   const { action, path, site } = props;
-  const { document } = useAdmin();
+  const document = useDocument();
   const [kind, value] = splitAction(action);
   const field = {
     label: actionLabel(action),

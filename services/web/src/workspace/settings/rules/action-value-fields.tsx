@@ -1,13 +1,13 @@
 // The fields of the actions that have more than one value: mail, snoozing and priority.
 
 import { useState } from "preact/hooks";
-import { useAdmin } from "../admin-store";
 import { DurationField, FieldRow, SelectField, TextField } from "../kit";
 import type { FieldLabels } from "../kit/field";
+import { useDocument } from "../settings-store";
 import { VisitorTextField } from "./form-parts";
 import { isPriorityName, type RuleContext, uniqueName } from "./rule-document";
 import { mailTitle, priorityTitle, shorten } from "./rule-sentences";
-import { createMailTemplate } from "./rule-templates";
+import { createMailTemplate, inSiteLanguages } from "./rule-templates";
 import { t } from "./texts";
 
 /** No template can have this name. */
@@ -21,11 +21,11 @@ interface ActionValueProps extends FieldLabels {
 
 /** Returns a function that adds a mail template to the draft, and returns its name. */
 export function useAddMailTemplate(site: RuleContext): () => string {
-  const { document } = useAdmin();
+  const document = useDocument();
   return () => {
     const taken = Object.keys(site.mail?.templates ?? {}).map((name) => ({ name }));
     const name = uniqueName("mail", taken, "-");
-    document.set(["mail", "templates", name], createMailTemplate("newMail"));
+    document.set(["mail", "templates", name], inSiteLanguages(createMailTemplate("newMail"), site));
     return name;
   };
 }
@@ -65,7 +65,7 @@ export function MailActionFields({ site, ...field }: ActionValueProps) {
 
 /** Asks for the sender's address if the site had none when the form opened. */
 export function SenderField(props: { actionPath: FieldLabels["path"]; site: RuleContext }) {
-  const { document } = useAdmin();
+  const document = useDocument();
   const isMissing = !props.site.mail?.sender_address;
   const [wasMissing] = useState(isMissing);
   if (!wasMissing && !isMissing) return null;

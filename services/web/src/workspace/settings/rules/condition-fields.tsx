@@ -1,12 +1,20 @@
-// The conditions of a rule: a field for each one in use, and a menu that adds another.
+// The conditions of a rule or a route: a field for each one in use, and a menu that adds another.
 
+import { Trash2Icon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { TrashIcon } from "../admin-icons";
-import { useAdmin } from "../admin-store";
 import type { DocumentPath } from "../document/document-path";
-import { CheckboxGroup, IconButton, NumberField, SelectField, StringListField } from "../kit";
+import {
+  CheckboxGroup,
+  IconButton,
+  LanguagesField,
+  MapField,
+  NumberField,
+  SelectField,
+  StringListField,
+} from "../kit";
 import { FieldGroup, type FieldProps } from "../kit/field";
-import { languageName, VISITOR_LANGUAGES } from "../kit/languages";
+import { calendarTitle } from "../queues/calendar-title";
+import { useDocument } from "../settings-store";
 import { AddMenu } from "./form-parts";
 import {
   type ConditionName,
@@ -17,19 +25,12 @@ import {
   TARGETS,
   toPagePattern,
 } from "./rule-document";
-import {
-  choiceTitle,
-  describeCondition,
-  questionTitle,
-  queueTitle,
-  shorten,
-  targetTitle,
-} from "./rule-sentences";
+import { choiceTitle, questionTitle, queueTitle, shorten, targetTitle } from "./rule-sentences";
 import { t } from "./texts";
 import { useRuleContext } from "./use-rule-editing";
 
 interface ConditionFieldsProps {
-  rule: Rule;
+  rule: Pick<Rule, "when">;
   path: DocumentPath;
   allowed: readonly ConditionName[];
   /** These have a field also while they are not set. */
@@ -37,7 +38,7 @@ interface ConditionFieldsProps {
 }
 
 export function ConditionFields({ rule, path, allowed, pinned = [] }: ConditionFieldsProps) {
-  const { document } = useAdmin();
+  const document = useDocument();
   // A field stays while it is empty, although the document then lacks its condition.
   const [opened, setOpened] = useState<ConditionName[]>([]);
   const inUse = Object.keys(rule.when ?? {}).filter(isConditionName);
@@ -53,8 +54,7 @@ export function ConditionFields({ rule, path, allowed, pinned = [] }: ConditionF
     change(name, undefined);
     setOpened(shown.filter((other) => other !== name));
   };
-  // The pages cannot create a condition on attributes, but they show and keep it.
-  const addable = allowed.filter((name) => !shown.includes(name) && name !== "attributes");
+  const addable = allowed.filter((name) => !shown.includes(name));
   return (
     <>
       {shown.map((name) => (
@@ -69,7 +69,7 @@ export function ConditionFields({ rule, path, allowed, pinned = [] }: ConditionF
           />
           {!pinned.includes(name) && (
             <IconButton
-              Icon={TrashIcon}
+              Icon={Trash2Icon}
               label={t("remove", { name: t(`condition.${name}`) })}
               onClick={() => remove(name)}
             />
@@ -85,7 +85,9 @@ export function ConditionFields({ rule, path, allowed, pinned = [] }: ConditionF
   );
 }
 
-function ConditionField(props: FieldProps<unknown> & { name: ConditionName; rule: Rule }) {
+function ConditionField(
+  props: FieldProps<unknown> & { name: ConditionName; rule: Pick<Rule, "when"> },
+) {
   const { name, rule, value } = props;
   const site = useRuleContext();
   const list = { ...props, value: value as string[] | undefined };
@@ -108,7 +110,7 @@ function ConditionField(props: FieldProps<unknown> & { name: ConditionName; rule
         />
       );
     case "language":
-      return checkboxes(VISITOR_LANGUAGES, languageName);
+      return <LanguagesField {...list} />;
     case "queue":
       return checkboxes(namesOf(site.queues), (queue) => queueTitle(queue, site));
     case "question":
@@ -123,7 +125,10 @@ function ConditionField(props: FieldProps<unknown> & { name: ConditionName; rule
     }
     case "during":
     case "outside": {
-      const calendars = site.calendars.map(({ name }) => ({ value: name, label: name }));
+      const calendars = site.calendars.map(({ name }) => ({
+        value: name,
+        label: calendarTitle(name),
+      }));
       const options = [{ value: "", label: t("anyTime") }, ...calendars];
       return <SelectField {...text} options={options} help={!calendars[0] && t("noHours")} />;
     }
@@ -163,10 +168,22 @@ function ConditionField(props: FieldProps<unknown> & { name: ConditionName; rule
       return <RangeField {...props} min={0} max={10} />;
     case "attributes":
       return (
-        <FieldGroup {...props} help={t("keptAsItIs")}>
-          <p>{value !== undefined && describeCondition(name, value, site)}</p>
-        </FieldGroup>
+        <MapField<string[]>
+          {...props}
+          value={rule.when?.attributes}
+          help={t("attributesHelp")}
+          firstEntry={[]}
+          renderEntry={(attribute, values) => (
+            <StringListField
+              key={attribute}
+              label={t("attributeValues", { attribute })}
+              {...values}
+            />
+          )}
+        />
       );
+    case "channel":
+      return <StringListField {...list} help={t("channelHelp")} />;
     default:
       return <StringListField {...list} />;
   }

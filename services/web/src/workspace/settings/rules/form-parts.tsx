@@ -1,18 +1,28 @@
 // Parts that the forms of greetings, rules, questions and canned replies share.
 
+import "./rules.css";
+import { PlusIcon, Trash2Icon } from "lucide-preact";
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { PlusIcon, TrashIcon } from "../admin-icons";
-import { useAdmin } from "../admin-store";
 import type { DocumentPath } from "../document/document-path";
-import { Button, LocalizedTextField, Page, ProblemText, SwitchField, TextField } from "../kit";
-import { navigate, pageHref } from "../routing";
-import type { LocalizedText, Rule, RulePage } from "./rule-document";
+import {
+  Button,
+  LocalizedTextField,
+  Menu,
+  Page,
+  ProblemText,
+  SwitchField,
+  TextField,
+} from "../kit";
+import { openSettings, settingsHref } from "../routing";
+import { useDocument } from "../settings-store";
+import { t as common } from "../texts";
+import type { LocalizedText, RulePage } from "./rule-document";
 import { t } from "./texts";
 import { type OpenItem, useRuleContext } from "./use-rule-editing";
 
 interface EditorPageProps {
-  page: RulePage | "questions";
+  page: RulePage | "questions" | "routes";
   title: string;
   description?: string;
   /** The place of the rule or question in the document. */
@@ -20,38 +30,38 @@ interface EditorPageProps {
   /** Places below `path` whose problems the fields show. The page shows all others. */
   fieldPaths: DocumentPath[];
   canDelete?: boolean;
-  preview: ComponentChildren;
+  preview?: ComponentChildren;
   children: ComponentChildren;
 }
 
 export function EditorPage(props: EditorPageProps) {
   const { page, title, description, path, fieldPaths, canDelete = true } = props;
-  const { document } = useAdmin();
+  const document = useDocument();
   const atFields = fieldPaths.flatMap((field) => document.problemsAt([...path, ...field]));
   const problems = document.problemsAt(path).filter((problem) => !atFields.includes(problem));
   const remove = () => {
     const section = path.slice(0, 1);
     const isLast = document.get<unknown[]>(section)?.length === 1;
-    navigate(page);
+    openSettings(page);
     document.set(isLast ? section : path, undefined);
   };
   const deleteButton = (
     <Button onClick={remove}>
-      <TrashIcon /> {t("delete")}
+      <Trash2Icon /> {t("delete")}
     </Button>
   );
   return (
     <Page
-      wide
+      wide={Boolean(props.preview)}
       title={title}
       description={description}
-      back={{ href: pageHref(page), label: t(`title.${page}`) }}
+      back={{ href: settingsHref(page), label: common(`page.${page}`) }}
       actions={canDelete && deleteButton}
     >
       {problems.map((problem) => (
         <ProblemText key={problem}>{problem}</ProblemText>
       ))}
-      <div class="rule-editor">
+      <div class={props.preview ? "rule-editor" : undefined}>
         <div class="rule-form">{props.children}</div>
         {props.preview}
       </div>
@@ -60,14 +70,18 @@ export function EditorPage(props: EditorPageProps) {
 }
 
 /** Puts a name into the draft only if it is free, because the name identifies the rule. */
-export function RuleNameField(props: { open: OpenItem<Rule>; label: string; help?: string }) {
+export function RuleNameField(props: {
+  open: OpenItem<{ name: string }>;
+  label: string;
+  help?: string;
+}) {
   const { item, path, rename } = props.open;
-  const { rules } = useRuleContext();
+  const items = useRuleContext()[path[0]] ?? [];
   const [typed, setTyped] = useState<{ text: string; nameInDraft: string }>();
   const text = typed?.nameInDraft === item.name ? typed.text : item.name;
   const findProblem = (name: string) => {
     if (!name) return t("nameMissing");
-    return rules.some((rule) => rule !== item && rule.name === name) ? t("nameTaken") : "";
+    return items.some((other) => other !== item && other.name === name) ? t("nameTaken") : "";
   };
   const onChange = (text = "") => {
     const name = findProblem(text.trim()) ? item.name : text.trim();
@@ -88,11 +102,12 @@ export function RuleNameField(props: { open: OpenItem<Rule>; label: string; help
 }
 
 export function RuleSwitch(props: { path: DocumentPath; label: string; hideLabel?: boolean }) {
-  const { document } = useAdmin();
+  const document = useDocument();
   const { path, ...labels } = props;
   return (
     <SwitchField
       {...labels}
+      path={[...path, "disabled"]}
       value={!document.get<boolean>([...path, "disabled"])}
       onChange={(isOn) => document.set([...path, "disabled"], isOn ? undefined : true)}
     />
@@ -112,7 +127,7 @@ interface VisitorTextFieldProps {
 /** A required text in several languages. */
 export function VisitorTextField(props: VisitorTextFieldProps) {
   const { label, textPath, path = textPath, multiline = false, canUseName } = props;
-  const { document } = useAdmin();
+  const document = useDocument();
   const text = document.get<LocalizedText>(textPath) ?? {};
   const isRefusedAsEmpty = Object.keys(text).length === 0 && document.problemsAt(path).length > 0;
   return (
@@ -132,9 +147,8 @@ interface AddMenuProps<Value> {
   add(value: Value): void;
 }
 
-/** A button that unfolds what can be added. Afterwards the new field has the focus. */
+/** A menu of what can be added. Afterwards the new field has the focus. */
 export function AddMenu<Value extends string>({ label, options, add }: AddMenuProps<Value>) {
-  const [isOpen, setOpen] = useState(false);
   const menu = useRef<HTMLDivElement>(null);
   const earlierControls = useRef<Element[] | undefined>(undefined);
   const listControls = () => [
@@ -150,23 +164,18 @@ export function AddMenu<Value extends string>({ label, options, add }: AddMenuPr
   });
   const choose = (value: Value) => {
     earlierControls.current = listControls();
-    setOpen(false);
     add(value);
   };
   return (
-    <div ref={menu} class="add-menu" hidden={options.length === 0}>
-      <Button aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+    <div ref={menu} hidden={options.length === 0}>
+      <Menu
+        class="secondary"
+        label={label}
+        placement="bottom-start"
+        items={options.map(({ label, value }) => ({ label, run: () => choose(value) }))}
+      >
         <PlusIcon /> {label}
-      </Button>
-      <ul hidden={!isOpen}>
-        {options.map((option) => (
-          <li key={option.value}>
-            <button type="button" onClick={() => choose(option.value)}>
-              {option.label}
-            </button>
-          </li>
-        ))}
-      </ul>
+      </Menu>
     </div>
   );
 }

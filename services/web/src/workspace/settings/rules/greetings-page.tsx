@@ -1,10 +1,12 @@
-// The invitations that the widget shows by itself: their list, and the form of one.
+// The greetings that the widget shows by itself: their list, and the form of one.
 
 import type { InvitationResult } from "@frontdesk/client/api";
+import { HandIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { useAdmin } from "../admin-store";
+import { useQuery } from "../../store/use-workspace";
 import { Card, DurationField, EmptyState, FieldRow, NumberField, Page, SwitchField } from "../kit";
-import { useAdminCall } from "../use-admin-call";
+import { useDocument } from "../settings-store";
+import { t as common } from "../texts";
 import { ConditionFields } from "./condition-fields";
 import { EditorPage, RuleNameField, RuleSwitch, VisitorTextField } from "./form-parts";
 import { describeTotals, GreetingResults } from "./greeting-results";
@@ -17,9 +19,8 @@ import {
   type Rule,
   uniqueName,
 } from "./rule-document";
-import { GreetingIcon } from "./rule-icons";
 import { describeRule, textForStaff } from "./rule-sentences";
-import { inPageLanguage } from "./rule-templates";
+import SAMPLES from "./sample-texts.json";
 import { t } from "./texts";
 import { type OpenItem, useAddToDraft, useOpenItem, useRuleContext } from "./use-rule-editing";
 import { VisitorPreview } from "./visitor-preview";
@@ -33,8 +34,8 @@ type Invitation = Partial<Record<Variant, LocalizedText>> & { nothing?: string }
 const invitationOf = (rule: Rule) => findActionValue<Invitation>(rule.do, "invite") ?? {};
 
 export function GreetingsPage({ rest }: { rest: string }) {
-  const open = useOpenItem("rules", "greetings", rest);
-  const results = useAdminCall("GetRuleCounts", {}, [rest]).data?.invitations ?? [];
+  const open = useOpenItem("rules", rest);
+  const results = useQuery("GetRuleCounts", {}, { deps: [rest] }).data?.invitations ?? [];
   if (!open) return <GreetingList results={results} />;
   const result = results.find(({ rule }) => rule === open.item.name);
   return <GreetingForm key={rest} open={open} result={result} />;
@@ -48,18 +49,18 @@ function GreetingList({ results }: { results: InvitationResult[] }) {
     // A new greeting must not inherit the counts of a deleted one.
     const counted = results.map(({ rule = "" }) => ({ name: rule }));
     const name = uniqueName(t("newGreeting"), [...site.rules, ...counted]);
-    const invite = { a: inPageLanguage(t("sample.greeting")) };
+    const invite = { a: SAMPLES.greeting };
     addToDraft({ rules: [{ name, on: "visit", after: "15s", do: [{ invite }] }] }, "rules");
   };
   return (
     <Page
-      title={t("title.greetings")}
+      title={common("page.greetings")}
       description={t("intro.greetings")}
       actions={<AddButton label={t("addGreeting")} add={add} />}
     >
       <Card>
         {listed.length === 0 ? (
-          <EmptyState title={t("empty.greetings")} Icon={GreetingIcon}>
+          <EmptyState title={t("empty.greetings")} Icon={HandIcon}>
             {t("emptyHelp.greetings")}
           </EmptyState>
         ) : (
@@ -86,7 +87,7 @@ function GreetingList({ results }: { results: InvitationResult[] }) {
 function GreetingForm(props: { open: OpenItem<Rule>; result: InvitationResult | undefined }) {
   const { open, result } = props;
   const { item: rule, path } = open;
-  const { document } = useAdmin();
+  const document = useDocument();
   const site = useRuleContext();
   const [editedVariant, setEditedVariant] = useState<Variant>("a");
   const invitation = invitationOf(rule);
@@ -135,17 +136,30 @@ function GreetingForm(props: { open: OpenItem<Rule>; result: InvitationResult | 
       </Card>
       {result && <GreetingResults result={result} />}
       <Card title={t("audience")} description={t("audienceHelp")}>
+        <SwitchField
+          label={t("waitForEvent")}
+          value={rule.on === "event"}
+          onChange={(isOn) => {
+            document.set([...path, "on"], isOn ? "event" : "visit");
+            document.set([...path, "when", "event"], undefined);
+          }}
+        />
         <ConditionFields {...{ rule, path, pinned }} allowed={[...PAGE_CONDITIONS, ...pinned]} />
       </Card>
       <Card title={t("compare")} description={t("compareHelp")}>
-        {!invitation.c && (
-          <SwitchField
-            label={t("trySecondText")}
-            value={invitation.b !== undefined}
-            onChange={(isOn) => document.set([...invitePath, "b"], isOn ? {} : undefined)}
-          />
+        {(["b", "c", "d"] as const).map(
+          (variant, index) =>
+            (index < variants.length || invitation[variant]) && (
+              <div key={variant} class="stack">
+                <SwitchField
+                  label={t(`tryText.${variant}`)}
+                  value={invitation[variant] !== undefined}
+                  onChange={(isOn) => document.set([...invitePath, variant], isOn ? {} : undefined)}
+                />
+                {invitation[variant] && textField(variant)}
+              </div>
+            ),
         )}
-        {variants.slice(1).map(textField)}
         <NumberField
           label={t("controlShare")}
           help={t("controlShareHelp")}

@@ -1,11 +1,12 @@
 // Parts that the lists of greetings, rules, questions and canned replies share.
 
+import { ArrowDownIcon, ArrowUpIcon, ChevronRightIcon, PlusIcon } from "lucide-preact";
 import type { ComponentChildren } from "preact";
-import { PlusIcon } from "../admin-icons";
-import { useAdmin } from "../admin-store";
 import type { DocumentPath } from "../document/document-path";
-import { Badge, Button, Card } from "../kit";
-import { pageHref } from "../routing";
+import { findOutdatedMarks } from "../document/translations";
+import { Badge, Button, Card, IconButton } from "../kit";
+import { settingsHref } from "../routing";
+import { useDocument } from "../settings-store";
 import type { Rule, RulePage, RuleSections } from "./rule-document";
 import { pageOfRule } from "./rule-document";
 import type { RuleTemplate } from "./rule-templates";
@@ -28,7 +29,7 @@ export function AddButton({ label, add }: { label: string; add(): void }) {
 }
 
 interface ItemRowProps {
-  /** The address of the item's form, after `#/`. */
+  /** The address of the item's form, after `#/settings/`. */
   route: string;
   path: DocumentPath;
   title: string;
@@ -39,19 +40,32 @@ interface ItemRowProps {
 }
 
 export function ItemRow({ route, path, title, summary, figure, children }: ItemRowProps) {
-  const hasProblem = useAdmin().document.problemsAt(path).length > 0;
+  const document = useDocument();
+  const hasProblem = document.problemsAt(path).length > 0;
+  const marks = findOutdatedMarks(document.get(path), document.draft.outdated_translations);
   return (
     <li class="rule-row">
       <div class="rule-row-text">
         <div class="rule-row-title">
-          <a href={pageHref(route)}>{title}</a>
+          <a href={settingsHref(route)}>{title}</a>
           {hasProblem && <Badge tone="bad">{t("hasProblem")}</Badge>}
+          {Object.keys(marks).length > 0 && <Badge tone="warning">{t("hasOutdatedText")}</Badge>}
         </div>
         <p class="muted">{summary}</p>
         {figure && <p class="rule-row-figure">{figure}</p>}
       </div>
       <div class="rule-row-controls">{children}</div>
+      <ChevronRightIcon class="muted" />
     </li>
+  );
+}
+
+export function MoveButtons({ name, move }: { name: string; move(step: -1 | 1): void }) {
+  return (
+    <>
+      <IconButton Icon={ArrowUpIcon} label={t("moveUp", { name })} onClick={() => move(-1)} />
+      <IconButton Icon={ArrowDownIcon} label={t("moveDown", { name })} onClick={() => move(1)} />
+    </>
   );
 }
 

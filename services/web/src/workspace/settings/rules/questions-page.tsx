@@ -1,9 +1,19 @@
 // Quick replies and surveys: the list of questions, and the form of one.
 
-import { PlusIcon } from "../admin-icons";
-import { useAdmin } from "../admin-store";
-import { Badge, Button, Card, EmptyState, ListEditor, Page, SelectField } from "../kit";
-import { pageHref } from "../routing";
+import { ListChecksIcon, PlusIcon } from "lucide-preact";
+import {
+  Badge,
+  Button,
+  Card,
+  EmptyState,
+  ListEditor,
+  Page,
+  SelectField,
+  SwitchField,
+} from "../kit";
+import { settingsHref } from "../routing";
+import { useDocument } from "../settings-store";
+import { t as common } from "../texts";
 import { ActionFields } from "./action-fields";
 import { EditorPage, VisitorTextField } from "./form-parts";
 import { AddButton, ItemRow, TemplateCard } from "./list-parts";
@@ -19,14 +29,16 @@ import {
   uniqueName,
   withQuestionKind,
 } from "./rule-document";
-import { QuestionIcon } from "./rule-icons";
 import { describeRule, shorten, textForStaff } from "./rule-sentences";
-import { inPageLanguage, listQuestionTemplates } from "./rule-templates";
+import { listQuestionTemplates } from "./rule-templates";
+import SAMPLES from "./sample-texts.json";
 import { t } from "./texts";
 import { type OpenItem, useAddToDraft, useOpenItem, useRuleContext } from "./use-rule-editing";
 import { VisitorPreview } from "./visitor-preview";
 
 const MAX_CHOICES = 10;
+/** The condition `agreed` looks for the choice with this name. */
+const AGREEING_CHOICE = "yes";
 const KIND_OPTIONS = QUESTION_KINDS.map((value) => ({ value, label: t(`kind.${value}`) }));
 
 const titleOf = (question: Question) => shorten(textForStaff(question.text)) || t("newQuestion");
@@ -34,7 +46,7 @@ const titleOf = (question: Question) => shorten(textForStaff(question.text)) || 
 const isUnused = ({ rules, questions }: RuleSections) => rules.length + questions.length === 0;
 
 export function QuestionsPage({ rest }: { rest: string }) {
-  const open = useOpenItem("questions", "questions", rest);
+  const open = useOpenItem("questions", rest);
   return open ? <QuestionForm key={rest} open={open} /> : <QuestionList />;
 }
 
@@ -48,19 +60,19 @@ function QuestionList() {
   const addToDraft = useAddToDraft();
   const add = () => {
     const name = uniqueName("question", site.questions, "-");
-    const text = inPageLanguage(t("sample.question"));
+    const text = SAMPLES.question;
     const choices = [{ name: "choice", label: {}, do: [{ message: {} }] }];
     addToDraft({ questions: [{ name, kind: "choice", text, choices }] }, "questions");
   };
   return (
     <Page
-      title={t("title.questions")}
+      title={common("page.questions")}
       description={t("intro.questions")}
       actions={<AddButton label={t("addQuestion")} add={add} />}
     >
       <Card>
         {site.questions.length === 0 ? (
-          <EmptyState title={t("empty.questions")} Icon={QuestionIcon}>
+          <EmptyState title={t("empty.questions")} Icon={ListChecksIcon}>
             {t("emptyHelp.questions")}
           </EmptyState>
         ) : (
@@ -88,7 +100,7 @@ function QuestionList() {
 
 function QuestionForm({ open }: { open: OpenItem<Question> }) {
   const { item: question, path } = open;
-  const { document } = useAdmin();
+  const document = useDocument();
   const users = findQuestionUsers(question.name, useRuleContext());
   const actionPaths = (owner: Choice | Question) => (owner.do ?? []).map((_, at) => ["do", at]);
   const choicePaths = (question.choices ?? []).flatMap((choice, index) =>
@@ -130,13 +142,15 @@ function QuestionForm({ open }: { open: OpenItem<Question> }) {
 }
 
 function ChoicesCard({ open: { item: question, path } }: { open: OpenItem<Question> }) {
-  const { document } = useAdmin();
+  const document = useDocument();
   const choices = question.choices ?? [];
   const createItem = (): Choice => ({
     name: uniqueName("choice", choices, "-"),
     label: {},
     do: [{ message: {} }],
   });
+  // Only a question with two answers can ask for consent.
+  const canAgree = choices.length <= 2 && choices.every(({ name }) => name !== AGREEING_CHOICE);
   const choiceLabel = (index: number) => t("choiceNumber", { number: index + 1 });
   return (
     <Card title={t("choices")} description={t("choicesHelp")}>
@@ -148,11 +162,24 @@ function ChoicesCard({ open: { item: question, path } }: { open: OpenItem<Questi
         addLabel={t("addChoice")}
         itemLabel={(_, index) => choiceLabel(index)}
         renderItem={(choice, index) => (
-          <div key={choice.name} class="choice-fields">
+          <div class="choice-fields">
             <VisitorTextField
               label={choiceLabel(index)}
               textPath={[...path, "choices", index, "label"]}
             />
+            {(choice.name === AGREEING_CHOICE || canAgree) && (
+              <SwitchField
+                label={t("meansConsent")}
+                path={[...path, "choices", index, "name"]}
+                value={choice.name === AGREEING_CHOICE}
+                onChange={(isOn) =>
+                  document.set(
+                    [...path, "choices", index, "name"],
+                    isOn ? AGREEING_CHOICE : createItem().name,
+                  )
+                }
+              />
+            )}
             <ActionFields
               path={[...path, "choices", index, "do"]}
               allowed={ANSWER_ACTIONS}
@@ -193,12 +220,14 @@ function QuestionUsersCard({ question, users }: { question: Question; users: Rul
         <ul class="question-users">
           {users.rules.map((rule) => (
             <li key={rule.name}>
-              <a href={pageHref(`${pageOfRule(rule)}/${rule.name}`)}>{describeRule(rule, site)}</a>
+              <a href={settingsHref(`${pageOfRule(rule)}/${rule.name}`)}>
+                {describeRule(rule, site)}
+              </a>
             </li>
           ))}
           {users.questions.map((other) => (
             <li key={`question ${other.name}`}>
-              <a href={pageHref(`questions/${other.name}`)}>
+              <a href={settingsHref(`questions/${other.name}`)}>
                 {t("afterQuestion", { question: titleOf(other) })}
               </a>
             </li>

@@ -1,14 +1,16 @@
 // Canned replies: their list, and the form of one.
 
+import { SquareSlashIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
+import { foldText } from "../../../ui/fold-text";
+import { useQuery } from "../../store/use-workspace";
 import { Card, EmptyState, Page, TextField } from "../kit";
-import { useAdminCall } from "../use-admin-call";
+import { t as common } from "../texts";
 import { EditorPage, RuleNameField, RuleSwitch, VisitorTextField } from "./form-parts";
 import { AddButton, ItemRow, useListedRules } from "./list-parts";
 import { findActionValue, type LocalizedText, type Rule, uniqueName } from "./rule-document";
-import { ReplyIcon } from "./rule-icons";
 import { textForStaff } from "./rule-sentences";
-import { inPageLanguage } from "./rule-templates";
+import SAMPLES from "./sample-texts.json";
 import { t } from "./texts";
 import { type OpenItem, useAddToDraft, useOpenItem, useRuleContext } from "./use-rule-editing";
 import { VisitorPreview } from "./visitor-preview";
@@ -19,31 +21,31 @@ const MIN_REPLIES_TO_SEARCH = 8;
 const textOf = (rule: Rule) => findActionValue<LocalizedText>(rule.do, "message") ?? {};
 
 export function RepliesPage({ rest }: { rest: string }) {
-  const open = useOpenItem("rules", "replies", rest);
+  const open = useOpenItem("rules", rest);
   return open ? <ReplyForm key={rest} open={open} /> : <ReplyList />;
 }
 
 function ReplyList() {
   const { rules } = useRuleContext();
   const listed = useListedRules("replies");
-  const counts = useAdminCall("GetRuleCounts", {}).data;
+  const counts = useQuery("GetRuleCounts", {}).data;
   const uses = new Map(Object.entries(counts?.cannedReplyUses ?? {}));
   const [search, setSearch] = useState<string>();
   const addToDraft = useAddToDraft();
   const add = () => {
     const name = uniqueName(t("newReply"), rules, "");
     // Without a value, the placeholder {name} stays in the text.
-    const message = inPageLanguage(t("sample.reply"));
+    const message = SAMPLES.reply;
     addToDraft({ rules: [{ name, on: "hand", do: [{ message }] }] }, "rules");
   };
   const found = listed.filter(({ rule }) =>
     [rule.name, ...Object.values(textOf(rule))].some((text) =>
-      text.toLowerCase().includes(search?.toLowerCase() ?? ""),
+      foldText(text).includes(foldText(search ?? "")),
     ),
   );
   return (
     <Page
-      title={t("title.replies")}
+      title={common("page.replies")}
       description={t("intro.replies")}
       actions={<AddButton label={t("addReply")} add={add} />}
     >
@@ -52,7 +54,7 @@ function ReplyList() {
           <TextField type="search" label={t("search")} value={search} onChange={setSearch} />
         )}
         {listed.length === 0 ? (
-          <EmptyState title={t("empty.replies")} Icon={ReplyIcon}>
+          <EmptyState title={t("empty.replies")} Icon={SquareSlashIcon}>
             {t("emptyHelp.replies")}
           </EmptyState>
         ) : (

@@ -1,8 +1,9 @@
 // Describes a rule in one sentence, for people who have never seen the document. Pure.
 
-import { PAGE_LANGUAGE, TEXTS_LANGUAGE } from "../../page-language";
+import { languageName, PAGE_LANGUAGE, TEXTS_LANGUAGE } from "../../page-language";
+import type { DocumentRoute } from "../document/site-document";
 import { describeDuration, parseDuration } from "../kit/durations";
-import { languageName } from "../kit/languages";
+import { calendarTitle } from "../queues/calendar-title";
 import {
   type ConditionName,
   isActionKind,
@@ -76,7 +77,7 @@ function describeRange(range: unknown): string {
   return min === max ? String(min) : t("rangeBetween", { min, max });
 }
 
-export function describeCondition(name: ConditionName, value: unknown, site: RuleContext): string {
+function describeCondition(name: ConditionName, value: unknown, site: RuleContext): string {
   const describeAny = (describe: (entry: string) => string) =>
     t(`if.${name}`, { value: anyOf.format([value].flat().map(String).map(describe)) });
   switch (name) {
@@ -102,6 +103,9 @@ export function describeCondition(name: ConditionName, value: unknown, site: Rul
       return describeAny((pattern) => quote(pattern.replace(/^\*([^*]+)\*$/, "…$1…")));
     case "language":
       return describeAny(languageName);
+    case "during":
+    case "outside":
+      return describeAny((calendar) => quote(calendarTitle(calendar)));
     case "queue":
       return describeAny((queue) => quote(queueTitle(queue, site)));
     case "agreed":
@@ -148,13 +152,23 @@ function describeTrigger({ on, after }: Rule): string {
 export function describeRule(rule: Rule, site: RuleContext): string {
   const trigger = describeTrigger(rule);
   const actions = allOf.format((rule.do ?? []).map((action) => describeAction(action, site)));
-  const conditions = Object.entries(rule.when ?? {}).map(([name, value]) =>
-    isConditionName(name) ? describeCondition(name, value, site) : name,
-  );
-  if (conditions.length === 0) return t("sentence", { trigger, actions: actions || "…" });
-  return t("sentenceIf", {
+  const conditions = describeConditions(rule.when, site);
+  return t(conditions ? "sentenceIf" : "sentence", {
     trigger,
-    conditions: allOf.format(conditions),
+    conditions,
     actions: actions || "…",
   });
+}
+
+export function describeRoute(route: DocumentRoute, site: RuleContext): string {
+  const conditions = describeConditions(route.when, site);
+  const queue = quote(queueTitle(route.queue, site));
+  return t(conditions ? "routeIf" : "routeAlways", { conditions, queue });
+}
+
+function describeConditions(when: Rule["when"], site: RuleContext): string {
+  const conditions = Object.entries(when ?? {}).map(([name, value]) =>
+    isConditionName(name) ? describeCondition(name, value, site) : name,
+  );
+  return allOf.format(conditions);
 }

@@ -1,19 +1,20 @@
-// Rules and questions that most shops want. Their texts are in the language of the page, so that
-// no translation stays behind when somebody changes one. Pure.
+// Rules and questions that most shops want. Pure.
 
 import { TEXTS_LANGUAGE } from "../../page-language";
-import type { DocumentPath } from "../document/document-path";
+import { type DocumentPath, isJsonObject } from "../document/document-path";
+import type { SiteDocument } from "../document/site-document";
+import { siteLanguages } from "../kit/languages";
 import fiveQuestions from "./five-questions.json";
 import {
   createSurveyRule,
   hasTarget,
-  type LocalizedText,
   type MailTemplate,
   type Question,
   type Rule,
   type RuleContext,
   type RuleSections,
 } from "./rule-document";
+import SAMPLES from "./sample-texts.json";
 import { t } from "./texts";
 
 export interface RuleTemplate extends RuleSections {
@@ -23,25 +24,42 @@ export interface RuleTemplate extends RuleSections {
   defaults?: [DocumentPath, unknown][];
 }
 
-export const inPageLanguage = (text: string): LocalizedText => ({ [TEXTS_LANGUAGE]: text });
+/** Reduces each sample text within the value to the site's languages, or else to the page's. */
+export function inSiteLanguages<Value>(value: Value, site: SiteDocument): Value {
+  const reduce = (_name: string, text: unknown) => {
+    if (!isJsonObject(text) || typeof text[TEXTS_LANGUAGE] !== "string") return text;
+    const languages = siteLanguages(site).filter((language) => language in text);
+    const kept = languages.length > 0 ? languages : [TEXTS_LANGUAGE];
+    return Object.fromEntries(kept.map((language) => [language, text[language]]));
+  };
+  return JSON.parse(JSON.stringify(value, reduce));
+}
 
 type MailName = "rateTomorrow" | "followUp" | "discount";
-type TemplateName = MailName | "late" | "unanswered" | "stars" | "score" | "badRating" | "escalate";
+type TemplateName =
+  | MailName
+  | "late"
+  | "unanswered"
+  | "stars"
+  | "score"
+  | "badRating"
+  | "escalate"
+  | "five";
 
 export const createMailTemplate = (name: MailName | "newMail"): MailTemplate => ({
-  subject: inPageLanguage(t(`sampleSubject.${name}`)),
-  text: inPageLanguage(t(`sampleMail.${name}`)),
+  subject: SAMPLES[`subject.${name}`],
+  text: SAMPLES[`mail.${name}`],
 });
 
 function createTemplate(name: TemplateName, rule: Omit<Rule, "name">, questions: Question[] = []) {
   const title = t(`template.${name}`);
   const description = t(`templateHelp.${name}`);
-  return { title, description, rules: [{ name: title, ...rule }], questions };
+  return { title, description, rules: [{ ...rule, name: title }], questions };
 }
 
 function createSurveyTemplate(kind: "stars" | "score", name: string, site: RuleSections) {
   const rule = createSurveyRule(name, site.rules);
-  return createTemplate(kind, rule, [{ name, kind, text: inPageLanguage(t(`sample.${kind}`)) }]);
+  return createTemplate(kind, rule, [{ name, kind, text: SAMPLES[kind] }]);
 }
 
 /** A rule that sends a mail of its own some time after the chat. */
@@ -61,13 +79,13 @@ function createFollowUpTemplate(
 function createDiscountTemplate(site: RuleSections): RuleTemplate {
   const choices = (["yes", "no"] as const).map((name) => ({
     name,
-    label: inPageLanguage(t(name)),
+    label: SAMPLES[name],
   }));
   const template = createFollowUpTemplate(
     "discount",
     "discount",
     { after: "21d", when: { chats: "2..", agreed: "offers" } },
-    [{ name: "offers", kind: "choice", text: inPageLanguage(t("sample.offers")), choices }],
+    [{ name: "offers", kind: "choice", text: SAMPLES.offers, choices }],
   );
   const consent = { name: t("askAboutOffers"), ...createSurveyRule("offers", site.rules) };
   return { ...template, rules: [...template.rules, consent] };
@@ -88,24 +106,24 @@ function createEscalationTemplate({ queues, priorities = [] }: RuleContext): Rul
 
 export const listRuleTemplates = (site: RuleContext): RuleTemplate[] => [
   createTemplate("late", { on: "late", after: "2m", do: [{ ask: "email" }, "notify"] }, [
-    { name: "email", kind: "email", text: inPageLanguage(t("sample.email")) },
+    { name: "email", kind: "email", text: SAMPLES.email },
   ]),
   createSurveyTemplate("stars", "rating", site),
   createTemplate("unanswered", {
     on: "unanswered",
     after: "3m",
-    do: [{ message: inPageLanguage(t("sample.unanswered")) }, "notify"],
+    do: [{ message: SAMPLES.unanswered }, "notify"],
   }),
   createTemplate("badRating", {
     on: "rated",
     when: { rating: "..2" },
-    do: [{ message: inPageLanguage(t("sample.badRating")) }, { tag: t("sample.badRatingTag") }],
+    do: [{ message: SAMPLES.badRating }, { tag: t("sample.badRatingTag") }],
   }),
   createFollowUpTemplate(
     "rateTomorrow",
     "rate-us",
     { after: "1d", when: { served: true, rated: false }, do: [{ ask: "rating" }] },
-    [{ name: "rating", kind: "stars", text: inPageLanguage(t("sample.stars")) }],
+    [{ name: "rating", kind: "stars", text: SAMPLES.stars }],
   ),
   createFollowUpTemplate("followUp", "follow-up", { after: "10d", when: { served: true } }),
   createDiscountTemplate(site),
@@ -113,11 +131,7 @@ export const listRuleTemplates = (site: RuleContext): RuleTemplate[] => [
 ];
 
 export const listQuestionTemplates = (site: RuleSections): RuleTemplate[] => [
-  {
-    ...(fiveQuestions as RuleSections),
-    title: t("template.five"),
-    description: t("templateHelp.five"),
-  },
+  createTemplate("five", fiveQuestions.rules[0] as Rule, fiveQuestions.questions as Question[]),
   createSurveyTemplate("stars", "rating", site),
   createSurveyTemplate("score", "nps", site),
 ];

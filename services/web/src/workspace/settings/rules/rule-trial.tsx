@@ -3,8 +3,8 @@
 import { HttpError, type TriedRule, type TryRulesResponse } from "@frontdesk/client/api";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { PAGE_LANGUAGE } from "../../page-language";
-import { useAdmin } from "../admin-store";
 import { Card } from "../kit";
+import { useSettings } from "../settings-store";
 import type { Rule } from "./rule-document";
 import { t } from "./texts";
 
@@ -26,8 +26,8 @@ export interface RuleTrial {
 }
 
 export function useRuleTrial(isNeeded: boolean): RuleTrial {
-  const admin = useAdmin();
-  const { draft } = admin.document;
+  const settings = useSettings();
+  const { draft } = settings.document;
   const [outcome, setOutcome] = useState<{ draft: unknown } & Omit<RuleTrial, "isCurrent">>();
   // The server allows each person only two long queries at once.
   const previousTrial = useRef(Promise.resolve());
@@ -37,7 +37,7 @@ export function useRuleTrial(isNeeded: boolean): RuleTrial {
     let isCurrent = true;
     const tryDraft = async () => {
       if (!isCurrent) return;
-      const result = await admin
+      const result = await settings.staff
         .call("TryRules", { document: JSON.stringify(draft), prune: true })
         .then(
           (answer) => ({ answer }),
@@ -53,7 +53,7 @@ export function useRuleTrial(isNeeded: boolean): RuleTrial {
       isCurrent = false;
       clearTimeout(timer);
     };
-  }, [admin, draft, isNeeded]);
+  }, [settings, draft, isNeeded]);
   return { ...outcome, isCurrent: outcome?.draft === draft };
 }
 

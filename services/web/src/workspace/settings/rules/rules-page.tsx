@@ -1,12 +1,13 @@
 // The rules that act in chats: their list, and the form of one.
 
-import { DownIcon, UpIcon } from "../admin-icons";
-import { useAdmin } from "../admin-store";
-import { Card, DurationField, EmptyState, FieldRow, IconButton, Page, SelectField } from "../kit";
+import { ZapIcon } from "lucide-preact";
+import { Card, DurationField, EmptyState, FieldRow, Page, SelectField } from "../kit";
+import { useDocument } from "../settings-store";
+import { t as common } from "../texts";
 import { ActionFields } from "./action-fields";
 import { ConditionFields } from "./condition-fields";
 import { EditorPage, RuleNameField, RuleSwitch } from "./form-parts";
-import { AddButton, ItemRow, TemplateCard, useListedRules } from "./list-parts";
+import { AddButton, ItemRow, MoveButtons, TemplateCard, useListedRules } from "./list-parts";
 import {
   abilitiesOf,
   CHAT_TRIGGERS,
@@ -17,45 +18,40 @@ import {
   withRuleMoved,
   withTrigger,
 } from "./rule-document";
-import { RuleIcon } from "./rule-icons";
 import { describeRule } from "./rule-sentences";
-import { inPageLanguage, listRuleTemplates } from "./rule-templates";
+import { listRuleTemplates } from "./rule-templates";
 import { describeFirings, type RuleTrial, RuleTrialCard, useRuleTrial } from "./rule-trial";
+import SAMPLES from "./sample-texts.json";
 import { t } from "./texts";
 import { type OpenItem, useAddToDraft, useOpenItem, useRuleContext } from "./use-rule-editing";
 import { VisitorPreview } from "./visitor-preview";
 
 export function RulesPage({ rest }: { rest: string }) {
-  const open = useOpenItem("rules", "rules", rest);
+  const open = useOpenItem("rules", rest);
   const trial = useRuleTrial(useListedRules("rules").length > 0);
   return open ? <RuleForm key={rest} open={open} trial={trial} /> : <RuleList trial={trial} />;
 }
 
 function RuleList({ trial }: { trial: RuleTrial }) {
-  const { document } = useAdmin();
+  const document = useDocument();
   const site = useRuleContext();
   const listed = useListedRules("rules");
   const addToDraft = useAddToDraft();
   const add = () => {
-    const message = inPageLanguage(t("sample.message"));
+    const message = SAMPLES.message;
     addToDraft({ rules: [{ name: t("newRule"), on: "started", do: [{ message }] }] }, "rules");
   };
-  const moveButton = (rule: Rule, step: -1 | 1) => (
-    <IconButton
-      label={t(step < 0 ? "moveUp" : "moveDown", { name: rule.name })}
-      onClick={() => document.set(["rules"], withRuleMoved(site.rules, rule, step))}
-      Icon={step < 0 ? UpIcon : DownIcon}
-    />
-  );
+  const move = (rule: Rule) => (step: -1 | 1) =>
+    document.set(["rules"], withRuleMoved(site.rules, rule, step));
   return (
     <Page
-      title={t("title.rules")}
+      title={common("page.rules")}
       description={t("intro.rules")}
       actions={<AddButton label={t("addRule")} add={add} />}
     >
       <Card>
         {listed.length === 0 ? (
-          <EmptyState title={t("empty.rules")} Icon={RuleIcon}>
+          <EmptyState title={t("empty.rules")} Icon={ZapIcon}>
             {t("emptyHelp.rules")}
           </EmptyState>
         ) : (
@@ -69,8 +65,7 @@ function RuleList({ trial }: { trial: RuleTrial }) {
                 summary={describeRule(rule, site)}
                 figure={describeFirings(trial, rule)}
               >
-                {listed.length > 1 && moveButton(rule, -1)}
-                {listed.length > 1 && moveButton(rule, 1)}
+                {listed.length > 1 && <MoveButtons name={rule.name} move={move(rule)} />}
                 <RuleSwitch path={path} label={t("isOnNamed", { name: rule.name })} hideLabel />
               </ItemRow>
             ))}
@@ -88,7 +83,7 @@ const TRIGGER_OPTIONS = Object.keys(CHAT_TRIGGERS)
 
 function RuleForm({ open, trial }: { open: OpenItem<Rule>; trial: RuleTrial }) {
   const { item: rule, path } = open;
-  const { document } = useAdmin();
+  const document = useDocument();
   const site = useRuleContext();
   const { conditions, actions, delay } = abilitiesOf(rule.on);
   const asked = findActionValue<string>(rule.do, "ask");

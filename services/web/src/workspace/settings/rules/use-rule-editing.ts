@@ -1,71 +1,60 @@
 // Connects the pages of rules and questions with the draft of the site's document.
 
-import { useState } from "preact/hooks";
-import { useAdmin } from "../admin-store";
-import { navigate, pageHref } from "../routing";
+import { useRoute } from "../../app/router";
+import { openSettings, renameInAddress } from "../routing";
+import { useDocument } from "../settings-store";
 import { pageOfRule, type RuleContext, type RuleSections, withTemplate } from "./rule-document";
-import type { RuleTemplate } from "./rule-templates";
+import { inSiteLanguages, type RuleTemplate } from "./rule-templates";
 
 export function useRuleContext(): RuleContext {
-  const { document } = useAdmin();
-  const section = <Name extends keyof RuleContext>(name: Name) =>
-    document.get<RuleContext[Name]>([name]);
-  return {
-    rules: section("rules") ?? [],
-    questions: section("questions") ?? [],
-    queues: section("queues") ?? [],
-    calendars: section("calendars") ?? [],
-    priorities: section("priorities"),
-    webhooks: section("webhooks"),
-    mail: section("mail"),
-  };
+  const { draft } = useDocument();
+  const { rules = [], questions = [], queues = [], calendars = [] } = draft;
+  return { ...draft, rules, questions, queues, calendars };
 }
 
 /** Returns a function that appends to the draft, and opens the form of the new rule or question. */
 export function useAddToDraft() {
-  const { document } = useAdmin();
+  const document = useDocument();
   const site = useRuleContext();
-  return (added: Partial<RuleTemplate>, opened: keyof RuleSections) => {
+  return (template: Partial<RuleTemplate>, opened: keyof RuleSections) => {
+    const added = inSiteLanguages(template, site);
     for (const [path, value] of added.defaults ?? [])
       if (document.get(path) === undefined) document.set(path, value);
     const { rules, questions } = withTemplate(site, { rules: [], questions: [], ...added });
     if (rules.length > 0) document.set(["rules"], rules);
     if (questions.length > 0) document.set(["questions"], questions);
     const rule = rules[site.rules.length];
-    if (opened === "questions") navigate(`questions/${added.questions?.[0]?.name}`);
-    else if (rule) navigate(`${pageOfRule(rule)}/${rule.name}`);
+    if (opened === "questions") openSettings(`questions/${added.questions?.[0]?.name}`);
+    else if (rule) openSettings(`${pageOfRule(rule)}/${rule.name}`);
   };
 }
 
+type ItemSections = Required<Pick<RuleContext, "rules" | "questions" | "routes">>;
+
 export interface OpenItem<Item> {
   item: Item;
-  path: readonly [keyof RuleSections, number];
+  path: readonly [keyof ItemSections, number];
   rename(name: string): void;
 }
 
 /**
- * The rule or question that the address names. It is found by name, because a colleague's change
+ * The item that the address names. It is found by name, because a colleague's change
  * may move it in the list.
  */
-export function useOpenItem<Section extends keyof RuleSections>(
+export function useOpenItem<Section extends keyof ItemSections>(
   section: Section,
-  page: string,
-  nameInAddress: string,
-): OpenItem<RuleSections[Section][number]> | undefined {
-  const { document } = useAdmin();
-  const items: RuleSections[Section][number][] = useRuleContext()[section];
-  const [renamed, setRenamed] = useState<{ from: string; to: string }>();
+  rest: string,
+): OpenItem<ItemSections[Section][number]> | undefined {
+  const document = useDocument();
+  const items = document.get<ItemSections[Section][number][]>([section]) ?? [];
   const indexOf = (name: string | undefined) => items.findIndex((item) => item.name === name);
-  if (renamed && renamed.from !== nameInAddress) setRenamed(undefined);
   // Discarding the changes brings the first name back.
-  const renamedIndex = renamed?.from === nameInAddress ? indexOf(renamed.to) : -1;
-  const index = renamedIndex >= 0 ? renamedIndex : indexOf(nameInAddress);
-  const item = nameInAddress ? items[index] : undefined;
+  const renamedIndex = indexOf(useRoute().path[1]);
+  const index = renamedIndex >= 0 ? renamedIndex : indexOf(rest);
+  const item = items[index];
   const rename = (name: string) => {
     document.set([section, index, "name"], name);
-    setRenamed({ from: nameInAddress, to: name });
-    // Navigating would take the focus out of the field.
-    history.replaceState(history.state, "", pageHref(`${page}/${name}`));
+    renameInAddress(rest, name);
   };
   return item && { item, path: [section, index], rename };
 }

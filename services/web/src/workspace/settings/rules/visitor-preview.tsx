@@ -2,9 +2,8 @@
 
 import { useState } from "preact/hooks";
 import { WidgetPreview } from "../../../widget/preview-frame";
-import { TEXTS_LANGUAGE } from "../../page-language";
-import { useAdmin } from "../admin-store";
-import { languageName } from "../kit/languages";
+import { languageName, TEXTS_LANGUAGE } from "../../page-language";
+import { useDocument } from "../settings-store";
 import { type LocalizedText, type MailTemplate, pickText, type Question } from "./rule-document";
 import { t } from "./texts";
 
@@ -18,7 +17,7 @@ interface VisitorPreviewProps {
 }
 
 export function VisitorPreview({ invitation, message, mail }: VisitorPreviewProps) {
-  const { widget = {} } = useAdmin().document.draft;
+  const { widget = {} } = useDocument().draft;
   const [chosen, setChosen] = useState(TEXTS_LANGUAGE);
   const languages = Object.keys(invitation ?? message?.text ?? mail?.text ?? {});
   const language = languages.includes(chosen) ? chosen : (languages[0] ?? chosen);

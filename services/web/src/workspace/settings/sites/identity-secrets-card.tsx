@@ -1,11 +1,12 @@
-// The secrets with which a shop vouches for its signed-in customers. Changes apply at once.
+// The secrets with which a shop vouches for its signed-in customers. Secrets change at once.
 
 import type { IdentitySecret } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
-import { useAdmin } from "../admin-store";
-import { Badge, Button, Card, ConfirmDialog, LoadFailure, SwitchField } from "../kit";
+import { useQuery } from "../../store/use-workspace";
+import { Badge, Button, Card, ConfirmDialog, LoadFailure, Setting, SwitchField } from "../kit";
 import { describeTime } from "../kit/dates";
-import { useAdminCall } from "../use-admin-call";
+import { useSettings } from "../settings-store";
+import { t as common } from "../texts";
 import { SecretDialog } from "./secret-dialog";
 import { t } from "./texts";
 
@@ -13,8 +14,8 @@ import { t } from "./texts";
 const EXPIRE_OTHERS_IN = "86400s";
 
 export function IdentitySecretsCard() {
-  const admin = useAdmin();
-  const list = useAdminCall("ListIdentitySecrets", {});
+  const settings = useSettings();
+  const list = useQuery("ListIdentitySecrets", {});
   const secrets = list.data?.identitySecrets;
   const [isCreating, setCreating] = useState(false);
   const [expiresOthers, setExpiresOthers] = useState(false);
@@ -22,16 +23,20 @@ export function IdentitySecretsCard() {
   const [removing, setRemoving] = useState<IdentitySecret>();
   const create = async () => {
     const request = expiresOthers ? { expireOthersIn: EXPIRE_OTHERS_IN } : {};
-    setSecret((await admin.attempt(() => admin.call("CreateIdentitySecret", request)))?.secret);
+    setSecret(
+      (await settings.attempt(() => settings.staff.call("CreateIdentitySecret", request)))?.secret,
+    );
     list.reload();
   };
   const remove = async () => {
-    await admin.attempt(() => admin.call("RemoveIdentitySecret", { secretId: removing?.id }));
+    await settings.attempt(() =>
+      settings.staff.call("RemoveIdentitySecret", { secretId: removing?.id }),
+    );
     list.reload();
   };
   const createButton = <Button onClick={() => setCreating(true)}>{t("createSecret")}</Button>;
   return (
-    <Card title={t("secrets")} description={t("secretsHelp")} actions={createButton}>
+    <Card title={common("field.identity")} description={t("secretsHelp")} actions={createButton}>
       <LoadFailure {...list} />
       {secrets && (
         <ul class="row-list">
@@ -40,6 +45,8 @@ export function IdentitySecretsCard() {
           ))}
         </ul>
       )}
+      <Setting path={["identity", "public_keys"]} />
+      <Setting path={["identity", "allow_anonymous"]} />
       {isCreating && (
         <ConfirmDialog
           title={t("createSecret")}

@@ -2,25 +2,18 @@
 
 import "./sites.css";
 import type { SeenOrigin } from "@frontdesk/client/api";
-import { useEffect } from "preact/hooks";
-import { Button } from "../../../ui/buttons";
-import { AlertIcon, CheckIcon } from "../../../ui/icons";
-import { useAdmin } from "../admin-store";
-import { useAdminCall } from "../use-admin-call";
+import { CheckIcon, CircleAlertIcon } from "lucide-preact";
+import { useQuery } from "../../store/use-workspace";
+import { Button } from "../kit";
+import { useDocument, useSettings } from "../settings-store";
 import { t } from "./texts";
 
 const SETUP_POLL_MS = 3_000;
 
 /** Follows the facts about the setup that the document does not contain. */
 export function useSetupStatus() {
-  const { version } = useAdmin().document;
-  const status = useAdminCall("GetSetupStatus", {}, [version]);
-  useEffect(() => {
-    // The next call waits for this answer, or a slow server would never be heard.
-    const timer = setTimeout(status.reload, SETUP_POLL_MS);
-    return () => clearTimeout(timer);
-  }, [status.data, status.error]);
-  return status;
+  const { version } = useDocument();
+  return useQuery("GetSetupStatus", {}, { deps: [version], intervalMs: SETUP_POLL_MS });
 }
 
 export function SeenSites({ origins = [] }: { origins: SeenOrigin[] | undefined }) {
@@ -43,24 +36,24 @@ export function SeenSites({ origins = [] }: { origins: SeenOrigin[] | undefined 
 }
 
 function SeenSite({ origin, isAllowed }: { origin: string; isAllowed: boolean }) {
-  const admin = useAdmin();
+  const settings = useSettings();
   // This saves the one address, and leaves the rest of the draft unsaved.
   const allow = async () => {
-    await admin.document.refresh();
-    const { saved, version } = admin.document;
+    await settings.document.refresh();
+    const { saved, version } = settings.document;
     const origins = [...new Set([...(saved.origins ?? []), origin])];
-    const [problem] = await admin.document.replaceSaved({ ...saved, origins }, version);
-    admin.showToast(problem ?? t("nowAllowed", { origin }));
+    const [problem] = await settings.document.replaceSaved({ ...saved, origins }, version);
+    settings.staff.showToast(problem ?? t("nowAllowed", { origin }));
   };
   return (
     <div class="seen-site" data-state={isAllowed ? "allowed" : "refused"}>
-      {isAllowed ? <CheckIcon /> : <AlertIcon />}
+      {isAllowed ? <CheckIcon /> : <CircleAlertIcon />}
       <span class="row-text">
         <strong>{isAllowed ? t("weSeeYourSite", { origin }) : t("isThisYours", { origin })}</strong>
         <span class="muted">{isAllowed ? t("chatWorksThere") : t("notAllowedYet")}</span>
       </span>
       {!isAllowed && (
-        <Button class="primary" onClick={() => admin.attempt(allow)}>
+        <Button class="primary" onClick={() => settings.attempt(allow)}>
           {t("allowSite")}
         </Button>
       )}

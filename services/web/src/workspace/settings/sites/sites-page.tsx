@@ -1,9 +1,7 @@
-// The site's name, the web sites that may show the chat, and the keys for programs.
+// The web sites that may show the chat, and how they vouch for their customers.
 
-import { useAdmin } from "../admin-store";
-import { Card, CopyField, LoadFailure, Page, StringListField, TextField } from "../kit";
+import { Card, CopyField, LoadFailure, Page, Setting } from "../kit";
 import { t as common } from "../texts";
-import { ApiKeysCard } from "./api-keys-card";
 import { IdentitySecretsCard } from "./identity-secrets-card";
 import { ScriptTagField } from "./script-tag-field";
 import { SeenSites, useSetupStatus } from "./seen-sites";
@@ -11,21 +9,13 @@ import { toOrigin } from "./site-address";
 import { t } from "./texts";
 
 export function SitesPage() {
-  const { document } = useAdmin();
   const status = useSetupStatus();
   const widgetKey = status.data?.widgetKey;
   return (
     <Page title={common("page.sites")} description={t("intro")}>
       <LoadFailure {...status} />
-      <Card title={t("yourSite")}>
-        <TextField label={t("siteName")} maxLength={80} {...document.bind<string>(["title"])} />
-        <StringListField
-          label={common("field.origins")}
-          help={t("originsHelp")}
-          placeholder="www.shop.example"
-          normalize={toOrigin}
-          {...document.bind<string[]>(["origins"])}
-        />
+      <Card>
+        <Setting path={["origins"]} placeholder="www.shop.example" normalize={toOrigin} />
         {status.data && <SeenSites origins={status.data.seenOrigins} />}
       </Card>
       {widgetKey && (
@@ -34,7 +24,6 @@ export function SitesPage() {
           <CopyField label={t("widgetKey")} help={t("widgetKeyHelp")} value={widgetKey} />
         </Card>
       )}
-      <ApiKeysCard />
       <IdentitySecretsCard />
     </Page>
   );

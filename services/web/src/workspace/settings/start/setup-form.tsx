@@ -9,10 +9,10 @@ import {
   NameField,
   NewPasswordField,
 } from "../../account/account-fields";
+import type { LinkFormProps } from "../../account/password-link-form";
 import { RecoveryCodes, useSubmissionWithCode } from "../../account/second-factor";
 import { SignInCard } from "../../account/sign-in-card";
 import { t as account } from "../../account/texts";
-import type { LinkFormProps } from "../../staff-page";
 import { toOrigin } from "../sites/site-address";
 import { t } from "./texts";
 

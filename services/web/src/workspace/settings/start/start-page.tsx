@@ -2,31 +2,32 @@
 
 import "./start.css";
 import type { SetupStatus } from "@frontdesk/client/api";
+import { CheckIcon, ChevronDownIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { CheckIcon, ChevronDownIcon } from "../../../ui/icons";
-import { useAdmin } from "../admin-store";
-import { Badge, Card, LoadFailure, Page } from "../kit";
-import { pageHref } from "../routing";
+import { useStaffStore } from "../../store/use-workspace";
+import { Badge, Card, LoadFailure, Loading, Page } from "../kit";
+import { settingsHref } from "../routing";
+import { useDocument } from "../settings-store";
 import { ScriptTagField } from "../sites/script-tag-field";
 import { SeenSites, useSetupStatus } from "../sites/seen-sites";
 import { findDoneSteps, SETUP_STEPS, type SetupStep } from "./setup-steps";
 import { TestChat } from "./test-chat";
 import { t } from "./texts";
 
-const STEP_PAGES = { hours: "queues", people: "people", greeting: "greetings" };
+const STEP_PAGES = { hours: "hours", people: "people", greeting: "greetings" };
 
 export function StartPage() {
-  const { me } = useAdmin();
+  const { me } = useStaffStore();
   const status = useSetupStatus();
   return (
-    <Page title={t("welcome", { name: me.name })} description={t("intro")}>
+    <Page title={t("welcome", { name: me.name ?? "" })} description={t("intro")}>
       <LoadFailure {...status} />
-      {status.data && <Steps status={status.data} />}
+      {status.data ? <Steps status={status.data} /> : !status.error && <Loading />}
       <Card
         title={t("lookTitle")}
         description={t("lookText")}
         actions={
-          <a class="secondary" href={pageHref("widget")}>
+          <a class="secondary" href={settingsHref("widget")}>
             {t("lookAction")}
           </a>
         }
@@ -36,7 +37,7 @@ export function StartPage() {
 }
 
 function Steps({ status }: { status: SetupStatus }) {
-  const done = findDoneSteps(useAdmin().document.saved, status);
+  const done = findDoneSteps(useDocument().saved, status);
   const total = SETUP_STEPS.length;
   const next = SETUP_STEPS.find((step) => !done.includes(step));
   return (
@@ -112,7 +113,7 @@ function StepContent({ step, status }: Pick<StepProps, "step" | "status">) {
   return (
     <>
       <p>{t(`text.${step}`)}</p>
-      <a class="primary" href={pageHref(STEP_PAGES[step])}>
+      <a class="primary" href={settingsHref(STEP_PAGES[step])}>
         {t(`action.${step}`)}
       </a>
     </>

@@ -1,15 +1,15 @@
 // A real chat with the site's own widget, in a frame that ends with this step.
 
 import { useState } from "preact/hooks";
-import { Button } from "../../../ui/buttons";
 import { TEXTS_LANGUAGE } from "../../page-language";
-import { useAdmin } from "../admin-store";
+import { useStaffStore } from "../../store/use-workspace";
+import { Button } from "../kit";
 import { t } from "./texts";
 
 const EMPTY_PAGE = `<!doctype html><html lang="${TEXTS_LANGUAGE}"><title>Frontdesk</title><body></body></html>`;
 
 export function TestChat({ widgetKey }: { widgetKey: string }) {
-  const { baseUrl } = useAdmin();
+  const { baseUrl } = useStaffStore().session;
   const [isShown, setShown] = useState(false);
   const addWidget = (page: Window | null) => {
     if (!page) return;
@@ -26,10 +26,8 @@ export function TestChat({ widgetKey }: { widgetKey: string }) {
     <>
       <p>{t("text.chat")}</p>
       <div class="section-actions">
-        {/* With an opener, the new tab gets a copy of the session and needs no sign-in. */}
-        {/* biome-ignore lint/security/noBlankTarget: the page is our own */}
-        <a class="secondary" href="../console/" target="_blank" rel="opener">
-          {t("openConsole")}
+        <a class="secondary" href="#/inbox/mine" target="_blank" rel="noopener">
+          {t("openInbox")}
         </a>
         {!isShown && (
           <Button class="primary" onClick={() => setShown(true)}>

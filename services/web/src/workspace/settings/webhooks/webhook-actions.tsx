@@ -1,10 +1,10 @@
 // The actions on a saved webhook: test, retry, skip, replay and a new secret. They apply at once.
 
 import type { WebhookStatus } from "@frontdesk/client/api";
+import { CheckIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { CheckIcon } from "../../../ui/icons";
-import { useAdmin } from "../admin-store";
 import { Button, ConfirmDialog, FormDialog, ProblemText, SwitchField, TextField } from "../kit";
+import { useSettings } from "../settings-store";
 import { SecretDialog } from "../sites/secret-dialog";
 import { t } from "./texts";
 import { describeDeliveryError } from "./webhook-document";
@@ -19,7 +19,7 @@ interface DialogProps {
 }
 
 export function WebhookActions({ status, reload }: { status: WebhookStatus; reload(): void }) {
-  const admin = useAdmin();
+  const settings = useSettings();
   const { name = "", state } = status;
   const [dialog, setDialog] = useState<OpenDialog>();
   const [secret, setSecret] = useState<string>();
@@ -30,20 +30,23 @@ export function WebhookActions({ status, reload }: { status: WebhookStatus; relo
   };
   const createSecret = async (expirePreviousIn?: string) => {
     setSecret(
-      (await admin.attempt(() => admin.call("CreateWebhookSecret", { name, expirePreviousIn })))
-        ?.secret,
+      (
+        await settings.attempt(() =>
+          settings.staff.call("CreateWebhookSecret", { name, expirePreviousIn }),
+        )
+      )?.secret,
     );
     reload();
   };
   const sendTest = async () => {
     if (test === "running") return;
     setTest("running");
-    const result = await admin.attempt(() => admin.call("TestWebhook", { name }));
+    const result = await settings.attempt(() => settings.staff.call("TestWebhook", { name }));
     setTest(result && { error: result.error ?? "" });
   };
   const retry = async () => {
-    if (await admin.attempt(() => admin.call("RetryWebhook", { name })))
-      admin.showToast(t("retried"));
+    if (await settings.attempt(() => settings.staff.call("RetryWebhook", { name })))
+      settings.staff.showToast(t("retried"));
     reload();
   };
   const button = (label: string, onClick: () => unknown, look = "secondary") => (
@@ -103,14 +106,16 @@ function RotateDialog(props: { createSecret(overlap?: string): Promise<void>; cl
 }
 
 function ReplayDialog({ name, close }: DialogProps) {
-  const admin = useAdmin();
+  const settings = useSettings();
   const [date, setDate] = useState<string>();
   // Without an offset, this is midnight in the browser's time zone.
   const start = Date.parse(`${date}T00:00`);
   const submit = async () => {
     const from = new Date(start).toISOString();
-    const answer = await admin.attempt(() => admin.call("ReplayWebhook", { name, from }));
-    if (answer) admin.showToast(t("replayStarted"));
+    const answer = await settings.attempt(() =>
+      settings.staff.call("ReplayWebhook", { name, from }),
+    );
+    if (answer) settings.staff.showToast(t("replayStarted"));
     return answer !== undefined;
   };
   return (
@@ -132,9 +137,10 @@ function ReplayDialog({ name, close }: DialogProps) {
 }
 
 function SkipDialog({ name, close }: DialogProps) {
-  const admin = useAdmin();
+  const settings = useSettings();
   const [allEvents, setAllEvents] = useState(false);
-  const confirm = () => admin.attempt(() => admin.call("SkipWebhook", { name, allEvents }));
+  const confirm = () =>
+    settings.attempt(() => settings.staff.call("SkipWebhook", { name, allEvents }));
   return (
     <ConfirmDialog title={t("skip")} confirmLabel={t("skip")} danger {...{ confirm, close }}>
       <p>{t("skipText")}</p>

@@ -1,12 +1,12 @@
 // One webhook: how its deliveries are going, its actions, and its settings.
 
 import type { WebhookStatus } from "@frontdesk/client/api";
+import { ChevronDownIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { ChevronDownIcon } from "../../../ui/icons";
-import { useAdmin } from "../admin-store";
 import type { DocumentWebhook } from "../document/site-document";
 import { Badge } from "../kit";
 import { describeTime } from "../kit/dates";
+import { useDocument } from "../settings-store";
 import { t } from "./texts";
 import { WebhookActions } from "./webhook-actions";
 import { describeDeliveryError, webhooksOf } from "./webhook-document";
@@ -30,7 +30,7 @@ interface WebhookCardProps {
 }
 
 export function WebhookCard({ webhook, index, status, eventTypes, reload }: WebhookCardProps) {
-  const { document } = useAdmin();
+  const document = useDocument();
   const isSaved = webhooksOf(document.saved).some(({ name }) => name === webhook.name);
   const [wantsOpen, setOpen] = useState(!isSaved);
   const isOpen = wantsOpen || document.problemsAt(["webhooks", index]).length > 0;

@@ -1,7 +1,6 @@
 // The settings of one webhook in the draft.
 
 import { useState } from "preact/hooks";
-import { useAdmin } from "../admin-store";
 import type { DocumentWebhook } from "../document/site-document";
 import {
   Button,
@@ -11,6 +10,7 @@ import {
   SwitchField,
   TextField,
 } from "../kit";
+import { useDocument } from "../settings-store";
 import { t as common } from "../texts";
 import { t } from "./texts";
 import { isWebhookUrl, webhooksOf } from "./webhook-document";
@@ -25,7 +25,7 @@ interface WebhookSettingsProps {
 }
 
 export function WebhookSettings({ webhook, index, eventTypes }: WebhookSettingsProps) {
-  const { document } = useAdmin();
+  const document = useDocument();
   const [isRemoving, setRemoving] = useState(false);
   const change = (fields: Partial<DocumentWebhook>) => {
     for (const [field, value] of Object.entries(fields))
@@ -54,6 +54,7 @@ export function WebhookSettings({ webhook, index, eventTypes }: WebhookSettingsP
         label={common("field.events")}
         help={mode === "rules" && t("rulesHelp")}
         options={EVENT_MODES.map((value) => ({ value, label: t(`mode.${value}`) }))}
+        path={["webhooks", index, "only_from_rules"]}
         value={mode}
         onChange={chooseMode}
       />
@@ -61,6 +62,7 @@ export function WebhookSettings({ webhook, index, eventTypes }: WebhookSettingsP
       {mode !== "rules" && (
         <SwitchField
           label={t("internal")}
+          path={["webhooks", index, "audience"]}
           help={t("internalHelp")}
           value={webhook.audience === "internal"}
           onChange={(isOn) => change({ audience: isOn ? "internal" : undefined })}
@@ -86,7 +88,7 @@ export function WebhookSettings({ webhook, index, eventTypes }: WebhookSettingsP
 
 /** The common types have names in words. The others appear on request, as the schema names them. */
 function EventChoice({ webhook: { events = [] }, index, eventTypes }: WebhookSettingsProps) {
-  const { document } = useAdmin();
+  const document = useDocument();
   const [showsAll, setShowsAll] = useState(false);
   const path = ["webhooks", index, "events"];
   const wordsFor = (type: string) => t.optional(`event.${type}`);

@@ -1,41 +1,28 @@
 // The webhooks of the site. Their settings belong to the draft; their actions apply at once.
 
 import "./webhooks.css";
-import { useEffect, useState } from "preact/hooks";
-import { createIcon } from "../../../ui/icons";
-import { PlusIcon } from "../admin-icons";
-import { useAdmin } from "../admin-store";
+import { PlusIcon, WebhookIcon } from "lucide-preact";
+import { useState } from "preact/hooks";
+import { useQuery } from "../../store/use-workspace";
 import { Button, Card, EmptyState, FormDialog, LoadFailure, Page, TextField } from "../kit";
 import { toUniqueName } from "../queues/queue-edits";
+import { useDocument } from "../settings-store";
 import { t as common } from "../texts";
-import { useAdminCall } from "../use-admin-call";
 import { t } from "./texts";
 import { WebhookCard } from "./webhook-card";
 import { isWebhookUrl, MAX_WEBHOOKS, webhooksOf } from "./webhook-document";
 
 const REFRESH_INTERVAL_MS = 5_000;
 
-const WebhookIcon = createIcon(
-  <path d="M9 3.5V8M15 3.5V8M6.5 8h11v3.5a5.5 5.5 0 01-11 0zM12 17v3.5" />,
-);
-
-export const WEBHOOKS_PAGE = {
-  path: "webhooks",
-  title: () => common("field.webhooks"),
-  Icon: WebhookIcon,
-  View: WebhooksPage,
-  sections: ["webhooks"],
-};
-
-function WebhooksPage() {
-  const { document } = useAdmin();
+export function WebhooksPage() {
+  const document = useDocument();
   const webhooks = webhooksOf(document.draft);
-  const list = useAdminCall("ListWebhooks", {}, [document.version]);
+  const list = useQuery(
+    "ListWebhooks",
+    {},
+    { deps: [document.version], intervalMs: REFRESH_INTERVAL_MS },
+  );
   const [isAdding, setAdding] = useState(false);
-  useEffect(() => {
-    const timer = setInterval(() => window.document.hidden || list.reload(), REFRESH_INTERVAL_MS);
-    return () => clearInterval(timer);
-  }, []);
   const addButton = (
     <Button
       class="primary"
@@ -74,7 +61,7 @@ function WebhooksPage() {
 }
 
 function AddDialog({ close }: { close(): void }) {
-  const { document } = useAdmin();
+  const document = useDocument();
   const [title = "", setTitle] = useState<string>();
   const [typedUrl, setUrl] = useState<string>();
   const url = typedUrl?.trim() ?? "";

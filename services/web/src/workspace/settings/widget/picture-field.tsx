@@ -1,11 +1,12 @@
 // Uploads a picture and puts its id into the draft.
 
+import { Trash2Icon } from "lucide-preact";
 import { useRef, useState } from "preact/hooks";
-import { TrashIcon } from "../admin-icons";
-import { describeFailure, useAdmin } from "../admin-store";
+import { describeFailure } from "../document/problem-texts";
 import type { FieldProps } from "../kit";
 import { Button, IconButton } from "../kit";
 import { FieldGroup } from "../kit/field";
+import { useSettings } from "../settings-store";
 import { t as common } from "../texts";
 import { t } from "./texts";
 
@@ -47,7 +48,7 @@ async function shrinkPicture(file: File, longestSide: number): Promise<string | 
 
 export function PictureField(props: PictureFieldProps) {
   const { label, value: imageId, onChange, longestSide } = props;
-  const admin = useAdmin();
+  const settings = useSettings();
   const input = useRef<HTMLInputElement>(null);
   const [problem, setProblem] = useState<string>();
   const [isBusy, setBusy] = useState(false);
@@ -56,7 +57,7 @@ export function PictureField(props: PictureFieldProps) {
     try {
       const content = await shrinkPicture(file, longestSide);
       setProblem(content ? undefined : t("noPicture"));
-      if (content) onChange((await admin.call("UploadImage", { content })).imageId);
+      if (content) onChange((await settings.staff.call("UploadImage", { content })).imageId);
     } catch (error) {
       setProblem(describeFailure(error));
     }
@@ -66,7 +67,9 @@ export function PictureField(props: PictureFieldProps) {
     <FieldGroup {...props} problem={problem}>
       <div class="picture-input">
         <span class="picture-thumbnail">
-          {imageId && <img src={`${admin.baseUrl}/v1/images/${imageId}`} alt={label} />}
+          {imageId && (
+            <img src={`${settings.staff.session.baseUrl}/v1/images/${imageId}`} alt={label} />
+          )}
         </span>
         <Button onClick={() => input.current?.click()}>
           {isBusy && <span class="spinner" />}
@@ -74,7 +77,7 @@ export function PictureField(props: PictureFieldProps) {
         </Button>
         {imageId && (
           <IconButton
-            Icon={TrashIcon}
+            Icon={Trash2Icon}
             label={common("removeItem", { name: label })}
             onClick={() => onChange(undefined)}
           />

@@ -4,8 +4,8 @@ import "./widget.css";
 import { useState } from "preact/hooks";
 import { WidgetPreview } from "../../../widget/preview-frame";
 import { TEXTS_LANGUAGE } from "../../page-language";
-import { useAdmin } from "../admin-store";
-import { Card, Page, SegmentedField, SwitchField } from "../kit";
+import { Card, Page, SegmentedField, Setting } from "../kit";
+import { useDocument } from "../settings-store";
 import { t as common } from "../texts";
 import { ColorField } from "./color-field";
 import { PictureField } from "./picture-field";
@@ -13,8 +13,8 @@ import { t } from "./texts";
 import { WidgetTextsCard } from "./widget-texts-card";
 
 export function WidgetPage() {
-  const { document } = useAdmin();
-  const [language, setLanguage] = useState(TEXTS_LANGUAGE);
+  const document = useDocument();
+  const [language, setLanguage] = useState(document.draft.languages?.[0] ?? TEXTS_LANGUAGE);
   return (
     <Page title={common("page.widget")} description={t("intro")} wide>
       <div class="widget-editor">
@@ -22,11 +22,9 @@ export function WidgetPage() {
         <Preview language={language} />
         <WidgetTextsCard {...{ language, setLanguage }} />
         <Card title={t("privacy")}>
-          <SwitchField
-            label={common("field.show_typing_text")}
-            help={t("typingHelp")}
-            {...document.bindSwitch(["widget", "show_typing_text"])}
-          />
+          <Setting path={["widget", "hide_team"]} />
+          <Setting path={["widget", "hide_reply_time"]} />
+          <Setting path={["widget", "show_typing_text"]} />
         </Card>
       </div>
     </Page>
@@ -34,7 +32,7 @@ export function WidgetPage() {
 }
 
 function AppearanceCard() {
-  const { document } = useAdmin();
+  const document = useDocument();
   const bind = (member: string) => ({
     label: common.optional(`field.${member}`) ?? member,
     ...document.bind<string>(["widget", member]),
@@ -55,7 +53,7 @@ function AppearanceCard() {
 }
 
 function Preview({ language }: { language: string }) {
-  const { widget = {} } = useAdmin().document.draft;
+  const { widget = {} } = useDocument().draft;
   const [view, setView] = useState<"button">();
   return (
     <section class="widget-stage" aria-label={t("preview")}>

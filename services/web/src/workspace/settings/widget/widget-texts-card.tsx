@@ -3,31 +3,21 @@
 import { useEffect, useState } from "preact/hooks";
 import { AppFiles } from "../../../widget/loader/app-files";
 import english from "../../../widget/texts/en.json";
-import { useAdmin } from "../admin-store";
-import { Card, SelectField, TextField } from "../kit";
-import { languageName, VISITOR_LANGUAGES } from "../kit/languages";
+import { languageName } from "../../page-language";
+import { useStaffStore } from "../../store/use-workspace";
+import { schemaAt } from "../document/site-schema";
+import { Card, LocalizedTextField, SelectField } from "../kit";
+import { siteLanguages, VISITOR_LANGUAGES } from "../kit/languages";
+import { useDocument } from "../settings-store";
 import { t as common } from "../texts";
 import { t } from "./texts";
 
-const FIRST_TEXTS = ["greetingTitle", "greetingText", "yourMessage", "startChat"] as const;
-const FURTHER_TEXTS = [
-  "greetingByName",
-  "openChat",
-  "chatTitle",
-  "waitingTitle",
-  "contactTitle",
-  "contactNobodyOnline",
-  "contactOutOfHours",
-  "ratingTitle",
-  "ratingThanks",
-] as const;
+const FIRST_TEXTS = ["greetingTitle", "greetingText", "yourMessage", "startChat"];
 const MAX_TEXT_LENGTH = 300;
 
-type TextKey = (typeof FIRST_TEXTS | typeof FURTHER_TEXTS)[number];
-
 /** The widget's own texts. They are English until the translation has loaded. */
-function useBuiltInTexts(language: string): Record<TextKey, string> {
-  const { baseUrl } = useAdmin();
+function useBuiltInTexts(language: string): Record<string, unknown> {
+  const { baseUrl } = useStaffStore().session;
   const [translations, setTranslations] = useState<Record<string, object>>({});
   useEffect(() => {
     if (!VISITOR_LANGUAGES.includes(language)) return;
@@ -41,27 +31,34 @@ function useBuiltInTexts(language: string): Record<TextKey, string> {
 
 export function WidgetTextsCard(props: { language: string; setLanguage(tag: string): void }) {
   const { language, setLanguage } = props;
-  const { document } = useAdmin();
+  const document = useDocument();
   const builtIn = useBuiltInTexts(language);
   const written = document.draft.widget?.texts ?? {};
-  const options = [...new Set([...VISITOR_LANGUAGES, ...Object.keys(written)])].map((value) => ({
+  const keys = schemaAt(["widget", "texts", language]).propertyNames?.enum ?? [];
+  const options = [
+    ...new Set([...siteLanguages(document.draft), ...VISITOR_LANGUAGES, ...Object.keys(written)]),
+  ].map((value) => ({
     value,
     label: languageName(value) + (value in written ? " ✓" : ""),
   }));
-  const setText = (key: TextKey, text: string | undefined) => {
+  const setText = (key: string, text: string | undefined) => {
     const path = ["widget", "texts", language];
     document.set([...path, key], text);
     if (Object.keys(document.get<object>(path) ?? {}).length === 0) document.set(path, undefined);
   };
-  const field = (key: TextKey) => (
-    <TextField
+  const translationsOf = (key: string) =>
+    Object.entries(written).flatMap(([tag, texts]) => (texts[key] ? [[tag, texts[key]]] : []));
+  const field = (key: string) => (
+    <LocalizedTextField
       key={key}
-      label={common(`field.${key}`)}
-      placeholder={builtIn[key]}
+      label={common.optional(`field.${key}`) ?? key}
+      path={["widget", "texts", language, key]}
+      sharedLanguage={[language, setLanguage]}
+      placeholder={`${builtIn[key]}`}
       multiline={key === "greetingText"}
       maxLength={MAX_TEXT_LENGTH}
-      {...document.bind<string>(["widget", "texts", language, key])}
-      onChange={(text) => setText(key, text)}
+      value={Object.fromEntries(translationsOf(key))}
+      onChange={(texts) => setText(key, texts?.[language])}
     />
   );
   return (
@@ -75,7 +72,7 @@ export function WidgetTextsCard(props: { language: string; setLanguage(tag: stri
       {FIRST_TEXTS.map(field)}
       <details class="more-settings">
         <summary>{t("moreTexts")}</summary>
-        <div class="stack">{FURTHER_TEXTS.map(field)}</div>
+        <div class="stack">{keys.filter((key) => !FIRST_TEXTS.includes(key)).map(field)}</div>
       </details>
     </Card>
   );

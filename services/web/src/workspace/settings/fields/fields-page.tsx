@@ -1,0 +1,131 @@
+// The priorities and the typed fields of conversations.
+
+import { FlagIcon, TextCursorInputIcon } from "lucide-preact";
+import type { DocumentField, DocumentPriority } from "../document/site-document";
+import {
+  AddNamedButton,
+  Button,
+  Card,
+  EmptyState,
+  FieldRow,
+  ListEditor,
+  Page,
+  SelectField,
+  Setting,
+  useSetting,
+} from "../kit";
+import { useDocument } from "../settings-store";
+import { t as common } from "../texts";
+import {
+  createField,
+  createPriority,
+  FIELD_KINDS,
+  type FieldKind,
+  MAX_FIELDS,
+  MAX_PRIORITIES,
+  withFieldKind,
+} from "./field-document";
+import { t } from "./texts";
+
+const titleOf = ({ title, name }: DocumentPriority | DocumentField) => title ?? name;
+
+export function FieldsPage() {
+  return (
+    <Page title={common("page.fields")} description={t("intro")}>
+      <PrioritiesCard />
+      <FieldsCard />
+    </Page>
+  );
+}
+
+function AddButton({ kind, add }: { kind: "priority" | "field"; add(title: string): void }) {
+  return <AddNamedButton title={t(`add.${kind}`)} example={t(`example.${kind}`)} add={add} />;
+}
+
+function PrioritiesCard() {
+  const { value: priorities = [], onChange: setPriorities } = useSetting<DocumentPriority[]>([
+    "priorities",
+  ]);
+  const add = (title: string) => setPriorities([...priorities, createPriority(title, priorities)]);
+  const addUsual = () =>
+    setPriorities([
+      { name: "urgent", title: t("urgent"), minutes: 240 },
+      { name: "high", title: t("high"), minutes: 60 },
+      { name: "low", title: t("low"), minutes: -60 },
+    ]);
+  const usualButton = (
+    <Button class="primary" onClick={addUsual}>
+      {t("addUsualPriorities")}
+    </Button>
+  );
+  return (
+    <Card
+      title={common("field.priorities")}
+      description={t("prioritiesHelp")}
+      actions={priorities.length < MAX_PRIORITIES && <AddButton kind="priority" add={add} />}
+    >
+      {priorities.length === 0 ? (
+        <EmptyState title={t("noPriorities")} Icon={FlagIcon} action={usualButton} />
+      ) : (
+        <ListEditor<DocumentPriority>
+          value={priorities}
+          onChange={setPriorities}
+          itemLabel={titleOf}
+          renderItem={({ name }, index) => (
+            <FieldRow key={name}>
+              <Setting path={["priorities", index, "title"]} placeholder={name} />
+              <Setting path={["priorities", index, "minutes"]} />
+            </FieldRow>
+          )}
+        />
+      )}
+    </Card>
+  );
+}
+
+function FieldsCard() {
+  const { value: fields = [], onChange: setFields } = useSetting<DocumentField[]>(["fields"]);
+  const add = (title: string) => setFields([...fields, createField(title, fields)]);
+  return (
+    <Card
+      title={common("field.fields")}
+      description={t("fieldsHelp")}
+      actions={fields.length < MAX_FIELDS && <AddButton kind="field" add={add} />}
+    >
+      {fields.length === 0 ? (
+        <EmptyState title={t("noFields")} Icon={TextCursorInputIcon} />
+      ) : (
+        <ListEditor
+          value={fields}
+          onChange={setFields}
+          sortable
+          itemLabel={titleOf}
+          renderItem={(field, index) => <FieldForm key={field.name} field={field} index={index} />}
+        />
+      )}
+    </Card>
+  );
+}
+
+function FieldForm({ field, index }: { field: DocumentField; index: number }) {
+  const document = useDocument();
+  const path = ["fields", index];
+  return (
+    <>
+      <FieldRow>
+        <Setting path={[...path, "title"]} placeholder={field.name} />
+        <SelectField<FieldKind>
+          label={common("field.fields.kind")}
+          path={[...path, "kind"]}
+          options={FIELD_KINDS.map((value) => ({ value, label: common(`fieldKind.${value}`) }))}
+          value={field.kind ?? "text"}
+          onChange={(kind = "text") => document.set(path, withFieldKind(field, kind))}
+        />
+      </FieldRow>
+      {field.kind === "choice" && (
+        <Setting path={[...path, "choices"]} placeholder={t("example.choice")} />
+      )}
+      <Setting path={[...path, "required"]} />
+    </>
+  );
+}

@@ -1,0 +1,60 @@
+// Lists the blocked visitors and lifts their blocks.
+
+import type { VisitorBlock } from "@frontdesk/client/api";
+import { BanIcon } from "lucide-preact";
+import { useCustomerName } from "../../customers/customer-name";
+import { useQuery } from "../../store/use-workspace";
+import { Button, Card, EmptyState, LoadFailure, Loading, Page } from "../kit";
+import { useSettings } from "../settings-store";
+import { t as common } from "../texts";
+import { formatEnd } from "./format-end";
+import { t } from "./texts";
+
+export function BlockedPage() {
+  const { data, error, reload } = useQuery("ListVisitorBlocks", {});
+  const blocks = data?.blocks ?? [];
+  return (
+    <Page title={common("page.blocked")} description={t("blocksIntro")}>
+      <Card>
+        <LoadFailure error={error} reload={reload} />
+        {!data && !error && <Loading />}
+        {data && blocks.length === 0 && <EmptyState title={t("noBlocks")} Icon={BanIcon} />}
+        {blocks.length > 0 && (
+          <ul class="row-list">
+            {blocks.map((block) => (
+              <BlockRow key={block.visitor?.id} block={block} reload={reload} />
+            ))}
+          </ul>
+        )}
+      </Card>
+    </Page>
+  );
+}
+
+function BlockRow({ block, reload }: { block: VisitorBlock; reload(): void }) {
+  const settings = useSettings();
+  const name = useCustomerName(block.visitor);
+  const lift = async () => {
+    if (
+      await settings.attempt(() =>
+        settings.staff.call("LiftVisitorBlock", { visitorId: block.visitor?.id }),
+      )
+    )
+      settings.staff.showToast(t("lifted", { name }));
+    reload();
+  };
+  return (
+    <li>
+      <div class="row-text">
+        <strong>{name}</strong>
+        <span>{block.reason}</span>
+        <span class="muted">
+          {t("blockedByUntil", { name: block.blockedByName ?? "", time: formatEnd(block.endsAt) })}
+        </span>
+      </div>
+      <Button aria-label={t("liftVisitor", { name })} onClick={lift}>
+        {t("lift")}
+      </Button>
+    </li>
+  );
+}
