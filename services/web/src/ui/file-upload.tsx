@@ -38,7 +38,7 @@ export interface UploadTexts {
 }
 
 export function UploadListView(props: Omit<UploadListItemProps, "upload">) {
-const { uploads } = props;
+  const { uploads } = props;
   if (uploads.uploads.length === 0) return null;
   return (
     <ul class="upload-list">
@@ -66,7 +66,11 @@ function UploadListItem({ upload, uploads, texts, showsPictures }: UploadListIte
   const { file, state, error, progress } = upload;
   return (
     <li class="upload-item" data-state={state}>
-      {showsPictures && upload.attachment?.mediaType?.startsWith("image/") ? <PicturePreview file={file} /> : <FileIcon />}
+      {showsPictures && upload.attachment?.mediaType?.startsWith("image/") ? (
+        <PicturePreview file={file} />
+      ) : (
+        <FileIcon />
+      )}
       <span class="file-name truncated" dir="auto">
         {file.name}
       </span>

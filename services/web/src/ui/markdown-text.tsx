@@ -31,8 +31,8 @@ function MarkdownText({ text }: { text: string }) {
       setLoaded(true);
     };
     if (!isLoaded) load().catch(() => {});
-const tokens = lexer && lexMarkdown(lexer, text);
-return tokens && showTokens(tokens);
+    const tokens = lexer && lexMarkdown(lexer, text);
+    return tokens && showTokens(tokens);
   }, [text, isLoaded]);
   return (
     <div class="message-text" dir="auto">

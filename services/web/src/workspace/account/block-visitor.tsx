@@ -37,7 +37,8 @@ export function BlockDialog({ store, chat, close }: ChatDialogProps) {
       title={t("blockVisitor")}
       submitLabel={t("block")}
       canSubmit={reason.trim() !== ""}
-      danger close={close}
+      danger
+      close={close}
       submit={() => run(block)}
     >
       <p class="muted">{t("blockEffect", { name })}</p>

@@ -34,7 +34,9 @@ export function ColleaguePicker(props: ColleaguePickerProps) {
         <DialogRadioOption
           key={state.agent?.id}
           name={agentName(state.agent)}
-          picture={<AgentAvatar store={store} agent={state.agent} size="sm" status={state.status} />}
+          picture={
+            <AgentAvatar store={store} agent={state.agent} size="sm" status={state.status} />
+          }
           detail={availabilityText(state)}
           selected={selectedId !== undefined && state.agent?.id === selectedId}
           onSelect={() => onSelect(state.agent?.id ?? "")}

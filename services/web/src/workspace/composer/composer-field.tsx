@@ -9,7 +9,10 @@ export type TextFormat = "strong" | "em" | "code" | "link" | "bulletList" | "ord
 export interface FieldControls {
   focus(): void;
   /** Replaces the selection, and `replacedLength` characters before it. */
-  insert(text: string, options?: { replacedLength?: number; isMarkdown?: boolean; beginsWord?: boolean }): void;
+  insert(
+    text: string,
+    options?: { replacedLength?: number; isMarkdown?: boolean; beginsWord?: boolean },
+  ): void;
   /** Only the editor has these. */
   formats?: {
     has(format: TextFormat): boolean;
@@ -41,12 +44,18 @@ export interface CompletedField {
 let LoadedField: typeof PlainField | undefined;
 
 export function ComposerField(props: FieldProps) {
-  const [{ Field, hadFocus }, setField] = useState({ Field: LoadedField ?? PlainField, hadFocus: false });
+  const [{ Field, hadFocus }, setField] = useState({
+    Field: LoadedField ?? PlainField,
+    hadFocus: false,
+  });
   useEffect(() => {
     if (Field !== PlainField) return;
     const load = async () => {
       LoadedField = (await import("./editor/rich-field")).RichField;
-      setField({ Field: LoadedField, hadFocus: document.activeElement?.matches(".composer-field") === true });
+      setField({
+        Field: LoadedField,
+        hadFocus: document.activeElement?.matches(".composer-field") === true,
+      });
     };
     load().catch(() => {});
   }, []);
@@ -62,15 +71,18 @@ function PlainField({ markdown, placeholder, attributes, controls, ...on }: Fiel
     on.onInput(value);
     on.onCaret(value.slice(0, selectionStart));
   };
-  useImperativeHandle(controls, (): FieldControls => ({
-    focus: () => element.current?.focus(),
-    insert(text, { replacedLength = 0 } = {}) {
-      const field = element.current as HTMLTextAreaElement;
-      field.setRangeText(text, field.selectionStart - replacedLength, field.selectionEnd, "end");
-      field.focus();
-      report(field);
-    },
-  }));
+  useImperativeHandle(
+    controls,
+    (): FieldControls => ({
+      focus: () => element.current?.focus(),
+      insert(text, { replacedLength = 0 } = {}) {
+        const field = element.current as HTMLTextAreaElement;
+        field.setRangeText(text, field.selectionStart - replacedLength, field.selectionEnd, "end");
+        field.focus();
+        report(field);
+      },
+    }),
+  );
   return (
     <textarea
       {...attributes}

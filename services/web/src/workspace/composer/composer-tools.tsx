@@ -1,6 +1,15 @@
 // The composer's buttons for formats, files, emoji and canned replies.
 
-import { BoldIcon, CodeIcon, ItalicIcon, LinkIcon, ListIcon, ListOrderedIcon, SquareSlashIcon, TextQuoteIcon } from "lucide-preact";
+import {
+  BoldIcon,
+  CodeIcon,
+  ItalicIcon,
+  LinkIcon,
+  ListIcon,
+  ListOrderedIcon,
+  SquareSlashIcon,
+  TextQuoteIcon,
+} from "lucide-preact";
 import { useState } from "preact/hooks";
 import { EmojiPicker } from "../../ui/emoji-picker";
 import { FilePicker } from "../../ui/file-upload";
@@ -45,7 +54,12 @@ export function ComposerTools({ chat, controls }: ToolProps & { chat: StaffChat 
           onClick={() => toggle(format)}
         />
       ))}
-      {isReply && <FilePicker label={t("attachFile")} addFiles={(files) => chat.uploads.addFiles(files ?? [])} />}
+      {isReply && (
+        <FilePicker
+          label={t("attachFile")}
+          addFiles={(files) => chat.uploads.addFiles(files ?? [])}
+        />
+      )}
       <EmojiPicker label={t("emoji")} insert={(emoji) => controls.current?.insert(emoji)} />
       {isReply && (
         <IconButton
@@ -63,10 +77,14 @@ export function ComposerTools({ chat, controls }: ToolProps & { chat: StaffChat 
 function LinkDialog({ controls, close }: ToolProps & { close(): void }) {
   const [{ address, isRefused }, setInput] = useState({ address: "", isRefused: false });
   const submit = () => {
-    const scheme = /^[a-z]+:/i.test(address) ? "" : /^[^/]+@/.test(address) ? "mailto:" : "https://";
-const isAdded = controls.current?.formats?.addLink(scheme + address) ?? false;
-setInput({ address, isRefused: !isAdded });
-return isAdded;
+    const scheme = /^[a-z]+:/i.test(address)
+      ? ""
+      : /^[^/]+@/.test(address)
+        ? "mailto:"
+        : "https://";
+    const isAdded = controls.current?.formats?.addLink(scheme + address) ?? false;
+    setInput({ address, isRefused: !isAdded });
+    return isAdded;
   };
   return (
     <FormDialog title={t("format.link")} submitLabel={t("addLink")} submit={submit} close={close}>
@@ -75,7 +93,9 @@ return isAdded;
           autofocus
           inputMode="url"
           placeholder="https://"
-          onInput={(event) => setInput({ address: event.currentTarget.value.trim(), isRefused: false })}
+          onInput={(event) =>
+            setInput({ address: event.currentTarget.value.trim(), isRefused: false })
+          }
         />
       </Labeled>
       {isRefused && <ProblemText>{t("linkRefused")}</ProblemText>}

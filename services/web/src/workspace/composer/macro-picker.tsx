@@ -8,11 +8,11 @@ import { FormDialog } from "../kit";
 import type { ChatProps } from "../store/chat-props";
 import type { StaffChat } from "../store/staff-chat";
 import type { StaffStore } from "../store/staff-store";
-import { t } from "./texts";
 import { ruleActionsText } from "../thread/staff-notices";
 import type { CompletedField } from "./composer-field";
 import { findMacroQuery, isCannedReply, searchMacros } from "./macros";
 import { SuggestionList, type Suggestions, useSuggestions } from "./suggestion-list";
+import { t } from "./texts";
 
 /** The counts only sort the list, so it does not wait longer for them. */
 const USES_TIMEOUT_MS = 5_000;
@@ -29,7 +29,10 @@ export function useMacroPicker(
   chat: StaffChat,
   field: CompletedField,
 ): MacroPicker {
-  const query = findMacroQuery(field.typedText, chat.activeMode === "reply" ? field.typedText.length : 0);
+  const query = findMacroQuery(
+    field.typedText,
+    chat.activeMode === "reply" ? field.typedText.length : 0,
+  );
   const loaded = useMacros(store, chat, query !== undefined);
   const [macroToConfirm, setMacroToConfirm] = useState<Macro>();
   const mayRun = chat.isOwn || (chat.isOpen && !chat.isLive);
@@ -39,9 +42,9 @@ export function useMacroPicker(
     query,
     close: field.closeLists,
     choose(macro) {
-const text = (isCannedReply(macro) && macro.text) || "";
-field.insert(text, { replacedLength: `/${query}`.length, isMarkdown: text !== "" });
-field.closeLists();
+      const text = (isCannedReply(macro) && macro.text) || "";
+      field.insert(text, { replacedLength: `/${query}`.length, isMarkdown: text !== "" });
+      field.closeLists();
       if (isCannedReply(macro)) countUse(store, macro);
       else setMacroToConfirm(macro);
     },
@@ -102,7 +105,9 @@ export function MacroList({ picker }: { picker: MacroPicker }) {
       renderItem={(macro) => (
         <>
           <b>/{macro.name}</b>
-          {!isCannedReply(macro) && <small class="caption"> {ruleActionsText(macro.actions)}</small>}
+          {!isCannedReply(macro) && (
+            <small class="caption"> {ruleActionsText(macro.actions)}</small>
+          )}
           <span class="muted truncated" dir="auto">
             {macro.text}
           </span>
@@ -135,7 +140,9 @@ export function MacroDialog({ store, chat, macro, close }: MacroDialogProps) {
       close={close}
     >
       {macro.text && (
-<div class="macro-text"><MessageText text={macro.text} by={store.me} /></div>
+        <div class="macro-text">
+          <MessageText text={macro.text} by={store.me} />
+        </div>
       )}
       <p class="muted macro-actions">{ruleActionsText(macro.actions)}</p>
     </FormDialog>

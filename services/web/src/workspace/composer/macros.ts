@@ -1,7 +1,7 @@
 // Finds the canned replies and macros that fit the text after a slash. Pure.
 
-import { foldText } from "../../ui/fold-text";
 import type { Macro } from "@frontdesk/client/staff";
+import { foldText } from "../../ui/fold-text";
 
 const MAX_SUGGESTIONS = 50;
 

@@ -7,10 +7,16 @@ import type { CompletedField } from "./composer-field";
 import { type Colleague, findMentionQuery, searchColleagues } from "./mentions";
 import { type Suggestions, useSuggestions } from "./suggestion-list";
 
-export function useMentionPicker(store: StaffStore, chat: StaffChat, field: CompletedField): Suggestions<Colleague> {
+export function useMentionPicker(
+  store: StaffStore,
+  chat: StaffChat,
+  field: CompletedField,
+): Suggestions<Colleague> {
   const isWritingNote = chat.activeMode === "note";
   useEffect(() => void (isWritingNote && store.reloadTeam(0)), [store, isWritingNote]);
-  const query = isWritingNote ? findMentionQuery(field.typedText, field.typedText.length) : undefined;
+  const query = isWritingNote
+    ? findMentionQuery(field.typedText, field.typedText.length)
+    : undefined;
   return useSuggestions({
     items: query ? searchColleagues(listColleagues(store), query.text) : [],
     query: query?.text,
@@ -23,7 +29,10 @@ export function useMentionPicker(store: StaffStore, chat: StaffChat, field: Comp
   });
 }
 
-function listColleagues({ team: { agents = [], offlineAgents = [] } = {}, me }: StaffStore): Colleague[] {
+function listColleagues({
+  team: { agents = [], offlineAgents = [] } = {},
+  me,
+}: StaffStore): Colleague[] {
   const people = [...agents.flatMap((state) => state.agent ?? []), ...offlineAgents];
   return people.flatMap(({ id, name }) => (id && name && id !== me.id ? { id, name } : []));
 }

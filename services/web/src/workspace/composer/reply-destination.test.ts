@@ -5,17 +5,20 @@ import type { StaffChat } from "../store/staff-chat";
 import { ContactLink, findDestination } from "./reply-destination";
 
 const linkOf = (details: Partial<StaffChat>) =>
-  ContactLink({ chat: details as StaffChat }).props.href;
+  ContactLink({ chat: Object.assign(createChat(alex), details) })?.props.href;
 
 it("says where a reply goes, on a site with mail and on one without", () => {
-const chat = createChat(alex);
-const find = () => [true, false].map((sendsMail) => findDestination(chat, sendsMail, 0));
-applyEvents(chat, { assigned: { agent: alex } }, { contactProvided: { email: "a@b.example" } });
-expect(find()).toEqual(["chat", "chat"]);
-applyEvents(chat, { snoozed: {} });
-expect(find()).toEqual(["chatOrMail", "absent"]);
-applyEvents(chat, { by: ada, message: { origin: { channel: "email" } } });
-expect(find()).toEqual(["mail", "noMail"]);
+  const chat = createChat(alex);
+  const find = () => [true, false].map((sendsMail) => findDestination(chat, sendsMail, 0));
+  applyEvents(chat, { assigned: { agent: alex } }, { contactProvided: { email: "a@b.example" } });
+  expect(find()).toEqual(["chat", "chat"]);
+  applyEvents(chat, { snoozed: {} });
+  expect(find()).toEqual(["chatOrMail", "absent"]);
+  applyEvents(chat, { by: ada, message: { origin: { channel: "email" } } });
+  expect(find()).toEqual(["mail", "noMail"]);
+  const data = { channel: "email", content: "answers", state: "bounced" };
+  applyEvents(chat, { activity: { kind: "delivery", data } });
+  expect(find()).toEqual(["failingMail", "noMail"]);
 });
 
 it("offers the verified address before the one that the visitor typed", () => {

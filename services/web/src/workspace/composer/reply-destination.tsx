@@ -19,7 +19,11 @@ const ICONS = {
   nowhere: TriangleAlertIcon,
 };
 
-export function findDestination(chat: StaffChat, sendsMail: boolean, now: number): keyof typeof ICONS {
+export function findDestination(
+  chat: StaffChat,
+  sendsMail: boolean,
+  now: number,
+): keyof typeof ICONS {
   if (chat.isErased || chat.isInaccessible) return "nowhere";
   if (chat.activeMode !== "reply") return chat.activeMode;
   const { wroteByMail } = chat;
@@ -31,13 +35,20 @@ export function findDestination(chat: StaffChat, sendsMail: boolean, now: number
 
 export function ReplyDestination({ store, chat }: ChatProps) {
   useCurrentTime(1_000, chat.isLive && chat.visitorLeftAt !== undefined);
-  const destination = findDestination(chat, store.welcome?.sendsMail ?? false, store.serverTimeMs());
+  const destination = findDestination(
+    chat,
+    store.welcome?.sendsMail ?? false,
+    store.serverTimeMs(),
+  );
   const Icon = ICONS[destination];
   return (
     <p id="reply-destination" role="status" data-warns={Icon === TriangleAlertIcon}>
       <Icon />
       <span>
-        {t(`destination.${destination}`, { name: chat.visitorName, address: chat.ticket.mailAddress })}{" "}
+        {t(`destination.${destination}`, {
+          name: chat.visitorName,
+          address: chat.ticket.mailAddress,
+        })}{" "}
         {(destination === "absent" || destination === "noMail") && <ContactLink chat={chat} />}
       </span>
     </p>

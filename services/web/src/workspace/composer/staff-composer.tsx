@@ -52,14 +52,19 @@ export function StaffComposer(props: ChatProps) {
     const sends = event.ctrlKey || event.metaKey || (sendsOnEnter && !isInBlock && !event.shiftKey);
     if (suggestions.onKeyDown(event)) return true;
     if (event.key === "Enter" && sends) send();
-    else if (event.key === "Escape") document.querySelector<HTMLElement>(".message-scroller")?.focus();
+    else if (event.key === "Escape")
+      document.querySelector<HTMLElement>(".message-scroller")?.focus();
     else return false;
     return true;
   };
   return (
     <div class="composer" data-mode={mode} {...createFileHandlers(props)}>
       <ComposerModes {...props} focus={() => controls.current?.focus()} />
-      <SuggestionList label={t("colleagues")} suggestions={mentions} renderItem={({ name }) => name} />
+      <SuggestionList
+        label={t("colleagues")}
+        suggestions={mentions}
+        renderItem={({ name }) => name}
+      />
       <MacroList picker={macros} />
       <ComposerField
         controls={controls}
@@ -77,16 +82,26 @@ export function StaffComposer(props: ChatProps) {
         onCaret={(typedText) => setCaret({ typedText })}
         onKeyDown={onKeyDown}
       />
-      {mode === "reply" && <UploadListView uploads={chat.uploads} texts={createUploadTexts(chat.uploads)} showsPictures />}
+      {mode === "reply" && (
+        <UploadListView
+          uploads={chat.uploads}
+          texts={createUploadTexts(chat.uploads)}
+          showsPictures
+        />
+      )}
       <ExcessNotice excess={chat.draftExcess} />
       <div class="composer-buttons">
         <ComposerTools chat={chat} controls={controls} />
         <Button class="secondary send-button" disabled={!chat.canSendDraft} onClick={send}>
-          {t(chat.isResolved && chat.canReply && mode === "reply" ? "reopenAndSend" : `send.${mode}`)}
+          {t(
+            chat.isResolved && chat.canReply && mode === "reply" ? "reopenAndSend" : `send.${mode}`,
+          )}
           <span aria-hidden="true" data-key={sendsOnEnter ? "↵" : keysLabel("mod+↵")} />
         </Button>
       </div>
-      {macros.macroToConfirm && <MacroDialog {...props} macro={macros.macroToConfirm} close={macros.closeDialog} />}
+      {macros.macroToConfirm && (
+        <MacroDialog {...props} macro={macros.macroToConfirm} close={macros.closeDialog} />
+      )}
     </div>
   );
 }
@@ -149,7 +164,9 @@ function createFileHandlers({ store, chat }: ChatProps) {
     onDropCapture: (event: DragEvent) => takeFiles(event, event.dataTransfer),
     onPasteCapture(event: ClipboardEvent) {
       // Office programs add a picture of the copied text.
-      const isText = ["text/html", "text/plain"].every((type) => event.clipboardData?.getData(type));
+      const isText = ["text/html", "text/plain"].every((type) =>
+        event.clipboardData?.getData(type),
+      );
       if (!isText) takeFiles(event, event.clipboardData);
     },
   };

@@ -82,7 +82,8 @@ export function SuggestionList<Item>({
         <div
           key={index}
           id={`${LIST_ID}-${index}`}
-          class="menu-item" role="option"
+          class="menu-item"
+          role="option"
           aria-selected={index === selectedIndex}
           onClick={() => suggestions.choose(item)}
         >

@@ -17,4 +17,3 @@ export function applyEvents(chat: StaffChat, ...bodies: Partial<ConversationEven
     chat.applyEvent({ conversationId: chat.id, seq, at: "2026-01-01T00:00:00Z", ...body });
   }
 }
-

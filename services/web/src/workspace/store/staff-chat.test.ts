@@ -28,13 +28,17 @@ describe("role in a chat", () => {
     expect(chat).toMatchObject({ role: "none", isOpen: false, guests: [] });
   });
 
-it("lets anybody work on what is not live, and leaves it unread for its assignee", () => {
-const chat = createChat(alex);
-applyEvents(chat, { movedToInbox: {} });
-expect(chat.countsAsRead).toBe(true);
-applyEvents(chat, { assigneeChanged: { assignee: sam } }, { resolved: {} });
-expect(chat).toMatchObject({ allowedModes: ["reply", "note"], canManage: true, countsAsRead: false });
-});
+  it("lets anybody work on what is not live, and leaves it unread for its assignee", () => {
+    const chat = createChat(alex);
+    applyEvents(chat, { movedToInbox: {} });
+    expect(chat.countsAsRead).toBe(true);
+    applyEvents(chat, { assigneeChanged: { assignee: sam } }, { resolved: {} });
+    expect(chat).toMatchObject({
+      allowedModes: ["reply", "note"],
+      canManage: true,
+      countsAsRead: false,
+    });
+  });
 
   it("allows whispers to a supervisor who is not the assignee", () => {
     const chat = createChat(sam);

@@ -124,7 +124,7 @@ export class StaffChat {
     const hasFiles = this.activeMode === "reply" && this.uploads.uploadedAttachments.length > 0;
     const hasContent = hasFiles || this.draft.trim() !== "";
     const isAllowed = this.allowedModes.length > 0;
- return isAllowed && hasContent && !this.uploads.isUploading && this.draftExcess === 0;
+    return isAllowed && hasContent && !this.uploads.isUploading && this.draftExcess === 0;
   }
 
   /** Whether the server has older events than the first one here. */
@@ -133,7 +133,7 @@ export class StaffChat {
   }
 
   get visitorName(): string {
-return getCustomerName(this.visitor, this.visitor.name || this.ticket.mailAddress);
+    return getCustomerName(this.visitor, this.visitor.name || this.ticket.mailAddress);
   }
 
   get isResolved(): boolean {
@@ -175,7 +175,10 @@ return getCustomerName(this.visitor, this.visitor.name || this.ticket.mailAddres
 
   /** Whether the reader may resolve, snooze and assign the conversation. */
   get canManage(): boolean {
-    return !this.isReadOnly && (!this.isLive || this.#isSupervisor || this.ticket.assignee?.id === this.#me().id);
+    return (
+      !this.isReadOnly &&
+      (!this.isLive || this.#isSupervisor || this.ticket.assignee?.id === this.#me().id)
+    );
   }
 
   /** A live chat without an agent takes capacity, so a reply must pick it first. */
@@ -198,7 +201,10 @@ return getCustomerName(this.visitor, this.visitor.name || this.ticket.mailAddres
 
   /** Whether the reader may write to the visitor. */
   get canReply(): boolean {
-    return !this.isReadOnly && (!this.isLive || this.isOwn || this.role === "guest" || this.needsPickToReply);
+    return (
+      !this.isReadOnly &&
+      (!this.isLive || this.isOwn || this.role === "guest" || this.needsPickToReply)
+    );
   }
 
   /** The modes that the reader may use. The most likely one comes first. */
@@ -255,7 +261,8 @@ return getCustomerName(this.visitor, this.visitor.name || this.ticket.mailAddres
     this.draft = text;
     // A text that began as a note stays a note, even if its writer may now write to the visitor.
     this.chosenMode = this.activeMode;
-    if (this.chosenMode === "reply" && this.isOpen && !this.needsPickToReply) this.typingSender.handleTextInput(text);
+    if (this.chosenMode === "reply" && this.isOpen && !this.needsPickToReply)
+      this.typingSender.handleTextInput(text);
   }
 
   findEvent(seq: number): ConversationEvent | undefined {
@@ -367,7 +374,7 @@ return getCustomerName(this.visitor, this.visitor.name || this.ticket.mailAddres
       this.guests = [];
       this.alarms = [];
     } else if (event.queued) this.phase = "CONVERSATION_PHASE_WAITING";
-else if (event.offered) this.phase = "CONVERSATION_PHASE_OFFERED";
+    else if (event.offered) this.phase = "CONVERSATION_PHASE_OFFERED";
     else if (event.offerEnded) this.phase = "CONVERSATION_PHASE_WAITING";
     else if (event.assigned) {
       this.phase = "CONVERSATION_PHASE_ASSIGNED";

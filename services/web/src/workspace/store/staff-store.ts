@@ -390,7 +390,7 @@ export class StaffStore extends ObservableStore {
     if ("send" in entry.request && error.reason === "unseen_messages") {
       entry.request.send.seenSeq = 0;
       const open = { label: t("open"), run: () => this.openConversation(entry.conversationId) };
- if (this.chats.selected?.id !== entry.conversationId) this.showToast(t("heldBack"), open);
+      if (this.chats.selected?.id !== entry.conversationId) this.showToast(t("heldBack"), open);
     }
     // Failed messages stay visible and can be sent again.
     if (isMessageRequest(entry.request)) return;

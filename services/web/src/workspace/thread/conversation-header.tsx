@@ -7,37 +7,62 @@ import { type Command, keysLabel } from "../app/commands";
 import { Badge, Button, IconButton, Menu, type MenuEntry } from "../kit";
 import type { ChatProps } from "../store/chat-props";
 import type { ActionName } from "./actions/conversation-actions";
-import { alarmName } from "./staff-notices";
 import type { ConversationPaneProps } from "./conversation-pane";
+import { alarmName } from "./staff-notices";
 import { t } from "./texts";
 
 export interface ActionProps {
   actions: readonly Command[];
 }
 
-const findAction = (actions: readonly Command[], name: ActionName) => actions.find(({ id }) => id === name);
+const findAction = (actions: readonly Command[], name: ActionName) =>
+  actions.find(({ id }) => id === name);
 const describeKeys = (action?: Command) => action?.keys?.[0] && keysLabel(action.keys[0]);
 
-export function ConversationHeader(props: ChatProps & ActionProps & Pick<ConversationPaneProps, "onBack" | "headerEnd">) {
+export function ConversationHeader(
+  props: ChatProps & ActionProps & Pick<ConversationPaneProps, "onBack" | "headerEnd">,
+) {
   const { store, chat, actions, onBack } = props;
   const snooze = findAction(actions, "snooze");
   const isReadable = chat.allowedModes.length > 0;
   return (
     <header class="pane-header conversation-header">
-      {onBack && <IconButton class="icon-button back-button" Icon={ArrowLeftIcon} label={t("backToList")} onClick={onBack} />}
+      {onBack && (
+        <IconButton
+          class="icon-button back-button"
+          Icon={ArrowLeftIcon}
+          label={t("backToList")}
+          onClick={onBack}
+        />
+      )}
       <div class="conversation-title">
         <h2 class="truncated">{chat.phase ? chat.visitorName : t("conversation")}</h2>
         <p class="caption truncated">
           {[chat.attributes.subject, store.queueTitle(chat.queue)].filter(Boolean).join(" · ")}
         </p>
       </div>
-      {chat.isOpen && chat.alarms.slice(-1).map((kind) => <Badge key={kind} tone="bad">{alarmName(kind)}</Badge>)}
+      {chat.isOpen &&
+        chat.alarms.slice(-1).map((kind) => (
+          <Badge key={kind} tone="bad">
+            {alarmName(kind)}
+          </Badge>
+        ))}
       {isReadable && <AssigneeButton {...props} />}
       {snooze && (
-        <IconButton class="icon-button snooze-button" Icon={AlarmClockIcon} label={snooze.title} data-keys={describeKeys(snooze)} onClick={snooze.run} />
+        <IconButton
+          class="icon-button snooze-button"
+          Icon={AlarmClockIcon}
+          label={snooze.title}
+          data-keys={describeKeys(snooze)}
+          onClick={snooze.run}
+        />
       )}
       {isReadable && <Menu label={t("moreActions")} items={actions.flatMap(createMenuEntries)} />}
-      <ActionButton actions={actions} name={chat.isResolved ? "reopen" : "resolve"} class={chat.isResolved ? "secondary" : "primary"} />
+      <ActionButton
+        actions={actions}
+        name={chat.isResolved ? "reopen" : "resolve"}
+        class={chat.isResolved ? "secondary" : "primary"}
+      />
       {props.headerEnd}
     </header>
   );
@@ -49,7 +74,12 @@ export function ActionButton(props: ActionProps & { name: ActionName; class: str
   const keys = describeKeys(action);
   if (!action) return null;
   return (
-    <Button class={props.class} data-tooltip={keys && action.title} data-keys={keys} onClick={action.run}>
+    <Button
+      class={props.class}
+      data-tooltip={keys && action.title}
+      data-keys={keys}
+      onClick={action.run}
+    >
       {action.Icon && <action.Icon />} {action.title}
     </Button>
   );
@@ -79,5 +109,8 @@ function createMenuEntries(action: Command): MenuEntry[] {
   if (id === "resolve" || id === "reopen") return [];
   const danger = id === "block" || id === "remove";
   const beginsGroup = id === "block" || id === "copyLink";
-  return [beginsGroup && "separator", { label: title, Icon, run, danger, keys: describeKeys(action) }];
+  return [
+    beginsGroup && "separator",
+    { label: title, Icon, run, danger, keys: describeKeys(action) },
+  ];
 }

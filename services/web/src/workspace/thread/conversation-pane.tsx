@@ -23,7 +23,9 @@ import "../../ui/messages.css";
 import "./conversation-pane.css";
 import "./messages.css";
 
-const ConversationDialog = lazyComponent(async () => (await import("./actions/conversation-dialog")).ConversationDialog);
+const ConversationDialog = lazyComponent(
+  async () => (await import("./actions/conversation-dialog")).ConversationDialog,
+);
 
 export interface ConversationPaneProps {
   conversationId: string;
@@ -41,7 +43,13 @@ export function ConversationPane(props: ConversationPaneProps) {
   return chat && <ChatPane key={chat.id} {...props} chat={chat} />;
 }
 
-function ChatPane({ chat, state, onBack, headerEnd, ...props }: ConversationPaneProps & { chat: StaffChat }) {
+function ChatPane({
+  chat,
+  state,
+  onBack,
+  headerEnd,
+  ...props
+}: ConversationPaneProps & { chat: StaffChat }) {
   const store = useStaffStore();
   const [dialog, openDialog] = useState<DialogName>();
   // The reader may have moved on while the server answered.
@@ -70,9 +78,19 @@ function ChatPane({ chat, state, onBack, headerEnd, ...props }: ConversationPane
       )}
       <div class="conversation-foot">
         {!isHidden && <ConversationStatus {...parts} />}
-        {(chat.allowedModes.length > 0 || chat.draft !== "") && <StaffComposer store={store} chat={chat} />}
+        {(chat.allowedModes.length > 0 || chat.draft !== "") && (
+          <StaffComposer store={store} chat={chat} />
+        )}
       </div>
-      {dialog && <ConversationDialog store={store} chat={chat} name={dialog} onDone={onDone} close={() => openDialog(undefined)} />}
+      {dialog && (
+        <ConversationDialog
+          store={store}
+          chat={chat}
+          name={dialog}
+          onDone={onDone}
+          close={() => openDialog(undefined)}
+        />
+      )}
     </section>
   );
 }

@@ -1,7 +1,17 @@
 // The lines above the composer. They say what an agent must know before writing: the state of the
 // conversation, and who else is here.
 
-import { AlarmClockIcon, CircleCheckIcon, EyeIcon, EyeOffIcon, HourglassIcon, InboxIcon, MailIcon, Trash2Icon, UsersIcon } from "lucide-preact";
+import {
+  AlarmClockIcon,
+  CircleCheckIcon,
+  EyeIcon,
+  EyeOffIcon,
+  HourglassIcon,
+  InboxIcon,
+  MailIcon,
+  Trash2Icon,
+  UsersIcon,
+} from "lucide-preact";
 import type { ComponentType } from "preact";
 import { AgentAvatar } from "../agents/agent-avatar";
 import { agentName } from "../agents/agent-name";
@@ -30,14 +40,20 @@ export function ConversationStatus({ actions, ...props }: ThreadProps & ActionPr
         <p>
           <Icon />
           <span class="grow">{text}</span>
-          {actionNames.map((name) => <ActionButton key={name} actions={actions} name={name} class="ghost small" />)}
+          {actionNames.map((name) => (
+            <ActionButton key={name} actions={actions} name={name} class="ghost small" />
+          ))}
         </p>
       )}
       {chatToAnswer && (
         <p data-warns>
           <MailIcon />
-          <span class="grow">{t("latestIsLinked", { reference: chatToAnswer.ticket.reference })}</span>
-          <a class="ghost small" href={conversationHref(chatToAnswer.id)}>{t("replyThere")}</a>
+          <span class="grow">
+            {t("latestIsLinked", { reference: chatToAnswer.ticket.reference })}
+          </span>
+          <a class="ghost small" href={conversationHref(chatToAnswer.id)}>
+            {t("replyThere")}
+          </a>
         </p>
       )}
     </div>
@@ -45,7 +61,10 @@ export function ConversationStatus({ actions, ...props }: ThreadProps & ActionPr
 }
 
 /** Undefined for an open conversation of the reader. */
-function describeState({ store, chat }: ChatProps): [ComponentType, string, ...ActionName[]] | undefined {
+function describeState({
+  store,
+  chat,
+}: ChatProps): [ComponentType, string, ...ActionName[]] | undefined {
   const { assignee, snooze } = chat.ticket;
   const name = agentName(assignee);
   const resolution = chat.isResolved && chat.events.findLast((event) => event.resolved);
@@ -56,20 +75,28 @@ function describeState({ store, chat }: ChatProps): [ComponentType, string, ...A
   if (!chat.phase || chat.isResolved || chat.isOwn) return undefined;
   if (chat.role === "guest") return [UsersIcon, t("youAreGuest"), "leave"];
   if (chat.isTransferring) return [HourglassIcon, t("joinAfterTransfer")];
-  if (chat.phase === "CONVERSATION_PHASE_ASSIGNED") return [EyeIcon, t("readingAlong", { name }), "join", "pick"];
+  if (chat.phase === "CONVERSATION_PHASE_ASSIGNED")
+    return [EyeIcon, t("readingAlong", { name }), "join", "pick"];
   if (chat.isLive) return [HourglassIcon, t("waitsInChat", { name: chat.visitorName }), "pick"];
-  return assignee ? [UsersIcon, t("assignedTo", { name }), "pick"] : [InboxIcon, t("replyPicks"), "pick"];
+  return assignee
+    ? [UsersIcon, t("assignedTo", { name }), "pick"]
+    : [InboxIcon, t("replyPicks"), "pick"];
 }
 
 function Colleagues({ store, chat }: ChatProps) {
-  const present = [...useViewers(store, chat), ...chat.guests].filter(({ id }) => id !== store.me.id);
-  const writer = chat.typingIndicator.visible && isStaffMember(chat.typingParticipant) && chat.typingParticipant;
+  const present = [...useViewers(store, chat), ...chat.guests].filter(
+    ({ id }) => id !== store.me.id,
+  );
+  const writer =
+    chat.typingIndicator.visible && isStaffMember(chat.typingParticipant) && chat.typingParticipant;
   const people = writer ? [writer] : [...new Map(present.map((one) => [one.id, one])).values()];
   if (people.length === 0) return null;
   const name = NAME_LIST.format(people.map(agentName));
   return (
     <p data-warns={writer ? "" : undefined}>
-      {people.slice(0, MAX_FACES).map((agent) => <AgentAvatar key={agent.id} store={store} agent={agent} size="xs" />)}
+      {people.slice(0, MAX_FACES).map((agent) => (
+        <AgentAvatar key={agent.id} store={store} agent={agent} size="xs" />
+      ))}
       <span>{t(writer ? "isReplying" : "alsoHere", { name })}</span>
     </p>
   );

@@ -13,8 +13,12 @@ export interface ThreadProps extends ChatProps {
 }
 
 export function useLinkedChats({ chats }: StaffStore, chat: StaffChat): StaffChat[] {
-  const links = chat.events.filter(({ activity }) => /^continued_(in|from)$/.test(activity?.kind ?? ""));
-  const ids = links.flatMap(({ activity }) => activity?.data?.conversation_id ?? []).slice(-MAX_LINKED_CHATS);
+  const links = chat.events.filter(({ activity }) =>
+    /^continued_(in|from)$/.test(activity?.kind ?? ""),
+  );
+  const ids = links
+    .flatMap(({ activity }) => activity?.data?.conversation_id ?? [])
+    .slice(-MAX_LINKED_CHATS);
   useEffect(() => {
     const releases = ids.map((id) => chats.hold(id));
     return () => {
@@ -26,6 +30,7 @@ export function useLinkedChats({ chats }: StaffStore, chat: StaffChat): StaffCha
 
 /** The linked conversation in which the customer has written last, if it is not the shown one. */
 export function findChatToAnswer({ chat, linkedChats }: ThreadProps): StaffChat | undefined {
-  const wroteAt = ({ events }: StaffChat) => Date.parse(events.findLast(isVisitorMessage)?.at ?? "");
+  const wroteAt = ({ events }: StaffChat) =>
+    Date.parse(events.findLast(isVisitorMessage)?.at ?? "");
   return linkedChats.findLast((linked) => wroteAt(linked) > wroteAt(chat));
 }

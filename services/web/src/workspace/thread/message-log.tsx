@@ -32,12 +32,16 @@ export function MessageLog(props: ThreadProps) {
     // biome-ignore lint/a11y/noNoninteractiveTabindex: whoever has no mouse scrolls it by keys.
     <div ref={scrollContainer} class="message-scroller" onScroll={onScroll} tabIndex={0}>
       {chat.hasEarlierEvents && (
-        <Button class="secondary small load-earlier" onClick={loadEarlier}>{t("earlierMessages")}</Button>
+        <Button class="secondary small load-earlier" onClick={loadEarlier}>
+          {t("earlierMessages")}
+        </Button>
       )}
       <div class="message-log" role="log" aria-live="polite" aria-label={t("messages")}>
         {chat.events.length === 0 ? <Loading /> : items}
       </div>
-      {chat.typingIndicator.visible && !isStaffMember(chat.typingParticipant) && <CustomerTyping chat={chat} />}
+      {chat.typingIndicator.visible && !isStaffMember(chat.typingParticipant) && (
+        <CustomerTyping chat={chat} />
+      )}
     </div>
   );
 }
@@ -54,24 +58,51 @@ function useThreadItems({ store, chat, linkedChats }: ThreadProps) {
   return useMemo(() => {
     const now = store.serverTimeMs();
     // The outbox notes times by this computer's clock, which may be wrong.
-    const unsent = entries.map((entry) => ({ ...entry, createdAt: entry.createdAt + now - Date.now() }));
+    const unsent = entries.map((entry) => ({
+      ...entry,
+      createdAt: entry.createdAt + now - Date.now(),
+    }));
     const mails = new Map(chats.map((one) => [one, listAnswerMails(one.events)]));
     return createThreadItems(chats, unsent, store.me).map((item) => {
       if (item.kind === "events") return <ThreadEvents key={item.key} store={store} group={item} />;
-      if (item.kind === "day") return <p key={item.key} class="day-line">{formatDay(item.timeMs, PAGE_LANGUAGE, now)}</p>;
+      if (item.kind === "day")
+        return (
+          <p key={item.key} class="day-line">
+            {formatDay(item.timeMs, PAGE_LANGUAGE, now)}
+          </p>
+        );
       const source = linkedChats.find(({ id }) => id === item.event?.conversationId) ?? chat;
-      return <ThreadMessage key={item.key} store={store} chat={source} line={item} isLinked={source !== chat} answerMails={mails.get(source) ?? []} />;
+      return (
+        <ThreadMessage
+          key={item.key}
+          store={store}
+          chat={source}
+          line={item}
+          isLinked={source !== chat}
+          answerMails={mails.get(source) ?? []}
+        />
+      );
     });
   }, [version.join(), chat.events, store.welcome, store.queueTitle(chat.queue)]);
 }
 
 function CustomerTyping({ chat: { visitorName: name, typingText } }: { chat: StaffChat }) {
   // A screen reader would read the text again after each key.
-  const text = <em dir="auto" aria-live="off">{typingText}</em>;
+  const text = (
+    <em dir="auto" aria-live="off">
+      {typingText}
+    </em>
+  );
   return (
     <p class="typing" role="status">
-      <span class="typing-dots" aria-hidden="true"><i /><i /><i /></span>
-      <span class="muted">{typingText ? t.parts("isTypingText", { name, text }) : t("isTyping", { name })}</span>
+      <span class="typing-dots" aria-hidden="true">
+        <i />
+        <i />
+        <i />
+      </span>
+      <span class="muted">
+        {typingText ? t.parts("isTypingText", { name, text }) : t("isTyping", { name })}
+      </span>
     </p>
   );
 }

@@ -7,16 +7,32 @@ import { ConfirmDialog, IconButton } from "../kit";
 import { useStaffStore } from "../store/use-workspace";
 import { t } from "./texts";
 
-export function RemoveMessageButton({ event: { conversationId, seq } }: { event: ConversationEvent }) {
+export function RemoveMessageButton({
+  event: { conversationId, seq },
+}: {
+  event: ConversationEvent;
+}) {
   const store = useStaffStore();
   const [isAsking, setAsking] = useState(false);
-  const remove = async () => (await store.attempt(() => store.call("RemoveMessage", { conversationId, seq }))) !== undefined;
+  const remove = async () =>
+    (await store.attempt(() => store.call("RemoveMessage", { conversationId, seq }))) !== undefined;
   if (!store.isSupervisor) return null;
   return (
     <>
-      <IconButton class="icon-button small remove-message" Icon={Trash2Icon} label={t("removeMessage")} onClick={() => setAsking(true)} />
+      <IconButton
+        class="icon-button small remove-message"
+        Icon={Trash2Icon}
+        label={t("removeMessage")}
+        onClick={() => setAsking(true)}
+      />
       {isAsking && (
-        <ConfirmDialog danger title={t("removeMessage")} confirmLabel={t("remove")} confirm={remove} close={() => setAsking(false)}>
+        <ConfirmDialog
+          danger
+          title={t("removeMessage")}
+          confirmLabel={t("remove")}
+          confirm={remove}
+          close={() => setAsking(false)}
+        >
           <p class="muted">{t("removeMessageHint")}</p>
         </ConfirmDialog>
       )}

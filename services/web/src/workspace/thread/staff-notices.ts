@@ -42,8 +42,8 @@ export function isShownAsNotice(event: ConversationEvent, previous?: Conversatio
     // An erasure has emptied it.
     (event.activity && !event.activity.text) ||
     offered ||
-// The message itself shows it.
-(event.activity?.data?.content === "answers" && event.activity.data.state === "sent") ||
+    // The message itself shows it.
+    (event.activity?.data?.content === "answers" && event.activity.data.state === "sent") ||
     event.dueTimesChanged ||
     released?.reason === "RELEASED_REASON_TRANSFERRED" ||
     queued?.reason === "QUEUED_REASON_TRANSFERRED" ||

@@ -11,22 +11,40 @@ import { staffNoticeText } from "./staff-notices";
 import { t } from "./texts";
 import { type EventGroup, standsOut } from "./thread-items";
 
-export function ThreadEvents({ store, group: { events, headline } }: { store: StaffStore; group: EventGroup }) {
+export function ThreadEvents({
+  store,
+  group: { events, headline },
+}: {
+  store: StaffStore;
+  group: EventGroup;
+}) {
   const describe = (event: ConversationEvent) =>
-    ticketNoticeText(event, store.welcome, store.serverTimeMs()) ?? activityText(event) ?? staffNoticeText(event, store.queueTitle);
+    ticketNoticeText(event, store.welcome, store.serverTimeMs()) ??
+    activityText(event) ??
+    staffNoticeText(event, store.queueTitle);
   const lines = events.map((event) => (
-    <div key={event.seq} class="notice-line" data-stands-out={standsOut(event)} data-alarm={isAlarming(event)}>
-      {describe(event)} · <time dateTime={event.at}>{formatTimeOfDay(Date.parse(event.at), PAGE_LANGUAGE)}</time>
+    <div
+      key={event.seq}
+      class="notice-line"
+      data-stands-out={standsOut(event)}
+      data-alarm={isAlarming(event)}
+    >
+      {describe(event)} ·{" "}
+      <time dateTime={event.at}>{formatTimeOfDay(Date.parse(event.at), PAGE_LANGUAGE)}</time>
       <small>{getMailStatus(event)?.reason}</small>
-{(event.rated?.comment || event.contactProvided?.text) && <RemoveMessageButton event={event} />}
-</div>
+      {(event.rated?.comment || event.contactProvided?.text) && (
+        <RemoveMessageButton event={event} />
+      )}
+    </div>
   ));
   if (events.length === 1) return lines;
   return (
     <details class="event-group">
       <summary>
         <span class="truncated">{describe(headline)}</span>
-        <span class="more-events" data-alarm={events.some(isAlarming)}>{t("moreEvents", { number: events.length - 1 })}</span>
+        <span class="more-events" data-alarm={events.some(isAlarming)}>
+          {t("moreEvents", { number: events.length - 1 })}
+        </span>
       </summary>
       {lines}
     </details>

@@ -16,7 +16,11 @@ it("folds events in a row under the last change of state, but never a person's w
 
 it("merges the messages of linked conversations by time", () => {
   const [chat, linked] = [createChat(alex), createChat(alex, "linked")];
-  const write = (text: string) => ({ by: ada, message: { text }, at: `2026-01-01T00:0${text}:00Z` });
+  const write = (text: string) => ({
+    by: ada,
+    message: { text },
+    at: `2026-01-01T00:0${text}:00Z`,
+  });
   applyEvents(chat, write("1"), write("3"));
   applyEvents(linked, write("2"), { queued: {} });
   const items = createThreadItems([chat, linked], [], alex).slice(1);

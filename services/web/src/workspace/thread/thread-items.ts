@@ -2,7 +2,13 @@
 // line. Pure.
 
 import type { ConversationEvent, OutboxEntry, Participant } from "@frontdesk/client/staff";
-import { arrangeThreadLines, createThreadLines, type DayLine, type MessageLine, type ThreadLine } from "../../ui/thread-lines";
+import {
+  arrangeThreadLines,
+  createThreadLines,
+  type DayLine,
+  type MessageLine,
+  type ThreadLine,
+} from "../../ui/thread-lines";
 import type { StaffChat } from "../store/staff-chat";
 import { getMailOutcome } from "../tickets/mail-status";
 import { isShownAsNotice } from "./staff-notices";
@@ -18,7 +24,11 @@ export interface EventGroup {
 export type ThreadItem = DayLine | MessageLine | EventGroup;
 
 /** The first chat is the shown one. The others add only what people wrote. */
-export function createThreadItems(chats: readonly StaffChat[], outboxEntries: readonly OutboxEntry[], me: Participant): ThreadItem[] {
+export function createThreadItems(
+  chats: readonly StaffChat[],
+  outboxEntries: readonly OutboxEntry[],
+  me: Participant,
+): ThreadItem[] {
   const lines = chats.flatMap((chat, index) =>
     createThreadLines({
       events: chat.events,
@@ -26,7 +36,8 @@ export function createThreadItems(chats: readonly StaffChat[], outboxEntries: re
       me,
       peerReadSeq: chat.visitorReadSeq,
       isOurs: (by) => by.kind !== "PARTICIPANT_KIND_VISITOR",
-      isShownAsNotice: (event) => (index === 0 || standsOut(event)) && isShownAsNotice(event, chat.findEvent(event.seq - 1)),
+      isShownAsNotice: (event) =>
+        (index === 0 || standsOut(event)) && isShownAsNotice(event, chat.findEvent(event.seq - 1)),
     }).flatMap((line) => (line.kind === "day" ? [] : { ...line, key: chat.id + line.key })),
   );
   if (chats.length > 1) lines.sort((a, b) => a.timeMs - b.timeMs);
@@ -36,12 +47,33 @@ export function createThreadItems(chats: readonly StaffChat[], outboxEntries: re
 /** A person's words and a lost mail never fold. */
 export function standsOut(event: ConversationEvent): boolean {
   const { rated, contactProvided, transferred, agentInvited } = event;
-  return Boolean(rated ?? contactProvided ?? (transferred ?? agentInvited)?.note) || getMailOutcome(event) === "failed";
+  return (
+    Boolean(rated ?? contactProvided ?? (transferred ?? agentInvited)?.note) ||
+    getMailOutcome(event) === "failed"
+  );
 }
 
 function changesState(event: ConversationEvent): boolean {
-  const { assigned, assigneeChanged, transferred, resolved, reopened, snoozed, queued, movedToInbox } = event;
-  return [assigned, assigneeChanged, transferred, resolved, reopened, snoozed, queued, movedToInbox].some(Boolean);
+  const {
+    assigned,
+    assigneeChanged,
+    transferred,
+    resolved,
+    reopened,
+    snoozed,
+    queued,
+    movedToInbox,
+  } = event;
+  return [
+    assigned,
+    assigneeChanged,
+    transferred,
+    resolved,
+    reopened,
+    snoozed,
+    queued,
+    movedToInbox,
+  ].some(Boolean);
 }
 
 function foldEvents(lines: ThreadLine[]): ThreadItem[] {

@@ -45,12 +45,16 @@ export function ThreadMessage(props: ThreadMessageProps) {
         <span class="message-face">{line.lastInGroup && <WriterFace {...props} />}</span>
         <div class="message-bubble" data-delivery-status={line.deliveryStatus}>
           {line.messageKind !== "message" && line.firstInGroup && (
-            <span class="message-kind-label"><LockIcon /> {t(`label.${line.messageKind}`)}</span>
+            <span class="message-kind-label">
+              <LockIcon /> {t(`label.${line.messageKind}`)}
+            </span>
           )}
           <span class="visually-hidden">{line.ours ? staffName(line) : chat.visitorName}: </span>
           {origin?.channel === "email" && <IncomingMailHeading origin={origin} />}
           {line.erased ? <em>{t("erased")}</em> : <MessageContent line={line} />}
-          {line.attachments.map((attachment) => <StaffAttachment key={attachment.id} store={store} attachment={attachment} />)}
+          {line.attachments.map((attachment) => (
+            <StaffAttachment key={attachment.id} store={store} attachment={attachment} />
+          ))}
           {origin?.sender && <OriginWarnings origin={origin} />}
         </div>
         {line.event && !line.erased && <RemoveMessageButton event={line.event} />}
@@ -61,31 +65,50 @@ export function ThreadMessage(props: ThreadMessageProps) {
 }
 
 const isAutomatic = ({ by }: MessageLine) => by.kind === "PARTICIPANT_KIND_SYSTEM";
-const staffName = (line: MessageLine) => isAutomatic(line) ? line.by.name || t("automaticMessage") : agentName(line.by);
+const staffName = (line: MessageLine) =>
+  isAutomatic(line) ? line.by.name || t("automaticMessage") : agentName(line.by);
 
 function WriterFace({ store, chat, line }: ThreadMessageProps) {
   if (isAutomatic(line)) return <ZapIcon />;
-  return line.ours ? <AgentAvatar store={store} agent={line.by} size="sm" /> : <Avatar name={chat.visitorName} size="sm" />;
+  return line.ours ? (
+    <AgentAvatar store={store} agent={line.by} size="sm" />
+  ) : (
+    <Avatar name={chat.visitorName} size="sm" />
+  );
 }
 
 function MessageMeta({ store, chat, line, isLinked, answerMails }: ThreadMessageProps) {
   const { event, deliveryStatus: status } = line;
   if (status === "failed") {
-    const entry = store.client.outbox.getConversationEntries(chat.id).find(({ id }) => id === line.outboxEntryId);
+    const entry = store.client.outbox
+      .getConversationEntries(chat.id)
+      .find(({ id }) => id === line.outboxEntryId);
     return entry && <RefusedMessage store={store} chat={chat} entry={entry} />;
   }
   if (!line.lastInGroup && !isLinked && status !== "waiting") return null;
-  const mailOutcome = event?.message && line.ours && findMailOfMessage(answerMails, event.seq)?.outcome;
-  const saysMore = status === "waiting" || (line.messageKind === "message" && !(mailOutcome && status === "sent"));
+  const mailOutcome =
+    event?.message && line.ours && findMailOfMessage(answerMails, event.seq)?.outcome;
+  const saysMore =
+    status === "waiting" || (line.messageKind === "message" && !(mailOutcome && status === "sent"));
   const StatusIcon = status && saysMore && DELIVERY_ICONS[status];
   return (
     <p class="message-meta">
       {line.ours && line.by.id !== store.me.id && <span>{staffName(line)}</span>}
-      <time dateTime={new Date(line.timeMs).toISOString()}>{formatTimeOfDay(line.timeMs, PAGE_LANGUAGE)}</time>
-      {isLinked && <a href={conversationHref(chat.id)}>{t("inLinked", { reference: chat.ticket.reference })}</a>}
+      <time dateTime={new Date(line.timeMs).toISOString()}>
+        {formatTimeOfDay(line.timeMs, PAGE_LANGUAGE)}
+      </time>
+      {isLinked && (
+        <a href={conversationHref(chat.id)}>
+          {t("inLinked", { reference: chat.ticket.reference })}
+        </a>
+      )}
       {mailOutcome && <OutgoingMailLabel outcome={mailOutcome} />}
       {StatusIcon && (
-        <span class="delivery-status" data-delivery-status={status} data-tooltip={t(`delivery.${status}`)}>
+        <span
+          class="delivery-status"
+          data-delivery-status={status}
+          data-tooltip={t(`delivery.${status}`)}
+        >
           <StatusIcon />
           <span class="visually-hidden">{t(`delivery.${status}`)}</span>
         </span>
@@ -103,11 +126,24 @@ function RefusedMessage({ entry, ...props }: ChatProps & { entry: OutboxEntry })
   };
   return (
     <p class="message-meta">
-      <span class="send-error" role="alert">{t(isHeldBack ? "wasHeldBack" : "notSent")}</span>
+      <span class="send-error" role="alert">
+        {t(isHeldBack ? "wasHeldBack" : "notSent")}
+      </span>
       <span class="cluster">
-      <Button class="secondary small" onClick={() => sendAgain(props, entry)}>{t(isHeldBack ? "sendAnyway" : "tryAgain")}</Button>
-      {reply && !reply.attachmentIds && props.chat.draft === "" && <Button class="secondary small" onClick={edit}>{t("edit")}</Button>}
-      <Button class="secondary small" onClick={() => props.store.client.outbox.removeEntry(entry.id)}>{t("discard")}</Button>
+        <Button class="secondary small" onClick={() => sendAgain(props, entry)}>
+          {t(isHeldBack ? "sendAnyway" : "tryAgain")}
+        </Button>
+        {reply && !reply.attachmentIds && props.chat.draft === "" && (
+          <Button class="secondary small" onClick={edit}>
+            {t("edit")}
+          </Button>
+        )}
+        <Button
+          class="secondary small"
+          onClick={() => props.store.client.outbox.removeEntry(entry.id)}
+        >
+          {t("discard")}
+        </Button>
       </span>
     </p>
   );

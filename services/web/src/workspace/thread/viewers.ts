@@ -17,11 +17,16 @@ export function useViewers(store: StaffStore, chat: StaffChat): Participant[] {
   return viewers;
 }
 
-function watchViewers(store: StaffStore, conversationId: string, onChange: (viewers: Participant[]) => void) {
+function watchViewers(
+  store: StaffStore,
+  conversationId: string,
+  onChange: (viewers: Participant[]) => void,
+) {
   const viewers = new Map<string | undefined, { by: Participant; seenAt: number }>();
   let isAnnounced = false;
   const announce = (viewing = !document.hidden) => {
-    if (viewing || isAnnounced) void store.actions.sendOrIgnoreError({ viewing: { conversationId, viewing } });
+    if (viewing || isAnnounced)
+      void store.actions.sendOrIgnoreError({ viewing: { conversationId, viewing } });
     isAnnounced = viewing;
   };
   const report = () => {
@@ -38,7 +43,7 @@ function watchViewers(store: StaffStore, conversationId: string, onChange: (view
     if (push?.conversationId !== conversationId || !push.by || push.by.id === store.me.id) return;
     const wasKnown = viewers.has(push.by.id);
     if (push.viewing) viewers.set(push.by.id, { by: push.by, seenAt: Date.now() });
- else viewers.delete(push.by.id);
+    else viewers.delete(push.by.id);
     if (push.viewing && !wasKnown) announce();
     report();
   });

@@ -1,9 +1,5 @@
-import type { ConversationEvent, ConversationState } from "@frontdesk/client/staff";
-import { describe, expect, it } from "vitest";
-import { ada, alex } from "../store/fake-browser";
-import { StaffChat } from "../store/staff-chat";
-import type { StaffStore } from "../store/staff-store";
-import { replyByMailText } from "./mail-labels";
+import type { ConversationEvent } from "@frontdesk/client/staff";
+import { expect, it } from "vitest";
 import { activityText, findMailOfMessage, listAnswerMails } from "./mail-status";
 
 const NOW = Date.parse("2026-03-02T12:00:00Z");
@@ -52,54 +48,4 @@ it("describes known activities in its own words, and others in the server's", ()
     "The transcript was requested for a@b.example",
     "a call began",
   ]);
-});
-
-describe("the hint above the composer", () => {
-  function hintFor(
-    state: Partial<ConversationState>,
-    events: Partial<ConversationEvent>[] = [],
-    sendsMail = true,
-  ) {
-    const uploadFile = () => Promise.reject();
-    const chat = new StaffChat("c1", {
-      me: () => alex,
-      onChange() {},
-      sendTyping() {},
-      uploadFile,
-    });
-    chat.applyConversationState({
-      conversationId: "c1",
-      phase: "CONVERSATION_PHASE_ASSIGNED",
-      visitor: ada,
-      agent: alex,
-      ...state,
-    });
-    chat.setVisitorLeftAt(state.visitorLeftAt);
-    for (const event of createEvents(...events)) chat.applyEvent(event);
-    return replyByMailText({ welcome: { sendsMail }, serverTimeMs: () => NOW } as StaffStore, chat);
-  }
-  const mailAddress = "ada@example.com";
-
-  it("names the address of a visitor who has left or has written by mail", () => {
-    expect(hintFor({ mailAddress, visitorLeftAt: LEFT_AT })).toBe(
-      "Ada has left. Your reply goes out by mail to ada@example.com.",
-    );
-    expect(
-      hintFor({ mailAddress }, [
-        { by: ada, message: { text: "Hi", origin: { channel: "email" } } },
-      ]),
-    ).toMatch(/^Ada wrote by mail/);
-    expect(
-      hintFor({ visitorLeftAt: LEFT_AT }, [{ contactProvided: { email: "new@example.com" } }]),
-    ).toContain("new@example.com");
-  });
-
-  it("promises no mail that would not go out", () => {
-    expect(hintFor({ mailAddress })).toBeUndefined();
-    expect(hintFor({ visitorLeftAt: LEFT_AT })).toBeUndefined();
-    expect(hintFor({ mailAddress, visitorLeftAt: LEFT_AT }, [], false)).toBeUndefined();
-    expect(hintFor({ mailAddress, visitorLeftAt: LEFT_AT }, [answerMail("bounced", 1, 1)])).toMatch(
-      /did not arrive/,
-    );
-  });
 });

@@ -2,7 +2,13 @@
 
 import { baseKeymap, chainCommands, lift, toggleMark, wrapIn } from "prosemirror-commands";
 import { history, redo, undo } from "prosemirror-history";
-import { InputRule, inputRules, textblockTypeInputRule, undoInputRule, wrappingInputRule } from "prosemirror-inputrules";
+import {
+  InputRule,
+  inputRules,
+  textblockTypeInputRule,
+  undoInputRule,
+  wrappingInputRule,
+} from "prosemirror-inputrules";
 import { keymap } from "prosemirror-keymap";
 import type { MarkType } from "prosemirror-model";
 import { liftListItem, splitListItem, wrapInList } from "prosemirror-schema-list";
@@ -50,15 +56,26 @@ const leaveCode: Command = ({ tr, selection: { $head } }, dispatch) => {
 };
 
 function createMarkRule(pattern: RegExp, type: MarkType): InputRule {
-  const format = ({ tr }: EditorState, [, text = "", address]: string[], start: number, end: number) => {
+  const format = (
+    { tr }: EditorState,
+    [, text = "", address]: string[],
+    start: number,
+    end: number,
+  ) => {
     const attributes = address === undefined ? null : parseLink(address);
     if (attributes === false) return null;
-    return tr.replaceWith(start, end, schema.text(text, [type.create(attributes)])).removeStoredMark(type);
+    return tr
+      .replaceWith(start, end, schema.text(text, [type.create(attributes)]))
+      .removeStoredMark(type);
   };
   return new InputRule(pattern, format, { inCodeMark: false });
 }
 
-const addLine = chainCommands(leaveCode, splitListItem(nodes.listItem), baseKeymap.Enter as Command);
+const addLine = chainCommands(
+  leaveCode,
+  splitListItem(nodes.listItem),
+  baseKeymap.Enter as Command,
+);
 
 export const PLUGINS = [
   history(),

@@ -22,12 +22,21 @@ it("keeps an address whole", () => {
 });
 
 it("shows the customer the agent's characters, however they are formatted", () => {
-  const unit = fc.constantFrom(..."a1 *_`\\[]()<>!#-+=~.好。", "&amp;", "1. ", " https://a.example/b ");
-  const marks = Object.values(schema.marks).map((type) => type.create({ href: "https://b.example/" }));
+  const unit = fc.constantFrom(
+    ..."a1 *_`\\[]()<>!#-+=~.好。",
+    "&amp;",
+    "1. ",
+    " https://a.example/b ",
+  );
+  const marks = Object.values(schema.marks).map((type) =>
+    type.create({ href: "https://b.example/" }),
+  );
   const anyText = fc
     .tuple(fc.string({ unit, minLength: 1, maxLength: 4 }), fc.subarray(marks))
     .map(([text, set]) => schema.text(text, set));
-  const anyLine = fc.array(anyText, { maxLength: 4 }).map((texts) => schema.node("paragraph", null, texts));
+  const anyLine = fc
+    .array(anyText, { maxLength: 4 })
+    .map((texts) => schema.node("paragraph", null, texts));
   fc.assert(
     fc.property(fc.array(anyLine, { minLength: 1, maxLength: 3 }), (lines) => {
       const written = schema.node("doc", null, lines);

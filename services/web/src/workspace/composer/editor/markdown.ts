@@ -12,11 +12,15 @@ const INLINE_MARKUP = /[\\`*[\]]|(?<![a-z\d])_|_(?![a-z\d])|<(?! )|&(?=#?\w+;)/g
 /** The place of the backslash in a line that would begin a block. */
 const BLOCK_MARKUP = /^(?:\d+(?=[.)](?:\s|$))|(?=(?:#+|[-+])(?:\s|$)|>|~~~|[-=\s]+$))/;
 
-const createText = (text: string, set: readonly Mark[] = []) => (text ? [schema.text(text, set)] : []);
+const createText = (text: string, set: readonly Mark[] = []) =>
+  text ? [schema.text(text, set)] : [];
 const createLine = (content: Node[] = []) => nodes.paragraph.create(null, content);
 
 export function parsePlainText(text: string): Node {
-  return nodes.doc.create(null, text.split(/\r\n?|\n/).map((line) => createLine(createText(line))));
+  return nodes.doc.create(
+    null,
+    text.split(/\r\n?|\n/).map((line) => createLine(createText(line))),
+  );
 }
 
 export function parseMarkdown(markdown: string): Node {
@@ -37,15 +41,19 @@ function parseBlocks(tokens: Token[]): Node[] {
 function parseBlock(token: MarkedToken): Node[] | Node | null {
   if (token.type === "space" || token.type === "def") return null;
   if (token.type === "code") return nodes.codeBlock.create(null, createText(token.text));
-  if (token.type === "blockquote") return nodes.quote.createAndFill(null, parseBlocks(token.tokens));
-  if (token.type === "list_item") return nodes.listItem.createAndFill(null, parseBlocks(token.tokens));
+  if (token.type === "blockquote")
+    return nodes.quote.createAndFill(null, parseBlocks(token.tokens));
+  if (token.type === "list_item")
+    return nodes.listItem.createAndFill(null, parseBlocks(token.tokens));
   if (token.type === "list") {
     const type = token.ordered ? nodes.orderedList : nodes.bulletList;
     return type.create({ order: token.start }, parseBlocks(token.items));
   }
   const lines: Node[][] = [[]];
   for (const part of parseInline(token, [])) {
-    const [first = [], ...others] = part.textContent.split("\n").map((text) => createText(text, part.marks));
+    const [first = [], ...others] = part.textContent
+      .split("\n")
+      .map((text) => createText(text, part.marks));
     lines.at(-1)?.push(...first);
     lines.push(...others);
   }
@@ -56,7 +64,8 @@ function parseInline(token: MarkedToken, outer: readonly Mark[]): Node[] {
   const { type } = token;
   if ("tokens" in token && token.tokens) {
     const link = "href" in token && parseLink(token.href);
-    const mark = type === "strong" || type === "em" ? marks[type].create() : link && marks.link.create(link);
+    const mark =
+      type === "strong" || type === "em" ? marks[type].create() : link && marks.link.create(link);
     const inner = mark ? mark.addToSet(outer) : outer;
     return token.tokens.flatMap((child) => parseInline(child as MarkedToken, inner));
   }
@@ -67,7 +76,9 @@ function parseInline(token: MarkedToken, outer: readonly Mark[]): Node[] {
 
 export function writeMarkdown(parent: Node): string {
   const blocks = parent.children.map((block, index) => {
-    const isNextLine = [block, parent.children[index - 1]].every((one) => one?.type === nodes.paragraph);
+    const isNextLine = [block, parent.children[index - 1]].every(
+      (one) => one?.type === nodes.paragraph,
+    );
     return (isNextLine ? "\n" : "\n\n") + writeBlock(block);
   });
   return blocks.join("").trim();
@@ -78,10 +89,13 @@ function writeBlock(block: Node): string {
   if (block.type === nodes.paragraph) return writeLine(block);
   if (block.type === nodes.quote) return writeMarkdown(block).replace(/^/gm, "> ");
   if (block.type === nodes.codeBlock) return writeCode(block.textContent, "```", "\n");
-  const items = block.children.map(writeMarkdown).filter(Boolean).map((text, index) => {
-    const bullet = block.type === nodes.bulletList ? "- " : `${block.attrs.order + index}. `;
-    return bullet + text.replaceAll("\n", `\n${" ".repeat(bullet.length)}`);
-  });
+  const items = block.children
+    .map(writeMarkdown)
+    .filter(Boolean)
+    .map((text, index) => {
+      const bullet = block.type === nodes.bulletList ? "- " : `${block.attrs.order + index}. `;
+      return bullet + text.replaceAll("\n", `\n${" ".repeat(bullet.length)}`);
+    });
   return items.join("\n");
 }
 
@@ -112,11 +126,14 @@ function writeInline(parts: readonly Node[], types: MarkType[], emphasised: RegE
   for (const { mark, run } of groupByMark(parts, type)) {
     const text = writeInline(run, innerTypes, emphasised);
     if (!mark) line += text;
-    else if (type === marks.code) line += writeCode(joinText(run), "`", text.includes("`") ? " " : "");
-    else if (type !== marks.link) line += text.replace(emphasised, type === marks.em ? "*$&*" : "**$&**");
+    else if (type === marks.code)
+      line += writeCode(joinText(run), "`", text.includes("`") ? " " : "");
+    else if (type !== marks.link)
+      line += text.replace(emphasised, type === marks.em ? "*$&*" : "**$&**");
     else if (joinText(run) === mark.attrs.href) line += `<${mark.attrs.href}>`;
     // An exclamation mark would make a picture of the link.
-    else line = `${line.replace(/!$/, "\\!")}[${text}](${mark.attrs.href.replace(/[\\()]/g, "\\$&")})`;
+    else
+      line = `${line.replace(/!$/, "\\!")}[${text}](${mark.attrs.href.replace(/[\\()]/g, "\\$&")})`;
   }
   return line;
 }

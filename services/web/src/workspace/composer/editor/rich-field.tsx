@@ -20,44 +20,60 @@ export function RichField(props: FieldProps) {
   const latest = useRef(props);
   latest.current = props;
   useLayoutEffect(() => {
-    const view: EditorView = new EditorView({ mount: element.current as HTMLElement }, {
-      state: createState(markdown),
-      attributes: ({ doc }) => ({
-        ...latest.current.attributes,
-        role: "textbox",
-        tabindex: "0",
-        "aria-multiline": "true",
-        "aria-placeholder": latest.current.placeholder,
-        "data-empty": String(doc.content.size <= 2),
-      }),
-      dispatchTransaction(change) {
-        view.updateState(view.state.apply(change));
-        const { doc, selection: { $from } } = view.state;
-        if (change.docChanged) {
-          shownMarkdown.current = writeMarkdown(doc);
-          latest.current.onInput(shownMarkdown.current);
-        }
-        const isTyped = change.docChanged && !change.getMeta("paste");
-        latest.current.onCaret(isTyped ? doc.textBetween($from.start(), $from.pos) : "");
+    const view: EditorView = new EditorView(
+      { mount: element.current as HTMLElement },
+      {
+        state: createState(markdown),
+        attributes: ({ doc }) => ({
+          ...latest.current.attributes,
+          role: "textbox",
+          tabindex: "0",
+          "aria-multiline": "true",
+          "aria-placeholder": latest.current.placeholder,
+          "data-empty": String(doc.content.size <= 2),
+        }),
+        dispatchTransaction(change) {
+          view.updateState(view.state.apply(change));
+          const {
+            doc,
+            selection: { $from },
+          } = view.state;
+          if (change.docChanged) {
+            shownMarkdown.current = writeMarkdown(doc);
+            latest.current.onInput(shownMarkdown.current);
+          }
+          const isTyped = change.docChanged && !change.getMeta("paste");
+          latest.current.onCaret(isTyped ? doc.textBetween($from.start(), $from.pos) : "");
+        },
+        handleKeyDown(
+          {
+            state: {
+              selection: { $from },
+            },
+          },
+          event,
+        ) {
+          const isInBlock = $from.depth > 1 || $from.parent.type === schema.nodes.codeBlock;
+          return latest.current.onKeyDown(event, isInBlock);
+        },
+        handleDOMEvents: { blur: () => latest.current.onCaret("") },
+        handlePaste({ state, dispatch }, { clipboardData }) {
+          const text = clipboardData?.getData("text/plain") ?? "";
+          return !state.selection.empty && !/\s/.test(text) && addLink(text)(state, dispatch);
+        },
+        clipboardTextParser: (text, _, isPlain) =>
+          toSlice((!isPlain && CLEAR_MARKDOWN.test(text) ? parseMarkdown : parsePlainText)(text)),
+        clipboardTextSerializer: ({ content }) => content.textBetween(0, content.size, "\n"),
       },
-      handleKeyDown({ state: { selection: { $from } } }, event) {
-        const isInBlock = $from.depth > 1 || $from.parent.type === schema.nodes.codeBlock;
-        return latest.current.onKeyDown(event, isInBlock);
-      },
-      handleDOMEvents: { blur: () => latest.current.onCaret("") },
-      handlePaste({ state, dispatch }, { clipboardData }) {
-        const text = clipboardData?.getData("text/plain") ?? "";
-        return !state.selection.empty && !/\s/.test(text) && addLink(text)(state, dispatch);
-      },
-      clipboardTextParser: (text, _, isPlain) =>
-        toSlice((!isPlain && CLEAR_MARKDOWN.test(text) ? parseMarkdown : parsePlainText)(text)),
-      clipboardTextSerializer: ({ content }) => content.textBetween(0, content.size, "\n"),
-    });
+    );
     editor.current = view;
     controls.current = createControls(view);
     return () => view.destroy();
   }, []);
-  useLayoutEffect(() => editor.current?.setProps({}), [JSON.stringify(attributes), props.placeholder]);
+  useLayoutEffect(
+    () => editor.current?.setProps({}),
+    [JSON.stringify(attributes), props.placeholder],
+  );
   // The draft was sent, or another tab has changed it.
   useLayoutEffect(() => {
     if (markdown !== shownMarkdown.current) editor.current?.updateState(createState(markdown));

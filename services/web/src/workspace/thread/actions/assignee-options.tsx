@@ -13,9 +13,12 @@ import { t } from "../texts";
 export function useAssigneeOptions(isLive = false): PickerOption[] {
   const store = useStaffStore();
   const { agents = [], offlineAgents = [] } = useTeam() ?? {};
-  const offline = offlineAgents.map((agent): AgentState => ({ agent, status: "AGENT_STATUS_OFFLINE" }));
+  const offline = offlineAgents.map(
+    (agent): AgentState => ({ agent, status: "AGENT_STATUS_OFFLINE" }),
+  );
   const colleagues = [...agents.toSorted(compareAvailability), ...offline].filter(
-    ({ agent, status }) => agent?.id !== store.me.id && (!isLive || status === "AGENT_STATUS_ONLINE"),
+    ({ agent, status }) =>
+      agent?.id !== store.me.id && (!isLive || status === "AGENT_STATUS_ONLINE"),
   );
   const describe = (state: AgentState) => ({
     value: state.agent?.id ?? "",

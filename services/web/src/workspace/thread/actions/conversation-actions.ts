@@ -2,12 +2,35 @@
 // Ctrl-K come from this one list.
 
 import { findMissingFields } from "@frontdesk/client/staff";
-import { AlarmClockIcon, BanIcon, CheckIcon, ChevronsUpIcon, DownloadIcon, FolderInputIcon, ForwardIcon, LinkIcon, LogInIcon, LogOutIcon, MailIcon, RotateCcwIcon, Trash2Icon, Undo2Icon, UserCheckIcon, UserMinusIcon, UserPlusIcon, UsersIcon } from "lucide-preact";
+import {
+  AlarmClockIcon,
+  BanIcon,
+  CheckIcon,
+  ChevronsUpIcon,
+  DownloadIcon,
+  FolderInputIcon,
+  ForwardIcon,
+  LinkIcon,
+  LogInIcon,
+  LogOutIcon,
+  MailIcon,
+  RotateCcwIcon,
+  Trash2Icon,
+  Undo2Icon,
+  UserCheckIcon,
+  UserMinusIcon,
+  UserPlusIcon,
+  UsersIcon,
+} from "lucide-preact";
 import type { Command } from "../../app/commands";
 import { routeHref } from "../../app/router";
 import type { ChatProps } from "../../store/chat-props";
 import { t } from "../texts";
-import { assignConversation, reopenConversation, resolveConversation } from "./conversation-changes";
+import {
+  assignConversation,
+  reopenConversation,
+  resolveConversation,
+} from "./conversation-changes";
 import type { DialogName } from "./conversation-dialog";
 
 const LOOKS = {
@@ -69,7 +92,8 @@ async function runAction(context: ActionContext, name: ActionName): Promise<unkn
   const { store, chat, openDialog, onDone } = context;
   switch (name) {
     case "resolve":
-      if (findMissingFields(store.welcome?.fields, chat.ticket.fields).length > 0) return openDialog(name);
+      if (findMissingFields(store.welcome?.fields, chat.ticket.fields).length > 0)
+        return openDialog(name);
       return (await resolveConversation(context)) && onDone();
     case "reopen":
       return reopenConversation(context);
@@ -81,7 +105,9 @@ async function runAction(context: ActionContext, name: ActionName): Promise<unkn
       return store.actions.removeGuest(chat.id);
     case "copyLink":
       return store.attempt(async () => {
-        await navigator.clipboard.writeText(new URL(routeHref(["inbox", "all", chat.id]), location.href).href);
+        await navigator.clipboard.writeText(
+          new URL(routeHref(["inbox", "all", chat.id]), location.href).href,
+        );
         store.showToast(t("linkCopied"));
       });
     default:
@@ -94,7 +120,13 @@ export function listConversationActions(context: ActionContext): Command[] {
   const [allowed, group] = [findAllowedActions(context), t("conversation")];
   const actions = (Object.keys(LOOKS) as ActionName[])
     .filter((id) => allowed[id])
-    .map((id) => ({ id, group, title: t(`command.${id}`), ...LOOKS[id], run: () => runAction(context, id) }));
+    .map((id) => ({
+      id,
+      group,
+      title: t(`command.${id}`),
+      ...LOOKS[id],
+      run: () => runAction(context, id),
+    }));
   const dismissals = chat.guests
     .filter(({ id }) => allowed.invite && id !== store.me.id)
     .map(({ id, name = "" }) => ({

@@ -1,13 +1,22 @@
 // Resolves, snoozes, reopens and assigns a conversation. Each returns false after it has said why
 // it could not.
 
-import { type ConversationState, createRandomId, isMessageRequest, Refused } from "@frontdesk/client/staff";
+import {
+  type ConversationState,
+  createRandomId,
+  isMessageRequest,
+  Refused,
+} from "@frontdesk/client/staff";
 import type { ChatProps } from "../../store/chat-props";
 import { requestErrorText } from "../../store/request-error-texts";
 import { snoozedText } from "../../tickets/ticket-texts";
 import { t } from "../texts";
 
-async function applyAnswer({ store, chat }: ChatProps, answer: Promise<ConversationState>, conflictText?: string) {
+async function applyAnswer(
+  { store, chat }: ChatProps,
+  answer: Promise<ConversationState>,
+  conflictText?: string,
+) {
   try {
     const state = await answer;
     // The answer has only the id if the agent may no longer read the conversation.
@@ -22,15 +31,24 @@ async function applyAnswer({ store, chat }: ChatProps, answer: Promise<Conversat
 }
 
 export function reopenConversation(props: ChatProps): Promise<boolean> {
-  return applyAnswer(props, props.store.call("ReopenConversation", { conversationId: props.chat.id }));
+  return applyAnswer(
+    props,
+    props.store.call("ReopenConversation", { conversationId: props.chat.id }),
+  );
 }
 
 export function moveToQueue(props: ChatProps, queue: string): Promise<boolean> {
-  return applyAnswer(props, props.store.call("UpdateConversation", { conversationId: props.chat.id, queue }));
+  return applyAnswer(
+    props,
+    props.store.call("UpdateConversation", { conversationId: props.chat.id, queue }),
+  );
 }
 
 /** Without an agent it removes the assignee. */
-export function assignConversation(props: ChatProps, agentId: string | undefined): Promise<boolean> {
+export function assignConversation(
+  props: ChatProps,
+  agentId: string | undefined,
+): Promise<boolean> {
   const { store, chat } = props;
   const conversationId = chat.id;
   if (!agentId) return applyAnswer(props, store.call("UnassignConversation", { conversationId }));
@@ -38,13 +56,19 @@ export function assignConversation(props: ChatProps, agentId: string | undefined
   // Unlike an assignment, a pick fails if a colleague was first.
   if (agentId === store.me.id && !chat.ticket.assignee)
     return applyAnswer(props, store.call("PickConversation", { conversationId }), t("pickFailed"));
-  return applyAnswer(props, store.call("AssignConversation", { conversationId, agentId }), t("assignFailed"));
+  return applyAnswer(
+    props,
+    store.call("AssignConversation", { conversationId, agentId }),
+    t("assignFailed"),
+  );
 }
 
 /** A conversation must not leave the screen with a reply that the customer will never get. */
 async function waitForOwnMessages({ store, chat }: ChatProps): Promise<boolean> {
   const { outbox } = store.client;
-  const messages = outbox.getConversationEntries(chat.id).filter((one) => isMessageRequest(one.request));
+  const messages = outbox
+    .getConversationEntries(chat.id)
+    .filter((one) => isMessageRequest(one.request));
   const last = messages.findLast(({ status }) => status !== "failed");
   // Adding a known entry only waits for it.
   if (last) await outbox.addEntry(last.id, chat.id, last.request).catch(() => {});
@@ -54,7 +78,8 @@ async function waitForOwnMessages({ store, chat }: ChatProps): Promise<boolean> 
 }
 
 function offerUndo(props: ChatProps, text: string): void {
-  const run = async () => (await reopenConversation(props)) && props.store.openConversation(props.chat.id);
+  const run = async () =>
+    (await reopenConversation(props)) && props.store.openConversation(props.chat.id);
   props.store.showToast(text, { label: t("undo"), run });
 }
 
@@ -70,11 +95,16 @@ export async function resolveConversation(props: ChatProps): Promise<boolean> {
 }
 
 /** Without a time it is the customer's turn. A message after `seenSeq` prevents the snooze. */
-export async function snoozeConversation(props: ChatProps, until: string | undefined, seenSeq: number): Promise<boolean> {
+export async function snoozeConversation(
+  props: ChatProps,
+  until: string | undefined,
+  seenSeq: number,
+): Promise<boolean> {
   const { store, chat } = props;
   const wakesOn = until ? "WAKES_ON_TIME" : "WAKES_ON_REPLY";
   const snooze = { conversationId: chat.id, seenSeq, until, wakesOn } as const;
-  if (!(await waitForOwnMessages(props)) || !(await store.actions.sendOrShowError({ snooze }))) return false;
+  if (!(await waitForOwnMessages(props)) || !(await store.actions.sendOrShowError({ snooze })))
+    return false;
   offerUndo(props, snoozedText({ until }, store.serverTimeMs()));
   return true;
 }

@@ -40,7 +40,8 @@ export function ConversationDialog({ name, ...props }: ChatDialogProps & { name:
 function SnoozeOneDialog(props: ChatDialogProps) {
   // The dialog covers the messages that arrive while it is open.
   const [seenSeq] = useState(props.chat.events.at(-1)?.seq ?? 0);
-  const snooze = async (until?: string) => (await snoozeConversation(props, until, seenSeq)) && props.onDone?.();
+  const snooze = async (until?: string) =>
+    (await snoozeConversation(props, until, seenSeq)) && props.onDone?.();
   return <SnoozeDialog onSnooze={snooze} close={props.close} />;
 }
 
@@ -87,12 +88,19 @@ function QueueDialog(props: ChatDialogProps) {
 
 function RemoveConversationDialog({ store, chat, close, onDone }: ChatDialogProps) {
   const remove = async () => {
-    if (!(await store.attempt(() => store.call("RemoveConversation", { conversationId: chat.id })))) return false;
+    if (!(await store.attempt(() => store.call("RemoveConversation", { conversationId: chat.id }))))
+      return false;
     store.showToast(t("wasRemoved"));
     return onDone?.();
   };
   return (
-    <ConfirmDialog danger title={t("removeConversationQuestion")} confirmLabel={t("remove")} confirm={remove} close={close}>
+    <ConfirmDialog
+      danger
+      title={t("removeConversationQuestion")}
+      confirmLabel={t("remove")}
+      confirm={remove}
+      close={close}
+    >
       <p class="muted">{t("removeConversationHint")}</p>
     </ConfirmDialog>
   );

@@ -18,17 +18,32 @@ export function ResolveDialog({ store, chat, close, onDone }: ChatDialogProps) {
     return true;
   };
   return (
-    <FormDialog title={t("fillFields")} submitLabel={t("command.resolve")} canSubmit={isComplete} submit={submit} close={close}>
+    <FormDialog
+      title={t("fillFields")}
+      submitLabel={t("command.resolve")}
+      canSubmit={isComplete}
+      submit={submit}
+      close={close}
+    >
       {fields.map((field) => (
         <Labeled key={field.name} label={titleOf(field)}>
-          <FieldControl field={field} setValue={(value) => setValues({ ...values, [field.name]: value })} />
+          <FieldControl
+            field={field}
+            setValue={(value) => setValues({ ...values, [field.name]: value })}
+          />
         </Labeled>
       ))}
     </FormDialog>
   );
 }
 
-function FieldControl({ field, setValue }: { field: FieldDefinition; setValue(value: string): void }) {
+function FieldControl({
+  field,
+  setValue,
+}: {
+  field: FieldDefinition;
+  setValue(value: string): void;
+}) {
   const onInput = (event: Event) => setValue((event.target as HTMLInputElement).value.trim());
   const control = { autofocus: true, onInput };
   if (field.kind === "FIELD_KIND_NUMBER") return <input {...control} type="number" step="any" />;
@@ -36,7 +51,11 @@ function FieldControl({ field, setValue }: { field: FieldDefinition; setValue(va
   if (field.kind !== "FIELD_KIND_CHOICE") return <input {...control} maxLength={500} />;
   return (
     <select {...control}>
-      {["", ...(field.choices ?? [])].map((choice) => <option key={choice} value={choice}>{choice || "–"}</option>)}
+      {["", ...(field.choices ?? [])].map((choice) => (
+        <option key={choice} value={choice}>
+          {choice || "–"}
+        </option>
+      ))}
     </select>
   );
 }

@@ -12,7 +12,13 @@ import { listSnoozeTimes, toLocalDateTime } from "./snooze-times";
 const MAX_SNOOZE_MS = 365 * 86_400_000;
 
 /** `onSnooze` gets no time for "until the customer answers". */
-export function SnoozeDialog({ onSnooze, close }: { onSnooze(until?: string): unknown; close(): void }) {
+export function SnoozeDialog({
+  onSnooze,
+  close,
+}: {
+  onSnooze(until?: string): unknown;
+  close(): void;
+}) {
   const now = useStaffStore().serverTimeMs();
   const times = listSnoozeTimes(now);
   const [typedTime, setTypedTime] = useState<string>();
@@ -51,10 +57,17 @@ export function SnoozeDialog({ onSnooze, close }: { onSnooze(until?: string): un
   ];
   const findTime = (value: string) => times.find(({ name }) => name === value)?.untilMs;
   const pick = (value: string) =>
-    value === "typed" ? setTypedTime(toLocalDateTime(findTime("tomorrow") ?? now)) : snooze(findTime(value));
+    value === "typed"
+      ? setTypedTime(toLocalDateTime(findTime("tomorrow") ?? now))
+      : snooze(findTime(value));
   return (
     <Dialog title={title} layout="palette" close={close}>
-      <OptionList label={t("snoozeUntil")} placeholder={`${title}…`} options={options} onPick={pick} />
+      <OptionList
+        label={t("snoozeUntil")}
+        placeholder={`${title}…`}
+        options={options}
+        onPick={pick}
+      />
     </Dialog>
   );
 }

@@ -7,7 +7,10 @@ import type { ChatDialogProps } from "../../store/chat-props";
 import { t } from "../texts";
 
 const OWN_TIME_ZONE = new Intl.DateTimeFormat().resolvedOptions().timeZone;
-const FORMATS = [{ value: "text", label: t("asText") }, { value: "json", label: "JSON" }] as const;
+const FORMATS = [
+  { value: "text", label: t("asText") },
+  { value: "json", label: "JSON" },
+] as const;
 
 export function DownloadTranscriptDialog({ store, chat, close }: ChatDialogProps) {
   const zoneNames = new Map([[OWN_TIME_ZONE, t("ownTimeZone", { zone: OWN_TIME_ZONE })]]);
@@ -17,17 +20,28 @@ export function DownloadTranscriptDialog({ store, chat, close }: ChatDialogProps
   const [timeZone, setTimeZone] = useState(OWN_TIME_ZONE);
   const [format, setFormat] = useState<"text" | "json">("text");
   const save = async () => {
-    const blob = await store.attempt(() => store.fileTransfer.downloadTranscript(chat.id, format, timeZone));
-    if (blob) saveBlob(blob, `conversation-${chat.ticket.reference}.${format === "json" ? "json" : "txt"}`);
+    const blob = await store.attempt(() =>
+      store.fileTransfer.downloadTranscript(chat.id, format, timeZone),
+    );
+    if (blob)
+      saveBlob(blob, `conversation-${chat.ticket.reference}.${format === "json" ? "json" : "txt"}`);
     return blob !== undefined;
   };
   return (
-    <FormDialog title={t("transcript")} submitLabel={t("save")} focusesSubmit submit={save} close={close}>
+    <FormDialog
+      title={t("transcript")}
+      submitLabel={t("save")}
+      focusesSubmit
+      submit={save}
+      close={close}
+    >
       <Segments label={t("fileFormat")} options={FORMATS} value={format} onChange={setFormat} />
       <Labeled label={t("timeZone")}>
         <select value={timeZone} onChange={(event) => setTimeZone(event.currentTarget.value)}>
           {[...zoneNames].map(([zone, name]) => (
-            <option key={zone} value={zone}>{name}</option>
+            <option key={zone} value={zone}>
+              {name}
+            </option>
           ))}
         </select>
       </Labeled>
@@ -41,7 +55,14 @@ export function MailTranscriptDialog({ store, chat, close }: ChatDialogProps) {
   return (
     <FormDialog title={t("transcript")} submitLabel={t("send")} submit={send} close={close}>
       <Labeled label={t("recipient")} help={t("transcriptHint")}>
-        <input type="email" autofocus required maxLength={254} value={address} onInput={(event) => setAddress(event.currentTarget.value)} />
+        <input
+          type="email"
+          autofocus
+          required
+          maxLength={254}
+          value={address}
+          onInput={(event) => setAddress(event.currentTarget.value)}
+        />
       </Labeled>
     </FormDialog>
   );

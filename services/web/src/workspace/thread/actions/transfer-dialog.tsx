@@ -20,11 +20,12 @@ export function TransferDialog({ store, chat, close, onDone }: ChatDialogProps) 
   const [note, setNote] = useState("");
   const excess = countExcessCharacters(note, MAX_TEXT_BYTES.transferNote);
   const [warm, setWarm] = useState(false);
-const submit = async () => {
-if (!target || !(await store.actions.transferConversation(chat.id, target, note.trim(), warm))) return false;
-if (!warm) onDone?.();
-return true;
-};
+  const submit = async () => {
+    if (!target || !(await store.actions.transferConversation(chat.id, target, note.trim(), warm)))
+      return false;
+    if (!warm) onDone?.();
+    return true;
+  };
   return (
     <FormDialog
       title={t("transferTitle", { name: chat.visitorName })}
@@ -46,7 +47,6 @@ return true;
           <DialogRadioOption
             key={queue}
             name={store.queueTitle(queue)}
-            
             detail={queue === chat.queue ? t("currentQueue") : ""}
             selected={target !== undefined && "queue" in target && target.queue === queue}
             onSelect={() => setTarget({ queue })}
@@ -68,17 +68,19 @@ return true;
         />
       </label>
       <ExcessNotice excess={excess} />
-      {chat.isLive && <label class="checkbox-option">
-        <input
-          type="checkbox"
-          checked={warm}
-          onChange={(event) => setWarm(event.currentTarget.checked)}
-        />
-        <span>
-          {t("stay")}
-          <small class="muted">{t("stayHint")}</small>
-        </span>
-      </label>}
+      {chat.isLive && (
+        <label class="checkbox-option">
+          <input
+            type="checkbox"
+            checked={warm}
+            onChange={(event) => setWarm(event.currentTarget.checked)}
+          />
+          <span>
+            {t("stay")}
+            <small class="muted">{t("stayHint")}</small>
+          </span>
+        </label>
+      )}
     </FormDialog>
   );
 }
@@ -100,7 +102,7 @@ function SkillPicker({ availableSkills, target, onSelect }: SkillPickerProps) {
     const skills = level === undefined ? otherSkills : { ...otherSkills, [skill]: level };
     onSelect(Object.keys(skills).length > 0 ? { skill: { skills } } : undefined);
   };
-if (names.length === 0) return null;
+  if (names.length === 0) return null;
   return (
     <fieldset class="option-group">
       <legend>{t("toSkills")}</legend>
