@@ -1,57 +1,103 @@
-// Checks every state of the pages with axe-core: names, roles and contrast.
+// Checks the pages with axe-core and the sample data: light and dark, wide and on a telephone.
+// settings-pages.test.mjs does the same for the settings.
 
+import assert from "node:assert/strict";
 import { test } from "node:test";
-import { expectAccessible } from "./support/browser.mjs";
+import { expectEventually, findAccessibilityProblems, saveScreenshot } from "./support/browser.mjs";
+import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 import {
   acceptOffer,
+  click,
   openWidget,
   sendAgentMessage,
-  sendVisitorMessage,
-  signInAndGoOnline,
+  setStatusOnline,
+  signIn,
   submitStartForm,
 } from "./support/user-actions.mjs";
-import { frontdesk, setUpFixture } from "./support/fixture.mjs";
+
+/** Each address, with something that shows once its data has arrived. */
+const PAGES = {
+  "inbox/all": ".conversation-row",
+  "inbox/any?tags=none": ".empty-state",
+  "search?q=order": "mark",
+  live: "table",
+  reports: "table",
+  "reports/ratings": ".card",
+  "reports/staffing": ".card",
+  "reports/replay": ".card",
+  customers: ".row-link",
+};
+const LOOKS = [
+  [390, "dark"],
+  [1440, "dark"],
+  [1440, "light"],
+];
 
 let visitor;
-let agent;
+let sam;
 
-setUpFixture(async (openUsers) => {
-  // The contrast of a colour cannot be measured during an animation.
-  [visitor, agent] = await openUsers(2, { reducedMotion: "reduce" });
+setUpFixture(
+  async (openUsers) => {
+    // The contrast of a colour cannot be measured during an animation.
+    [visitor, sam] = await openUsers(2, { reducedMotion: "reduce" });
+  },
+  { sample: true },
+);
+
+async function checkPage({ page }, name, selector) {
+  await page.locator(selector).first().waitFor();
+  const problems = [];
+  for (const [width, colorScheme] of LOOKS) {
+    await page.setViewportSize({ width, height: 844 });
+    await page.emulateMedia({ colorScheme });
+    await page.evaluate(() => new Promise(requestAnimationFrame));
+    await expectEventually(() => page.locator(".skeleton").count(), 0);
+    await saveScreenshot(page, `${name}-${width}-${colorScheme}`);
+    const found = await findAccessibilityProblems(page);
+    const isTooWide = (boxes) => boxes.some((box) => box.scrollWidth > box.clientWidth);
+    if (await page.locator("html, main").evaluateAll(isTooWide)) found.push("scrolls sideways");
+    problems.push(...found.map((problem) => `${name}, ${width}, ${colorScheme}: ${problem}`));
+  }
+  assert.deepEqual(problems, []);
+}
+
+test("the sign-in", async () => {
+  await sam.page.goto(frontdesk.workspace);
+  await checkPage(sam, "sign-in", "[name=email]").finally(() =>
+    signIn(sam, frontdesk, "supervisor"),
+  );
 });
 
-const expectBothAccessible = () => expectAccessible(visitor, agent);
+for (const [address, selector] of Object.entries(PAGES)) {
+  test(`#/${address}`, async () => {
+    await sam.page.goto(`${frontdesk.workspace}#/${address}`);
+    await checkPage(sam, address.replace(/\W/g, "-"), selector);
+  });
+}
 
-test("before a chat", async () => {
-  await agent.page.goto(frontdesk.console);
+test("a customer's page, with its menu", async () => {
+  await sam.page.locator(".row-link").first().click();
+  await click(sam, "More actions");
+  await checkPage(sam, "customer", ".customer-history a");
+});
+
+test("a live chat, from the widget's home screen to the rating", async (t) => {
+  const check = (user, name, selector) => t.test(name, () => checkPage(user, name, selector));
+  await setStatusOnline(sam);
   await openWidget(visitor, frontdesk.demo);
-  await expectBothAccessible();
-});
-
-test("while an offer is open", async () => {
-  await signInAndGoOnline(agent, frontdesk, "agent");
+  await check(visitor, "widget-home", "textarea");
   await submitStartForm(visitor, "Ada", "Hello there");
-  await agent.page.locator(".offer").waitFor();
-  await visitor.page.locator(".queue-position").waitFor();
-  await expectBothAccessible();
-});
-
-test("in a chat with a private note", async () => {
-  await acceptOffer(agent, "Hello there");
-  await sendAgentMessage(agent, "Hello, see https://example.com");
-  await sendVisitorMessage(visitor, "I will");
-  await agent.page.locator(".message-bubble", { hasText: "I will" }).waitFor();
-  await agent.page.keyboard.press("Alt+n");
-  await agent.page.getByRole("textbox", { name: "Private note" }).fill("Kind");
-  await agent.page.keyboard.press("Enter");
-  await agent.page.locator(".message-line[data-message-kind=note]").waitFor();
-  await expectBothAccessible();
-});
-
-test("in the end dialog and the rating form", async () => {
-  await agent.page.keyboard.press("Alt+e");
-  await expectBothAccessible();
-  await agent.page.getByRole("dialog").getByRole("button", { name: "End chat" }).click();
+  await check(sam, "offer", ".offer");
+  await acceptOffer(sam, "Hello there");
+  await sendAgentMessage(sam, "Hello, see https://example.com");
+  await sam.page.keyboard.press("Alt+n");
+  await sam.page.getByRole("textbox", { name: "Private note" }).fill("Kind");
+  await sam.page.keyboard.press("Control+Enter");
+  await check(sam, "conversation", "[data-message-kind=note]");
+  await sam.page.keyboard.press("Control+k");
+  await check(sam, "palette", "[role=option]");
+  await sam.page.keyboard.press("Escape");
+  await click(sam, "Resolve");
   await visitor.page.getByRole("radio", { name: "4 of 5" }).check();
-  await expectBothAccessible();
+  await check(visitor, "widget-rating", "[role=log]");
 });

@@ -95,7 +95,9 @@ test("an agent finds the customer, but can neither export nor erase", async () =
   await agent.page.getByLabel("Search customers").fill("lovel");
   await agent.page.getByRole("link", { name: "Ada Lovelace" }).click();
   await click(agent, "More actions");
-  assert.deepEqual(await agent.page.getByRole("menuitem").allInnerTexts(), ["Merge with a duplicate…"]);
+  assert.deepEqual(await agent.page.getByRole("menuitem").allInnerTexts(), [
+    "Merge with a duplicate…",
+  ]);
 });
 
 test("an administrator exports the data without the note, and erases the customer", async () => {

@@ -10,13 +10,24 @@ import { Badge, Button, Picker } from "../kit";
 import type { StaffChat } from "../store/staff-chat";
 import { useStaffStore, useWorkspace } from "../store/use-workspace";
 import { alarmText } from "../thread/staff-notices";
-import { formatMoment, getDueMs, getUrgency, priorityText, remainingTimeText, targetName, titleOf } from "../tickets/ticket-texts";
+import {
+  formatMoment,
+  getDueMs,
+  getUrgency,
+  priorityText,
+  remainingTimeText,
+  targetName,
+  titleOf,
+} from "../tickets/ticket-texts";
 import { RatingBadge } from "./customer-history";
 import { EditableProperty, Property } from "./property-rows";
 import { t } from "./texts";
 
 const URGENCY_TONES = { overdue: "bad", soon: "warning", later: "neutral" } as const;
-const INPUT_TYPES: Record<string, "number" | "date"> = { FIELD_KIND_NUMBER: "number", FIELD_KIND_DATE: "date" };
+const INPUT_TYPES: Record<string, "number" | "date"> = {
+  FIELD_KIND_NUMBER: "number",
+  FIELD_KIND_DATE: "date",
+};
 
 interface EditorProps {
   chat: StaffChat;
@@ -47,13 +58,23 @@ export function ConversationProperties({ chat }: { chat: StaffChat }) {
         </Property>
       ))}
       <Property name={t("rating")}>{rated && <RatingBadge score={rated.score} />}</Property>
-      <Property name={t("tags")}><TagEditor {...editor} /></Property>
+      <Property name={t("tags")}>
+        <TagEditor {...editor} />
+      </Property>
       <PriorityRow {...editor} disabled={!chat.canManage} />
-      {store.welcome?.fields?.map((field) => <FieldProperty key={field.name} field={field} {...editor} />)}
+      {store.welcome?.fields?.map((field) => (
+        <FieldProperty key={field.name} field={field} {...editor} />
+      ))}
       <Property name={t("queue")}>{store.queueTitle(chat.queue)}</Property>
-      <Property name={t("channel")}>{t.optional(`channel.${chat.channel}`) ?? chat.channel}</Property>
-      <Property name={t("started")}>{chat.startedAt > 0 && formatMoment(chat.startedAt, now)}</Property>
-      <Property name={t("reference")}>{chat.ticket.reference && <ReferenceButton reference={chat.ticket.reference} />}</Property>
+      <Property name={t("channel")}>
+        {t.optional(`channel.${chat.channel}`) ?? chat.channel}
+      </Property>
+      <Property name={t("started")}>
+        {chat.startedAt > 0 && formatMoment(chat.startedAt, now)}
+      </Property>
+      <Property name={t("reference")}>
+        {chat.ticket.reference && <ReferenceButton reference={chat.ticket.reference} />}
+      </Property>
     </dl>
   );
 }
@@ -64,18 +85,47 @@ function TagEditor({ chat, disabled, update }: EditorProps) {
   const label = t("addTag");
   const add = (tag: string) => update({ addTags: [tag] });
   const run = () => button.current?.click();
-  useCommands([!disabled && { id: "tag", title: label, group: t("conversation"), keys: ["l"], Icon: TagIcon, run }]);
+  useCommands([
+    !disabled && {
+      id: "tag",
+      title: label,
+      group: t("conversation"),
+      keys: ["l"],
+      Icon: TagIcon,
+      run,
+    },
+  ]);
   const known = [...new Set(store.chats.all.flatMap((other) => other.tags))].sort();
-  const options = known.filter((tag) => !chat.tags.includes(tag)).map((tag) => ({ value: tag, label: tag }));
+  const options = known
+    .filter((tag) => !chat.tags.includes(tag))
+    .map((tag) => ({ value: tag, label: tag }));
   return (
     <div class="tag-editor">
       {chat.tags.map((tag) => (
         <Badge key={tag}>
           <span class="truncated">{tag}</span>
-          <Button class="icon-button" hidden={disabled} aria-label={t("removeTag", { tag })} onClick={() => update({ removeTags: [tag] })}><XIcon /></Button>
+          <Button
+            class="icon-button"
+            hidden={disabled}
+            aria-label={t("removeTag", { tag })}
+            onClick={() => update({ removeTags: [tag] })}
+          >
+            <XIcon />
+          </Button>
         </Badge>
       ))}
-      <Picker label={label} placeholder={t("tagHint")} class="icon-button" Icon={PlusIcon} keys="L" buttonRef={button} disabled={disabled} options={options} onPick={add} create={add} />
+      <Picker
+        label={label}
+        placeholder={t("tagHint")}
+        class="icon-button"
+        Icon={PlusIcon}
+        keys="L"
+        buttonRef={button}
+        disabled={disabled}
+        options={options}
+        onPick={add}
+        create={add}
+      />
     </div>
   );
 }
@@ -86,17 +136,37 @@ function PriorityRow({ chat, disabled, update }: EditorProps) {
   const steps = [...new Set([...named, 0, chat.extraPriorityMinutes])].sort((a, b) => b - a);
   if (steps.length === 1) return null;
   return (
-    <EditableProperty label={t("priority")} value={`${chat.extraPriorityMinutes}`} choices={steps.map((minutes) => [`${minutes}`, priorityText(welcome, minutes)])} disabled={disabled} save={(minutes) => update({ extraPriorityMinutes: Number(minutes) })} />
+    <EditableProperty
+      label={t("priority")}
+      value={`${chat.extraPriorityMinutes}`}
+      choices={steps.map((minutes) => [`${minutes}`, priorityText(welcome, minutes)])}
+      disabled={disabled}
+      save={(minutes) => update({ extraPriorityMinutes: Number(minutes) })}
+    />
   );
 }
 
-function FieldProperty({ chat, disabled, update, field }: EditorProps & { field: FieldDefinition }) {
+function FieldProperty({
+  chat,
+  disabled,
+  update,
+  field,
+}: EditorProps & { field: FieldDefinition }) {
   const value = chat.ticket.getFieldValue(field.name);
   const placeholder = field.required ? t("required") : "–";
   // The site may have removed the chosen value since.
   const choices = field.choices?.length ? [...new Set(["", ...field.choices, value])] : undefined;
   return (
-    <EditableProperty label={titleOf(field)} value={value} type={INPUT_TYPES[field.kind ?? ""]} choices={choices?.map((choice) => [choice, choice || placeholder])} placeholder={placeholder} maxLength={500} disabled={disabled} save={(text) => update({ fields: { [field.name]: text } })} />
+    <EditableProperty
+      label={titleOf(field)}
+      value={value}
+      type={INPUT_TYPES[field.kind ?? ""]}
+      choices={choices?.map((choice) => [choice, choice || placeholder])}
+      placeholder={placeholder}
+      maxLength={500}
+      disabled={disabled}
+      save={(text) => update({ fields: { [field.name]: text } })}
+    />
   );
 }
 
@@ -113,8 +183,13 @@ function ReferenceButton({ reference }: { reference: string }) {
     store.showToast(t("copied"));
   };
   return (
-    <Button class="inline-field cluster" aria-label={t("copyReference", { reference })} onClick={(event) => copy(event.currentTarget)}>
-      <span>{reference}</span><CopyIcon class="muted" />
+    <Button
+      class="inline-field cluster"
+      aria-label={t("copyReference", { reference })}
+      onClick={(event) => copy(event.currentTarget)}
+    >
+      <span>{reference}</span>
+      <CopyIcon class="muted" />
     </Button>
   );
 }

@@ -1,6 +1,11 @@
 // Changes and exports a customer's record.
 
-import { type ApiRequest, type Customer, type ExportCustomerPage, HttpError } from "@frontdesk/client/api";
+import {
+  type ApiRequest,
+  type Customer,
+  type ExportCustomerPage,
+  HttpError,
+} from "@frontdesk/client/api";
 import { saveBlob } from "../../ui/save-blob";
 import { requestErrorText } from "../store/request-error-texts";
 import type { StaffStore } from "../store/staff-store";

@@ -27,7 +27,9 @@ export function CustomerColumn({ chat }: { chat: StaffChat }) {
   const { id } = chat.visitor;
   return (
     <aside class="customer-column" aria-label={t("customer")}>
-      {id && !chat.isInaccessible && !chat.isErased && <ColumnSections key={`${chat.id} ${id}`} id={id} chat={chat} />}
+      {id && !chat.isInaccessible && !chat.isErased && (
+        <ColumnSections key={`${chat.id} ${id}`} id={id} chat={chat} />
+      )}
     </aside>
   );
 }
@@ -37,8 +39,11 @@ function ColumnSections({ id, chat }: { id: string; chat: StaffChat }) {
   const name = chat.visitorName;
   const [isSettled, setSettled] = useState(false);
   useTimeout(() => setSettled(true), SEARCH_DELAY_MS);
-  const told = chat.events.findLast((event) => event.contactProvided ?? event.customerIdentified ?? event.started);
-  const isJustTold = useStaffStore().serverTimeMs() - parseTimestampMs(told?.at, 0) < 5 * RECORD_DELAY_MS;
+  const told = chat.events.findLast(
+    (event) => event.contactProvided ?? event.customerIdentified ?? event.started,
+  );
+  const isJustTold =
+    useStaffStore().serverTimeMs() - parseTimestampMs(told?.at, 0) < 5 * RECORD_DELAY_MS;
   useTimeout(() => isJustTold && reload(), RECORD_DELAY_MS, told?.seq);
   return (
     <>
@@ -50,14 +55,26 @@ function ColumnSections({ id, chat }: { id: string; chat: StaffChat }) {
       <div class="customer-record">
         {customer && <CustomerDetails id={id} customer={customer} />}
         {!customer && !error && <Loading rows={5} />}
-        {isMissing ? <p class="muted">{t("missingHelp")}</p> : <LoadFailure error={error} reload={reload} />}
+        {isMissing ? (
+          <p class="muted">{t("missingHelp")}</p>
+        ) : (
+          <LoadFailure error={error} reload={reload} />
+        )}
       </div>
-      <FoldingSection id="conversation" title={t("conversation")}><ConversationProperties chat={chat} /></FoldingSection>
+      <FoldingSection id="conversation" title={t("conversation")}>
+        <ConversationProperties chat={chat} />
+      </FoldingSection>
       {chat.customer && <SignedSection customer={chat.customer} />}
       <FoldingSection id="history" title={t("otherConversations")}>
-        {isSettled ? <CustomerConversations key={customer?.addresses?.length} id={id} exceptId={chat.id} /> : <Loading rows={2} />}
+        {isSettled ? (
+          <CustomerConversations key={customer?.addresses?.length} id={id} exceptId={chat.id} />
+        ) : (
+          <Loading rows={2} />
+        )}
       </FoldingSection>
-      <FoldingSection id="visit" title={t("visit")}><VisitProperties chat={chat} /></FoldingSection>
+      <FoldingSection id="visit" title={t("visit")}>
+        <VisitProperties chat={chat} />
+      </FoldingSection>
     </>
   );
 }
@@ -71,7 +88,15 @@ function useTimeout(action: () => void, delayMs: number, key?: unknown): void {
 }
 
 function PropertyList({ rows }: { rows: [name: string, value: string | undefined][] }) {
-  return <dl class="properties">{rows.map(([name, value], index) => <Property key={index} name={name}>{value}</Property>)}</dl>;
+  return (
+    <dl class="properties">
+      {rows.map(([name, value], index) => (
+        <Property key={index} name={name}>
+          {value}
+        </Property>
+      ))}
+    </dl>
+  );
 }
 
 /** Has a section of its own, because a visitor can give an attribute any name. */
@@ -79,7 +104,14 @@ function SignedSection({ customer }: { customer: SignedCustomer }) {
   const { name, email, id, attributes = {} } = customer;
   return (
     <FoldingSection id="signed" title={t("signed")}>
-      <PropertyList rows={[[t("name"), name], [t("email"), email], [t("externalId"), id], ...Object.entries(attributes)]} />
+      <PropertyList
+        rows={[
+          [t("name"), name],
+          [t("email"), email],
+          [t("externalId"), id],
+          ...Object.entries(attributes),
+        ]}
+      />
     </FoldingSection>
   );
 }
@@ -97,7 +129,11 @@ function VisitProperties({ chat }: { chat: StaffChat }) {
     [t("consent"), chat.consent && consentText(chat.consent, now)],
     ...Object.entries(chat.attributes).filter(([name]) => !Object.hasOwn(signed, name)),
   ];
-  return rows.some(([, value]) => value) ? <PropertyList rows={rows} /> : <p class="muted">{t("noneSoFar")}</p>;
+  return rows.some(([, value]) => value) ? (
+    <PropertyList rows={rows} />
+  ) : (
+    <p class="muted">{t("noneSoFar")}</p>
+  );
 }
 
 function consentText({ version = "?", acceptedAt }: Consent, now: number): string {
@@ -106,7 +142,12 @@ function consentText({ version = "?", acceptedAt }: Consent, now: number): strin
 
 /** "Sat 14:05 India Standard Time". */
 function localTimeText(timeZone: string, now: number): string {
-  const parts = { weekday: "short", hour: "2-digit", minute: "2-digit", timeZoneName: "longGeneric" } as const;
+  const parts = {
+    weekday: "short",
+    hour: "2-digit",
+    minute: "2-digit",
+    timeZoneName: "longGeneric",
+  } as const;
   try {
     return timeZone && new Date(now).toLocaleString(PAGE_LANGUAGE, { timeZone, ...parts });
   } catch {

@@ -6,14 +6,29 @@ import { useState } from "preact/hooks";
 import { Labeled, Menu, Popover, Segments } from "../kit";
 import { useStaffStore } from "../store/use-workspace";
 import { type CustomerEdits, saveCustomer } from "./customer-actions";
-import { ATTRIBUTE_KINDS, type AttributeKind, formatAttribute, getAttributeKind, parseAttribute } from "./customer-attributes";
+import {
+  ATTRIBUTE_KINDS,
+  type AttributeKind,
+  formatAttribute,
+  getAttributeKind,
+  parseAttribute,
+} from "./customer-attributes";
 import { EditableProperty, InlineField, Property } from "./property-rows";
 import { t } from "./texts";
 
 type Save = (edits: CustomerEdits) => Promise<boolean>;
 
-const INPUT_TYPES = { text: "text", number: "number", flag: "text", time: "datetime-local" } as const;
-const FLAG_CHOICES = [["true", t("yes")], ["false", t("no")], ["", "–"]] as const;
+const INPUT_TYPES = {
+  text: "text",
+  number: "number",
+  flag: "text",
+  time: "datetime-local",
+} as const;
+const FLAG_CHOICES = [
+  ["true", t("yes")],
+  ["false", t("no")],
+  ["", "–"],
+] as const;
 
 export function CustomerDetails({ id, customer }: { id: string; customer: Customer }) {
   const store = useStaffStore();
@@ -24,26 +39,50 @@ export function CustomerDetails({ id, customer }: { id: string; customer: Custom
     placeholder: t("add"),
     save: (value: string) => save({ [field]: value }),
   });
-  const attributes = Object.entries(customer.attributes ?? {}).sort(([a], [b]) => a.localeCompare(b));
+  const attributes = Object.entries(customer.attributes ?? {}).sort(([a], [b]) =>
+    a.localeCompare(b),
+  );
   return (
     <div class="customer-details">
       <dl class="properties">
         <EditableProperty {...bind("name")} maxLength={80} />
         <Property name={t("email")}>
-          {customer.addresses?.map((address) => <AddressRow key={`${address.channel} ${address.address}`} address={address} save={save} />)}
-          <InlineField label={t("addAddress")} placeholder={t("add")} value="" save={async (address) => !address || save({ addAddresses: [{ address }] })} />
+          {customer.addresses?.map((address) => (
+            <AddressRow
+              key={`${address.channel} ${address.address}`}
+              address={address}
+              save={save}
+            />
+          ))}
+          <InlineField
+            label={t("addAddress")}
+            placeholder={t("add")}
+            value=""
+            save={async (address) => !address || save({ addAddresses: [{ address }] })}
+          />
         </Property>
         <EditableProperty {...bind("phone")} type="tel" />
         <EditableProperty {...bind("externalId")} />
         {attributes.map(([name, attribute]) => {
           const kind = getAttributeKind(attribute);
           return (
-            <EditableProperty key={`${kind} ${name}`} label={name} value={formatAttribute(attribute)} type={INPUT_TYPES[kind]} choices={kind === "flag" ? FLAG_CHOICES : undefined}
-              save={(text) => save({ attributes: { [name]: parseAttribute(kind, text) } })} />
+            <EditableProperty
+              key={`${kind} ${name}`}
+              label={name}
+              value={formatAttribute(attribute)}
+              type={INPUT_TYPES[kind]}
+              choices={kind === "flag" ? FLAG_CHOICES : undefined}
+              save={(text) => save({ attributes: { [name]: parseAttribute(kind, text) } })}
+            />
           );
         })}
       </dl>
-      <Popover label={t("addAttribute")} trigger={t("addAttribute")} Icon={PlusIcon} class="ghost small muted">
+      <Popover
+        label={t("addAttribute")}
+        trigger={t("addAttribute")}
+        Icon={PlusIcon}
+        class="ghost small muted"
+      >
         {(close) => <AttributeForm save={save} close={close} />}
       </Popover>
       <InlineField {...bind("note")} type="lines" placeholder={t("noteHint")} />
@@ -57,13 +96,20 @@ function AddressRow({ address, save }: { address: CustomerAddress; save: Save })
   const toggleProof = { ...(proven && remove), addAddresses: [{ ...address, proven: !proven }] };
   return (
     <div class="customer-address" data-proven={proven}>
-      <span class="truncated" title={address.address}>{channel !== "email" && `${channel}: `}{address.address}</span>
+      <span class="truncated" title={address.address}>
+        {channel !== "email" && `${channel}: `}
+        {address.address}
+      </span>
       <Menu
         label={t(proven ? "provenAddress" : "claimedAddress", { address: address.address ?? "" })}
         class="icon-button small"
         Icon={proven ? BadgeCheckIcon : CircleHelpIcon}
         items={[
-          { label: t(proven ? "markClaimed" : "markProven"), Icon: proven ? CircleHelpIcon : BadgeCheckIcon, run: () => save(toggleProof) },
+          {
+            label: t(proven ? "markClaimed" : "markProven"),
+            Icon: proven ? CircleHelpIcon : BadgeCheckIcon,
+            run: () => save(toggleProof),
+          },
           { label: t("removeAddress"), Icon: Trash2Icon, danger: true, run: () => save(remove) },
         ]}
       />
@@ -82,16 +128,23 @@ function AttributeForm({ save, close }: { save: Save; close(): void }) {
   const kinds = ATTRIBUTE_KINDS.map((value) => ({ value, label: t(`kind.${value}`) }));
   return (
     <form class="stack" onSubmit={onSubmit}>
-      <Labeled label={t("attribute")}><input name="name" required maxLength={64} autocomplete="off" /></Labeled>
+      <Labeled label={t("attribute")}>
+        <input name="name" required maxLength={64} autocomplete="off" />
+      </Labeled>
       <Segments label={t("kind")} value={kind} options={kinds} onChange={setKind} />
       <Labeled label={t("value")}>
         {kind === "flag" ? (
-          <select name="value"><option value="true">{t("yes")}</option><option value="false">{t("no")}</option></select>
+          <select name="value">
+            <option value="true">{t("yes")}</option>
+            <option value="false">{t("no")}</option>
+          </select>
         ) : (
           <input name="value" type={INPUT_TYPES[kind] as "text"} step="any" required />
         )}
       </Labeled>
-      <button type="submit" class="primary">{t("save")}</button>
+      <button type="submit" class="primary">
+        {t("save")}
+      </button>
     </form>
   );
 }

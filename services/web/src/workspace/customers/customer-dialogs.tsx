@@ -4,7 +4,17 @@ import type { Customer } from "@frontdesk/client/api";
 import type { ComponentProps } from "preact";
 import { useState } from "preact/hooks";
 import { navigate, routeHref } from "../app/router";
-import { Avatar, Dialog, FormDialog, Labeled, LoadFailure, Loading, Notice, OptionList, Switch } from "../kit";
+import {
+  Avatar,
+  Dialog,
+  FormDialog,
+  Labeled,
+  LoadFailure,
+  Loading,
+  Notice,
+  OptionList,
+  Switch,
+} from "../kit";
 import { usePagedAnswer } from "../search/paged-answer";
 import { useQuery, useStaffStore } from "../store/use-workspace";
 import { customerErrorText } from "./customer-actions";
@@ -16,7 +26,9 @@ interface CustomerDialogProps {
   close(): void;
 }
 
-type CallDialogProps = Omit<ComponentProps<typeof FormDialog>, "submit"> & { call(): Promise<void> };
+type CallDialogProps = Omit<ComponentProps<typeof FormDialog>, "submit"> & {
+  call(): Promise<void>;
+};
 
 /** Stays open if the call fails, and tells why. */
 function CallDialog({ call, children, ...props }: CallDialogProps) {
@@ -40,20 +52,37 @@ export function NewCustomerDialog({ close }: { close(): void }) {
   const [proven, setProven] = useState(false);
   const bind = (field: keyof typeof values) => ({
     value: values[field],
-    onInput: (event: Event) => setValues({ ...values, [field]: (event.target as HTMLInputElement).value }),
+    onInput: (event: Event) =>
+      setValues({ ...values, [field]: (event.target as HTMLInputElement).value }),
   });
   const create = async () => {
     const { email, ...fields } = values;
     const addresses = email ? [{ address: email, proven }] : [];
-    const { customerId = "" } = await store.call("CreateCustomer", { ...fields, addresses, requestId });
+    const { customerId = "" } = await store.call("CreateCustomer", {
+      ...fields,
+      addresses,
+      requestId,
+    });
     navigate(routeHref(["customers", customerId]));
   };
   return (
-    <CallDialog title={t("newCustomer")} submitLabel={t("create")} canSubmit={Object.values(values).some((value) => value.trim())} call={create} close={close}>
-      <Labeled label={t("name")}><input {...bind("name")} autofocus maxLength={80} /></Labeled>
-      <Labeled label={t("email")}><input {...bind("email")} type="email" /></Labeled>
+    <CallDialog
+      title={t("newCustomer")}
+      submitLabel={t("create")}
+      canSubmit={Object.values(values).some((value) => value.trim())}
+      call={create}
+      close={close}
+    >
+      <Labeled label={t("name")}>
+        <input {...bind("name")} autofocus maxLength={80} />
+      </Labeled>
+      <Labeled label={t("email")}>
+        <input {...bind("email")} type="email" />
+      </Labeled>
       <Switch label={t("knownAddress")} checked={proven} onChange={setProven} />
-      <Labeled label={t("phone")}><input {...bind("phone")} type="tel" /></Labeled>
+      <Labeled label={t("phone")}>
+        <input {...bind("phone")} type="tel" />
+      </Labeled>
     </CallDialog>
   );
 }
@@ -73,7 +102,10 @@ export function MergeDialog({ customer, close }: CustomerDialogProps) {
         {[customer, other].map((record) => (
           <li key={record.customerId}>
             <Avatar name={getRecordName(record)} />
-            <span class="row-text"><strong>{getRecordName(record)}</strong><span class="muted">{listContactDetails(record)}</span></span>
+            <span class="row-text">
+              <strong>{getRecordName(record)}</strong>
+              <span class="muted">{listContactDetails(record)}</span>
+            </span>
             <span class="badge">{t(record === other ? "duplicate" : "stays")}</span>
           </li>
         ))}
@@ -84,15 +116,23 @@ export function MergeDialog({ customer, close }: CustomerDialogProps) {
 }
 
 function listContactDetails({ addresses = [], phone, externalId }: Customer): string {
-  return [...addresses.map(({ address }) => address), phone, externalId].filter(Boolean).join(" · ");
+  return [...addresses.map(({ address }) => address), phone, externalId]
+    .filter(Boolean)
+    .join(" · ");
 }
 
 /** Before anything is typed, it suggests the records with the same address or name. */
-function DuplicateChooser({ customer, choose, close }: CustomerDialogProps & { choose(other: Customer | undefined): void }) {
+function DuplicateChooser({
+  customer,
+  choose,
+  close,
+}: CustomerDialogProps & { choose(other: Customer | undefined): void }) {
   const [typed, setTyped] = useState("");
   const query = typed || customer.addresses?.[0]?.address || customer.name;
   const answer = usePagedAnswer("ListCustomers", { query });
-  const others = (answer.pages[0]?.customers ?? []).filter(({ customerId }) => customerId !== customer.customerId);
+  const others = (answer.pages[0]?.customers ?? []).filter(
+    ({ customerId }) => customerId !== customer.customerId,
+  );
   const options = others.map((other) => ({
     value: other.customerId ?? "",
     label: getRecordName(other),
@@ -101,7 +141,14 @@ function DuplicateChooser({ customer, choose, close }: CustomerDialogProps & { c
   }));
   return (
     <Dialog title={t("mergeTitle")} layout="palette" close={close}>
-      <OptionList label={t("findDuplicate")} placeholder={t("findDuplicate")} options={options} isLoading={answer.isLoading} onSearch={setTyped} onPick={(id) => choose(others.find((other) => other.customerId === id))} />
+      <OptionList
+        label={t("findDuplicate")}
+        placeholder={t("findDuplicate")}
+        options={options}
+        isLoading={answer.isLoading}
+        onSearch={setTyped}
+        onPick={(id) => choose(others.find((other) => other.customerId === id))}
+      />
       <LoadFailure {...answer} />
     </Dialog>
   );
@@ -122,7 +169,14 @@ export function EraseDialog({ customer, close }: CustomerDialogProps) {
     files: t("fileCount", { count: trial.data.attachmentCount ?? 0 }),
   };
   return (
-    <CallDialog title={t("eraseTitle", { name: getRecordName(customer) })} submitLabel={t("erase")} danger canSubmit={Boolean(counts)} call={erase} close={close}>
+    <CallDialog
+      title={t("eraseTitle", { name: getRecordName(customer) })}
+      submitLabel={t("erase")}
+      danger
+      canSubmit={Boolean(counts)}
+      call={erase}
+      close={close}
+    >
       {trial.isLoading && <Loading rows={2} />}
       {counts && <p>{t("eraseHelp", counts)}</p>}
       <LoadFailure {...trial} />

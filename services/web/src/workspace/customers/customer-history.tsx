@@ -18,31 +18,51 @@ export function formatDate(time = ""): string {
 
 /** With `exceptId`, it is the short list beside that conversation. */
 export function CustomerConversations({ id, exceptId }: { id: string; exceptId?: string }) {
-  const answer = usePagedAnswer("SearchConversations", { customerId: id, pageSize: exceptId ? 5 : 25 });
-  const hits = answer.pages.flatMap((page) => page.hits ?? []).filter((hit) => hit.conversation?.conversationId !== exceptId);
+  const answer = usePagedAnswer("SearchConversations", {
+    customerId: id,
+    pageSize: exceptId ? 5 : 25,
+  });
+  const hits = answer.pages
+    .flatMap((page) => page.hits ?? [])
+    .filter((hit) => hit.conversation?.conversationId !== exceptId);
   if (answer.error) return <LoadFailure {...answer} />;
   if (answer.pages.length === 0) return <Loading rows={2} />;
   return (
     <div class="customer-history">
-      {hits.map((hit) => <ConversationLink key={hit.conversation?.conversationId} hit={hit} />)}
+      {hits.map((hit) => (
+        <ConversationLink key={hit.conversation?.conversationId} hit={hit} />
+      ))}
       {hits.length === 0 && !answer.isIncomplete && <p class="muted">{t("noneSoFar")}</p>}
       {answer.isIncomplete && <p class="caption">{t("incomplete")}</p>}
       {hits.some((hit) => hit.unverified) && <p class="caption">{t("sameAddressHint")}</p>}
-      {answer.loadMore && <Button class="secondary small" onClick={answer.loadMore}>{t("showMore")}</Button>}
+      {answer.loadMore && (
+        <Button class="secondary small" onClick={answer.loadMore}>
+          {t("showMore")}
+        </Button>
+      )}
     </div>
   );
 }
 
 function ConversationLink({ hit }: { hit: SearchHit }) {
   const store = useStaffStore();
-  const { conversationId = "", channel, phase, startedAt, queue = "", reference } = hit.conversation ?? {};
+  const {
+    conversationId = "",
+    channel,
+    phase,
+    startedAt,
+    queue = "",
+    reference,
+  } = hit.conversation ?? {};
   const state = t.optional(`phase.${phase}`);
   const facts = [formatDate(startedAt), store.queueTitle(queue), hit.lastAgent?.name];
   return (
     <a href={conversationHref(conversationId)}>
       {channel === "email" ? <MailIcon /> : <MessageCircleIcon />}
       <span class="row-text">
-        <span class="truncated" dir="auto">{hit.excerpt?.map(({ text }) => text).join("") || reference}</span>
+        <span class="truncated" dir="auto">
+          {hit.excerpt?.map(({ text }) => text).join("") || reference}
+        </span>
         <span class="caption truncated">{facts.filter(Boolean).join(" · ")}</span>
         {hit.unverified && <small class="same-address">{t("sameAddress")}</small>}
       </span>
@@ -53,11 +73,20 @@ function ConversationLink({ hit }: { hit: SearchHit }) {
 
 export function RatingBadge({ score = 0 }: { score?: number }) {
   const lowTone = score === 3 ? "warning" : "bad";
-  return <Badge tone={score > 3 ? "good" : lowTone}><StarIcon /> {t("score", { score })}</Badge>;
+  return (
+    <Badge tone={score > 3 ? "good" : lowTone}>
+      <StarIcon /> {t("score", { score })}
+    </Badge>
+  );
 }
 
 export function RatingsCard({ id }: { id: string }) {
-  const answer = useQuery("ListConversations", { customerId: id, ratings: SCORES, includeMessages: true, pageSize: 20 });
+  const answer = useQuery("ListConversations", {
+    customerId: id,
+    ratings: SCORES,
+    includeMessages: true,
+    pageSize: 20,
+  });
   const rated = answer.data?.conversations ?? [];
   const hasMore = Boolean(answer.data?.nextPageToken);
   const allHref = routeHref(["inbox", "any"], { customerId: id, ratings: SCORES });
@@ -70,8 +99,12 @@ export function RatingsCard({ id }: { id: string }) {
         {rated.map(({ conversationId, rating, messages, startedAt, assignee }) => (
           <a key={conversationId} href={conversationHref(conversationId)}>
             <span class="row-text">
-              <span dir="auto">{messages?.findLast((event) => event.rated)?.rated?.comment || t("noComment")}</span>
-              <span class="caption">{[formatDate(startedAt), assignee?.name].filter(Boolean).join(" · ")}</span>
+              <span dir="auto">
+                {messages?.findLast((event) => event.rated)?.rated?.comment || t("noComment")}
+              </span>
+              <span class="caption">
+                {[formatDate(startedAt), assignee?.name].filter(Boolean).join(" · ")}
+              </span>
             </span>
             <RatingBadge score={rating} />
           </a>

@@ -16,7 +16,9 @@ import { getRecordName } from "./customer-name";
 import { t } from "./texts";
 import { useCustomer } from "./use-customer";
 
-const NewConversationDialog = lazyComponent(async () => (await import("../inbox/new-conversation-dialog")).NewConversationDialog);
+const NewConversationDialog = lazyComponent(
+  async () => (await import("../inbox/new-conversation-dialog")).NewConversationDialog,
+);
 const DIALOGS = { write: NewConversationDialog, merge: MergeDialog, erase: EraseDialog };
 
 export function CustomerProfile({ id }: { id: string }) {
@@ -27,18 +29,35 @@ export function CustomerProfile({ id }: { id: string }) {
   if (!customer) {
     return (
       <Page wide title={title} back={back}>
-        {isMissing ? <EmptyState title={t("missing")} Icon={UserRoundXIcon}>{t("missingHelp")}</EmptyState> : <LoadFailure error={error} reload={reload} />}
+        {isMissing ? (
+          <EmptyState title={t("missing")} Icon={UserRoundXIcon}>
+            {t("missingHelp")}
+          </EmptyState>
+        ) : (
+          <LoadFailure error={error} reload={reload} />
+        )}
         {!error && <Loading />}
       </Page>
     );
   }
   return (
-    <Page wide title={title} back={back} description={t("firstSeenOn", { date: formatDate(customer.createdAt) })} leading={<Avatar name={title} size="xl" />} actions={<ProfileActions customer={customer} />}>
+    <Page
+      wide
+      title={title}
+      back={back}
+      description={t("firstSeenOn", { date: formatDate(customer.createdAt) })}
+      leading={<Avatar name={title} size="xl" />}
+      actions={<ProfileActions customer={customer} />}
+    >
       <div class="customer-profile">
-        <Card title={t("details")}><CustomerDetails id={id} customer={customer} /></Card>
+        <Card title={t("details")}>
+          <CustomerDetails id={id} customer={customer} />
+        </Card>
         {/* A merge or a proven address brings further conversations. */}
         <div class="stack" key={customer.visitorIds?.join()}>
-          <Card title={t("conversations")}><CustomerConversations id={id} /></Card>
+          <Card title={t("conversations")}>
+            <CustomerConversations id={id} />
+          </Card>
           <RatingsCard id={id} />
         </div>
       </div>
@@ -54,12 +73,23 @@ function ProfileActions({ customer }: { customer: Customer }) {
   const items = [
     { label: t("mergeWith"), Icon: MergeIcon, run: () => setDialog("merge") },
     store.isAdministrator && { label: t("export"), Icon: DownloadIcon, run: download },
-    store.isAdministrator && { label: t("eraseCustomer"), Icon: Trash2Icon, danger: true, run: () => setDialog("erase") },
+    store.isAdministrator && {
+      label: t("eraseCustomer"),
+      Icon: Trash2Icon,
+      danger: true,
+      run: () => setDialog("erase"),
+    },
   ];
-  useCommands(items.map((item) => item && { ...item, id: item.label, title: item.label, group: t("customer") }));
+  useCommands(
+    items.map(
+      (item) => item && { ...item, id: item.label, title: item.label, group: t("customer") },
+    ),
+  );
   return (
     <>
-      <Button class="primary" onClick={() => setDialog("write")}><SquarePenIcon /> {t("newConversation")}</Button>
+      <Button class="primary" onClick={() => setDialog("write")}>
+        <SquarePenIcon /> {t("newConversation")}
+      </Button>
       <Menu label={t("moreActions")} items={items} />
       {OpenDialog && <OpenDialog customer={customer} close={() => setDialog(undefined)} />}
     </>

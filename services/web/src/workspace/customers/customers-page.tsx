@@ -30,25 +30,62 @@ function CustomerList({ query }: { query: string }) {
   const isEmpty = customers.length === 0 && !answer.error && !answer.loadMore;
   const title = t("customers");
   const create = () => setCreating(true);
-  const search = (q: string) => navigate(routeHref(["customers"], q ? { q } : {}), { replace: true });
+  const search = (q: string) =>
+    navigate(routeHref(["customers"], q ? { q } : {}), { replace: true });
   usePageTitle(title);
   useCommands([
     { id: "new-customer", title: t("newCustomer"), group: title, Icon: PlusIcon, run: create },
-    { id: "search-customers", title: t("search"), group: title, keys: ["f"], run: () => field.current?.focus() },
+    {
+      id: "search-customers",
+      title: t("search"),
+      group: title,
+      keys: ["f"],
+      run: () => field.current?.focus(),
+    },
   ]);
   return (
-    <Page wide title={title} actions={<Button class="primary" onClick={create}><PlusIcon /> {t("newCustomer")}</Button>}>
+    <Page
+      wide
+      title={title}
+      actions={
+        <Button class="primary" onClick={create}>
+          <PlusIcon /> {t("newCustomer")}
+        </Button>
+      }
+    >
       <div class="customer-list stack" aria-busy={answer.isLoading}>
-        <SearchField label={t("search")} placeholder={t("searchHint")} value={query} maxLength={80} inputRef={field} onInput={search} />
+        <SearchField
+          label={t("search")}
+          placeholder={t("searchHint")}
+          value={query}
+          maxLength={80}
+          inputRef={field}
+          onInput={search}
+        />
         {customers.length > 0 && (
           <Table label={title}>
-            <thead><tr>{COLUMNS.map((column) => <th key={column}>{t(column)}</th>)}</tr></thead>
-            <tbody>{customers.map((customer) => <CustomerRow key={customer.customerId} customer={customer} />)}</tbody>
+            <thead>
+              <tr>
+                {COLUMNS.map((column) => (
+                  <th key={column}>{t(column)}</th>
+                ))}
+              </tr>
+            </thead>
+            <tbody>
+              {customers.map((customer) => (
+                <CustomerRow key={customer.customerId} customer={customer} />
+              ))}
+            </tbody>
           </Table>
         )}
         {isEmpty && answer.isLoading && <Loading rows={8} />}
         {isEmpty && !answer.isLoading && (
-          <EmptyState title={t(query ? "noMatch" : "noCustomers")} Icon={query ? SearchXIcon : UsersIcon}>{t(query ? "noMatchHelp" : "noCustomersHelp")}</EmptyState>
+          <EmptyState
+            title={t(query ? "noMatch" : "noCustomers")}
+            Icon={query ? SearchXIcon : UsersIcon}
+          >
+            {t(query ? "noMatchHelp" : "noCustomersHelp")}
+          </EmptyState>
         )}
         <LoadFailure {...answer} />
         {answer.loadMore && <Button onClick={answer.loadMore}>{t("showMore")}</Button>}
@@ -65,7 +102,8 @@ function CustomerRow({ customer }: { customer: Customer }) {
     <tr>
       <th scope="row">
         <a class="row-link cluster" href={routeHref(["customers", customer.customerId ?? ""])}>
-          <Avatar name={name} size="sm" /><bdi class="truncated">{name}</bdi>
+          <Avatar name={name} size="sm" />
+          <bdi class="truncated">{name}</bdi>
         </a>
       </th>
       <td>

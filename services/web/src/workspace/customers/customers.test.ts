@@ -13,9 +13,14 @@ it("names each visitor of a record by that record, until it is erased", () => {
   expect(getCustomerName({ id: "v-8449" })).toBe("Visitor 8449");
 });
 
-it.each([{ text: "7" }, { number: 0 }, { flag: false }, { time: "2026-07-01T22:30:00.000Z" }, {}])("keeps the type of the attribute %j in its field", (attribute) => {
-  expect(parseAttribute(getAttributeKind(attribute), formatAttribute(attribute))).toEqual(attribute);
-});
+it.each([{ text: "7" }, { number: 0 }, { flag: false }, { time: "2026-07-01T22:30:00.000Z" }, {}])(
+  "keeps the type of the attribute %j in its field",
+  (attribute) => {
+    expect(parseAttribute(getAttributeKind(attribute), formatAttribute(attribute))).toEqual(
+      attribute,
+    );
+  },
+);
 
 it("joins the pieces of an exported file", () => {
   const { conversations } = joinExportPages([
@@ -24,5 +29,8 @@ it("joins the pieces of an exported file", () => {
     { attachmentContent: btoa("\xffc") },
     { conversation: { conversationId: "2" } },
   ]);
-  expect(conversations.map(({ files }) => files)).toEqual([[{ id: "a", content: btoa("a\xffc") }], []]);
+  expect(conversations.map(({ files }) => files)).toEqual([
+    [{ id: "a", content: btoa("a\xffc") }],
+    [],
+  ]);
 });

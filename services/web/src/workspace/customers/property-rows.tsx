@@ -11,7 +11,15 @@ export function Property({ name, children }: { name: string; children: Component
   return (
     <div>
       <dt>{name}</dt>
-      <dd>{href ? <a href={href} target="_blank" rel="noopener noreferrer nofollow">{children}</a> : children}</dd>
+      <dd>
+        {href ? (
+          <a href={href} target="_blank" rel="noopener noreferrer nofollow">
+            {children}
+          </a>
+        ) : (
+          children
+        )}
+      </dd>
     </div>
   );
 }
@@ -29,12 +37,24 @@ export interface InlineFieldProps {
 }
 
 export function EditableProperty(props: InlineFieldProps) {
-  return <Property name={props.label}><InlineField {...props} /></Property>;
+  return (
+    <Property name={props.label}>
+      <InlineField {...props} />
+    </Property>
+  );
 }
 
 /** Saves on Enter and when the reader leaves the field, also by leaving the page. Esc undoes. */
 export function InlineField(props: InlineFieldProps) {
-  const { label, value = "", type = "text", choices, placeholder = "–", maxLength, disabled } = props;
+  const {
+    label,
+    value = "",
+    type = "text",
+    choices,
+    placeholder = "–",
+    maxLength,
+    disabled,
+  } = props;
   const [typed, setTyped] = useState<string>();
   const [isInvalid, setInvalid] = useState(false);
   const unsaved = useRef<string>(undefined);
@@ -78,11 +98,22 @@ export function InlineField(props: InlineFieldProps) {
     },
   };
   if (choices) {
-    const options = choices.map(([id, text]) => <option key={id} value={id}>{text}</option>);
+    const options = choices.map(([id, text]) => (
+      <option key={id} value={id}>
+        {text}
+      </option>
+    ));
     return <select {...control}>{options}</select>;
   }
   const text = { ...control, placeholder, maxLength, dir: "auto", autocomplete: "off" } as const;
   if (type === "lines") return <textarea {...text} />;
   // Preact's types want one input type at a time.
-  return <input {...text} type={type as "text"} step="any" max={type === "date" ? "9999-12-31" : undefined} />;
+  return (
+    <input
+      {...text}
+      type={type as "text"}
+      step="any"
+      max={type === "date" ? "9999-12-31" : undefined}
+    />
+  );
 }

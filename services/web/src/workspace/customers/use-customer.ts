@@ -16,9 +16,13 @@ export function useCustomer(id: string | undefined) {
   const [failure, setFailure] = useState<{ id: string; error: unknown }>();
   const reload = () => {
     if (!id) return;
-    const read = runningReads.get(id) ?? readCustomer(store, id).finally(() => runningReads.delete(id));
+    const read =
+      runningReads.get(id) ?? readCustomer(store, id).finally(() => runningReads.delete(id));
     runningReads.set(id, read);
-    read.then(() => setFailure(undefined), (error) => setFailure({ id, error }));
+    read.then(
+      () => setFailure(undefined),
+      (error) => setFailure({ id, error }),
+    );
   };
   useEffect(reload, [id, store.welcome]);
   const error = failure?.id === id ? failure?.error : undefined;

@@ -14,7 +14,8 @@ it.each([
 
 it("a picker ignores case and accents, and offers to add only a new text", () => {
   const options = ["Réclamation", "vip"].map((label) => ({ value: label, label }));
-  const find = (text: string) => listOptions({ options, create() {} }, text).map(({ label }) => label);
+  const find = (text: string) =>
+    listOptions({ options, create() {} }, text).map(({ label }) => label);
   expect(find("recla")).toEqual(["Réclamation", "Add “recla”"]);
   expect(find("vip")).toEqual(["vip"]);
 });

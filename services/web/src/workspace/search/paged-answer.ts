@@ -13,6 +13,8 @@ export interface PagedAnswer<Page> {
   /** The pages of the previous request stay until the first new one has arrived. */
   pages: Page[];
   status: "loading" | "loaded" | "failed";
+  isLoading: boolean;
+  error: unknown;
   isIncomplete: boolean;
   /** Absent after the last page. */
   loadMore: (() => void) | undefined;
@@ -31,6 +33,7 @@ export function usePagedAnswer<Method extends SearchMethod>(
   const store = useStaffStore();
   const [pages, setPages] = useState<Page[]>([]);
   const [status, setStatus] = useState<PagedAnswer<Page>["status"]>("loading");
+  const [error, setError] = useState<unknown>();
   /** Only the newest load may call the server and show its answer. */
   const newestLoad = useRef(0);
 
@@ -46,7 +49,11 @@ export function usePagedAnswer<Method extends SearchMethod>(
         setPages(page ? [...earlierPages, page] : []);
         setStatus("loaded");
       })
-      .catch(() => isNewest() && setStatus("failed"));
+      .catch((failure) => {
+        if (!isNewest()) return;
+        setError(failure);
+        setStatus("failed");
+      });
   };
   const loadVisibly = (earlierPages: Page[]) => {
     setStatus("loading");
@@ -73,6 +80,8 @@ export function usePagedAnswer<Method extends SearchMethod>(
   return {
     pages: status === "failed" ? [] : pages,
     status,
+    isLoading: status === "loading",
+    error: status === "failed" ? error : undefined,
     isIncomplete,
     loadMore: status !== "failed" && pages.at(-1)?.nextPageToken ? loadMore : undefined,
     reload: () => loadVisibly([]),
