@@ -41,7 +41,7 @@ export function ChatPanel({ store }: { store: PanelStore }) {
   const onKeyDown = (event: KeyboardEvent) => {
     // The page must not handle these keys as its own shortcuts.
     event.stopPropagation();
-    if (event.key === "Escape" && !event.isComposing) {
+    if (event.key === "Escape") {
       if (dialog) setDialog(undefined);
       else store.host.close();
     } else if (event.key === "Tab" && panel.current && isModal && !portal)

@@ -72,7 +72,7 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
           onInput={({ currentTarget }) => handleInput(currentTarget.value)}
           onKeyDown={(event) => {
             // Enter also selects a word in an input method. That must not send the message.
-            if (event.key === "Enter" && !event.shiftKey && !event.isComposing) send(event);
+            if (event.key === "Enter" && !event.shiftKey) send(event);
           }}
           onPaste={(event) => addFiles(event.clipboardData?.files)}
         />

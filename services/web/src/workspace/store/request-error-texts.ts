@@ -18,9 +18,6 @@ const SPECIFIC_ERROR_TEXTS: Partial<Record<RequestKind, Partial<Record<ErrorCode
     ERROR_CODE_FAILED_PRECONDITION: t("joinFailed"),
     ERROR_CODE_NOT_FOUND: t("cannotOpen"),
   },
-  takeOver: {
-    ERROR_CODE_FAILED_PRECONDITION: t("takeOverFailed"),
-  },
   forceRelease: { ERROR_CODE_FAILED_PRECONDITION: t("releaseFailed") },
   setPriority: { ERROR_CODE_FAILED_PRECONDITION: t("priorityFailed") },
   resolve: { ERROR_CODE_FAILED_PRECONDITION: t("requiredFieldsMissing") },

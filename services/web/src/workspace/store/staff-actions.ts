@@ -100,10 +100,6 @@ export class StaffActions {
     this.#callbacks.onChange();
   }
 
-  setTags(conversationId: string, tags: string[]): Promise<boolean> {
-    return this.#sendSuccessfully({ setTags: { conversationId, tags } });
-  }
-
   transferConversation(
     conversationId: string,
     target: TransferTarget,

@@ -22,7 +22,6 @@ import { TypingIndicator, TypingSender } from "../../ui/typing";
 import { type FileRules, UploadList } from "../../ui/uploads";
 import type { Colleague } from "../composer/mentions";
 import { getCustomerName } from "../customers/customer-name";
-import { t } from "../texts";
 import { TicketState } from "../tickets/ticket-state";
 
 /** The parts of the store that a chat uses. */
@@ -228,10 +227,6 @@ export class StaffChat {
       .length;
   }
 
-  get lastMessage(): ConversationEvent | undefined {
-    return this.events.findLast((event) => event.message ?? event.note ?? event.whisper);
-  }
-
   /** Whether the customer's last message came by mail or from a form, or the staff has mailed first. */
   get wroteByMail(): boolean {
     const last = this.events.findLast(isVisitorMessage);
@@ -435,14 +430,6 @@ export class StaffChat {
     this.applyStartEvent(events[0]);
     this.contactDetails ??= events.findLast((event) => event.contactProvided)?.contactProvided;
   }
-}
-
-/** The displayed name of a visitor, who may not have entered one. */
-export function visitorDisplayName(
-  visitor: Participant | undefined,
-  conversationId: string,
-): string {
-  return visitor?.name || t("numberedVisitor", { code: (visitor?.id ?? conversationId).slice(-4) });
 }
 
 export function isVisitorMessage(event: ConversationEvent): boolean {

@@ -2,9 +2,6 @@ import type { ConversationEvent } from "@frontdesk/client/staff";
 import { expect, it } from "vitest";
 import { activityText, findMailOfMessage, listAnswerMails } from "./mail-status";
 
-const NOW = Date.parse("2026-03-02T12:00:00Z");
-const LEFT_AT = "2026-03-02T11:00:00Z";
-
 const createEvents = (...bodies: Partial<ConversationEvent>[]): ConversationEvent[] =>
   bodies.map((body, index) => ({
     conversationId: "c1",

@@ -5,7 +5,6 @@ import {
   getUrgency,
   priorityText,
   remainingTimeText,
-  sortByDueTime,
   type TicketSettings,
   ticketNoticeText,
 } from "./ticket-texts";
@@ -46,16 +45,6 @@ describe("due times", () => {
     expect(remainingTimeText(dueIn(-5), NOW)).toBe("5m overdue");
     expect(remainingTimeText(dueIn(130), NOW)).toBe("in 2h");
   });
-
-  it("put the most overdue chat first, and keep the order of chats without one", () => {
-    const dueTimes: Record<string, DueTime[]> = { a: [], b: [dueIn(9)], c: [], d: [dueIn(-9)] };
-    expect(sortByDueTime(Object.keys(dueTimes), (id) => dueTimes[id])).toEqual([
-      "d",
-      "b",
-      "a",
-      "c",
-    ]);
-  });
 });
 
 describe("the lines of a conversation", () => {
@@ -82,7 +71,7 @@ describe("the lines of a conversation", () => {
 
   it("show a missed target, but not each new due time", () => {
     expect(noticeOf({ targetMissed: { target: "TARGET_RESOLVE" } })).toBe(
-      "Target missed: Solution",
+      "SLA target missed: Solution",
     );
     expect(isShownAsNotice(createEvent({ dueTimesChanged: {} }))).toBe(false);
   });

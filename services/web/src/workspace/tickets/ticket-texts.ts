@@ -80,15 +80,6 @@ export function remainingTimeText(dueTime: DueTime, now: number): string {
   return t(remainingMs > 0 ? "dueIn" : "overdueBy", { time });
 }
 
-/** The earliest due time comes first. Items without one keep their order at the end. */
-export function sortByDueTime<Item>(
-  items: readonly Item[],
-  getDueTimes: (item: Item) => readonly DueTime[] | undefined,
-): Item[] {
-  const dueMsOf = (item: Item) => Math.min(getDueMs(getDueTimes(item)?.[0]), Number.MAX_VALUE);
-  return items.toSorted((a, b) => dueMsOf(a) - dueMsOf(b));
-}
-
 /** Undefined for events that are not about tickets. */
 export function ticketNoticeText(
   event: ConversationEvent,

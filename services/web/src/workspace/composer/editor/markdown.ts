@@ -88,7 +88,7 @@ function writeBlock(block: Node): string {
   if (block.textContent.trim() === "") return "";
   if (block.type === nodes.paragraph) return writeLine(block);
   if (block.type === nodes.quote) return writeMarkdown(block).replace(/^/gm, "> ");
-  if (block.type === nodes.codeBlock) return writeCode(block.textContent, "```", "\n");
+  if (block.type === nodes.codeBlock) return writeCode(block.textContent);
   const items = block.children
     .map(writeMarkdown)
     .filter(Boolean)
@@ -99,10 +99,10 @@ function writeBlock(block: Node): string {
   return items.join("\n");
 }
 
-function writeCode(code: string, shortestFence: string, padding: string): string {
-  let fence = shortestFence;
+function writeCode(code: string): string {
+  let fence = "```";
   while (code.includes(fence)) fence += "`";
-  return [fence, code, fence].join(padding);
+  return [fence, code, fence].join("\n");
 }
 
 /**
@@ -126,8 +126,7 @@ function writeInline(parts: readonly Node[], types: MarkType[], emphasised: RegE
   for (const { mark, run } of groupByMark(parts, type)) {
     const text = writeInline(run, innerTypes, emphasised);
     if (!mark) line += text;
-    else if (type === marks.code)
-      line += writeCode(joinText(run), "`", text.includes("`") ? " " : "");
+    else if (type === marks.code) line += text.includes("`") ? text : `\`${joinText(run)}\``;
     else if (type !== marks.link)
       line += text.replace(emphasised, type === marks.em ? "*$&*" : "**$&**");
     else if (joinText(run) === mark.attrs.href) line += `<${mark.attrs.href}>`;
