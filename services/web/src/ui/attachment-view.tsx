@@ -2,9 +2,9 @@
 // picture is then shown from memory.
 
 import type { Attachment } from "@frontdesk/client";
+import { DownloadIcon, FileIcon } from "lucide-preact";
 import { useEffect, useState } from "preact/hooks";
 import { formatFileSize } from "./format";
-import { DownloadIcon, FileIcon } from "./icons";
 import { saveBlob } from "./save-blob";
 
 /** Only these types are shown as pictures. All others are downloaded. */

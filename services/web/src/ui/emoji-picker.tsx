@@ -1,8 +1,8 @@
 // A small choice of emoji for the composer. Arrow keys move, Enter inserts, Esc closes.
 
+import { SmileIcon } from "lucide-preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { IconButton } from "./buttons";
-import { SmileIcon } from "./icons";
 
 const COLUMNS = 8;
 const EMOJI = [

@@ -1,8 +1,8 @@
 // Common parts of the text fields: choosing files, and the list of files to send.
 
+import { FileIcon, PaperclipIcon, XIcon } from "lucide-preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { IconButton } from "./buttons";
-import { AttachIcon, CloseIcon, FileIcon } from "./icons";
 import type { Upload, UploadList } from "./uploads";
 
 interface FilePickerProps {
@@ -14,7 +14,7 @@ export function FilePicker({ label, addFiles }: FilePickerProps) {
   const fileInput = useRef<HTMLInputElement>(null);
   return (
     <>
-      <IconButton Icon={AttachIcon} label={label} onClick={() => fileInput.current?.click()} />
+      <IconButton Icon={PaperclipIcon} label={label} onClick={() => fileInput.current?.click()} />
       <input
         ref={fileInput}
         type="file"
@@ -93,7 +93,7 @@ function UploadListItem({ upload, uploads, texts, showsPictures }: UploadListIte
         aria-label={texts.removeLabel(file.name)}
         onClick={() => uploads.removeUpload(upload)}
       >
-        <CloseIcon />
+        <XIcon />
       </button>
     </li>
   );

@@ -1,3 +1,0 @@
-// The dialogs are in the kit.
-
-export { Dialog, FormDialog } from "./kit";
