@@ -12,9 +12,17 @@ import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
 import { build } from "vite";
+import { checkSizes } from "./check-sizes.mjs";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 const target = "es2022";
+const INBOX_TEXTS = /workspace\/(?:(?:app|kit|inbox|thread|composer|tickets)\/)?texts\/(?!en)(\w+)/;
+/** Without these groups, the inbox would need more than 70 small files. */
+const WORKSPACE_CHUNKS = [
+  { name: "shell", tags: ["$initial"], test: (id) => !/(main\.tsx|index\.html)$/.test(id) },
+  { name: "icons", test: /lucide-preact/, minShareCount: 2 },
+  { debugName: "texts", name: (id) => INBOX_TEXTS.exec(id)?.[1] },
+];
 
 /** Builds one self-contained script of the widget. */
 function buildScript(name, entry, format) {
@@ -49,7 +57,7 @@ async function buildTexts() {
 }
 
 /** Builds one page with its styles and scripts. The server offers it under `/PATH`. */
-function buildPage(folder, path = folder) {
+function buildPage(folder, path = folder, groups = []) {
   return build({
     configFile: false,
     root: `${root}/src/${folder}`,
@@ -63,6 +71,7 @@ function buildPage(folder, path = folder) {
       // Inlined assets would need `data:` in the content security policy.
       assetsInlineLimit: 0,
       modulePreload: { polyfill: false },
+      rolldownOptions: { output: { codeSplitting: { groups } } },
     },
   });
 }
@@ -81,7 +90,8 @@ await buildScript("app", "src/widget/app.tsx", "es");
 await buildScript("invitations", "src/widget/invitations/inviter.ts", "es");
 await buildScript("markdown", fileURLToPath(import.meta.resolve("marked")), "es");
 await buildTexts();
-await buildPage("workspace", "");
+const workspace = await buildPage("workspace", "", WORKSPACE_CHUNKS);
 await buildPage("portal");
 await buildPage("demo");
 await compressTextFiles();
+checkSizes(workspace.output);

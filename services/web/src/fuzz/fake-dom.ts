@@ -45,6 +45,7 @@ export class FakeElement extends FakeNode {
   readonly localName: string;
   readonly namespaceURI: string;
   readonly attributesAndProperties = new Map<string, unknown>();
+  readonly style = { setProperty() {} };
   readonly children: FakeElement[] = [];
 
   constructor(name: string, namespace = "http://www.w3.org/1999/xhtml") {

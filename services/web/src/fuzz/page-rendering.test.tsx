@@ -10,12 +10,17 @@ import { ChatPanel } from "../widget/chat-panel";
 import { HomeScreen } from "../widget/home/home-screen";
 import { PanelStore } from "../widget/panel-store";
 import en from "../widget/texts/en.json";
+import { FEATURES } from "../workspace/app/features";
+import { Shell } from "../workspace/app/shell";
 import {
+  alex,
   connectAsParticipant,
   createFakeSession,
   installFakeBrowser,
+  sam,
   waitForSocket,
 } from "../workspace/store/fake-browser";
+import { StaffStore } from "../workspace/store/staff-store";
 import {
   acceptClient,
   anyDamagedValue,
@@ -33,35 +38,39 @@ const ELEMENTS = new Set(
   (
     "a article aside b button circle dd div dl dt em fieldset footer form h1 h2 h3 header i img input " +
     "kbd label legend li main nav option p path rect search section select small span strong svg table " +
-    "tbody td textarea th thead time tr ul"
+    "tbody td textarea th thead time tr ul line polyline details summary"
   ).split(" "),
 );
 const ATTRIBUTES = new Set(
   (
     "alt src autocapitalize autocomplete checked class cx cy d dateTime dir disabled fill focusable for height hidden href id " +
     "inputMode lang max maxLength multiple name noValidate part placeholder r rel required role rows rx scope step stroke stroke-linecap " +
-    "stroke-linejoin stroke-width tabIndex target title type value viewBox width x y"
+    "points popover ry x1 x2 y1 y2 enterkeyhint " +
+    "stroke-linejoin stroke-width tabIndex target title type value viewBox width x y xmlns"
   ).split(" "),
 );
-const OWN_LINKS = ["../console/", "../supervisor/", "../admin/", "../admin/#/reports"];
 
-/** Renders a component, checks the result and returns it. */
-function renderToText(component: ComponentChild): string {
-  const container = new FakeElement("main");
-  render(component, container as unknown as Element);
+function expectKnownMarkup(container: FakeElement): void {
   for (const element of container.selfAndDescendants()) {
     expect([...ELEMENTS], element.localName).toContain(element.localName);
     for (const [name, value] of element.attributesAndProperties) {
       const isAllowed = ATTRIBUTES.has(name) || /^(aria|data)-[a-z-]+$/.test(name);
       expect(isAllowed, `${element.localName} ${name}`).toBe(true);
       const isContactLink = /^(mailto|tel):[^?&,]*$/.test(String(value));
-      if (name === "href" && !OWN_LINKS.includes(value as string) && !isContactLink) {
+      if (name === "href" && !String(value).startsWith("#/") && !isContactLink) {
         expect(new URL(value as string).protocol).toMatch(/^https?:$/);
         expect(element.attributesAndProperties.get("rel")).toContain("noopener");
       }
       expect(value, name).not.toBe("[object Object]");
     }
   }
+}
+
+/** Renders a component, checks the result and returns it. */
+function renderToText(component: ComponentChild): string {
+  const container = new FakeElement("main");
+  render(component, container as unknown as Element);
+  expectKnownMarkup(container);
   const text = container.textContent;
   render(null, container as unknown as Element);
   return text;
@@ -174,39 +183,36 @@ const TICKET_SETTINGS: Welcome = {
   ],
 };
 
-describe("the staff pages", () => {
-  it("render any server messages", async () => {
-    const { ConsoleView } = await import("../workspace/inbox/console-view");
-    const { ConsoleStore } = await import("../workspace/inbox/console-store");
-    const { BoardView } = await import("../workspace/live/board-view");
-    const { BoardStore } = await import("../workspace/live/board-store");
+describe("the workspace", () => {
+  it.each([
+    ["#/inbox/mine/c1", alex, "conversation-pane"],
+    ["#/live", sam, "page"],
+  ])("renders any server messages at %s", async (hash, person, pageClass) => {
+    vi.stubGlobal("reportError", vi.fn());
+    vi.stubGlobal("matchMedia", () => Object.assign(new EventTarget(), { matches: true }));
+    await import("../workspace/customers/customer-column");
+    await Promise.all(FEATURES.map(({ name, Page }) => hash.includes(name) && Page.preload()));
     await fc.assert(
       fc.asyncProperty(anyBatchTexts, async (texts) => {
-        for (const [page, kind] of [
-          ["console", "PARTICIPANT_KIND_AGENT"],
-          ["board", "PARTICIPANT_KIND_SUPERVISOR"],
-        ] as const) {
-          const server = installFakeBrowser();
-          const store = new (page === "console" ? ConsoleStore : BoardStore)(
-            createFakeSession(),
-            () => {},
-          );
-          const renderView = () =>
-            store instanceof ConsoleStore ? (
-              <ConsoleView store={store} />
-            ) : (
-              <BoardView store={store} />
-            );
-          await connectAsParticipant(server, { kind, id: "alex", name: "Alex" }, TICKET_SETTINGS);
-          store.observeChat("c1", 0);
-          store.selectChat("c1");
-          for (const text of texts) {
-            server.lastSocket.onmessage?.({ data: text } as never);
-            await runPendingPromises();
-            expect(renderToText(renderView())).not.toBe("");
-          }
-          vi.clearAllTimers();
+        const server = installFakeBrowser();
+        location.hash = hash;
+        const store = new StaffStore(createFakeSession(person));
+        await connectAsParticipant(server, person, TICKET_SETTINGS);
+        store.views = [{ viewId: "mine", query: { assignee: "me" } }];
+        const container = new FakeElement("div");
+        render(<Shell store={store} />, container as unknown as Element);
+        for (const text of texts) {
+          server.lastSocket.onmessage?.({ data: text } as never);
+          await runPendingPromises();
+          expectKnownMarkup(container);
         }
+        expect(reportError).not.toHaveBeenCalled();
+        const classes = [...container.selfAndDescendants()].map((one) =>
+          one.attributesAndProperties.get("class"),
+        );
+        expect(classes).toContain(pageClass);
+        render(null, container as unknown as Element);
+        vi.clearAllTimers();
       }),
       options,
     );

@@ -4,14 +4,20 @@ import type { ComponentChild, ComponentType } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { pageVersion } from "./page-version";
 
+/** Safari fails if two imports at once share a module with a top-level await, as our texts have. */
+let lastDownload = Promise.resolve();
+
 /** A banner reports a failed download. A dialog is then closed, so that it can be opened again. */
 export function lazyComponent<Props extends object>(
   load: () => Promise<ComponentType<Props>>,
   placeholder?: ComponentChild,
 ) {
   let Loaded: ComponentType<Props> | undefined;
-  const preload = async () => {
-    Loaded ??= await load().catch(() => undefined);
+  const preload = () => {
+    lastDownload = lastDownload.then(async () => {
+      Loaded ??= await load().catch((error) => void console.warn(error));
+    });
+    return lastDownload;
   };
   function Lazy(props: Props) {
     const [isSettled, setSettled] = useState(false);

@@ -39,7 +39,7 @@ function CurrentPage() {
   const store = useStaffStore();
   const route = useRoute();
   const main = useRef<HTMLElement>(null);
-  const [error, clearError] = useErrorBoundary(reportError);
+  const [error, clearError] = useErrorBoundary((cause) => reportError(cause));
   useFrames(({ welcome }) => welcome && store.hasReconnected && pageVersion.compareWithServer());
   useLayoutEffect(() => void (error && clearError()), [route]);
   useLayoutEffect(() => {
