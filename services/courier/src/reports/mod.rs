@@ -3,6 +3,7 @@
 use crate::CourierContext;
 use crate::follow::{EventBatch, Subject};
 use async_trait::async_trait;
+use frontdesk_core::conversation::{Event, EventBody};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::statistics::{RecordBuilder, compute_shares};
 use frontdesk_proto::convert::event_from_proto;
@@ -17,13 +18,17 @@ const RENEWAL_INTERVAL: Duration = Duration::from_secs(5 * 60);
 /// So many periods do not wait. An import or a rebuild has made them stale.
 const URGENT_STALE_PERIODS: usize = 1_000;
 const CHECK_INTERVAL: Duration = Duration::from_secs(20);
+/// Counting reads all events. So the later messages of a live chat count with its next other event.
+const LONG_CHAT_EVENTS: u32 = 50;
 
 /// The shares follow from all events, so no stored state can drift. The caller stores them.
 pub(crate) async fn count_conversation(
     context: &CourierContext,
     batch: &EventBatch,
 ) -> Result<Vec<ReportShare>, ApiError> {
-    if batch.has_more {
+    let is_message = |event: &Event| matches!(event.body, EventBody::Message { .. });
+    let is_long_chat = batch.summary.phase.is_live() && batch.cursor > Seq::new(LONG_CHAT_EVENTS);
+    if batch.has_more || (is_long_chat && batch.events.iter().all(is_message)) {
         return Ok(Vec::new());
     }
     let conversation = batch.summary.id;
