@@ -14,7 +14,8 @@ for suite in "$@"; do
     partitions) needs+=("$postgres" redis-server=redis-server ip=iproute2) ;;
     # The handbook has an example in PHP.
     server) needs+=(faketime=faketime php=php-cli) ;;
-    browser) needs+=(chromium=chromium pebble=pebble) ;;
+    browser) needs+=(chromium=chromium firefox-esr=firefox-esr pebble=pebble) ;;
+    on-call) needs+=(firefox-esr=firefox-esr) ;;
     mail-servers) needs+=(/usr/lib/postfix/sbin/master=postfix /usr/lib/dovecot/imap=dovecot-imapd) ;;
     examples) needs+=(go=golang-go javac=default-jdk-headless) ;;
     recipes)

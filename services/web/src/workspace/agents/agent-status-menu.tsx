@@ -9,6 +9,7 @@ import { lazyComponent } from "../app/lazy";
 import { t as app } from "../app/texts";
 import { Avatar, Button, ConfirmDialog, Labeled, Popover, Switch } from "../kit";
 import { LanguageChooser } from "../language-chooser";
+import { usePush } from "../push/use-push";
 import { useWorkspace } from "../store/use-workspace";
 import { t } from "../texts";
 import { getPictureUrl } from "./agent-avatar";
@@ -16,6 +17,7 @@ import { getPictureUrl } from "./agent-avatar";
 const ProfileDialog = lazyComponent(
   async () => (await import("../account/profile-dialog")).ProfileDialog,
 );
+const PushSwitches = lazyComponent(async () => (await import("../push/push-switches")).PushSwitches);
 
 /** The most available comes first. */
 export const AGENT_STATUSES: readonly AgentStatus[] = [
@@ -48,6 +50,7 @@ export function AgentStatusMenu() {
     run: () => store.setStatus(id),
   }));
   useCommands([...statusCommands, ...actions].map((one) => ({ ...one, group: app("account") })));
+  usePush(store);
   const trigger = (
     <>
       <Avatar name={me.name} src={getPictureUrl(store, me.id ?? "")} status={status} />
@@ -72,6 +75,7 @@ export function AgentStatusMenu() {
                 checked={notifier.enabled}
                 onChange={() => notifier.toggleEnabled()}
               />
+<PushSwitches />
               <LanguageChooser />
             </div>
             <hr />

@@ -1,42 +1,48 @@
-// Shows a notification of the operating system. Android allows that only through a service worker.
+// Shows a notification of the operating system. Each one alerts, although it replaces the earlier
+// one of its conversation. A click opens that conversation.
+
+import { conversationHref, navigate } from "../app/router";
+import { closeWorkerNotifications, findServiceWorker, installServiceWorker } from "../push/service-worker";
 
 export interface DesktopNotification {
   title: string;
   body: string;
-  /** A notification replaces an earlier one with the same tag. */
+  /** The conversation's id. */
   tag: string;
-  onClick?(): void;
 }
+
+// Only Chromium knows `renotify`. Other browsers alert again if the earlier one is gone.
+const OPTIONS = { renotify: true, icon: "icons/192.png", badge: "icons/badge.png", data: { isFromPage: true } };
+const shownByTag = new Map<string, Notification>();
 
 /** Resolves with a function that closes the notification. Never rejects. */
 export async function showDesktopNotification(wanted: DesktopNotification): Promise<() => void> {
-  const { title, body, tag, onClick } = wanted;
   try {
-    const notification = new Notification(title, { body, tag });
-    notification.onclick = () => {
-      window.focus();
-      notification.close();
-      onClick?.();
-    };
-    return () => notification.close();
+    // A worker must see the notification, or a push about the same event would alert again.
+    if (!(await findServiceWorker())) return showFromPage(wanted);
   } catch {
-    // Without a service worker, the sound and the page's title remain.
-    return showThroughWorker(wanted).catch(() => () => {});
+    // Android allows notifications only through a worker.
   }
+  // After a failure, the sound and the page's title remain.
+  await showThroughWorker(wanted).catch(() => {});
+  return () => void closeWorkerNotifications(wanted.tag);
 }
 
-async function showThroughWorker({ title, body, tag }: DesktopNotification): Promise<() => void> {
-  const script = new URL("./notification-worker.js", import.meta.url);
-  const registration = await navigator.serviceWorker.register(script);
-  // `serviceWorker.ready` never resolves here, because the page is outside the worker's scope.
-  while (!registration.active) {
-    const worker = registration.installing ?? registration.waiting;
-    if (!worker) throw new Error("the notification worker could not be installed");
-    await new Promise((resolve) => worker.addEventListener("statechange", resolve, { once: true }));
-  }
-  await registration.showNotification(title, { body, tag, data: location.href });
-  const shown = await registration.getNotifications({ tag });
-  return () => {
-    for (const notification of shown) notification.close();
+function showFromPage({ title, body, tag }: DesktopNotification): () => void {
+  shownByTag.get(tag)?.close();
+  const notification = new Notification(title, { ...OPTIONS, body, tag });
+  shownByTag.set(tag, notification);
+  notification.onclose = () => shownByTag.get(tag) === notification && shownByTag.delete(tag);
+  notification.onclick = () => {
+    window.focus();
+    notification.close();
+    navigate(conversationHref(tag));
   };
+  return () => notification.close();
+}
+
+async function showThroughWorker({ title, body, tag }: DesktopNotification): Promise<void> {
+  const worker = await installServiceWorker();
+  await closeWorkerNotifications(tag);
+  await worker.showNotification(title, { ...OPTIONS, body, tag });
 }

@@ -130,7 +130,6 @@ export class FollowedChats {
         title: chat.visitorName,
         body: event.message?.text || t("sentFile"),
         tag: chat.id,
-        onClick: () => store.openConversation(chat.id, "mine"),
       });
     }
     // A history arrives as many events at once, and needs only one report.

@@ -1,0 +1,107 @@
+// Subscribes this browser to Web Push. It never sets On call without a working subscription, because
+// customers would then wait for somebody whom nothing reaches.
+
+import { HttpError } from "@frontdesk/client/api";
+import { requestErrorText } from "../store/request-error-texts";
+import type { StaffStore } from "../store/staff-store";
+import { t as common } from "../texts";
+import { findServiceWorker, installServiceWorker } from "./service-worker";
+import { t } from "./texts";
+import { type PushChoice, readPushChoice, savePushChoice } from "./use-push";
+
+/** Chromium never answers if it cannot reach its push service. */
+const SUBSCRIBE_TIMEOUT_MS = 20_000;
+
+/** Says why this browser cannot get pushes. */
+export function findPushObstacle(): string | undefined {
+  if (!isSecureContext) return t("needsHttps");
+  if (!("PushManager" in window && "Notification" in window && navigator.serviceWorker))
+    return t("standalone" in navigator && !navigator.standalone ? "needsHomeScreen" : "unsupported");
+  return Notification.permission === "denied" ? t("blocked") : undefined;
+}
+
+/** Must be called from a click, because the browser may ask for permission. */
+export async function choosePush(store: StaffStore, choice: PushChoice): Promise<void> {
+  try {
+    if (choice) {
+      if ((await Notification.requestPermission()) !== "granted") return;
+      await subscribeDevice(store);
+      if (choice === "onCall") await setOnCall(store, true);
+    } else {
+      await store.call("DeleteOwnPushSubscription", {});
+      await stopPush(store);
+    }
+    savePushChoice(store, choice);
+  } catch (error) {
+    store.showToast(error instanceof DOMException ? t("unreachable") : requestErrorText(error));
+  }
+}
+
+/** Works on any device of the agent. */
+export async function endOnCall(store: StaffStore): Promise<void> {
+  if (readPushChoice(store)) savePushChoice(store, "push");
+  await store.attempt(() => setOnCall(store, false));
+}
+
+/** The sign-in, the site's key or the browser's subscription may have changed meanwhile. */
+export async function restorePush(store: StaffStore): Promise<void> {
+  if (findPushObstacle() || Notification.permission !== "granted") {
+    store.showToast(t("blocked"));
+    return choosePush(store, "");
+  }
+  try {
+    await subscribeDevice(store);
+  } catch (error) {
+    if (!(error instanceof HttpError)) store.showToast(t("unreachable"));
+    return;
+  }
+  if (readPushChoice(store) === "onCall" && !store.agentState.onCall) await setOnCall(store, true);
+}
+
+/** The browser unsubscribes too, because the server may be out of reach. */
+export async function stopPush(store: StaffStore): Promise<void> {
+  const subscription = await (await findServiceWorker())?.pushManager?.getSubscription();
+  await Promise.all([subscription?.unsubscribe(), readPushChoice(store) === "onCall" && setOnCall(store, false)]);
+}
+
+async function setOnCall(store: StaffStore, onCall: boolean): Promise<void> {
+  store.ownStatus.applyAgentState(await store.call("SetOnCall", { onCall }));
+  store.notifyChange();
+}
+
+async function subscribeDevice(store: StaffStore): Promise<void> {
+  const { publicKey = "" } = await store.call("EnsurePushKey", {});
+  const deadline = AbortSignal.timeout(SUBSCRIBE_TIMEOUT_MS);
+  const subscription = await new Promise<PushSubscription>((resolve, reject) => {
+    deadline.onabort = () => reject(deadline.reason);
+    subscribeBrowser(publicKey).then(resolve, reject);
+  });
+  await storeWorkerTexts();
+  const { endpoint, keys } = subscription.toJSON();
+  await store.call("SetOwnPushSubscription", { endpoint, publicKey: keys?.p256dh, authSecret: keys?.auth });
+}
+
+async function subscribeBrowser(applicationServerKey: string): Promise<PushSubscription> {
+  const { pushManager } = await installServiceWorker();
+  const subscribe = () => pushManager.subscribe({ userVisibleOnly: true, applicationServerKey });
+  return subscribe().catch(async (error: Error) => {
+    // This error means that the browser is subscribed with another key.
+    if (error.name !== "InvalidStateError") throw error;
+    await (await pushManager.getSubscription())?.unsubscribe();
+    return subscribe();
+  });
+}
+
+/** The worker fills in the placeholders, while no page is open. */
+async function storeWorkerTexts(): Promise<void> {
+  const texts = {
+    offer: common("isWaiting"),
+    waiting: common("isWaiting"),
+    message: "{name}",
+    mention: common("mentionsYou"),
+    nobodyOnline: t("nobodyOnline"),
+    sentFile: common("sentFile"),
+    visitor: common("numberedVisitor"),
+  };
+  await (await caches.open("frontdesk")).put("push-texts", new Response(JSON.stringify(texts)));
+}

@@ -1,0 +1,41 @@
+// The switches for pushes and On call in the agent's menu.
+
+import { useId, useState } from "preact/hooks";
+import { Switch } from "../kit";
+import { useWorkspace } from "../store/use-workspace";
+import { choosePush, endOnCall, findPushObstacle } from "./device-push";
+import { t } from "./texts";
+import { readPushChoice } from "./use-push";
+
+export function PushSwitches() {
+  const store = useWorkspace();
+  const hintId = useId();
+  // The browser may take seconds to subscribe. The switch shows the wish meanwhile.
+  const [pending, setPending] = useState<{ push?: boolean; onCall?: boolean }>();
+  const change = (wish: typeof pending, apply: () => Promise<void>) => {
+    setPending({ ...(pending ?? wish) });
+    if (!pending) void apply().finally(() => setPending(undefined));
+  };
+  const obstacle = findPushObstacle();
+  const isOnCall = pending?.onCall ?? store.agentState.onCall ?? false;
+  return (
+    <>
+      <Switch
+        label={t("push")}
+        checked={pending?.push ?? readPushChoice(store) !== ""}
+        disabled={obstacle !== undefined}
+        onChange={(push) => change({ push }, () => choosePush(store, push ? "push" : ""))}
+      />
+      <Switch
+        label={t("onCall")}
+        checked={isOnCall}
+        disabled={obstacle !== undefined && !isOnCall}
+        aria-describedby={hintId}
+        onChange={(onCall) => change({ onCall }, () => (onCall ? choosePush(store, "onCall") : endOnCall(store)))}
+      />
+      <p id={hintId} class="caption" role="status">
+        {pending ? t("pending") : (obstacle ?? t("onCallHint"))}
+      </p>
+    </>
+  );
+}

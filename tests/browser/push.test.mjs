@@ -1,0 +1,122 @@
+// An agent's telephone is a real Firefox that gets pushes. The tests build on each other. The suite
+// `on-call` sets LOCKED_SECONDS, so that the telephone stays locked for five real minutes.
+
+import assert from "node:assert/strict";
+import { createECDH } from "node:crypto";
+import { after, before, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Frontdesk } from "@frontdesk/client";
+import { expectEventually, openPage } from "./support/browser.mjs";
+import { startFrontdesk } from "./support/frontdesk.mjs";
+import { launchFirefox, startPushService } from "./support/push-service.mjs";
+import { acceptOffer, chooseInAccountMenu, sendAgentMessage, setStatusOnline, signIn } from "./support/user-actions.mjs";
+import { PHONE } from "./support/workspace-fixture.mjs";
+
+let frontdesk, service, firefox, phone, visitor, chat;
+
+before(async () => {
+  frontdesk = await startFrontdesk({ settings: 'courier.webhook_allowed_networks = ["127.0.0.1/32"]' });
+  await frontdesk.applyAndRestart("queues: [{ name: general }]");
+  service = await startPushService();
+  firefox = await launchFirefox(service);
+  phone = await openPage(firefox, { viewport: PHONE });
+  visitor = new Frontdesk(frontdesk.listen, { siteKey: frontdesk.siteKey, storage: "none" });
+  await signIn(phone, frontdesk, "agent");
+});
+after(async () => {
+  visitor?.close();
+  await firefox?.close();
+  await frontdesk?.stop();
+});
+
+async function readAlex() {
+  const { agents } = await frontdesk.callAs("supervisor", "ListAgents", {});
+  return agents.find(({ agent }) => agent.name === "Alex");
+}
+
+/** As on a locked telephone, the workspace has no connection and runs no script. */
+async function lockPhone() {
+  await phone.page.goto(`${frontdesk.workspace}icons/192.png`);
+  await expectEventually(async () => (await readAlex()).connectionCount, undefined);
+}
+
+const unlockPhone = () => phone.page.goto(`${frontdesk.workspace}#/inbox/all/${chat.id}`);
+
+function expectNotifications(...expected) {
+  const listNotifications = async () => {
+    const shown = await (await navigator.serviceWorker.ready).getNotifications();
+    return shown.map(({ title, body }) => `${title}: ${body}`);
+  };
+  return expectEventually(() => phone.page.evaluate(listNotifications), expected);
+}
+
+async function mentionAlex(text) {
+  const note = { conversationId: chat.id, text, mentionAgentIds: [(await readAlex()).agent.id] };
+  await frontdesk.callAs("supervisor", "CreateNote", note);
+}
+
+test("a customer who waits while nobody is online rings the telephone", async () => {
+  await phone.page.locator(".status-button").click();
+  await phone.page.getByRole("switch", { name: "On call" }).click();
+  await expectEventually(async () => (await readAlex()).onCall, true);
+  await lockPhone();
+  chat = await visitor.start({ name: "Ada", text: "Anybody there?" });
+  await expectNotifications("Ada is waiting: Nobody is online.");
+  await chat.resolve().stored;
+  await unlockPhone();
+  await expectNotifications();
+});
+
+test("an offer reaches the locked telephone, and its push expires with it", async () => {
+  await phone.page.goto(`${frontdesk.workspace}#/inbox/mine`);
+  await setStatusOnline(phone);
+  await lockPhone();
+  chat = await visitor.start({ name: "Ada", text: "我的订单在哪里？" });
+  await expectNotifications("Ada is waiting: 我的订单在哪里？");
+  const { ttl, topic } = service.requests.at(-1);
+  assert.deepEqual([ttl > 0 && ttl <= 30, topic], [true, chat.id.replaceAll("-", "")]);
+  await unlockPhone();
+  await acceptOffer(phone, "我的订单");
+  await sendAgentMessage(phone, "Let me look.");
+  await expectEventually(() => chat.messages.at(-1).text, "Let me look.");
+});
+
+test("a chat survives while the telephone is locked, and messages and mentions ring", async () => {
+  await lockPhone();
+  await sleep(Number(process.env.LOCKED_SECONDS ?? 0) * 1_000);
+  await chat.send("Any *news*?").stored;
+  await expectNotifications("Ada: Any *news*?");
+  await mentionAlex("It ships **today**");
+  await expectNotifications("Sam mentions you: It ships today");
+  await unlockPhone();
+  await sendAgentMessage(phone, "It ships today.");
+  await expectEventually(() => chat.messages.at(-1).text, "It ships today.");
+  const { events } = await frontdesk.callAs("supervisor", "ListEvents", { conversationId: chat.id });
+  assert.deepEqual(events.filter((event) => event.released), []);
+  assert.equal(service.requests.length, 4, "each push was shown");
+});
+
+test("no push goes to a device that signed out, is gone, or lies in the inner network", async () => {
+  await phone.page.goto(`${frontdesk.workspace}#/inbox/mine`);
+  await chooseInAccountMenu(phone, "Sign out");
+  await phone.page.getByLabel("Password").waitFor();
+  assert.equal((await readAlex()).onCall, undefined);
+  const keys = { publicKey: createECDH("prime256v1").generateKeys("base64url"), authSecret: "A".repeat(22) };
+  for (const endpoint of [`${service.url}/gone`, "http://127.0.0.2/inner"])
+    await frontdesk.callAs("agent", "SetOwnPushSubscription", { endpoint, ...keys });
+  service.requests.length = 0;
+  const countRefusals = () => frontdesk.log.filter((line) => line.includes("is not public")).length;
+  for (const round of [1, 2, 3]) {
+    await mentionAlex("Still there?");
+    await expectEventually(countRefusals, round);
+  }
+  assert.deepEqual(service.requests.map(({ path }) => path), ["/gone"]);
+});
+
+test("the next sign-in on the telephone gets pushes again by itself", async () => {
+  await signIn(phone, frontdesk, "agent", "#/inbox/mine");
+  await expectEventually(async () => (await readAlex()).onCall, true);
+  await lockPhone();
+  await mentionAlex("Good morning");
+  await expectNotifications("Sam mentions you: Good morning");
+});
