@@ -14,7 +14,7 @@ PAGE_SOURCES := $(shell find $(WEB)/src $(WEB)/public $(WEB)/scripts $(CLIENT)/s
 	proto/frontdesk/v1 -name generated -prune -o -type f -print 2>/dev/null) \
 	$(wildcard $(WEB)/*.json $(CLIENT)/*.json $(CLIENT)/*.yaml)
 
-.PHONY: help run build pages deny verify fix test test-all kube-test fuzz soak shift attack bad-day bench microbench click-bench rivals rivals-needs clean
+.PHONY: help run build pages pictures deny verify fix test test-all kube-test fuzz soak shift attack bad-day bench microbench click-bench rivals rivals-needs clean
 
 help: ## List the targets.
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /  \1\t/' | expand -t 12
@@ -36,6 +36,11 @@ node_modules/.installed: package.json package-lock.json $(WEB)/package.json $(CL
 $(PAGES): node_modules/.installed $(PAGE_SOURCES)
 	npm run build
 	@touch $@
+
+pictures: pages ## Make the pictures of the README and the handbook, and the app's icons.
+	tests/setup.sh browser
+	tests/build.sh
+	FRONTDESK_BIN=target/debug/frontdesk node tests/browser/pictures/main.mjs
 
 deny: ## Check the licences, sources and duplicates of dependencies, and security advisories.
 	tests/deny.sh

@@ -17,7 +17,9 @@ import { getPictureUrl } from "./agent-avatar";
 const ProfileDialog = lazyComponent(
   async () => (await import("../account/profile-dialog")).ProfileDialog,
 );
-const PushSwitches = lazyComponent(async () => (await import("../push/push-switches")).PushSwitches);
+const PushSwitches = lazyComponent(
+  async () => (await import("../push/push-switches")).PushSwitches,
+);
 
 /** The most available comes first. */
 export const AGENT_STATUSES: readonly AgentStatus[] = [
@@ -75,7 +77,7 @@ export function AgentStatusMenu() {
                 checked={notifier.enabled}
                 onChange={() => notifier.toggleEnabled()}
               />
-<PushSwitches />
+              <PushSwitches />
               <LanguageChooser />
             </div>
             <hr />

@@ -2,7 +2,11 @@
 // one of its conversation. A click opens that conversation.
 
 import { conversationHref, navigate } from "../app/router";
-import { closeWorkerNotifications, findServiceWorker, installServiceWorker } from "../push/service-worker";
+import {
+  closeWorkerNotifications,
+  findServiceWorker,
+  installServiceWorker,
+} from "../push/service-worker";
 
 export interface DesktopNotification {
   title: string;
@@ -12,7 +16,12 @@ export interface DesktopNotification {
 }
 
 // Only Chromium knows `renotify`. Other browsers alert again if the earlier one is gone.
-const OPTIONS = { renotify: true, icon: "icons/192.png", badge: "icons/badge.png", data: { isFromPage: true } };
+const OPTIONS = {
+  renotify: true,
+  icon: "icons/192.png",
+  badge: "icons/badge.png",
+  data: { isFromPage: true },
+};
 const shownByTag = new Map<string, Notification>();
 
 /** Resolves with a function that closes the notification. Never rejects. */

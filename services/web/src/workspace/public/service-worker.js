@@ -14,7 +14,8 @@ async function showPush(data) {
   const texts = await readJson(self.caches.match("push-texts"));
   const name = push.name || texts.visitor?.replace("{code}", push.visitorId?.slice(-4));
   const title = texts[push.occasion]?.replace("{name}", () => name) ?? (push.name || "Frontdesk");
-  const body = push.text || { waiting: texts.nobodyOnline, message: texts.sentFile }[push.occasion] || "";
+  const body =
+    push.text || { waiting: texts.nobodyOnline, message: texts.sentFile }[push.occasion] || "";
   const tag = push.conversationId ?? "";
   const [shown] = tag ? await self.registration.getNotifications({ tag }).catch(() => []) : [];
   const hasPageAlerted = shown?.data?.isFromPage && shown.body.startsWith(body);

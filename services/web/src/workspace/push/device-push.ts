@@ -16,7 +16,9 @@ const SUBSCRIBE_TIMEOUT_MS = 20_000;
 export function findPushObstacle(): string | undefined {
   if (!isSecureContext) return t("needsHttps");
   if (!("PushManager" in window && "Notification" in window && navigator.serviceWorker))
-    return t("standalone" in navigator && !navigator.standalone ? "needsHomeScreen" : "unsupported");
+    return t(
+      "standalone" in navigator && !navigator.standalone ? "needsHomeScreen" : "unsupported",
+    );
   return Notification.permission === "denied" ? t("blocked") : undefined;
 }
 
@@ -61,7 +63,10 @@ export async function restorePush(store: StaffStore): Promise<void> {
 /** The browser unsubscribes too, because the server may be out of reach. */
 export async function stopPush(store: StaffStore): Promise<void> {
   const subscription = await (await findServiceWorker())?.pushManager?.getSubscription();
-  await Promise.all([subscription?.unsubscribe(), readPushChoice(store) === "onCall" && setOnCall(store, false)]);
+  await Promise.all([
+    subscription?.unsubscribe(),
+    readPushChoice(store) === "onCall" && setOnCall(store, false),
+  ]);
 }
 
 async function setOnCall(store: StaffStore, onCall: boolean): Promise<void> {
@@ -78,7 +83,11 @@ async function subscribeDevice(store: StaffStore): Promise<void> {
   });
   await storeWorkerTexts();
   const { endpoint, keys } = subscription.toJSON();
-  await store.call("SetOwnPushSubscription", { endpoint, publicKey: keys?.p256dh, authSecret: keys?.auth });
+  await store.call("SetOwnPushSubscription", {
+    endpoint,
+    publicKey: keys?.p256dh,
+    authSecret: keys?.auth,
+  });
 }
 
 async function subscribeBrowser(applicationServerKey: string): Promise<PushSubscription> {

@@ -21,14 +21,17 @@ class FakeNotification {
 const registration = {
   scope: "https://desk.test/",
   getNotifications: async () => [...shown.values()],
-  showNotification: (title: string, options: NotificationOptions) => new FakeNotification(title, options),
+  showNotification: (title: string, options: NotificationOptions) =>
+    new FakeNotification(title, options),
 };
 
 function runWorker(type: string, event: object, clients?: object) {
   return new Promise((waitUntil) => {
     const addEventListener = (wanted: string, listener: (event: object) => void) =>
       wanted === type && listener({ ...event, waitUntil });
-    const caches = { match: async () => Response.json({ message: "{name}", visitor: "Visitor {code}" }) };
+    const caches = {
+      match: async () => Response.json({ message: "{name}", visitor: "Visitor {code}" }),
+    };
     new Function("self", workerSource)({ addEventListener, registration, caches, clients });
   });
 }
@@ -42,9 +45,11 @@ beforeEach(() => {
 afterEach(() => vi.unstubAllGlobals());
 
 test("each message alerts once, whether the page, a push or both report it", async () => {
-  for (const body of ["1", "2", "3"]) await showDesktopNotification({ title: "Page", body, tag: "c" });
+  for (const body of ["1", "2", "3"])
+    await showDesktopNotification({ title: "Page", body, tag: "c" });
   const push = { occasion: "message", conversationId: "c", visitorId: "ab8449" };
-  for (const text of ["3", "4", "4"]) await runWorker("push", { data: Response.json({ ...push, text }) });
+  for (const text of ["3", "4", "4"])
+    await runWorker("push", { data: Response.json({ ...push, text }) });
   expect(alerts).toEqual(["Page", "Page", "Page", "Visitor 8449", "Visitor 8449"]);
 });
 

@@ -31,7 +31,9 @@ export function PushSwitches() {
         checked={isOnCall}
         disabled={obstacle !== undefined && !isOnCall}
         aria-describedby={hintId}
-        onChange={(onCall) => change({ onCall }, () => (onCall ? choosePush(store, "onCall") : endOnCall(store)))}
+        onChange={(onCall) =>
+          change({ onCall }, () => (onCall ? choosePush(store, "onCall") : endOnCall(store)))
+        }
       />
       <p id={hintId} class="caption" role="status">
         {pending ? t("pending") : (obstacle ?? t("onCallHint"))}

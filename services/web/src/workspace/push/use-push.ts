@@ -32,6 +32,8 @@ export function usePush(store: StaffStore): void {
     const open = ({ data }: MessageEvent) => store.openConversation(data.conversationId);
     navigator.serviceWorker?.addEventListener("message", open, { signal: store.ended });
     store.beforeSignOut.add(closeWorkerNotifications);
-    store.beforeSignOut.add(async () => readPushChoice(store) && (await import("./device-push")).stopPush(store));
+    store.beforeSignOut.add(
+      async () => readPushChoice(store) && (await import("./device-push")).stopPush(store),
+    );
   }, []);
 }

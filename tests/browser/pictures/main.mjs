@@ -1,0 +1,82 @@
+// Makes all pictures of the README and the handbook from the sample week of `frontdesk dev`, and the
+// app's icons. Run it with `make pictures`.
+
+import { fileURLToPath } from "node:url";
+import { launchBrowser, openPage } from "../support/browser.mjs";
+import { startFrontdesk } from "../support/frontdesk.mjs";
+import * as actions from "../support/user-actions.mjs";
+import { findChatRow, findComposer, PHONE } from "../support/workspace-fixture.mjs";
+import { saveAppIcons } from "./app-icons.mjs";
+
+const FOLDER = fileURLToPath(new URL("../../../services/docs/pictures/", import.meta.url));
+const SCREEN = { width: 1360, height: 800 };
+const PAGES = { customers: "#/customers", live: "#/live", reports: "#/reports", settings: "#/settings/widget" };
+const LOOK = { deviceScaleFactor: 1.5, reducedMotion: "reduce", permissions: ["notifications"] };
+const FRAME_STYLE = `body { display: flex; gap: 24px; align-items: end; width: max-content; margin: 0 }
+  img { border: 1px solid #8885; border-radius: 12px }`;
+/** Parts of a page load after each other, and lists follow a change within a second. */
+const SETTLE_MS = 1_500;
+
+const frontdesk = await startFrontdesk({ sample: true });
+const browser = await launchBrowser();
+try {
+  await saveAppIcons(await browser.newPage());
+  const sam = await openPage(browser, { ...LOOK, viewport: SCREEN });
+  const visitor = await openPage(browser, { ...LOOK, viewport: { width: 380, height: 640 } });
+  await actions.signInAndGoOnline(sam, frontdesk, "supervisor");
+  await actions.openWidget(visitor, frontdesk.demo);
+  const home = await photograph(visitor);
+  await playChat(sam, visitor);
+  const chat = await photograph(visitor);
+  await savePicture("widget", home, chat);
+  await savePicture("inbox", await photograph(sam), chat);
+  for (const [name, address] of Object.entries(PAGES)) {
+    await sam.page.goto(frontdesk.workspace + address);
+    await savePicture(name, await photograph(sam));
+  }
+  await saveTelephonePicture(sam);
+} finally {
+  await browser.close();
+  await frontdesk.stop();
+}
+
+async function playChat(agent, visitor) {
+  const question = "Hi! I need a gift for a friend who loves green tea. Any ideas?";
+  await actions.submitStartForm(visitor, "Clara Novak", question);
+  await actions.acceptOffer(agent, question);
+  await actions.sendAgentMessage(agent, "Hello Clara! Mist Garden with two Harbour cups is our favourite gift.");
+  await visitor.page.getByRole("log").getByText("Hello Clara").waitFor();
+  await actions.sendVisitorMessage(visitor, "Lovely. Would it arrive by Friday? It's her birthday.");
+  const conversationId = agent.page.url().split("/").at(-1);
+  await frontdesk.callAs("supervisor", "UpdateConversation", { conversationId, addTags: ["gift", "advice"] });
+  await frontdesk.callAs("supervisor", "CreateNote", { conversationId, text: "Both are in stock. Gift wrap is **free** this week." });
+  await agent.page.goto(`${frontdesk.workspace}#/inbox/all/${conversationId}`);
+  await findComposer(agent.page).fill("Yes, if you order today. Shall we wrap it for her?");
+}
+
+async function saveTelephonePicture(agent) {
+  await agent.page.setViewportSize({ ...PHONE, height: 760 });
+  await agent.page.goto(`${frontdesk.workspace}#/inbox/all`);
+  const list = await photograph(agent);
+  await findChatRow(agent.page, "Clara Novak").click();
+  const thread = await photograph(agent);
+  await agent.page.goBack();
+  await agent.page.locator(".status-button").click();
+  await savePicture("telephone", list, thread, await photograph(agent));
+}
+
+async function photograph({ page }) {
+  await page.mouse.move(0, 0);
+  await page.waitForTimeout(SETTLE_MS);
+  await page.locator(".skeleton").first().waitFor({ state: "hidden" });
+  const png = await page.screenshot({ animations: "disabled" });
+  return `<img width="${page.viewportSize().width}" src="data:image/png;base64,${png.toString("base64")}">`;
+}
+
+/** Frames the screens, and puts them side by side. */
+async function savePicture(name, ...screens) {
+  const page = await browser.newPage(LOOK);
+  await page.setContent(`<!doctype html><style>${FRAME_STYLE}</style>${screens.join("")}`);
+  await page.locator("body").screenshot({ path: `${FOLDER}${name}.png`, omitBackground: true });
+  await page.close();
+}
