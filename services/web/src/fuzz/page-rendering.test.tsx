@@ -52,16 +52,15 @@ const ATTRIBUTES = new Set(
 
 function expectKnownMarkup(container: FakeElement): void {
   for (const element of container.selfAndDescendants()) {
-    expect([...ELEMENTS], element.localName).toContain(element.localName);
+    if (!ELEMENTS.has(element.localName)) expect.fail(element.localName);
     for (const [name, value] of element.attributesAndProperties) {
       const isAllowed = ATTRIBUTES.has(name) || /^(aria|data)-[a-z-]+$/.test(name);
-      expect(isAllowed, `${element.localName} ${name}`).toBe(true);
+      if (!isAllowed || value === "[object Object]") expect.fail(`${element.localName} ${name}`);
       const isContactLink = /^(mailto|tel):[^?&,]*$/.test(String(value));
       if (name === "href" && !String(value).startsWith("#/") && !isContactLink) {
         expect(new URL(value as string).protocol).toMatch(/^https?:$/);
         expect(element.attributesAndProperties.get("rel")).toContain("noopener");
       }
-      expect(value, name).not.toBe("[object Object]");
     }
   }
 }
@@ -190,6 +189,13 @@ describe("the workspace", () => {
   ])("renders any server messages at %s", async (hash, person, pageClass) => {
     vi.stubGlobal("reportError", vi.fn());
     vi.stubGlobal("matchMedia", () => Object.assign(new EventTarget(), { matches: true }));
+    vi.stubGlobal(
+      "ResizeObserver",
+      class {
+        observe() {}
+        disconnect() {}
+      },
+    );
     await import("../workspace/customers/customer-column");
     await Promise.all(FEATURES.map(({ name, Page }) => hash.includes(name) && Page.preload()));
     await fc.assert(
