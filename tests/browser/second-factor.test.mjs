@@ -54,7 +54,7 @@ test("an agent sets up a second factor, ends a sign-in, and turns it off", async
 
 test("a site requires a second factor, and an administrator resets one", async () => {
   const { email } = frontdesk.loginOf("agent");
-  const signInToSettings = () => signInOnPage(phone, frontdesk, "supervisor", `${frontdesk.listen}/#/settings/people`);
+  const signInToSettings = () => signInOnPage(phone, frontdesk, "supervisor", `${frontdesk.listen}/#/settings/general`);
   await signInToSettings();
   await phone.page.getByLabel("Require a second factor").check();
   await expectGoodPage(phone, "factor-switch");
@@ -71,6 +71,7 @@ test("a site requires a second factor, and an administrator resets one", async (
   await setUpApp(laptop, "invitation");
   await laptop.page.locator(".status-button").waitFor();
 
+  await phone.page.getByRole("link", { name: "People" }).click();
   await phone.page.getByRole("link", { name: email }).click();
   await click(phone, "Reset second factor");
   await phone.page.getByRole("dialog").getByRole("button", { name: "Reset second factor" }).click();
