@@ -164,6 +164,11 @@ export class StaffChat {
     return /_(WAITING|OFFERED|ASSIGNED)$/.test(this.phase ?? "");
   }
 
+  /** Unlike `isOwn`, also while the conversation waits or is resolved. */
+  get isAssignee(): boolean {
+    return this.isOwn || this.ticket.assignee?.id === this.#me().id;
+  }
+
   get isReadOnly(): boolean {
     return !this.phase || this.isInaccessible || this.isErased;
   }
@@ -174,23 +179,24 @@ export class StaffChat {
 
   /** Whether the reader may resolve, snooze and assign the conversation. */
   get canManage(): boolean {
-    return (
-      !this.isReadOnly &&
-      (!this.isLive || this.#isSupervisor || this.ticket.assignee?.id === this.#me().id)
-    );
+    return !this.isReadOnly && (!this.isLive || this.#isSupervisor || this.isAssignee);
   }
 
-  /** A live chat without an agent takes capacity, so a reply must pick it first. */
+  /** A live chat without an assignee takes capacity, so a reply must pick it first. */
   get needsPickToReply(): boolean {
-    const isFree = [undefined, this.#me().id].includes(this.ticket.assignee?.id);
-    return this.isLive && !this.agent && isFree && this.role !== "guest" && !this.isTransferring;
+    return (
+      this.isLive &&
+      !this.agent &&
+      !this.ticket.assignee &&
+      this.role !== "guest" &&
+      !this.isTransferring
+    );
   }
 
   /** A colleague's look leaves a conversation unread for its assignee. */
   get countsAsRead(): boolean {
-    const { assignee } = this.ticket;
     if (this.isLive) return this.isOwn || this.role === "guest";
-    return !this.isReadOnly && (!assignee || assignee.id === this.#me().id);
+    return !this.isReadOnly && (!this.ticket.assignee || this.isAssignee);
   }
 
   /** Whether the conversation is still open for the reader. */
@@ -202,7 +208,7 @@ export class StaffChat {
   get canReply(): boolean {
     return (
       !this.isReadOnly &&
-      (!this.isLive || this.isOwn || this.role === "guest" || this.needsPickToReply)
+      (!this.isLive || this.isAssignee || this.role === "guest" || this.needsPickToReply)
     );
   }
 

@@ -78,7 +78,8 @@ export function ActionButton(props: ActionProps & { name: ActionName; class: str
       class={props.class}
       data-tooltip={keys && action.title}
       data-keys={keys}
-      onClick={action.run}
+      // The second click of a double click would resolve the next conversation.
+      onClick={(event) => event.detail < 2 && action.run()}
     >
       {action.Icon && <action.Icon />} {action.title}
     </Button>

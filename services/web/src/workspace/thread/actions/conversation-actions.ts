@@ -64,9 +64,8 @@ interface ActionContext extends ChatProps {
 function findAllowedActions({ store, chat }: ChatProps): Partial<Record<ActionName, boolean>> {
   if (!chat.phase || chat.isErased) return {};
   if (chat.isInaccessible) return { pick: chat.needsPickToReply && chat.events.length === 0 };
-  const { canManage, isResolved, role } = chat;
+  const { canManage, isAssignee, isResolved, role } = chat;
   const isServed = chat.phase === "CONVERSATION_PHASE_ASSIGNED";
-  const isAssignee = chat.ticket.assignee?.id === store.me.id;
   return {
     resolve: canManage && !isResolved,
     reopen: isResolved || chat.ticket.snooze !== undefined,
