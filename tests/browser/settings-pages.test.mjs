@@ -8,6 +8,7 @@ import { signInToAdmin } from "./support/admin.mjs";
 import { findAccessibilityProblems, saveScreenshot } from "./support/browser.mjs";
 import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 
+const SOURCES = "../../services/web/src/workspace/settings";
 /** The pages set these themselves, mostly when an item is added. */
 const SET_BY_PAGES =
   /^((queues|calendars|fields|priorities|questions|webhooks|agents\.queues)\.name|agents\.email|outdated_translations|queues\.when_\w+\.queue)$/;
@@ -78,11 +79,17 @@ function listSettings(schema, path = []) {
   ];
 }
 
-test("every setting of the schema has a field", async () => {
+test("every setting of the schema has a field, and a name for the list of changes", async () => {
   const settings = listSettings(await (await fetch(`${frontdesk.listen}/schemas/site.json`)).json());
   // All actions share one form, and so do all conditions and all mail templates.
   const formOf = (setting) => `${setting}.`.replace(/^.*\.(do|when)\./, "$1.").replace(".thanks.", ".");
   const hasField = (setting) => shownSettings.some((shown) => formOf(shown).startsWith(formOf(setting)));
   assert.ok(settings.length > 200);
   assert.deepEqual(settings.filter((setting) => !hasField(setting) && !SET_BY_PAGES.test(setting)), []);
+  const readTexts = async (folder) => JSON.parse(await readFile(new URL(`${SOURCES}/${folder}/en.json`, import.meta.url)));
+  const texts = { ...(await readTexts("texts")), ...(await readTexts("rules/texts")) };
+  const hasName = (member) => ["field", "action", "condition"].some((kind) => `${kind}.${member}` in texts);
+  const members = new Set(settings.map((setting) => setting.split(".").at(-1)));
+  // The variants of a greeting are named by their letters.
+  assert.deepEqual([...members].filter((member) => !hasName(member)), ["a", "b", "c", "d"]);
 });

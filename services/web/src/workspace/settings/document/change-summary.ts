@@ -16,14 +16,22 @@ function usingAction({ path, before }: DocumentChange): unknown {
   return path[0] === "mail" && path[1] === "templates" ? ["mail", path[2]] : undefined;
 }
 
-/** Checksums mean nothing to people, so the marks count as one list of languages. */
-function withListedMarks(document: SiteDocument) {
-  const languages = Object.values(document.outdated_translations ?? {}).sort();
-  return { ...document, outdated_translations: languages };
+/** Checksums mean nothing to people, so all marks make one change between lists of languages. */
+function listReadableChanges(before: SiteDocument, after: SiteDocument): DocumentChange[] {
+  const all = listChanges(before, after);
+  const marks = all.filter(({ path }) => path[0] === "outdated_translations");
+  if (marks.length === 0) return all;
+  const languages = (side: "before" | "after") => [
+    ...new Set(marks.flatMap((mark) => mark[side] ?? [])),
+  ];
+  return [
+    ...all.filter((change) => !marks.includes(change)),
+    { path: ["outdated_translations"], before: languages("before"), after: languages("after") },
+  ];
 }
 
 export function summarizeChanges(before: SiteDocument, after: SiteDocument): SummedChange[] {
-  const changes = listChanges(withListedMarks(before), withListedMarks(after));
+  const changes = listReadableChanges(before, after);
   const remaining = new Set(changes.map((change): SummedChange => ({ ...change, parts: [] })));
   const takeParts = (owner: DocumentChange): DocumentChange[] => {
     const members = listNestedMembers(owner.after);
