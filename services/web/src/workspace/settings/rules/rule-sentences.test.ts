@@ -15,15 +15,15 @@ describe("describeRule", () => {
   it.each<[Omit<Rule, "name">, string]>([
     [
       { on: "late", after: "2m", do: [{ ask: "email" }, "notify"] },
-      "When nobody takes a chat for 2 minutes: ask “Your address?” and alert the supervisors.",
+      "When nobody takes a conversation for 2 minutes: ask “Your address?” and alert the supervisors.",
     ],
     [
       { on: "message", when: { text: ["price", "offer"] }, do: [{ queue: "sales" }] },
-      "When the visitor writes, if the message contains “price” or “offer”: move the chat to “Sales team”.",
+      "When the visitor writes, if the message contains “price” or “offer”: move the conversation to “Sales team”.",
     ],
     [
       { on: "rated", when: { rating: "..2", served: false }, do: [{ tag: "unhappy" }] },
-      "When the visitor rates a chat, if the rating is 2 or less and no agent has had the chat: add the tag “unhappy”.",
+      "When the visitor rates a conversation, if the rating is 2 or less and no agent has had the conversation: add the tag “unhappy”.",
     ],
     [
       { on: "visit", after: "15s", when: { page: ["*/cart*"] }, do: [{ invite: {} }] },
@@ -31,21 +31,21 @@ describe("describeRule", () => {
     ],
     [
       { on: "resolved", after: "14days", when: { chats: "2.." }, do: [{ mail: "back" }] },
-      "14 days after a chat ends, if the visitor’s number of chats is 2 or more: send the mail “Come back”.",
+      "14 days after a conversation is resolved, if the visitor’s number of conversations is 2 or more: send the mail “Come back”.",
     ],
     [
       { on: "due", when: { target: ["reply"] }, do: [{ priority: "urgent" }, { webhook: "crm" }] },
-      "When a chat misses a target, if the target is “Next answer”: set the priority “Urgent” and call the webhook “crm”.",
+      "When a conversation misses an SLA target, if the target is “Next response”: set the priority “Urgent” and call the webhook “crm”.",
     ],
     [
       { on: "hand", do: ["transcript", { snooze: "reply" }] },
-      "When an agent picks this rule: mail the transcript and snooze the chat until the visitor answers.",
+      "When an agent picks this rule: mail the transcript and snooze the conversation until the visitor answers.",
     ],
     [
       JSON.parse('{ "on": "moon", "when": { "phase": 1 }, "do": [{ "howl": "x" }] }'),
       "moon, if phase: howl.",
     ],
-    [{ on: "started" }, "When a chat starts: …."],
+    [{ on: "started" }, "When a conversation starts: …."],
   ])("describes %j", (rule, sentence) => {
     expect(describeRule({ name: "a rule", ...rule }, site)).toBe(sentence);
   });
