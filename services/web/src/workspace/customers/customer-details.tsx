@@ -56,7 +56,7 @@ export function CustomerDetails({ id, customer }: { id: string; customer: Custom
           ))}
           <InlineField
             label={t("addAddress")}
-            placeholder={t("add")}
+            placeholder={t(customer.addresses?.length ? "addAnother" : "add")}
             value=""
             save={async (address) => !address || save({ addAddresses: [{ address }] })}
           />
@@ -92,13 +92,16 @@ export function CustomerDetails({ id, customer }: { id: string; customer: Custom
 
 function AddressRow({ address, save }: { address: CustomerAddress; save: Save }) {
   const { proven = false, channel } = address;
+  const [mailbox, ...domain] = address.address?.split(/(?=@)/) ?? [];
   const remove = { removeAddresses: [address] };
   const toggleProof = { ...(proven && remove), addAddresses: [{ ...address, proven: !proven }] };
   return (
     <div class="customer-address" data-proven={proven}>
-      <span class="truncated" title={address.address}>
+      <span>
         {channel !== "email" && `${channel}: `}
-        {address.address}
+        {mailbox}
+        <wbr />
+        {domain}
       </span>
       <Menu
         label={t(proven ? "provenAddress" : "claimedAddress", { address: address.address ?? "" })}

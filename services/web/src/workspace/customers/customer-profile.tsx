@@ -45,7 +45,7 @@ export function CustomerProfile({ id }: { id: string }) {
       wide
       title={title}
       back={back}
-      description={t("firstSeenOn", { date: formatDate(customer.createdAt) })}
+      description={t("addedOn", { date: formatDate(customer.createdAt) })}
       leading={<Avatar name={title} size="xl" />}
       actions={<ProfileActions customer={customer} />}
     >

@@ -2,7 +2,7 @@
 
 import "./customers.css";
 import type { Customer } from "@frontdesk/client/api";
-import { BadgeCheckIcon, PlusIcon, SearchXIcon, UsersIcon } from "lucide-preact";
+import { CircleHelpIcon, PlusIcon, SearchXIcon, UsersIcon } from "lucide-preact";
 import { useRef, useState } from "preact/hooks";
 import { useCommands } from "../app/commands";
 import { navigate, routeHref, usePageTitle, useRoute } from "../app/router";
@@ -14,7 +14,9 @@ import { getRecordName } from "./customer-name";
 import { CustomerProfile } from "./customer-profile";
 import { t } from "./texts";
 
-const COLUMNS = ["name", "email", "phone", "externalId", "firstSeen"] as const;
+/** Each shows only if a listed customer has a value. */
+const OPTIONAL_COLUMNS = ["phone", "externalId", "note"] as const;
+type OptionalColumn = (typeof OPTIONAL_COLUMNS)[number];
 
 export function CustomersPage() {
   const { path, query } = useRoute();
@@ -27,6 +29,7 @@ function CustomerList({ query }: { query: string }) {
   const field = useRef<HTMLInputElement>(null);
   const answer = usePagedAnswer("ListCustomers", { query, pageSize: 50 });
   const customers = answer.pages.flatMap((page) => page.customers ?? []);
+  const columns = OPTIONAL_COLUMNS.filter((column) => customers.some((one) => one[column]));
   const isEmpty = customers.length === 0 && !answer.error && !answer.loadMore;
   const title = t("customers");
   const create = () => setCreating(true);
@@ -66,14 +69,14 @@ function CustomerList({ query }: { query: string }) {
           <Table label={title}>
             <thead>
               <tr>
-                {COLUMNS.map((column) => (
+                {(["name", "email", ...columns, "added"] as const).map((column) => (
                   <th key={column}>{t(column)}</th>
                 ))}
               </tr>
             </thead>
             <tbody>
               {customers.map((customer) => (
-                <CustomerRow key={customer.customerId} customer={customer} />
+                <CustomerRow key={customer.customerId} customer={customer} columns={columns} />
               ))}
             </tbody>
           </Table>
@@ -95,7 +98,7 @@ function CustomerList({ query }: { query: string }) {
   );
 }
 
-function CustomerRow({ customer }: { customer: Customer }) {
+function CustomerRow({ customer, columns }: { customer: Customer; columns: OptionalColumn[] }) {
   const name = getRecordName(customer);
   const [first, ...others] = customer.addresses ?? [];
   return (
@@ -107,14 +110,23 @@ function CustomerRow({ customer }: { customer: Customer }) {
         </a>
       </th>
       <td>
-        <span class="customer-address" data-proven={first?.proven}>
+        <span class="customer-address">
           <span class="truncated">{first?.address}</span>
-          {first?.proven && <BadgeCheckIcon role="img" aria-label={t("verified")} />}
+          {first && !first.proven && (
+            <CircleHelpIcon
+              role="img"
+              aria-label={t("notVerified")}
+              data-tooltip={t("notVerified")}
+            />
+          )}
           {others.length > 0 && <span class="badge">+{others.length}</span>}
         </span>
       </td>
-      <td class="truncated">{customer.phone}</td>
-      <td class="truncated">{customer.externalId}</td>
+      {columns.map((column) => (
+        <td key={column} class="truncated">
+          {customer[column]}
+        </td>
+      ))}
       <td>{formatDate(customer.createdAt)}</td>
     </tr>
   );

@@ -13,8 +13,14 @@ export function Property({ name, children }: { name: string; children: Component
       <dt>{name}</dt>
       <dd>
         {href ? (
-          <a href={href} target="_blank" rel="noopener noreferrer nofollow">
-            {children}
+          <a
+            class="truncated"
+            title={href}
+            href={href}
+            target="_blank"
+            rel="noopener noreferrer nofollow"
+          >
+            {href.replace(/^https?:\/\//, "")}
           </a>
         ) : (
           children

@@ -3,7 +3,7 @@
 import { UserRoundIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
 
-const HUES = [20, 55, 90, 140, 175, 215, 250, 285, 315, 350];
+const HUES = [5, 55, 90, 125, 155, 185, 215, 245, 275, 310];
 
 interface AvatarProps {
   name: string | undefined;
@@ -23,10 +23,11 @@ export function Avatar({ name = "", seed = name, src, size = "md", status }: Ava
     <span
       class="avatar"
       data-size={size}
+      data-initials={letters.join("") || undefined}
       style={{ "--hue": HUES[hash % HUES.length] }}
       aria-hidden="true"
     >
-      {letters.join("") || <UserRoundIcon />}
+      {letters.length === 0 && <UserRoundIcon />}
       {src && <img src={src} alt="" hidden={loadedSrc !== src} onLoad={() => setLoadedSrc(src)} />}
       {status && <span class="status-dot" data-status={status} />}
     </span>
