@@ -151,8 +151,9 @@ test("the owner changes the sender, adds a template and sends a test mail", asyn
   await signInToAdmin(owner, frontdesk);
   await openAdminPage(owner, "Mail");
   await page.getByLabel("Sender name").fill("Harbour & Pine");
-  await page.getByLabel("Name of a new template").fill("Come back");
   await click(owner, "Add a template");
+  await page.getByRole("dialog").getByLabel("Name").fill("Come back");
+  await click(owner, "Add");
   await page.getByRole("textbox", { name: "Subject" }).fill("We miss you, {name}");
   await page.getByRole("textbox", { name: "Text", exact: true }).fill("The new coats are here.");
   await saveDraft(owner);

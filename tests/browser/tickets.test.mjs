@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { openAdminPage, openEntry, saveDraft, signInToAdmin } from "./support/admin.mjs";
+import { openAdminPage, saveDraft, signInToAdmin } from "./support/admin.mjs";
 import { expectAccessible, expectEventually } from "./support/browser.mjs";
 import {
   expectAccessibleAtAllSizes,
@@ -151,16 +151,16 @@ test("a supervisor adds a priority, a field and a target in the settings", async
     await page.getByRole("button", { name: `Remove ${name}` }).waitFor();
   };
   await signInToAdmin(supervisor, fixture.frontdesk);
-  await openAdminPage(supervisor, "Tickets");
+  await openAdminPage(supervisor, "Fields and priorities");
   await addNamed("Add a priority", "Can wait");
   await page.getByLabel("Head start in minutes").last().pressSequentially("0");
   await addNamed("Add a field", "Delivery date");
   await page.getByLabel("Kind").last().selectOption("Date");
-  await page.getByLabel("Needed to end a chat").last().check();
+  await page.getByLabel("Required to resolve a conversation").last().check();
   await expectAccessible(supervisor);
-  await openAdminPage(supervisor, "Queues and hours");
-  const queue = await openEntry(supervisor, "General");
-  await queue.getByRole("spinbutton", { name: "Aim for each next answer within" }).fill("45");
+  await openAdminPage(supervisor, "Queues");
+  await page.locator(".page").getByRole("link", { name: "General" }).click();
+  await page.getByRole("spinbutton", { name: "Each next response within" }).fill("45");
   await saveDraft(supervisor);
 
   const saved = await fixture.frontdesk.ctl("config", "get");

@@ -78,7 +78,7 @@ export function DialogRadioOption({
 }: DialogRadioOptionProps) {
   return (
     <label class="radio-option">
-      <input type="radio" name="target" checked={selected} onChange={onSelect} />
+      <input type="radio" name="target" autofocus checked={selected} onChange={onSelect} />
       {picture}
       <span>{name}</span>
       <span class="muted">{detail}</span>

@@ -16,6 +16,8 @@ export interface FieldControls {
   /** Only the editor has these. */
   formats?: {
     has(format: TextFormat): boolean;
+    /** Whether the caret is in a list, a quote or a block of code. */
+    isInBlock(): boolean;
     toggle(format: TextFormat): void;
     /** False if the address is not allowed. */
     addLink(address: string): boolean;
@@ -30,8 +32,8 @@ export interface FieldProps {
   onInput(markdown: string): void;
   /** Gets the line up to the caret after typing, and an empty text after any other change. */
   onCaret(typedText: string): void;
-  /** Returns whether it has used the key. A block is a list, a quote or code. */
-  onKeyDown(event: KeyboardEvent, isInBlock: boolean): boolean;
+  /** Returns whether it has used the key. */
+  onKeyDown(event: KeyboardEvent): boolean;
 }
 
 /** The field as the lists see it that complete a word. */
@@ -90,7 +92,7 @@ function PlainField({ markdown, placeholder, attributes, controls, ...on }: Fiel
       value={markdown}
       placeholder={placeholder}
       onInput={(event) => report(event.currentTarget)}
-      onKeyDown={(event) => on.onKeyDown(event, false) && event.preventDefault()}
+      onKeyDown={(event) => on.onKeyDown(event) && event.preventDefault()}
     />
   );
 }

@@ -5,10 +5,11 @@ import { EarIcon, LockIcon, ReplyIcon } from "lucide-preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { UploadListView, type UploadTexts } from "../../ui/file-upload";
 import type { UploadList } from "../../ui/uploads";
+import { AgentAvatar } from "../agents/agent-avatar";
 import { keysLabel, useCommands } from "../app/commands";
 import { Button } from "../kit";
 import type { ChatProps } from "../store/chat-props";
-import type { ComposerMode } from "../store/staff-chat";
+import type { ComposerMode, StaffChat } from "../store/staff-chat";
 import { type CompletedField, ComposerField, type FieldControls } from "./composer-field";
 import { ComposerTools } from "./composer-tools";
 import { changeDraft, chooseMode, sendDraft } from "./drafting";
@@ -41,15 +42,18 @@ export function StaffComposer(props: ChatProps) {
   const mentions = useMentionPicker(store, chat, field);
   const macros = useMacroPicker(store, chat, field);
   const suggestions = mode === "note" ? mentions : macros;
-  // A mail has several lines, and a touch keyboard has no Shift + Enter.
-  const sendsOnEnter = !HAS_TOUCH_KEYBOARD && !(mode === "reply" && chat.wroteByMail);
+  // A list and a mail have several lines, and a touch keyboard has no Shift + Enter.
+  const sendsOnEnter =
+    !controls.current?.formats?.isInBlock() &&
+    !HAS_TOUCH_KEYBOARD &&
+    !(mode === "reply" && chat.wroteByMail);
   const send = () => {
     field.closeLists();
     controls.current?.focus();
     void sendDraft(props);
   };
-  const onKeyDown = (event: KeyboardEvent, isInBlock: boolean) => {
-    const sends = event.ctrlKey || event.metaKey || (sendsOnEnter && !isInBlock && !event.shiftKey);
+  const onKeyDown = (event: KeyboardEvent) => {
+    const sends = event.ctrlKey || event.metaKey || (sendsOnEnter && !event.shiftKey);
     if (suggestions.onKeyDown(event)) return true;
     if (event.key === "Enter" && sends) send();
     else if (event.key === "Escape")
@@ -63,7 +67,11 @@ export function StaffComposer(props: ChatProps) {
       <SuggestionList
         label={t("colleagues")}
         suggestions={mentions}
-        renderItem={({ name }) => name}
+        renderItem={(agent) => (
+          <>
+            <AgentAvatar store={store} agent={agent} size="xs" /> {agent.name}
+          </>
+        )}
       />
       <MacroList picker={macros} />
       <ComposerField
@@ -91,18 +99,24 @@ export function StaffComposer(props: ChatProps) {
       )}
       <ExcessNotice excess={chat.draftExcess} />
       <div class="composer-buttons">
+        {" "}
         <ComposerTools chat={chat} controls={controls} />
-        <Button class="secondary send-button" disabled={!chat.canSendDraft} onClick={send}>
-          {t(
-            chat.isResolved && chat.canReply && mode === "reply" ? "reopenAndSend" : `send.${mode}`,
-          )}
-          <span aria-hidden="true" data-key={sendsOnEnter ? "↵" : keysLabel("mod+↵")} />
-        </Button>
+        <SendButton chat={chat} keys={sendsOnEnter ? "↵" : "mod+↵"} send={send} />{" "}
       </div>
       {macros.macroToConfirm && (
         <MacroDialog {...props} macro={macros.macroToConfirm} close={macros.closeDialog} />
       )}
     </div>
+  );
+}
+
+function SendButton({ chat, keys, send }: { chat: StaffChat; keys: string; send(): void }) {
+  const reopens = chat.isResolved && chat.canReply && chat.activeMode === "reply";
+  return (
+    <Button class="secondary send-button" disabled={!chat.canSendDraft} onClick={send}>
+      {t(reopens ? "reopenAndSend" : `send.${chat.activeMode}`)}
+      <span aria-hidden="true" data-key={keysLabel(keys)} />
+    </Button>
   );
 }
 

@@ -233,10 +233,10 @@ export class StaffChat {
       .length;
   }
 
-  /** Whether the customer's last message came by mail or from a form, or the staff has mailed first. */
+  /** A form counts as mail. An imported message has no origin, so its conversation's channel decides. */
   get wroteByMail(): boolean {
-    const last = this.events.findLast(isVisitorMessage);
-    return /^(email|form)$/.test(last ? (last.message?.origin?.channel ?? "") : this.channel);
+    const origin = this.events.findLast(isVisitorMessage)?.message?.origin;
+    return /^(email|form)$/.test(origin?.channel ?? (this.isLive ? "" : this.channel));
   }
 
   /** Since when the visitor has been waiting for a reply; undefined when no reply is due. */

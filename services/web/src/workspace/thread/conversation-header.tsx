@@ -93,13 +93,13 @@ function AssigneeButton({ store, chat, actions }: ChatProps & ActionProps) {
   return (
     <Button
       class="ghost assignee-button"
-      aria-label={t("assignee", { name })}
       data-tooltip={assign?.title}
       data-keys={describeKeys(assign)}
       disabled={!assign}
       onClick={assign?.run}
     >
       {assignee ? <AgentAvatar store={store} agent={assignee} size="xs" /> : <UserRoundIcon />}
+      <span class="visually-hidden">{t("assignee")} </span>
       <span class="truncated">{name}</span>
     </Button>
   );

@@ -41,6 +41,7 @@ export function isShownAsNotice(event: ConversationEvent, previous?: Conversatio
     (alarmRaised && !alarmRaised.actions?.length) ||
     // An erasure has emptied it.
     (event.activity && !event.activity.text) ||
+    event.started ||
     offered ||
     // The message itself shows it.
     (event.activity?.data?.content === "answers" && event.activity.data.state === "sent") ||
@@ -70,9 +71,8 @@ function withNote(text: string, note: string | undefined): string {
   return note ? t("withNote", { text, note }) : text;
 }
 
-/** Start, end and rating of the conversation. */
+/** End and rating of the conversation. */
 function lifecycleEventText(event: ConversationEvent): string | undefined {
-  if (event.started) return t("startedChat");
   if (event.resolved) {
     const name = event.by?.name || t("anAgent");
     return t.optional(`resolved.${event.resolved.reason}`) ?? t("endedChat", { name });

@@ -29,8 +29,10 @@ export function ThreadEvents({
       data-stands-out={standsOut(event)}
       data-alarm={isAlarming(event)}
     >
-      {describe(event)} ·{" "}
-      <time dateTime={event.at}>{formatTimeOfDay(Date.parse(event.at), PAGE_LANGUAGE)}</time>
+      {describe(event)}
+      {event.activity?.kind !== "imported" && (
+        <time dateTime={event.at}> · {formatTimeOfDay(Date.parse(event.at), PAGE_LANGUAGE)}</time>
+      )}
       <small>{getMailStatus(event)?.reason}</small>
       {(event.rated?.comment || event.contactProvided?.text) && (
         <RemoveMessageButton event={event} />

@@ -40,7 +40,10 @@ export function createThreadItems(
         (index === 0 || standsOut(event)) && isShownAsNotice(event, chat.findEvent(event.seq - 1)),
     }).flatMap((line) => (line.kind === "day" ? [] : { ...line, key: chat.id + line.key })),
   );
-  if (chats.length > 1) lines.sort((a, b) => a.timeMs - b.timeMs);
+  // The mark of an import belongs to the start, and not to the day of the import.
+  const importMark = lines.find((line) => line.event?.activity?.kind === "imported");
+  if (importMark) importMark.timeMs = lines[0]?.timeMs ?? 0;
+  if (chats.length > 1 || importMark) lines.sort((a, b) => a.timeMs - b.timeMs);
   return foldEvents(arrangeThreadLines(lines));
 }
 

@@ -20,52 +20,7 @@ export function RichField(props: FieldProps) {
   const latest = useRef(props);
   latest.current = props;
   useLayoutEffect(() => {
-    const view: EditorView = new EditorView(
-      { mount: element.current as HTMLElement },
-      {
-        state: createState(markdown),
-        attributes: ({ doc }) => ({
-          ...latest.current.attributes,
-          role: "textbox",
-          tabindex: "0",
-          "aria-multiline": "true",
-          "aria-placeholder": latest.current.placeholder,
-          "data-empty": String(doc.content.size <= 2),
-        }),
-        dispatchTransaction(change) {
-          view.updateState(view.state.apply(change));
-          const {
-            doc,
-            selection: { $from },
-          } = view.state;
-          if (change.docChanged) {
-            shownMarkdown.current = writeMarkdown(doc);
-            latest.current.onInput(shownMarkdown.current);
-          }
-          const isTyped = change.docChanged && !change.getMeta("paste");
-          latest.current.onCaret(isTyped ? doc.textBetween($from.start(), $from.pos) : "");
-        },
-        handleKeyDown(
-          {
-            state: {
-              selection: { $from },
-            },
-          },
-          event,
-        ) {
-          const isInBlock = $from.depth > 1 || $from.parent.type === schema.nodes.codeBlock;
-          return latest.current.onKeyDown(event, isInBlock);
-        },
-        handleDOMEvents: { blur: () => latest.current.onCaret("") },
-        handlePaste({ state, dispatch }, { clipboardData }) {
-          const text = clipboardData?.getData("text/plain") ?? "";
-          return !state.selection.empty && !/\s/.test(text) && addLink(text)(state, dispatch);
-        },
-        clipboardTextParser: (text, _, isPlain) =>
-          toSlice((!isPlain && CLEAR_MARKDOWN.test(text) ? parseMarkdown : parsePlainText)(text)),
-        clipboardTextSerializer: ({ content }) => content.textBetween(0, content.size, "\n"),
-      },
-    );
+    const view = createView(element.current as HTMLElement, latest, shownMarkdown);
     editor.current = view;
     controls.current = createControls(view);
     return () => view.destroy();
@@ -76,10 +31,56 @@ export function RichField(props: FieldProps) {
   );
   // The draft was sent, or another tab has changed it.
   useLayoutEffect(() => {
-    if (markdown !== shownMarkdown.current) editor.current?.updateState(createState(markdown));
+    if (markdown === shownMarkdown.current) return;
+    editor.current?.updateState(createState(markdown));
+    props.onCaret("");
     shownMarkdown.current = markdown;
   });
   return <div ref={element} />;
+}
+
+function createView(
+  mount: HTMLElement,
+  latest: { current: FieldProps },
+  shownMarkdown: { current: string },
+) {
+  const view: EditorView = new EditorView(
+    { mount },
+    {
+      state: createState(shownMarkdown.current),
+      attributes: ({ doc }) => ({
+        ...latest.current.attributes,
+        role: "textbox",
+        tabindex: "0",
+        "aria-multiline": "true",
+        "aria-placeholder": latest.current.placeholder,
+        "data-empty": String(doc.content.size <= 2),
+      }),
+      dispatchTransaction(change) {
+        view.updateState(view.state.apply(change));
+        const {
+          doc,
+          selection: { $from },
+        } = view.state;
+        if (change.docChanged) {
+          shownMarkdown.current = writeMarkdown(doc);
+          latest.current.onInput(shownMarkdown.current);
+        }
+        const isTyped = change.docChanged && !change.getMeta("paste");
+        latest.current.onCaret(isTyped ? doc.textBetween($from.start(), $from.pos) : "");
+      },
+      handleKeyDown: (_, event) => latest.current.onKeyDown(event),
+      handleDOMEvents: { blur: () => latest.current.onCaret("") },
+      handlePaste({ state, dispatch }, { clipboardData }) {
+        const text = clipboardData?.getData("text/plain") ?? "";
+        return !state.selection.empty && !/\s/.test(text) && addLink(text)(state, dispatch);
+      },
+      clipboardTextParser: (text, _, isPlain) =>
+        toSlice((!isPlain && CLEAR_MARKDOWN.test(text) ? parseMarkdown : parsePlainText)(text)),
+      clipboardTextSerializer: ({ content }) => content.textBetween(0, content.size, "\n"),
+    },
+  );
+  return view;
 }
 
 function createState(markdown: string): EditorState {
@@ -107,6 +108,7 @@ function createControls(view: EditorView): FieldControls {
     },
     formats: {
       has: (format) => hasFormat(view.state, format),
+      isInBlock: () => view.state.selection.$from.node(1)?.type !== schema.nodes.paragraph,
       toggle: (format) => toggleFormat(format)(view.state, view.dispatch),
       addLink: (address) => addLink(address)(view.state, view.dispatch),
     },
