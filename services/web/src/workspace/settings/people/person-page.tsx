@@ -83,17 +83,25 @@ function QueuesField({ path }: { path: DocumentPath }) {
   const renderItem = (queue: ServedQueue, index: number) => {
     const name = nameOf(queue);
     return (
-      <NumberField
-        label={t("queueLimit", { queue: titleOf(queue) })}
-        min={1}
-        {...document.bind<number>([...path, index, "max"])}
-        onChange={(max) => document.set([...path, index], max === undefined ? name : { name, max })}
-      />
+      <div class="cluster">
+        <strong class="grow">{titleOf(queue)}</strong>
+        <span class="caption">{t("chatsAtOnce")}</span>
+        <NumberField
+          hideLabel
+          placeholder={t("noLimit")}
+          label={t("queueLimit", { queue: titleOf(queue) })}
+          min={1}
+          {...document.bind<number>([...path, index, "max"])}
+          onChange={(max) =>
+            document.set([...path, index], max === undefined ? name : { name, max })
+          }
+        />
+      </div>
     );
   };
   return (
     <FieldGroup {...field} help={t("queuesHelp")}>
-      <div class="action-fields">
+      <div class="action-fields served-queues">
         <ListEditor {...field} sortable itemLabel={titleOf} renderItem={renderItem} />
         <AddMenu
           label={t("addQueue")}

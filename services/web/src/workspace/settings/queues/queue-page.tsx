@@ -14,6 +14,7 @@ import {
   Card,
   ConfirmDialog,
   CopyField,
+  FieldRow,
   ListEditor,
   Page,
   SelectField,
@@ -61,7 +62,11 @@ export function QueuePage(props: QueueProps) {
         </div>
       </Card>
       <Card title={t("targets")} description={t("targetsHelp")}>
-        {row("answer_within", "reply_within", "resolve_within")}
+        <FieldRow>
+          <Setting path={[...path, "answer_within"]} />
+          <Setting path={[...path, "reply_within"]} />
+          <Setting path={[...path, "resolve_within"]} units={["h", "d"]} />
+        </FieldRow>
       </Card>
       <Card title={t("waiting")}>
         {row("ask_for_contact_after", "priority")}
@@ -102,6 +107,7 @@ function RequirementsCard({ queue, path }: QueueProps) {
     <Card title={t("requirements")}>
       <SwitchField
         {...language}
+        label={common("field.language.require")}
         path={[...language.path, "require"]}
         problem={useDocument().problemsAt(language.path)[0]}
         value={queue.language?.require}

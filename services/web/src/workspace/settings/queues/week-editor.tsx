@@ -113,7 +113,7 @@ export function DayRow({ name, path, closedValue, children }: DayRowProps) {
     );
   };
   return (
-    <li class="day-row">
+    <li class="day-row" data-setting={control["data-setting"]}>
       <SwitchField
         label={name}
         value={shifts.length > 0}

@@ -52,7 +52,7 @@ export function ItemRow({ route, path, title, summary, figure, children }: ItemR
           {Object.keys(marks).length > 0 && <Badge tone="warning">{t("hasOutdatedText")}</Badge>}
         </div>
         <p class="muted">{summary}</p>
-        {figure && <p class="rule-row-figure">{figure}</p>}
+        {figure && <p>{figure}</p>}
       </div>
       <div class="rule-row-controls">{children}</div>
       <ChevronRightIcon class="muted" />

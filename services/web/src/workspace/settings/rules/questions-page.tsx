@@ -11,7 +11,6 @@ import {
   SelectField,
   SwitchField,
 } from "../kit";
-import { settingsHref } from "../routing";
 import { useDocument } from "../settings-store";
 import { t as common } from "../texts";
 import { ActionFields } from "./action-fields";
@@ -217,20 +216,24 @@ function QuestionUsersCard({ question, users }: { question: Question; users: Rul
           {askButton("resolved")}
         </div>
       ) : (
-        <ul class="question-users">
+        <ul class="card-rows">
           {users.rules.map((rule) => (
-            <li key={rule.name}>
-              <a href={settingsHref(`${pageOfRule(rule)}/${rule.name}`)}>
-                {describeRule(rule, site)}
-              </a>
-            </li>
+            <ItemRow
+              key={rule.name}
+              route={`${pageOfRule(rule)}/${rule.name}`}
+              path={["rules", site.rules.indexOf(rule)]}
+              title={rule.name}
+              summary={describeRule(rule, site)}
+            />
           ))}
           {users.questions.map((other) => (
-            <li key={`question ${other.name}`}>
-              <a href={settingsHref(`questions/${other.name}`)}>
-                {t("afterQuestion", { question: titleOf(other) })}
-              </a>
-            </li>
+            <ItemRow
+              key={`question ${other.name}`}
+              route={`questions/${other.name}`}
+              path={["questions", site.questions.indexOf(other)]}
+              title={t("afterQuestion", { question: titleOf(other) })}
+              summary={summarize(other)}
+            />
           ))}
         </ul>
       )}
