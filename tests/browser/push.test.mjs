@@ -6,10 +6,9 @@ import { createECDH } from "node:crypto";
 import { after, before, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Frontdesk } from "@frontdesk/client";
-import { expectEventually, openPage } from "./support/browser.mjs";
+import { expectEventually } from "./support/browser.mjs";
 import { startFrontdesk } from "./support/frontdesk.mjs";
 import { launchFirefox, startPushService } from "./support/push-service.mjs";
-import { acceptOffer, chooseInAccountMenu, sendAgentMessage, setStatusOnline, signIn } from "./support/user-actions.mjs";
 import { PHONE } from "./support/workspace-fixture.mjs";
 
 let frontdesk, service, firefox, phone, visitor, chat;
@@ -19,15 +18,39 @@ before(async () => {
   await frontdesk.applyAndRestart("queues: [{ name: general }]");
   service = await startPushService();
   firefox = await launchFirefox(service);
-  phone = await openPage(firefox, { viewport: PHONE });
+  phone = await firefox.newPage();
+  await phone.setViewport(PHONE);
   visitor = new Frontdesk(frontdesk.listen, { siteKey: frontdesk.siteKey, storage: "none" });
-  await signIn(phone, frontdesk, "agent");
+  await signIn();
 });
 after(async () => {
   visitor?.close();
   await firefox?.close();
   await frontdesk?.stop();
 });
+
+async function signIn() {
+  const login = frontdesk.loginOf("agent");
+  await phone.goto(frontdesk.workspace);
+  for (const name of ["email", "password"]) await phone.locator(`[name=${name}]`).fill(login[name]);
+  await phone.keyboard.press("Enter");
+  await phone.waitForSelector(".workspace");
+}
+
+async function chooseInMenu(text) {
+  await phone.evaluate(() => location.assign("#/inbox/mine"));
+  await phone.locator(".status-button").click();
+  await phone.locator(`.status-menu ::-p-text(${text})`).click();
+}
+
+async function reply(text) {
+  await phone.locator(".composer-field[aria-label=Reply]").click();
+  await phone.keyboard.type(text);
+  await phone.keyboard.down("Control");
+  await phone.keyboard.press("Enter");
+  await phone.keyboard.up("Control");
+  await expectEventually(() => chat.messages.at(-1).text, text);
+}
 
 async function readAlex() {
   const { agents } = await frontdesk.callAs("supervisor", "ListAgents", {});
@@ -36,18 +59,18 @@ async function readAlex() {
 
 /** As on a locked telephone, the workspace has no connection and runs no script. */
 async function lockPhone() {
-  await phone.page.goto(`${frontdesk.workspace}icons/192.png`);
+  await phone.goto(`${frontdesk.workspace}icons/192.png`);
   await expectEventually(async () => (await readAlex()).connectionCount, undefined);
 }
 
-const unlockPhone = () => phone.page.goto(`${frontdesk.workspace}#/inbox/all/${chat.id}`);
+const unlockPhone = () => phone.goto(`${frontdesk.workspace}#/inbox/all/${chat.id}`);
 
 function expectNotifications(...expected) {
   const listNotifications = async () => {
     const shown = await (await navigator.serviceWorker.ready).getNotifications();
     return shown.map(({ title, body }) => `${title}: ${body}`);
   };
-  return expectEventually(() => phone.page.evaluate(listNotifications), expected);
+  return expectEventually(() => phone.evaluate(listNotifications), expected);
 }
 
 async function mentionAlex(text) {
@@ -56,8 +79,7 @@ async function mentionAlex(text) {
 }
 
 test("a customer who waits while nobody is online rings the telephone", async () => {
-  await phone.page.locator(".status-button").click();
-  await phone.page.getByRole("switch", { name: "On call" }).click();
+  await chooseInMenu("On call");
   await expectEventually(async () => (await readAlex()).onCall, true);
   await lockPhone();
   chat = await visitor.start({ name: "Ada", text: "Anybody there?" });
@@ -68,17 +90,16 @@ test("a customer who waits while nobody is online rings the telephone", async ()
 });
 
 test("an offer reaches the locked telephone, and its push expires with it", async () => {
-  await phone.page.goto(`${frontdesk.workspace}#/inbox/mine`);
-  await setStatusOnline(phone);
+  await chooseInMenu("Online");
+  await expectEventually(async () => (await readAlex()).status, "AGENT_STATUS_ONLINE");
   await lockPhone();
   chat = await visitor.start({ name: "Ada", text: "我的订单在哪里？" });
   await expectNotifications("Ada is waiting: 我的订单在哪里？");
   const { ttl, topic } = service.requests.at(-1);
   assert.deepEqual([ttl > 0 && ttl <= 30, topic], [true, chat.id.replaceAll("-", "")]);
   await unlockPhone();
-  await acceptOffer(phone, "我的订单");
-  await sendAgentMessage(phone, "Let me look.");
-  await expectEventually(() => chat.messages.at(-1).text, "Let me look.");
+  await phone.locator(".offer .primary").click();
+  await reply("Let me look.");
 });
 
 test("a chat survives while the telephone is locked, and messages and mentions ring", async () => {
@@ -89,17 +110,15 @@ test("a chat survives while the telephone is locked, and messages and mentions r
   await mentionAlex("It ships **today**");
   await expectNotifications("Sam mentions you: It ships today");
   await unlockPhone();
-  await sendAgentMessage(phone, "It ships today.");
-  await expectEventually(() => chat.messages.at(-1).text, "It ships today.");
+  await reply("It ships today.");
   const { events } = await frontdesk.callAs("supervisor", "ListEvents", { conversationId: chat.id });
   assert.deepEqual(events.filter((event) => event.released), []);
   assert.equal(service.requests.length, 4, "each push was shown");
 });
 
 test("no push goes to a device that signed out, is gone, or lies in the inner network", async () => {
-  await phone.page.goto(`${frontdesk.workspace}#/inbox/mine`);
-  await chooseInAccountMenu(phone, "Sign out");
-  await phone.page.getByLabel("Password").waitFor();
+  await chooseInMenu("Sign out");
+  await phone.waitForSelector("[name=password]");
   assert.equal((await readAlex()).onCall, undefined);
   const keys = { publicKey: createECDH("prime256v1").generateKeys("base64url"), authSecret: "A".repeat(22) };
   for (const endpoint of [`${service.url}/gone`, "http://127.0.0.2/inner"])
@@ -114,7 +133,7 @@ test("no push goes to a device that signed out, is gone, or lies in the inner ne
 });
 
 test("the next sign-in on the telephone gets pushes again by itself", async () => {
-  await signIn(phone, frontdesk, "agent", "#/inbox/mine");
+  await signIn();
   await expectEventually(async () => (await readAlex()).onCall, true);
   await lockPhone();
   await mentionAlex("Good morning");

@@ -7,6 +7,7 @@ import { startFrontdesk } from "../support/frontdesk.mjs";
 import * as actions from "../support/user-actions.mjs";
 import { findChatRow, findComposer, PHONE } from "../support/workspace-fixture.mjs";
 import { saveAppIcons } from "./app-icons.mjs";
+import { showDesignSample } from "./design-sample.mjs";
 
 const FOLDER = fileURLToPath(new URL("../../../services/docs/pictures/", import.meta.url));
 const SCREEN = { width: 1360, height: 800 };
@@ -35,6 +36,8 @@ try {
     await savePicture(name, await photograph(sam));
   }
   await saveTelephonePicture(sam);
+  await sam.page.setViewportSize(SCREEN);
+  await (await showDesignSample(sam.page)).screenshot({ path: `${FOLDER}design-system.png` });
 } finally {
   await browser.close();
   await frontdesk.stop();

@@ -6,7 +6,7 @@ import { randomUUID, subtle } from "node:crypto";
 import { once } from "node:events";
 import http from "node:http";
 import { buffer } from "node:stream/consumers";
-import { firefox } from "playwright-core";
+import { launch } from "puppeteer-core";
 import { WebSocketServer } from "ws";
 
 const ES256 = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
@@ -57,12 +57,12 @@ async function checkProof(authorization, subscribedKey, audience) {
   assert.match(sub, /^mailto:.+@.+\.(?!local|test$|example$|invalid$)[a-z]+$/);
 }
 
+/** Playwright needs its own build of Firefox, so Puppeteer drives this one. */
 export function launchFirefox(pushService) {
-  return firefox.launch({
-    // This channel drives an unchanged Firefox.
-    channel: "moz-firefox",
+  return launch({
+    browser: "firefox",
     executablePath: process.env.FIREFOX ?? "/usr/bin/firefox-esr",
-    firefoxUserPrefs: {
+    extraPrefsFirefox: {
       "alerts.useSystemBackend": false,
       "dom.push.connection.enabled": true,
       "dom.push.serverURL": pushService.url.replace("http", "ws"),
