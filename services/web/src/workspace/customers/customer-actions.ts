@@ -26,7 +26,9 @@ export async function saveCustomer(store: StaffStore, customerId: string, edits:
     customerCache.add(await store.call("UpdateCustomer", { ...edits, customerId }));
     return true;
   } catch (error) {
-    store.showToast(customerErrorText(error));
+    // The field may be gone by now, so the toast keeps the text.
+    const retry = { label: t("tryAgain"), run: (): unknown => saveCustomer(store, customerId, edits) };
+    store.showToast(customerErrorText(error), (error as HttpError).retryable ? retry : undefined);
     return false;
   }
 }

@@ -51,16 +51,7 @@ export function EditableProperty(props: InlineFieldProps) {
 }
 
 /** Saves on Enter and when the reader leaves the field, also by leaving the page. Esc undoes. */
-export function InlineField(props: InlineFieldProps) {
-  const {
-    label,
-    value = "",
-    type = "text",
-    choices,
-    placeholder = "–",
-    maxLength,
-    disabled,
-  } = props;
+function useInlineControl({ label, value = "", type, choices, disabled, save }: InlineFieldProps) {
   const [typed, setTyped] = useState<string>();
   const [isInvalid, setInvalid] = useState(false);
   const unsaved = useRef<string>(undefined);
@@ -73,15 +64,15 @@ export function InlineField(props: InlineFieldProps) {
     const text = unsaved.current;
     if (text === undefined) return;
     unsaved.current = undefined;
-    const isSaved = await props.save(text.trim());
+    const isSaved = await save(text.trim());
     if (unsaved.current !== undefined) return;
     if (isSaved || choices) return reset();
     unsaved.current = text;
     setInvalid(true);
   };
   useLayoutEffect(() => () => void commit(), []);
-  const control = {
-    class: "inline-field",
+  return {
+    class: (typed ?? value) ? "inline-field" : "inline-field muted",
     "aria-label": label,
     "aria-invalid": isInvalid,
     value: typed ?? value,
@@ -103,6 +94,11 @@ export function InlineField(props: InlineFieldProps) {
       (event.currentTarget as HTMLElement).blur();
     },
   };
+}
+
+export function InlineField(props: InlineFieldProps) {
+const { type = "text", choices, placeholder = "–", maxLength } = props;
+const control = useInlineControl(props);
   if (choices) {
     const options = choices.map(([id, text]) => (
       <option key={id} value={id}>

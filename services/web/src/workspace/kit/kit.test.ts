@@ -12,10 +12,10 @@ it.each([
   expect(findInitials(name).join("")).toBe(initials);
 });
 
-it("a picker ignores case and accents, and offers to add only a new text", () => {
-  const options = ["Réclamation", "vip"].map((label) => ({ value: label, label }));
+it("a picker ignores accents, prefers beginnings, and offers to add only a new text", () => {
+  const options = ["Réclamation", "no-vip", "vip"].map((label) => ({ value: label, label }));
   const find = (text: string) =>
     listOptions({ options, create() {} }, text).map(({ label }) => label);
   expect(find("recla")).toEqual(["Réclamation", "Add “recla”"]);
-  expect(find("vip")).toEqual(["vip"]);
+  expect(find("vip")).toEqual(["vip", "no-vip"]);
 });

@@ -34,6 +34,8 @@ interface OptionListProps {
   onSearch?(query: string): void;
   /** Offers to add a text that is no option yet. */
   create?(text: string): void;
+  /** Runs before a choice takes effect. */
+  close?(): void;
 }
 
 /** A picker with several values stays open after a choice. */
@@ -45,7 +47,7 @@ export function Picker(props: OptionListProps & TriggerProps & { children?: Comp
   );
 }
 
-export function OptionList(props: OptionListProps & { close?(): void }) {
+function useOptionSearch(props: OptionListProps) {
   const id = useId();
   const [query, setQuery] = useState("");
   // A value and not an index, so that results that arrive later do not move the mark.
@@ -77,6 +79,11 @@ export function OptionList(props: OptionListProps & { close?(): void }) {
     if (step) setMarkedValue(option?.value);
     else if (option) pick(option);
   };
+return { id, query, options, marked, search, pick, onKeyDown, setMarkedValue };
+}
+
+export function OptionList(props: OptionListProps) {
+const { id, query, options, marked, search, pick, onKeyDown, setMarkedValue } = useOptionSearch(props);
   return (
     <div class="option-list">
       <input
@@ -152,8 +159,10 @@ export function listOptions(
   text: string,
 ): PickerOption[] {
   const words = onSearch ? [] : foldText(text).split(/\s+/);
+  const isStart = ({ label, group }: PickerOption) => Number(!group && foldText(label).startsWith(words.join(" ")));
   const found = options
     .filter((option) => words.every((word) => foldText(option.label).includes(word)))
+.sort((a, b) => (words[0] ? isStart(b) - isStart(a) : 0))
     .slice(0, MAX_SHOWN_OPTIONS);
   if (!create || !text || options.some((option) => option.label === text)) return found;
   return [...found, { value: NEW_OPTION, label: t("create", { text }), leading: <PlusIcon /> }];
