@@ -20,6 +20,11 @@ function requestToken(fields) {
   return callApi({ baseUrl }, "IssueVisitorToken", { siteKey, ...fields });
 }
 
+async function startChat(token, start) {
+  const body = JSON.stringify({ frames: [{ id: 1, hello: { token } }, { id: 2, start }] });
+  await (await fetch(`${frontdesk.listen}/v1/frames`, { method: "POST", body })).text();
+}
+
 test("a sign-in during the chat shows the verified data apart, also after a reload", async () => {
   const { token } = await requestToken({});
   const start = {
@@ -27,8 +32,7 @@ test("a sign-in during the chat shows the verified data apart, also after a relo
     attributes: { tier: "platinum", cart: "3 books" },
     firstMessage: { clientMsgId: "1", text: "Where is my parcel?" },
   };
-  const body = JSON.stringify({ frames: [{ id: 1, hello: { token } }, { id: 2, start }] });
-  await (await fetch(`${frontdesk.listen}/v1/frames`, { method: "POST", body })).text();
+  await startChat(token, start);
   await acceptOffer(agent, "Where is my parcel?");
   const typed = agent.page.locator(".folding-section", { hasText: "Given by the customer" });
   const verified = agent.page.locator(".folding-section", { hasText: "Verified by your site" });
@@ -49,4 +53,11 @@ test("a sign-in during the chat shows the verified data apart, also after a relo
   }
   await saveScreenshot(agent.page, "verified-customer");
   assert.deepEqual(await findAccessibilityProblems(agent.page), []);
+});
+
+test("an offer calls a visitor without a name by the address", async () => {
+  const { token } = await requestToken({});
+  const firstMessage = { clientMsgId: "1", text: "Hello" };
+  await startChat(token, { attributes: { email: "bo@shop.example" }, firstMessage });
+  await agent.page.locator(".offer", { hasText: "bo@shop.example" }).waitFor();
 });

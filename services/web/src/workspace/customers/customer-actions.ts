@@ -27,7 +27,10 @@ export async function saveCustomer(store: StaffStore, customerId: string, edits:
     return true;
   } catch (error) {
     // The field may be gone by now, so the toast keeps the text.
-    const retry = { label: t("tryAgain"), run: (): unknown => saveCustomer(store, customerId, edits) };
+    const retry = {
+      label: t("tryAgain"),
+      run: (): unknown => saveCustomer(store, customerId, edits),
+    };
     store.showToast(customerErrorText(error), (error as HttpError).retryable ? retry : undefined);
     return false;
   }

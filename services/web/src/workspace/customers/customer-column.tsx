@@ -9,7 +9,6 @@ import { routeHref } from "../app/router";
 import { Avatar, FoldingSection, LoadFailure, Loading } from "../kit";
 import { languageName, PAGE_LANGUAGE } from "../page-language";
 import type { StaffChat } from "../store/staff-chat";
-import { useStaffStore } from "../store/use-workspace";
 import { formatMoment } from "../tickets/ticket-texts";
 import { ConversationProperties } from "./conversation-properties";
 import { CustomerDetails } from "./customer-details";
@@ -20,8 +19,6 @@ import { useCustomer } from "./use-customer";
 
 /** Somebody who only passes a conversation with the keys causes no search. */
 const SEARCH_DELAY_MS = 200;
-/** The server copies what a customer tells into the record within this time. */
-const RECORD_DELAY_MS = 2_000;
 
 export function CustomerColumn({ chat }: { chat: StaffChat }) {
   const { id } = chat.visitor;
@@ -35,16 +32,16 @@ export function CustomerColumn({ chat }: { chat: StaffChat }) {
 }
 
 function ColumnSections({ id, chat }: { id: string; chat: StaffChat }) {
-  const { customer, error, isMissing, reload } = useCustomer(id);
   const name = chat.visitorName;
   const [isSettled, setSettled] = useState(false);
-  useTimeout(() => setSettled(true), SEARCH_DELAY_MS);
+  useEffect(() => {
+    const timer = setTimeout(setSettled, SEARCH_DELAY_MS, true);
+    return () => clearTimeout(timer);
+  }, []);
   const told = chat.events.findLast(
     (event) => event.contactProvided ?? event.customerIdentified ?? event.started,
   );
-  const isJustTold =
-    useStaffStore().serverTimeMs() - parseTimestampMs(told?.at, 0) < 5 * RECORD_DELAY_MS;
-  useTimeout(() => isJustTold && reload(), RECORD_DELAY_MS, told?.seq);
+  const { customer, error, isMissing, reload } = useCustomer(id, told?.at);
   return (
     <>
       <a class="pane-header" href={routeHref(["customers", id])} data-tooltip={t("openPage")}>
@@ -77,14 +74,6 @@ function ColumnSections({ id, chat }: { id: string; chat: StaffChat }) {
       </FoldingSection>
     </>
   );
-}
-
-/** Starts again when `key` changes. */
-function useTimeout(action: () => void, delayMs: number, key?: unknown): void {
-  useEffect(() => {
-    const timer = setTimeout(action, delayMs);
-    return () => clearTimeout(timer);
-  }, [key]);
 }
 
 function PropertyList({ rows }: { rows: [name: string, value: string | undefined][] }) {

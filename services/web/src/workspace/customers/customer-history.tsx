@@ -1,8 +1,9 @@
 // A customer's conversations and ratings.
 
 import type { SearchHit } from "@frontdesk/client/api";
-import { MailIcon, MessageCircleIcon, StarIcon } from "lucide-preact";
+import { MessageCircleIcon, StarIcon } from "lucide-preact";
 import { conversationHref, routeHref } from "../app/router";
+import { CHANNEL_ICONS } from "../inbox/conversation-row";
 import { Badge, Button, Card, LoadFailure, Loading } from "../kit";
 import { PAGE_LANGUAGE } from "../page-language";
 import { usePagedAnswer } from "../search/paged-answer";
@@ -54,11 +55,12 @@ function ConversationLink({ hit }: { hit: SearchHit }) {
     queue = "",
     reference,
   } = hit.conversation ?? {};
+  const ChannelIcon = CHANNEL_ICONS.get(channel ?? "") ?? MessageCircleIcon;
   const state = t.optional(`phase.${phase}`);
   const facts = [formatDate(startedAt), store.queueTitle(queue), hit.lastAgent?.name];
   return (
     <a href={conversationHref(conversationId)}>
-      {channel === "email" ? <MailIcon /> : <MessageCircleIcon />}
+      <ChannelIcon />
       <span class="row-text">
         <span class="truncated" dir="auto">
           {hit.excerpt?.map(({ text }) => text).join("") || reference}

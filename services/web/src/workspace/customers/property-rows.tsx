@@ -97,8 +97,8 @@ function useInlineControl({ label, value = "", type, choices, disabled, save }: 
 }
 
 export function InlineField(props: InlineFieldProps) {
-const { type = "text", choices, placeholder = "–", maxLength } = props;
-const control = useInlineControl(props);
+  const { type = "text", choices, placeholder = "–", maxLength } = props;
+  const control = useInlineControl(props);
   if (choices) {
     const options = choices.map(([id, text]) => (
       <option key={id} value={id}>

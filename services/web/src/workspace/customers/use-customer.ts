@@ -10,8 +10,11 @@ import { customerCache } from "./customer-name";
 /** The audit log records each read, so the parts of one page share a call. */
 const runningReads = new Map<string, Promise<void>>();
 
-/** `id` is that of the record, or of one of its visitors. */
-export function useCustomer(id: string | undefined) {
+/** The server copies what a customer tells into the record within this time. */
+const RECORD_DELAY_MS = 2_000;
+
+/** `id` is that of the record, or of one of its visitors. `toldAt` is when they last gave details. */
+export function useCustomer(id: string | undefined, toldAt = "") {
   const store = useWorkspace();
   const [failure, setFailure] = useState<{ id: string; error: unknown }>();
   const reload = () => {
@@ -25,6 +28,11 @@ export function useCustomer(id: string | undefined) {
     );
   };
   useEffect(reload, [id, store.welcome]);
+  useEffect(() => {
+    const mayBeBehind = store.serverTimeMs() - Date.parse(toldAt) < 2 * RECORD_DELAY_MS;
+    const timer = mayBeBehind ? setTimeout(reload, RECORD_DELAY_MS) : undefined;
+    return () => clearTimeout(timer);
+  }, [id, toldAt]);
   const error = failure?.id === id ? failure?.error : undefined;
   return { customer: useStore(customerCache).get(id), error, isMissing: isMissing(error), reload };
 }

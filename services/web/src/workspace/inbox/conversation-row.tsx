@@ -24,7 +24,7 @@ import type { ListQuery } from "./list-query";
 import { chooseRowClock } from "./row-clock";
 import { t } from "./texts";
 
-const CHANNEL_ICONS = new Map([
+export const CHANNEL_ICONS = new Map([
   ["email", MailIcon],
   ["form", ClipboardListIcon],
 ]);

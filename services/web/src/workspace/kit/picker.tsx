@@ -79,11 +79,12 @@ function useOptionSearch(props: OptionListProps) {
     if (step) setMarkedValue(option?.value);
     else if (option) pick(option);
   };
-return { id, query, options, marked, search, pick, onKeyDown, setMarkedValue };
+  return { id, query, options, marked, search, pick, onKeyDown, setMarkedValue };
 }
 
 export function OptionList(props: OptionListProps) {
-const { id, query, options, marked, search, pick, onKeyDown, setMarkedValue } = useOptionSearch(props);
+  const { id, query, options, marked, search, pick, onKeyDown, setMarkedValue } =
+    useOptionSearch(props);
   return (
     <div class="option-list">
       <input
@@ -159,10 +160,11 @@ export function listOptions(
   text: string,
 ): PickerOption[] {
   const words = onSearch ? [] : foldText(text).split(/\s+/);
-  const isStart = ({ label, group }: PickerOption) => Number(!group && foldText(label).startsWith(words.join(" ")));
+  const isStart = ({ label, group }: PickerOption) =>
+    Number(!group && foldText(label).startsWith(words.join(" ")));
   const found = options
     .filter((option) => words.every((word) => foldText(option.label).includes(word)))
-.sort((a, b) => (words[0] ? isStart(b) - isStart(a) : 0))
+    .sort((a, b) => (words[0] ? isStart(b) - isStart(a) : 0))
     .slice(0, MAX_SHOWN_OPTIONS);
   if (!create || !text || options.some((option) => option.label === text)) return found;
   return [...found, { value: NEW_OPTION, label: t("create", { text }), leading: <PlusIcon /> }];

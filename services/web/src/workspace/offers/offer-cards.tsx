@@ -8,6 +8,7 @@ import { useCurrentTime } from "../../ui/observable-store";
 import { keysLabel, useCommands } from "../app/commands";
 import { t as app } from "../app/texts";
 import { useCustomerName } from "../customers/customer-name";
+import { useCustomer } from "../customers/use-customer";
 import { formatSeconds, shortWaitText } from "../durations";
 import { Avatar, Badge, Button } from "../kit";
 import { languageName } from "../page-language";
@@ -41,6 +42,7 @@ export function OfferCards() {
 
 function OfferCard({ offer, isFirst }: { offer: OfferPush; isFirst: boolean }) {
   const store = useWorkspace();
+  useCustomer(offer.visitor?.id, offer.waitingSince);
   const name = useCustomerName(offer.visitor);
   const remainingSeconds = Math.ceil((Date.parse(offer.expiresAt) - store.serverTimeMs()) / 1000);
   const waitedMs = offer.waitingSince ? store.serverTimeMs() - Date.parse(offer.waitingSince) : 0;
