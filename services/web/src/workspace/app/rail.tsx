@@ -81,7 +81,6 @@ function RailLink({ feature, kind = "open", count = 0 }: RailCount & { feature: 
     <a
       class="rail-item"
       href={href}
-      aria-label={title}
       aria-description={countText}
       aria-current={isCurrent ? "page" : undefined}
       data-tooltip={countText ? `${title}: ${countText}` : title}
