@@ -6,7 +6,7 @@ import { CopyIcon, PlusIcon, TagIcon, XIcon } from "lucide-preact";
 import { useRef } from "preact/hooks";
 import { useCurrentTime } from "../../ui/observable-store";
 import { useCommands } from "../app/commands";
-import { Badge, Button, Picker } from "../kit";
+import { Badge, Button, Picker, RatingBadge } from "../kit";
 import type { StaffChat } from "../store/staff-chat";
 import { useStaffStore, useWorkspace } from "../store/use-workspace";
 import { alarmText } from "../thread/staff-notices";
@@ -19,7 +19,6 @@ import {
   targetName,
   titleOf,
 } from "../tickets/ticket-texts";
-import { RatingBadge } from "./customer-history";
 import { EditableProperty, Property } from "./property-rows";
 import { t } from "./texts";
 

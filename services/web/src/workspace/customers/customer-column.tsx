@@ -69,9 +69,7 @@ function ColumnSections({ id, chat }: { id: string; chat: StaffChat }) {
           <Loading rows={2} />
         )}
       </FoldingSection>
-      <FoldingSection id="visit" title={t("visit")}>
-        <VisitProperties chat={chat} />
-      </FoldingSection>
+      <VisitSection chat={chat} />
     </>
   );
 }
@@ -105,23 +103,26 @@ function SignedSection({ customer }: { customer: SignedCustomer }) {
   );
 }
 
-function VisitProperties({ chat }: { chat: StaffChat }) {
+function VisitSection({ chat }: { chat: StaffChat }) {
   const now = useCurrentTime(20_000);
   const localTime = useMemo(() => localTimeText(chat.timeZone, now), [chat.timeZone, now]);
   const signed = chat.customer?.attributes ?? {};
+  const { email, subject, ...attributes } = chat.attributes;
   const rows: [string, string | undefined][] = [
-    [t("email"), chat.contactDetails?.email],
+    [t("subject"), subject],
+    [t("email"), chat.contactDetails?.email || email],
     [t("phone"), chat.contactDetails?.phone],
     [t("language"), languageName(chat.language)],
     [t("localTime"), localTime],
     [t("page"), chat.startPageUrl],
     [t("consent"), chat.consent && consentText(chat.consent, now)],
-    ...Object.entries(chat.attributes).filter(([name]) => !Object.hasOwn(signed, name)),
+    ...Object.entries(attributes).filter(([name]) => !Object.hasOwn(signed, name)),
   ];
-  return rows.some(([, value]) => value) ? (
-    <PropertyList rows={rows} />
-  ) : (
-    <p class="muted">{t("noneSoFar")}</p>
+  if (!rows.some(([, value]) => value)) return null;
+  return (
+    <FoldingSection id="visit" title={t("visit")}>
+      <PropertyList rows={rows} />
+    </FoldingSection>
   );
 }
 

@@ -1,10 +1,10 @@
 // A customer's conversations and ratings.
 
 import type { SearchHit } from "@frontdesk/client/api";
-import { MessageCircleIcon, StarIcon } from "lucide-preact";
+import { MessageCircleIcon } from "lucide-preact";
 import { conversationHref, routeHref } from "../app/router";
 import { CHANNEL_ICONS } from "../inbox/conversation-row";
-import { Badge, Button, Card, LoadFailure, Loading } from "../kit";
+import { Badge, Button, Card, LoadFailure, Loading, RatingBadge } from "../kit";
 import { PAGE_LANGUAGE } from "../page-language";
 import { usePagedAnswer } from "../search/paged-answer";
 import { useQuery, useStaffStore } from "../store/use-workspace";
@@ -70,15 +70,6 @@ function ConversationLink({ hit }: { hit: SearchHit }) {
       </span>
       <Badge tone={state ? "neutral" : "info"}>{state ?? t("open")}</Badge>
     </a>
-  );
-}
-
-export function RatingBadge({ score = 0 }: { score?: number }) {
-  const lowTone = score === 3 ? "warning" : "bad";
-  return (
-    <Badge tone={score > 3 ? "good" : lowTone}>
-      <StarIcon /> {t("score", { score })}
-    </Badge>
   );
 }
 

@@ -9,13 +9,12 @@ import {
   MailIcon,
   MessageCircleIcon,
   PencilIcon,
-  StarIcon,
 } from "lucide-preact";
 import type { ComponentChildren } from "preact";
 import { AgentAvatar } from "../agents/agent-avatar";
 import { agentName } from "../agents/agent-name";
 import { useCustomerName } from "../customers/customer-name";
-import { Avatar, Badge } from "../kit";
+import { Avatar, Badge, RatingBadge } from "../kit";
 import { useStaffStore } from "../store/use-workspace";
 import { alarmName } from "../thread/staff-notices";
 import { priorityText } from "../tickets/ticket-texts";
@@ -114,22 +113,13 @@ function RowBadges({ conversation: row, isCurrent, query }: ConversationRowProps
         </Badge>
       )}
       {!!alarm && <Badge tone="bad">{alarm}</Badge>}
-      {isResolved && !query?.state && (
-        <Badge tone="good">{t("value.state.LISTED_STATE_RESOLVED")}</Badge>
-      )}
+      {isResolved && !query?.state && <Badge>{t("value.state.LISTED_STATE_RESOLVED")}</Badge>}
       {minutes !== 0 && !isResolved && (
         <Badge tone={minutes > 0 ? "warning" : "neutral"}>
           <FlagIcon /> {priorityText(store.welcome, minutes)}
         </Badge>
       )}
-      {rating > 0 && (
-        <Badge tone={rating <= 2 ? "bad" : "neutral"}>
-          <Described as={t("filter.ratings")}>
-            <StarIcon />
-          </Described>
-          {rating}
-        </Badge>
-      )}
+      {rating > 0 && <RatingBadge score={rating} />}
       {chat?.role === "guest" && <Badge>{t("guest")}</Badge>}
       {hasLeft && <Badge>{t("hasLeft")}</Badge>}
       {row.tags?.map((tag) => (

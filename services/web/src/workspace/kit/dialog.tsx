@@ -18,6 +18,10 @@ export function Dialog({ title, layout, close, children }: DialogProps) {
   useLayoutEffect(() => {
     const opener = document.activeElement as HTMLElement | null;
     dialog.current?.showModal();
+    // Without `autofocus`, the browser would begin at the button that closes the dialog.
+    const findControl = (selector: string) => dialog.current?.querySelector<HTMLElement>(selector);
+    if (!findControl("[autofocus]"))
+      findControl("form :is(input, select, textarea, .actions button):enabled")?.focus();
     // The browser returns the focus only after Esc, and not when the element is removed.
     return () => queueMicrotask(() => document.activeElement === document.body && opener?.focus());
   }, []);

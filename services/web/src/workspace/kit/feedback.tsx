@@ -1,6 +1,12 @@
 // Parts that tell a state: empty, loading, failed, or worth a look.
 
-import { CircleAlertIcon, CircleCheckIcon, InfoIcon, TriangleAlertIcon } from "lucide-preact";
+import {
+  CircleAlertIcon,
+  CircleCheckIcon,
+  InfoIcon,
+  StarIcon,
+  TriangleAlertIcon,
+} from "lucide-preact";
 import type { ComponentChildren, ComponentType } from "preact";
 import { Button } from "../../ui/buttons";
 import { requestErrorText } from "../store/request-error-texts";
@@ -26,6 +32,15 @@ export function Badge({ tone = "neutral", children }: ToneProps) {
     <span class="badge" data-tone={tone}>
       {children}
     </span>
+  );
+}
+
+export function RatingBadge({ score = 0 }: { score?: number }) {
+  const lowTone = score === 3 ? "warning" : "bad";
+  return (
+    <Badge tone={score > 3 ? "good" : lowTone}>
+      <StarIcon role="img" aria-label={t("rating")} /> {score}/5
+    </Badge>
   );
 }
 

@@ -11,6 +11,7 @@ export {
   Loading,
   Notice,
   ProblemText,
+  RatingBadge,
   type Tone,
 } from "./feedback";
 export { Card, FieldRow, FoldingSection, Page, Table } from "./layout";

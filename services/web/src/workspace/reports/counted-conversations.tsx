@@ -1,7 +1,7 @@
 // The conversations behind a figure, with their times or with the customers' comments.
 
 import type { ApiRequest, CountedConversation, StatisticsRow } from "@frontdesk/client/api";
-import { MessagesSquareIcon, StarIcon } from "lucide-preact";
+import { MessagesSquareIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { conversationHref, currentRoute } from "../app/router";
 import { getCustomerName } from "../customers/customer-name";
@@ -14,6 +14,7 @@ import {
   LoadFailure,
   Loading,
   Page,
+  RatingBadge,
   Segments,
 } from "../kit";
 import { PAGE_LANGUAGE } from "../page-language";
@@ -183,11 +184,7 @@ function CountedValue({ counted, figure }: { counted: CountedConversation; figur
             {t("figure.nps")} {nps.score ?? 0}
           </Badge>
         )}
-        {rating && (
-          <Badge tone={toneOf(rating.score, 4, 2)}>
-            <StarIcon /> {rating.score}/5
-          </Badge>
-        )}
+        {rating && <RatingBadge score={rating.score} />}
       </span>
     );
   const list = figure === "resolution" || figure === "handling" ? figure : "firstResponse";
