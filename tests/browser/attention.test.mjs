@@ -35,6 +35,8 @@ test("a wrong address leads to a page with a link to the workspace", async (t) =
 
 test("an agent sees how many people wait, and goes online with one click", async (t) => {
   const { page } = fixture.agent;
+  await page.getByText("only while you are online").waitFor();
+  await page.getByRole("button", { name: "Dismiss" }).click();
   await fixture.startChat(t, "Ada", "First in line");
   await fixture.startChat(t, "Emmy", "Second in line");
   await page.getByText("2 people are waiting").waitFor();

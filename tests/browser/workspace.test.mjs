@@ -49,7 +49,7 @@ test("a chat goes on in the settings, where offers ring and messages count", asy
   assert.deepEqual(problems, []);
 });
 
-test("two tabs share sign-in and draft, ring once, and sign out together", async (t) => {
+test("two tabs share sign-in, draft and read mark, ring once, and sign out together", async (t) => {
   const { page, context, chat } = await openChatWithDraft(t);
   const other = await context.newPage();
   const tabs = [page, other];
@@ -66,6 +66,8 @@ test("two tabs share sign-in and draft, ring once, and sign out together", async
   for (const tab of tabs) await tab.locator('.rail [aria-description="1 unread"]').waitFor();
   const countTones = () => Promise.all(tabs.map((tab) => tab.evaluate(() => window.toneCount)));
   await expectEventually(async () => (await countTones()).sort(), [0, 1]);
+  await openFeature({ page }, "Inbox");
+  await expectEventually(() => other.title(), "Customers · Frontdesk");
   await chooseInAccountMenu({ page }, "Sign out");
   await other.getByText("You signed out in another tab").waitFor();
   await signInOnPage({ page }, fixture.frontdesk, "agent", `${fixture.frontdesk.workspace}#/reports`);

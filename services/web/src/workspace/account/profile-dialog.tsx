@@ -79,12 +79,14 @@ export function ProfileDialog({ store, close }: ProfileDialogProps) {
           />
         </div>
         <NameField value={name} onChange={setName} />
-        <Button class="secondary change-password-button" onClick={() => setChangingPassword(true)}>
-          <LockIcon /> {t("changePassword")}
-        </Button>
-        <Button class="secondary change-password-button" onClick={() => setShowsSecurity(true)}>
-          <ShieldCheckIcon /> {t("security")}
-        </Button>
+        <div class="account-links">
+          <Button class="menu-item" onClick={() => setChangingPassword(true)}>
+            <LockIcon /> {t("changePassword")}
+          </Button>
+          <Button class="menu-item" onClick={() => setShowsSecurity(true)}>
+            <ShieldCheckIcon /> {t("security")}
+          </Button>
+        </div>
       </FormDialog>
       {showsSecurity && <SecurityDialog store={store} close={() => setShowsSecurity(false)} />}
       {isChangingPassword && (

@@ -95,6 +95,7 @@ function CredentialsForm({ session, reason, onSignedIn }: SignInFormProps & { re
               required
               maxLength={254}
               autocomplete="username"
+              autofocus={!session.lastEmail}
               defaultValue={session.lastEmail}
             />
           </label>
@@ -106,6 +107,7 @@ function CredentialsForm({ session, reason, onSignedIn }: SignInFormProps & { re
               required
               maxLength={200}
               autocomplete="current-password"
+              autofocus={session.lastEmail !== ""}
             />
           </label>
           {sites && <SiteChoice sites={sites} />}

@@ -64,7 +64,7 @@ export function AgentStatusMenu() {
       <Popover
         class="rail-item status-button"
         label={app("account")}
-        placement="top-start"
+        placement="right-end"
         trigger={trigger}
       >
         {(close) => (
@@ -120,6 +120,10 @@ function StatusChoices({ close }: { close(): void }) {
     close();
     void store.setStatus(next, next === "AGENT_STATUS_ONLINE" ? "" : reason.trim());
   };
+  const submitReason = (event: Event) => {
+    event.preventDefault();
+    choose(!status || status === "AGENT_STATUS_ONLINE" ? "AGENT_STATUS_AWAY" : status);
+  };
   return (
     <>
       <div class="cluster">
@@ -141,14 +145,16 @@ function StatusChoices({ close }: { close(): void }) {
           {choice === status && <CheckIcon />}
         </Button>
       ))}
-      <Labeled label={t("reason")}>
-        <input
-          maxLength={60}
-          placeholder={t("reasonExamples")}
-          value={reason}
-          onInput={(event) => setReason(event.currentTarget.value)}
-        />
-      </Labeled>
+      <form onSubmit={submitReason}>
+        <Labeled label={t("reason")}>
+          <input
+            maxLength={60}
+            placeholder={t("reasonExamples")}
+            value={reason}
+            onInput={(event) => setReason(event.currentTarget.value)}
+          />
+        </Labeled>
+      </form>
     </>
   );
 }

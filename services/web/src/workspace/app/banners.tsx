@@ -61,9 +61,10 @@ function StatusBanner() {
   const { wasSetToAway } = store.ownStatus;
   const count = useWaitingCount(status !== "AGENT_STATUS_ONLINE");
   const isInInbox = useRoute().feature === "inbox";
-  const [dismissedStatus, setDismissedStatus] = useState<string>();
-  const needsHint = count > 0 || (isInInbox && status === "AGENT_STATUS_OFFLINE");
-  if (!wasSetToAway && (!needsHint || dismissedStatus === status)) return null;
+  const [dismissed, setDismissed] = useState<string>();
+  const needsHint = count > 0 || (isInInbox && status !== "AGENT_STATUS_ONLINE");
+  const situation = `${status} ${count > 0}`;
+  if (!wasSetToAway && (!needsHint || dismissed === situation)) return null;
   const hint = count > 0 ? t("peopleWaiting", { count }) : t("notOnline");
   const actions = (
     <>
@@ -74,7 +75,7 @@ function StatusBanner() {
         class="icon-button small"
         label={wasSetToAway ? common("stayAway") : t("dismiss")}
         Icon={XIcon}
-        onClick={() => (wasSetToAway ? store.setStatus(status) : setDismissedStatus(status))}
+        onClick={() => (wasSetToAway ? store.setStatus(status) : setDismissed(situation))}
       />
     </>
   );

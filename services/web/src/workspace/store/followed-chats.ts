@@ -3,6 +3,7 @@
 
 import type { ConversationEvent, ConversationState, ServerFrame } from "@frontdesk/client/staff";
 import { t } from "../texts";
+import { shareReadMark } from "./other-tabs";
 import { serialTask } from "./serial-task";
 import { isVisitorMessage, StaffChat } from "./staff-chat";
 import type { StaffStore } from "./staff-store";
@@ -91,6 +92,7 @@ export class FollowedChats {
     if (!chat?.countsAsRead || document.hidden || lastSeq(chat) <= chat.ownReadSeq) return;
     chat.ownReadSeq = lastSeq(chat);
     this.#store.client.markRead(chat.id, chat.ownReadSeq);
+    shareReadMark(chat);
     this.#store.notifyChange();
   }
 

@@ -102,6 +102,12 @@ export class StaffRequestList {
     );
   }
 
+  /** Call this when another tab may have dismissed some. */
+  removeDismissedRequests(): void {
+    const dismissed = this.#dismissedRequestIds();
+    this.#requests = this.#requests.filter((one) => !dismissed.includes(staffRequestId(one)));
+  }
+
   #dismissedRequestIds(): string[] {
     return (
       readStoredJson("localStorage", this.#dismissedRequestsKey, listDecoder(decodeString)) ?? []

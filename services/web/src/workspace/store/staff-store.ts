@@ -36,6 +36,7 @@ import { OfferList } from "../offers/offer-list";
 import { t } from "../texts";
 import { StoredDrafts } from "./chat-drafts";
 import { FollowedChats } from "./followed-chats";
+import { applyChangeOfOtherTab } from "./other-tabs";
 import { requestErrorText } from "./request-error-texts";
 import { serialTask } from "./serial-task";
 import { getRequestKind, StaffActions } from "./staff-actions";
@@ -131,7 +132,7 @@ export class StaffStore extends ObservableStore {
     });
     const signal = this.ended;
     document.addEventListener("visibilitychange", () => this.#refreshIfVisible(), { signal });
-    window.addEventListener("storage", (event) => this.#takeDraftsOfOtherTab(event), { signal });
+    window.addEventListener("storage", (event) => applyChangeOfOtherTab(this, event), { signal });
     this.client.outbox.restoreEntries();
     this.client.connect();
     void this.reloadViews();
@@ -303,15 +304,6 @@ export class StaffStore extends ObservableStore {
   #refreshIfVisible(): void {
     this.chats.markSelectedRead();
     if (!document.hidden) void this.reloadViews();
-  }
-
-  #takeDraftsOfOtherTab({ key, oldValue }: StorageEvent): void {
-    if (!key?.includes(":drafts:")) return;
-    for (const chat of this.chats.all) {
-      if (oldValue?.includes(chat.id)) chat.draft = "";
-      this.drafts.restoreDraft(chat);
-    }
-    this.notifyChange();
   }
 
   #handleConnectionState({ connection, stopReason }: ConnectionState): void {
