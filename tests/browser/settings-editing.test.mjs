@@ -167,9 +167,11 @@ test("a new queue with skills and an alarm, its route, consent and retention are
   assert.deepEqual([retention, Object.keys(consent.text)], [{ resolved: "90days" }, ["en"]]);
 });
 
-test("a German page gives the reason in German", async () => {
-  const user = await openPage(browser, { locale: "de-DE" });
-  await signIn(user, frontdesk, "supervisor", "#/settings/privacy");
+test("a German page on a telephone gives the reason in German", async () => {
+  const user = await openPage(browser, { locale: "de-DE", viewport: { width: 390, height: 800 } });
+  await signIn(user, frontdesk, "supervisor", "#/settings");
+  await click(user, "Einstellungen");
+  await user.page.getByRole("dialog").getByRole("link", { name: "Datenschutz" }).click();
   await fieldOf(user, "Dateien löschen nach").fill("100");
   await click(user, "Speichern");
   await user.page.getByRole("alert").getByText("Dateien können nicht länger aufbewahrt werden").waitFor();

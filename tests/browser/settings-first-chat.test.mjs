@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
-import { openAdminPage, openEntry, saveDraft, signInToAdmin } from "./support/admin.mjs";
+import { openAdminPage, openEntry, openQueueSettings, saveDraft, signInToAdmin } from "./support/admin.mjs";
 import { expectEventually, expectMessages, retryUntilPassing, saveScreenshot } from "./support/browser.mjs";
 import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 import { startShop } from "./support/shop.mjs";
@@ -155,7 +155,15 @@ test("a visitor is greeted after 15 seconds, and gets the canned reply", async (
   await owner.page.getByRole("heading", { name: "Your support desk is ready" }).waitFor();
 });
 
+test("the colleague sees the new name of a queue without a reload", async () => {
+  await openQueueSettings(owner, "general");
+  await owner.page.getByLabel("Name", { exact: true }).fill("Cake orders");
+  await saveDraft(owner);
+  await colleague.page.getByText("Cake orders").filter({ visible: true }).first().waitFor();
+});
+
 test("the test chat reaches the inbox, which opens without a second sign-in", async () => {
+  await owner.page.getByRole("link", { name: "Start", exact: true }).click();
   const step = await openEntry(owner, "Try a test chat");
   const opening = owner.context.waitForEvent("page");
   await step.getByRole("link", { name: "Open the inbox" }).click();
