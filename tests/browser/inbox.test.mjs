@@ -57,6 +57,18 @@ test("a row has a whole line of the customer's last words, and one clock", async
   await row.getByRole("img", { name: "Waiting for an answer" }).waitFor({ state: "detached" });
   assert.ok(await row.getByText(text).evaluate((line) => line.scrollWidth === line.clientWidth));
   assert.equal(await row.locator(".row-clock").count(), 1);
+});
+
+test("the customer's details stand beside the thread, and on a telephone in a drawer", async (t) => {
+  const { page } = fixture.agent;
+  const visit = { language: "bn", page: "https://shop.example/cart", attributes: { basket: "2 items" } };
+  await fixture.startAcceptedChat(t, "Asima", "Hello", visit);
+  await page.locator(".customer-column").getByText("Bangla").waitFor();
+  await page.setViewportSize(PHONE);
+  t.after(() => page.setViewportSize(DESKTOP));
+  await page.getByRole("button", { name: "Customer details", expanded: false }).click();
+  for (const text of ["shop.example/cart", "2 items"]) await page.getByRole("dialog").getByText(text).waitFor();
+  await expectAccessible(fixture.agent);
   await press("Escape");
 });
 
@@ -75,7 +87,8 @@ test("keys answer, resolve and snooze, and the list does not wait for the server
   await expectRows(["Ada", "Cy", "Di"]);
   await press("Alt+e");
   await expectOpen("Cy");
-  await press("s");
+  await page.locator(".composer-field:focus").waitFor();
+  await press("Escape", "s");
   await choose("1 hour");
   await expectOpen("Di");
   await findView("Unassigned 2").waitFor();
@@ -143,8 +156,7 @@ test("a long list draws few rows, and keeps its place on a telephone", async (t)
   }, 1);
   assert.ok((await page.locator(".conversation-row").count()) < 20);
   await findChatRow(page, "Kim0").click();
-  await click(page, "Customer details");
-  await page.getByRole("dialog").getByRole("heading", { name: "Customer details" }).waitFor();
+  await expectOpen("Kim0");
   await page.goBack();
   await findChatRow(page, "Kim0").waitFor();
 });
@@ -168,7 +180,7 @@ test("the browser's language holds until the agent chooses another", async (t) =
   await page.getByRole("link", { name: "Non attribuées" }).waitFor();
   assert.equal(await page.locator("html").getAttribute("lang"), "fr-CH");
   await page.locator(".status-button").click();
-  await page.locator(".language-chooser").selectOption("de");
+  await page.locator(".status-menu select").selectOption("de");
   await page.getByRole("link", { name: "Nicht zugewiesen" }).click();
   await findChatRow(page, "Ada").click();
   await page.getByRole("log").getByText(/^(Heute|Gestern)$/).first().waitFor();

@@ -4,10 +4,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Frontdesk } from "@frontdesk/client";
 import { expectEventually, expectMessages, retryUntilPassing } from "./support/browser.mjs";
-import { expectAccessibleAtAllSizes, setUpConsoleFixture } from "./support/console-fixture.mjs";
+import { expectAccessibleAtAllSizes, setUpWorkspaceFixture } from "./support/workspace-fixture.mjs";
 import { click } from "./support/user-actions.mjs";
 
-const fixture = setUpConsoleFixture(`
+const fixture = setUpWorkspaceFixture(`
 queues:
   - { name: general, title: General questions, offer_timeout: 5m }
 `);

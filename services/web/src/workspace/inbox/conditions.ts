@@ -25,10 +25,10 @@ export function offerConditions(store: StaffStore, rows: ConversationState[]): C
   const midnight = (daysAgo: number) =>
     new Date(new Date().setHours(-24 * daysAgo, 0, 0, 0)).toJSON();
   const offered: Partial<Record<ConditionName, string[]>> = {
+    needsAttention: ["true"],
     queue: store.team?.queues ?? [],
     channel: ["web", "email", "form"],
     priority: store.welcome?.priorities?.map(({ name }) => name) ?? [],
-    needsAttention: ["true"],
     sla: ["SLA_STATE_RUNNING", "SLA_STATE_MET", "SLA_STATE_MISSED"],
     state: ["LISTED_STATE_OPEN", "LISTED_STATE_SNOOZED", "LISTED_STATE_RESOLVED"],
     assignee: ["me", "none", ...colleagues],
@@ -42,11 +42,11 @@ export function offerConditions(store: StaffStore, rows: ConversationState[]): C
   );
 }
 
-/** "Queue: Billing". */
-export function conditionText(store: StaffStore, condition: Condition): string {
+/** Such as "Queue", "Billing" and "Queue: Billing". */
+export function describeCondition(store: StaffStore, condition: Condition) {
   const name = t.optional(`filter.${condition[0]}`) ?? "";
   const value = t.optional(`value.${condition.join(".")}`) ?? valueText(store, condition);
-  return value ? t("condition", { name, value }) : name;
+  return { name, value, text: value ? t("condition", { name, value }) : name };
 }
 
 function valueText(store: StaffStore, [name, value]: Condition): string | undefined {

@@ -61,6 +61,11 @@ export function ConversationRow(props: ConversationRowProps) {
           <ChannelIcon />
         </Described>
         <span class="grow truncated">{showsQueue && store.queueTitle(row.queue)}</span>
+        {row.assignee && !query?.assignee && (
+          <Described as={t("assignedTo", { name: agentName(row.assignee) })}>
+            <AgentAvatar store={store} agent={row.assignee} size="xs" />
+          </Described>
+        )}
         <span class="row-clock" data-tone={clock.tone} data-tooltip={clock.meaning}>
           {clock.Icon && (
             <Described as={clock.meaning}>
@@ -69,11 +74,6 @@ export function ConversationRow(props: ConversationRowProps) {
           )}
           {clock.text}
         </span>
-        {row.assignee && !query?.assignee && (
-          <Described as={t("assignedTo", { name: agentName(row.assignee) })}>
-            <AgentAvatar store={store} agent={row.assignee} size="xs" />
-          </Described>
-        )}
       </span>
       <span class="row-words truncated" dir="auto">
         {children ??

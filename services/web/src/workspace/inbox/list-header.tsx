@@ -8,7 +8,7 @@ import { currentRoute, navigate, routeHref } from "../app/router";
 import { Button, Menu, OptionList, Popover } from "../kit";
 import { listOptions } from "../kit/picker";
 import { useStaffStore, useTeam } from "../store/use-workspace";
-import { conditionText, offerConditions } from "./conditions";
+import { describeCondition, offerConditions } from "./conditions";
 import {
   type Condition,
   canBeSorted,
@@ -113,10 +113,12 @@ function FilterOptions({ view, query, list, close }: ListHeaderProps & { close()
   const store = useStaffStore();
   useTeam();
   const [text, setText] = useState("");
-  const toOption = (condition: Condition) => ({
-    value: JSON.stringify(condition),
-    label: conditionText(store, condition),
-  });
+  const toOption = (condition: Condition) => {
+    const words = describeCondition(store, condition);
+    const shown =
+      text || !words.value ? { label: words.text } : { label: words.value, group: words.name };
+    return { value: JSON.stringify(condition), ...shown };
+  };
   const offered = offerConditions(store, list.rows).filter((one) => !isFixed(view, one));
   const options = listOptions({ options: offered.map(toOption) }, text);
   // Only the tags of the loaded rows are known, so any text may be a tag.
@@ -143,7 +145,7 @@ function ActiveFilters({ view, query }: ListHeaderProps) {
   return (
     <div class="list-filters cluster">
       {conditions.map((condition) => {
-        const name = conditionText(store, condition);
+        const name = describeCondition(store, condition).text;
         return (
           <Button
             key={condition.join()}

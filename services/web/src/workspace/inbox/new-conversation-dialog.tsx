@@ -23,6 +23,7 @@ const DRAFT_FIELDS = [
   "customerId",
   "name",
   "email",
+  "way",
   "subject",
   "text",
   "requestId",
@@ -32,7 +33,7 @@ const decodeDrafts = listDecoder(
 );
 
 type Draft = Partial<Record<(typeof DRAFT_FIELDS)[number], string>>;
-type Recipient = Required<Pick<Draft, "customerId" | "name" | "email">>;
+type Recipient = Required<Pick<Draft, "customerId" | "name" | "email" | "way">>;
 type StepProps = ReturnType<typeof useDraft> & { customer?: Customer; close(): void };
 
 export function NewConversationDialog(props: { customer?: Customer; close(): void }) {
@@ -65,14 +66,14 @@ function useDraft(customer: Customer | undefined) {
 
 function listWays(customer: Customer): Recipient[] {
   const { customerId = "", addresses = [], externalId } = customer;
-  const emails = addresses.flatMap(
-    ({ channel = "email", address }) => (channel === "email" && address) || [],
-  );
-  return [...emails, ...(externalId ? [""] : [])].map((email) => ({
-    customerId,
-    name: getRecordName(customer),
-    email,
-  }));
+  const ways = addresses
+    .filter(({ channel = "email" }) => channel === "email")
+    .map(({ address: email = "", proven }) => ({
+      email,
+      way: proven ? email : t("claimedAddress", { email }),
+    }));
+  if (externalId) ways.push({ email: "", way: t("inWidget") });
+  return ways.map((way) => ({ ...way, customerId, name: getRecordName(customer) }));
 }
 
 function RecipientStep({ customer, change, close }: StepProps) {
@@ -82,12 +83,12 @@ function RecipientStep({ customer, change, close }: StepProps) {
   const found = answer.status === "loaded" ? (answer.pages[0]?.customers ?? []) : [];
   const ways = (customer ? [customer] : found).flatMap(listWays);
   if (/^\S+@\S+\.\S+$/.test(query) && !ways.some(({ email }) => email === query))
-    ways.unshift({ customerId: customer?.customerId ?? "", name: query, email: query });
-  const options = ways.map((way) => ({
-    value: JSON.stringify(way),
-    label: way.name,
-    hint: way.email !== way.name && (way.email || t("inWidget")),
-    leading: way.email ? <MailIcon /> : <MessageCircleIcon />,
+    ways.unshift({ customerId: customer?.customerId ?? "", name: query, email: query, way: "" });
+  const options = ways.map((one) => ({
+    value: JSON.stringify(one),
+    label: one.name,
+    hint: one.way !== one.name && one.way,
+    leading: one.email ? <MailIcon /> : <MessageCircleIcon />,
     group: t("newConversation"),
   }));
   return (
@@ -105,21 +106,15 @@ function RecipientStep({ customer, change, close }: StepProps) {
   );
 }
 
-function MessageStep({ draft, change, close }: StepProps) {
+function useSending({ draft, change }: ReturnType<typeof useDraft>) {
   const store = useStaffStore();
-  const { customerId, name, email, subject = "", text = "", requestId } = draft;
+  const { customerId, email, subject, text, requestId } = draft;
   const [problem, setProblem] = useState("");
-  const lacksMail = !!email && !store.welcome?.sendsMail;
   const submit = async () => {
     const kind = email ? "FIRST_MESSAGE_KIND_MAIL" : "FIRST_MESSAGE_KIND_WIDGET";
+    const message = { customer: { customerId, email }, subject: email && subject, text, requestId };
     try {
-      const state = await store.call("CreateConversation", {
-        kind,
-        customer: { customerId, email },
-        subject,
-        text,
-        requestId,
-      });
+      const state = await store.call("CreateConversation", { kind, ...message });
       change({ text: "" });
       store.chats.follow(state);
       store.openConversation(state.conversationId);
@@ -130,6 +125,13 @@ function MessageStep({ draft, change, close }: StepProps) {
       return false;
     }
   };
+  return { submit, problem };
+}
+
+function MessageStep({ draft, change, close }: StepProps) {
+  const { name, email, subject = "", text = "" } = draft;
+  const { submit, problem } = useSending({ draft, change });
+  const lacksMail = !useStaffStore().welcome?.sendsMail && !!email;
   return (
     <FormDialog
       title={t("newConversation")}
@@ -143,7 +145,7 @@ function MessageStep({ draft, change, close }: StepProps) {
         {email ? <MailIcon /> : <MessageCircleIcon />}
         <span class="row-text">
           <strong>{name}</strong>
-          {email !== name && <span class="muted">{email || t("inWidget")}</span>}
+          {draft.way !== name && <span class="muted">{draft.way}</span>}
         </span>
         <Button class="ghost small" onClick={() => change({ name: "" })}>
           {t("changeRecipient")}

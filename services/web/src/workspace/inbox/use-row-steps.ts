@@ -10,6 +10,8 @@ import { t } from "./texts";
 
 /** A held key passes rows more quickly than this, and then loads nothing ahead. */
 const PREFETCH_DELAY_MS = 80;
+const COMPOSER = ".composer-field";
+const CURRENT_ROW = ".conversation-row[aria-current=true]";
 const ROW_NUMBERS = [1, 2, 3, 4, 5, 6, 7, 8, 9];
 
 export type RowSteps = ReturnType<typeof useRowSteps>;
@@ -42,8 +44,10 @@ export function useRowSteps(
 
   const open = (row: ConversationState | undefined) => {
     if (!row) return;
+    const isWriting = document.activeElement?.matches(COMPOSER);
     navigate(hrefOf(row.conversationId), { replace: currentId !== undefined });
-    requestAnimationFrame(focusCurrentRow);
+    // Somebody who was writing goes on typing, and those letters must not become commands.
+    requestAnimationFrame(() => moveFocus(isWriting ? COMPOSER : CURRENT_ROW));
   };
   const close = () => navigate(hrefOf());
   const shared = { group: t("list"), hidden: true };
@@ -86,8 +90,8 @@ export function useRowSteps(
   };
 }
 
-/** A screen reader then reads the row. A field or dialog that has just taken the focus keeps it. */
-function focusCurrentRow(): void {
-  if (document.activeElement?.closest("[contenteditable], dialog, .popover")) return;
-  document.querySelector<HTMLElement>(".conversation-row[aria-current=true]")?.focus();
+/** A field or a dialog that has just taken the focus keeps it. */
+function moveFocus(selector: string): void {
+  if (document.activeElement?.closest(`${COMPOSER}, dialog, .popover`)) return;
+  document.querySelector<HTMLElement>(selector)?.focus();
 }

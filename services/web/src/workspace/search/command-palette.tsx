@@ -1,5 +1,6 @@
 // Ctrl-K: one field that finds commands, settings, customers and conversations.
 
+import "./search.css";
 import { ArrowRightIcon, SearchIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { type Command, keysLabel, listCommands } from "../app/commands";
