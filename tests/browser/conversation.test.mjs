@@ -57,7 +57,7 @@ test("colleagues see each other, and no draft is lost to what the other does", a
   await click(sam, "Remove");
   await expectStatus(alex, "The conversation was removed.");
   assert.equal(await findComposer(alex.page).innerText(), "Half a note");
-  assert.doesNotMatch(await alex.page.locator(".conversation-pane").innerText(), /blue|ida@/);
+  assert.doesNotMatch(await alex.page.locator(".conversation-pane").innerText(), /blue|Teal/);
   await expectGoodPage(alex, "removed");
 });
 
