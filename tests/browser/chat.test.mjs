@@ -47,7 +47,7 @@ test("a chat from start to rating", async (t) => {
   const expectedMessages = [firstMessage];
 
   await t.test("a wrong password shows an error", async () => {
-    await agent.page.goto(frontdesk.console);
+    await agent.page.goto(frontdesk.workspace);
     await agent.page.getByLabel("E-mail").fill(frontdesk.agents[0].email);
     await agent.page.getByLabel("Password").fill("not the password");
     agent.recordsNetworkErrors = false;

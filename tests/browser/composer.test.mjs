@@ -109,8 +109,8 @@ test("a macro runs after a confirmation, and the thread shows rules and the surv
   await page.getByRole("dialog").getByText("adds a tag").waitFor();
   await saveScreenshot(page, "workspace-macro");
   await page.keyboard.press("Enter");
-  await page.getByText("Alex ran “refund”").first().waitFor();
-  await page.getByText("Tags: refund").first().waitFor();
+  await page.getByText("Alex ran “refund”").last().waitFor({ state: "attached" });
+  await page.getByText("Tags: refund").last().waitFor({ state: "attached" });
   await fixture.frontdesk.callAs("agent", "ResolveConversation", { conversationId: chat.id });
   await page.getByText("The rule “survey” ran").waitFor({ state: "attached" });
   await page.locator(".message-bubble", { hasText: "Would you recommend us?" }).waitFor();

@@ -132,7 +132,7 @@ test("a mail that the agent has written first comes back unread", async () => {
 
 test("a forgotten password is replaced through a mail", async () => {
   const { page } = owner;
-  await page.goto(frontdesk.console);
+  await page.goto(frontdesk.workspace);
   await page.getByLabel("E-mail").fill("agent@demo.example");
   await click(owner, "Forgot password?");
   await click(owner, "Send link");

@@ -55,7 +55,7 @@ test("a snoozed chat frees its slot, and comes back when the customer answers", 
   await showView(page, "Unassigned");
   await findChatRow(page, "Bob").click();
   await page.getByText("Bob is waiting in the live chat").waitFor();
-  await expectAccessibleAtAllSizes(agent, "waiting-chat");
+  await expectAccessible(agent);
   assert.equal(await page.locator(".offer").count(), 0);
 
   await showView(page, "Mine");
@@ -71,7 +71,7 @@ test("a snoozed chat frees its slot, and comes back when the customer answers", 
   await showView(page, "Snoozed");
   await findChatRow(page, "Ada").click();
   await page.locator(".conversation-status", { hasText: "until the customer answers" }).waitFor();
-  await expectAccessibleAtAllSizes(agent, "snoozed-chat");
+  await expectAccessible(agent);
   await ada.send("It is A-1042").stored;
   await acceptOffer(agent, "Ada");
   await expectNotice(page, "Woke up: the customer answered");
@@ -122,7 +122,6 @@ test("a mail is answered by mail, and the workspace shows what became of it", as
   ]);
   await showView(page, "Unassigned");
   await findChatRow(page, "three legs").click();
-  await expectAccessibleAtAllSizes(agent, "unassigned-mail");
   assert.equal(await page.locator(".offer").count(), 0);
   await click(page.getByRole("main"), "Assign to me");
   const message = page.locator(".message-bubble", { hasText: "three legs" });

@@ -4,7 +4,7 @@
 import { createRandomId, type Macro } from "@frontdesk/client/staff";
 import { useEffect, useState } from "preact/hooks";
 import { MessageText } from "../../ui/markdown-text";
-import { FormDialog } from "../kit";
+import { Badge, FormDialog } from "../kit";
 import type { ChatProps } from "../store/chat-props";
 import type { StaffChat } from "../store/staff-chat";
 import type { StaffStore } from "../store/staff-store";
@@ -105,9 +105,7 @@ export function MacroList({ picker }: { picker: MacroPicker }) {
       renderItem={(macro) => (
         <>
           <b>/{macro.name}</b>
-          {!isCannedReply(macro) && (
-            <small class="caption"> {ruleActionsText(macro.actions)}</small>
-          )}
+          {!isCannedReply(macro) && <Badge tone="info">{ruleActionsText(macro.actions)}</Badge>}
           <span class="muted truncated" dir="auto">
             {macro.text}
           </span>

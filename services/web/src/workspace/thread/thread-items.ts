@@ -51,7 +51,7 @@ export function createThreadItems(
 export function standsOut(event: ConversationEvent): boolean {
   const { rated, contactProvided, transferred, agentInvited } = event;
   return (
-    Boolean(rated ?? contactProvided ?? (transferred ?? agentInvited)?.note) ||
+    Boolean(rated ?? contactProvided?.text ?? (transferred ?? agentInvited)?.note) ||
     getMailOutcome(event) === "failed"
   );
 }
