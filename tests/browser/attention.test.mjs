@@ -111,12 +111,13 @@ test("the workspace marks a visitor who has left, until they are back", async (t
   await visitor.page.goto("about:blank");
   // A short absence does not count, so the page's clock skips it.
   await page.evaluate(() => (window.clockErrorMs = 20_000));
-  await page.getByText("Lise has left and sees your reply only after coming back").waitFor();
-  await findChatRow(page, "Lise").getByText("has left").waitFor();
+  const warning = page.locator("#reply-destination[data-warns=true]", { hasText: "Lise" });
+  await warning.waitFor();
+  await findChatRow(page, "Lise").getByText("left").waitFor();
   await saveScreenshot(page, "workspace-visitor-left");
   await expectAccessible(fixture.agent);
   await visitor.page.goto(fixture.frontdesk.demo);
-  await page.locator(".visitor-left-notice").waitFor({ state: "detached" });
+  await warning.waitFor({ state: "detached" });
   await page.evaluate(() => (window.clockErrorMs = 0));
 });
 

@@ -125,6 +125,9 @@ export class FollowedChats {
     const chat = this.#getOrCreate(event.conversationId);
     const isNew = event.seq > chat.ownReadSeq && isVisitorMessage(event);
     chat.applyEvent(event);
+    // The server does not tell the agent's other devices what the agent has read.
+    if (event.message && event.by?.id === store.me.id && this.selected !== chat)
+      chat.ownReadSeq = Math.max(chat.ownReadSeq, event.seq);
     const isRecent = store.serverTimeMs() - Date.parse(event.at) < MAX_NOTIFIED_MESSAGE_AGE_MS;
     if (isNew && isRecent && (chat.isOwn || takesPart(chat))) {
       const isSeen = this.selected === chat && document.hasFocus();

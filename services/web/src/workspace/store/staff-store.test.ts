@@ -144,6 +144,16 @@ describe("followed conversations", () => {
     expect(countFrames("subscribe")).toBe(5);
   });
 
+  it("count as read once another device has answered", async () => {
+    const { chats } = await createStore(alex, [OWN_CHAT]);
+    pushEvents(
+      server,
+      "c1",
+      [ada, alex, ada].map((by) => ({ by, message: {} })),
+    );
+    expect(chats.get("c1")?.unreadCount).toBe(1);
+  });
+
   it("ignore an answer that an event has overtaken", async () => {
     const { chats } = await createStore(alex, [OWN_CHAT]);
     pushEvents(server, "c1", [{ message: {} }, { assigned: { agent: sam } }]);

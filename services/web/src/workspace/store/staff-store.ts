@@ -177,10 +177,6 @@ export class StaffStore extends ObservableStore {
     return () => this.#frameListeners.delete(listener);
   }
 
-  onEvent(listener: (event: ConversationEvent) => void): () => void {
-    return this.onFrame((frame) => frame.event && listener(frame.event.event));
-  }
-
   showToast(text: string | undefined, action?: Toast["action"]): void {
     clearTimeout(this.#toastTimer);
     this.toast = text ? { text, action } : undefined;
