@@ -12,6 +12,7 @@ import {
 } from "./support/browser.mjs";
 import {
   acceptOffer,
+  chooseAction,
   sendAgentMessage,
   sendVisitorMessage,
   signInAndGoOnline,
@@ -256,7 +257,7 @@ test("a cut upload can be repeated, and a refusal names the accepted kinds", asy
 test("the visitor reads the name of the colleague who gets the chat", async (t) => {
   const { page } = await visitWithOpenPanel(t, pageWithTag());
   await fixture.startAcceptedChat(page, "A question for Sam");
-  await fixture.agent.page.getByRole("button", { name: "Transfer" }).click();
+  await chooseAction(fixture.agent, "Transfer…");
   const dialog = fixture.agent.page.getByRole("dialog");
   await dialog.getByRole("radio", { name: "Sam" }).check();
   await dialog.getByRole("button", { name: "Transfer" }).click();

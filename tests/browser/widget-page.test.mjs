@@ -114,6 +114,14 @@ test("the page chooses accent, parts, place and theme", async (t) => {
   assert.ok(await launcher.isHidden());
 });
 
+test("a saved colour shows when the panel opens", async (t) => {
+  const { page } = await fixture.visit(t, fixture.shop.addPage());
+  await page.locator(".launcher").waitFor();
+  await fixture.frontdesk.apply(`${ROOMY_DESK}widget: { color: "#7a1fa2" }`);
+  await openPanel(page);
+  await expectStyle(page.locator(".panel-header"), "backgroundColor", "rgb(122, 31, 162)");
+});
+
 test("the widget follows the page's language and loads only that one", async (t) => {
   const visitor = await fixture.visit(t, undefined, { locale: "fr-FR" });
   const { page } = visitor;
@@ -233,17 +241,15 @@ test("the widget works with Trusted Types and without constructed style sheets",
   assert.deepEqual(visitor.problems, []);
 });
 
-test("widget, console and demo work below a path", async (t) => {
+test("widget, workspace and demo work below a path", async (t) => {
   const { shop, frontdesk } = fixture;
   const visitor = await fixture.visit(t, `${shop.url}/chat/demo/?language=it`);
   await visitor.page.getByRole("button", { name: "Apri la chat" }).click();
   await fixture.startAcceptedChat(visitor.page, "Below a path");
   await fixture.expectReplyArrives(visitor.page, "It works");
   const supervisor = await fixture.visit(t);
-  await signInOnPage(supervisor, frontdesk, "supervisor", `${shop.url}/chat/console/`);
-  await supervisor.page.locator(".status-button").waitFor();
-  await supervisor.page.locator("a[href*=supervisor]").click();
-  await supervisor.page.getByRole("table").first().waitFor();
+  await signInOnPage(supervisor, frontdesk, "supervisor", `${shop.url}/chat/#/settings/widget`);
+  await supervisor.page.frameLocator("iframe").getByText("We are online").waitFor();
   assert.deepEqual([...visitor.problems, ...supervisor.problems], []);
 });
 

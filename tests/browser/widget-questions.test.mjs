@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { expectAccessible, expectMessages, saveScreenshot } from "./support/browser.mjs";
 import { PIXEL } from "./support/samples.mjs";
-import { acceptOffer } from "./support/user-actions.mjs";
+import { acceptOffer, chooseAction } from "./support/user-actions.mjs";
 import { findComposer, openPanel, setUpWidgetFixture, startChat } from "./support/widget-fixture.mjs";
 
 const DESK = `
@@ -144,7 +144,7 @@ test("a blocked visitor reads why the chat ends and does not start", async (t) =
   await startChat(page, "Block me");
   await acceptOffer(fixture.agent, "Block me");
   await expectMessages(fixture.agent.page, ["Block me"]);
-  await fixture.agent.page.getByRole("button", { name: /^Block/ }).click();
+  await chooseAction(fixture.agent, /^Block/);
   const dialog = fixture.agent.page.getByRole("dialog");
   await dialog.getByRole("textbox").fill("Spam");
   await dialog.getByRole("button", { name: /^Block/ }).click();

@@ -24,7 +24,7 @@ export function ChatPanel({ store }: { store: PanelStore }) {
   const [dialog, setDialog] = useState<PanelDialog>();
   const panel = useRef<HTMLElement>(null);
   const isFirstRender = useRef(true);
-  // A preview must leave the focus to the admin page around it.
+  // A preview must leave the focus to the settings page around it.
   const isModal = !store.host.preview;
   useFullScreenLayout(panel);
 

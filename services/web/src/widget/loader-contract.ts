@@ -33,7 +33,7 @@ export interface PageEvents {
   error: { code: string; message: string };
 }
 
-/** The samples that an admin page shows in a preview. */
+/** The samples that a settings page shows in a preview. */
 export interface PreviewContent {
   /** The text of an invitation. */
   invitation?: string | undefined;
@@ -78,7 +78,7 @@ export interface WidgetHost {
   readonly texts: Partial<WidgetTexts>;
   /** Empty until it has loaded. */
   readonly siteDocument: WidgetDocument;
-  /** Set in the preview of an admin page. A preview never connects. */
+  /** Set in the preview of a settings page. A preview never connects. */
   readonly preview: PreviewContent | undefined;
   /** Set in the portal, where the panel is the whole page and shows only one conversation. */
   readonly portal?: PortalLink | undefined;

@@ -1,4 +1,4 @@
-// Shows the real widget with a draft of the site's document, for the admin pages. The frame has no
+// Shows the real widget with a draft of the site's document, for the settings pages. The frame has no
 // address, so no other site can embed it, and the draft reaches it by a plain function call.
 
 import { useEffect, useRef, useState } from "preact/hooks";
@@ -47,13 +47,13 @@ export function WidgetPreview(props: WidgetPreviewProps) {
 }
 
 function addLoader(page: Window, onLoad: (call: WidgetCall) => void): void {
-  // The frame would share the storage of the admin page.
+  // The frame would share the storage of the settings page.
   for (const kind of ["localStorage", "sessionStorage"])
     Object.defineProperty(page, kind, { value: undefined });
   // A frame is only transparent if its colour scheme is that of the page around it.
   page.document.documentElement.style.colorScheme = getComputedStyle(document.body).colorScheme;
   const script = page.document.createElement("script");
-  script.src = new URL("../widget/loader.js", location.href).href;
+  script.src = new URL("widget/loader.js", location.href).href;
   Object.assign(script.dataset, { siteKey: "preview", preview: "" });
   script.onload = () => onLoad((page as Window & { frontdesk: WidgetCall }).frontdesk);
   page.document.head.append(script);

@@ -44,7 +44,7 @@ const CALLS: Record<string, CallHandler> = {
   on: listenerCall("addListener"),
   off: listenerCall("removeListener"),
   preview: (widget, draft, content) =>
-    widget.preview ? widget.showPreview(draft, { ...(content as object) }) : "an admin page",
+    widget.preview ? widget.showPreview(draft, { ...(content as object) }) : "a settings page",
   tag(widget, script) {
     if (!(script instanceof HTMLScriptElement) || script.dataset.siteKey !== widget.siteKey)
       return "the same data-site-key in all script tags of a page";

@@ -52,7 +52,7 @@ function AnswerableQuestion({ store, chat }: ChatViewProps) {
   );
 }
 
-/** A message of the site as the visitor will see it, for the preview of an admin page. */
+/** A message of the site as the visitor will see it, for the preview of a settings page. */
 export function SampleQuestion({ store }: { store: PanelStore }) {
   const { text = "", kind, choices = [] } = store.host.preview?.question ?? {};
   const question = {
