@@ -152,7 +152,7 @@ test("a chat from start to rating", async (t) => {
     const launcher = visitor.page.getByRole("button", { name: /^Open chat/ });
     assert.ok(await launcher.evaluate((button) => button.matches(":focus")));
     await sendAgentMessage(agent, "Still with me?");
-    await visitor.page.locator(".unread-badge", { hasText: "1" }).waitFor();
+    await visitor.page.locator(".unread-badge[data-count='1']").waitFor();
     await saveScreenshot(visitor.page, "widget-unread");
     await launcher.press("Enter");
     expectedMessages.push("Still with me?");

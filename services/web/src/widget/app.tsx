@@ -33,9 +33,11 @@ export function mountApp(host: WidgetHost): WidgetApp {
   host.addStyles(STYLE_SHEETS.join("\n"));
   const store = new PanelStore(host);
   const announcer = new ChatAnnouncer(store);
+  // An unread answer must not give way to another conversation.
+  const findUnseenChat = () => store.chat?.state.unread || store.desk.findOpenChat();
   let wasOpen = host.isOpen;
   const update = () => {
-    if (host.isOpen && !wasOpen) void store.desk.findOpenChat();
+    if (host.isOpen && !wasOpen) findUnseenChat();
     if (!host.isOpen && wasOpen) store.returnToOpenChat();
     wasOpen = host.isOpen;
     store.followInvitation();
@@ -59,7 +61,7 @@ export function mountApp(host: WidgetHost): WidgetApp {
       if (!store.draft.trim()) store.setDraft(text);
     },
     checkIdentity: () => store.checkIdentity(),
-    findUnseenChat: () => void store.desk.findOpenChat(),
+    findUnseenChat,
     unmount() {
       listeners.abort();
       unsubscribe();

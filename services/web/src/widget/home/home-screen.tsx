@@ -5,7 +5,7 @@ import type { ConversationState } from "@frontdesk/client";
 import type { WidgetHome } from "@frontdesk/client/api";
 import { ChevronRightIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { formatDay, initials } from "../../ui/format";
+import { formatDay, formatTimeOfDay, initials } from "../../ui/format";
 import type { PanelStore } from "../panel-store";
 import { Picture } from "../picture";
 import { SiteMessage } from "../questions/open-question";
@@ -45,7 +45,9 @@ export function HomeScreen({ store }: { store: PanelStore }) {
               class="home-row"
               onClick={() => chooseQuickReply(label)}
             >
-              <bdi>{label}</bdi>
+              <span>
+                <bdi>{label}</bdi>
+              </span>
               <ChevronRightIcon />
             </button>
           ))}
@@ -80,6 +82,8 @@ function TeamCard({ store, home }: { store: PanelStore; home: WidgetHome }) {
 function EarlierChatsCard({ store, chats }: { store: PanelStore; chats: ConversationState[] }) {
   const { texts, language, nowMs } = store;
   const [showsAll, setShowsAll] = useState(false);
+  const formatStart = (timeMs: number) =>
+    `${formatDay(timeMs, language, nowMs)} ${formatTimeOfDay(timeMs, language)}`;
   return (
     <div class="home-card" part="card">
       {chats.length > FOLDED_CHAT_COUNT && (
@@ -94,7 +98,7 @@ function EarlierChatsCard({ store, chats }: { store: PanelStore; chats: Conversa
             <span>
               <bdi class="truncated">{preview || texts.messageFromTeam}</bdi>
               <small data-state={customerState}>
-                {formatDay(Date.parse(startedAt) || nowMs, language, nowMs)}
+                {formatStart(Date.parse(startedAt) || nowMs)}
                 {customerState && ` · ${texts[STATE_TEXT_KEYS[customerState]]}`}
               </small>
             </span>

@@ -112,7 +112,7 @@ export class WidgetElement {
     const label = openLabel ?? openChat;
     this.launcher.setAttribute("aria-label", label + (unreadCount ? ` (${unreadCount})` : ""));
     this.#badge.hidden = unreadCount === 0;
-    this.#badge.textContent = unreadCount > 9 ? "9+" : String(unreadCount);
+    this.#badge.dataset.count = unreadCount > 9 ? "9+" : String(unreadCount);
     this.#loadError.hidden = appState !== "failed";
     this.#loadError.textContent = appState === "failed" ? loadFailed : "";
   }
