@@ -52,7 +52,7 @@ test("a live chat goes only to an agent who is online, and shows its last messag
   await expectGoodPage(supervisor, "live");
 
   await page.locator(".live-team").getByRole("button", { name: "Sam" }).click();
-  await page.getByText("There are no live chats.").waitFor();
+  await page.getByText("Nobody is chatting.").waitFor();
   await click(page, "Show everybody's");
   await findRow("Chatting now", "Hello?").getByRole("link").click();
   await page.getByRole("log").getByText("My order is late").waitFor();

@@ -6,6 +6,7 @@ use frontdesk_core::planning::simulator::SeededRandom;
 use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_proto::v1::{CustomerReference, ImportedAgent, ImportedConversation};
 use serde::Deserialize;
+use std::collections::HashSet;
 
 /// An entry that stands in a list twice is twice as likely.
 #[derive(Deserialize)]
@@ -32,6 +33,7 @@ pub(super) fn generate_routine_conversations(
 ) -> serde_json::Result<Vec<ImportedConversation>> {
     let routine: SampleRoutine = serde_json::from_str(include_str!("sample_routine.json"))?;
     let (mut random, mut conversations) = (SeededRandom::new(7), Vec::new());
+    let mut used_comments = HashSet::new();
     for days_ago in 0..14 {
         let day = now / DAY_SECONDS - days_ago;
         // The shop grows, and its team gets faster. Day 0 was a Thursday.
@@ -42,6 +44,9 @@ pub(super) fn generate_routine_conversations(
             let mut sample = routine.draw_conversation(&mut random, start, slowness);
             sample.external_id = format!("routine-{days_ago}-{number}");
             if sample.resolved_at.is_some_and(|end| end.seconds < now) {
+                if !used_comments.insert(sample.rating_comment.clone()) {
+                    sample.rating_comment.clear();
+                }
                 conversations.push(sample);
             }
         }

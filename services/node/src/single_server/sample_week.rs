@@ -8,10 +8,11 @@ use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::Principal;
 use frontdesk_proto::api_methods::api_methods;
 use frontdesk_proto::convert::timestamp_to_proto;
-use frontdesk_proto::method::UnaryRequest as _;
-use frontdesk_proto::v1::{ImportConversationsRequest, ImportedConversation};
+use frontdesk_proto::method::UnaryRequest;
+use frontdesk_proto::v1::{
+    ImportConversationsRequest, ImportedConversation, UpdateCustomerRequest,
+};
 use frontdesk_rpc::ForwardedCall;
-use prost_reflect::prost::Message as _;
 
 /// The present in the file: 2026-01-08T00:00:00Z.
 const FILE_END_SECONDS: i64 = 1_767_830_400;
@@ -37,23 +38,28 @@ pub(super) async fn import_sample_week(
     }
     conversations.extend(generate_routine_conversations(now)?);
     for batch in conversations.chunks(MAX_IMPORTS_PER_CALL) {
-        import_samples(server, site, batch.to_vec()).await?;
+        call_desk(server, site, ImportConversationsRequest { conversations: batch.to_vec() })
+            .await?;
+    }
+    for line in include_str!("sample_customers.jsonl").lines() {
+        let details: UpdateCustomerRequest = serde_json::from_str(line)?;
+        call_desk(server, site, details).await?;
     }
     Ok(())
 }
 
-async fn import_samples(
+async fn call_desk<R: UnaryRequest>(
     server: &SingleServer,
     site: &SiteId,
-    conversations: Vec<ImportedConversation>,
+    request: R,
 ) -> Result<(), SingleServerError> {
     let author = current_operator();
     let (id, role, name) = (author.id.as_uuid(), author.role, author.name.clone());
-    let path = ImportConversationsRequest::PATH;
+    let path = R::PATH;
     let method = api_methods().into_iter().flatten().find(|method| method.grpc_path == path);
     let call = ForwardedCall {
         method: path.into(),
-        request: ImportConversationsRequest { conversations }.encode_to_vec(),
+        request: request.encode_to_vec(),
         caller: Principal { site: site.clone(), role, id, name, is_bot: false },
         sign_in: None,
         author,

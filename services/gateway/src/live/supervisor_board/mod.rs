@@ -22,7 +22,11 @@ use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hasher as _};
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::sync::Notify;
+
+/// The first board waits this long for today's counts. Without them it shows zeros.
+const FIRST_COUNTS_WAIT: Duration = Duration::from_millis(500);
 
 /// The watchers of each site's board. Bounded by the number of connections.
 #[derive(Default)]
@@ -83,9 +87,14 @@ impl BoardWatchers {
                 };
                 let updater =
                     BoardUpdater::new(&gateway_state.supervisor_boards, &site, &watchers_changed);
+                let mut first_counts = day_counts.subscribe();
+                let updates = async {
+                    let _ = tokio::time::timeout(FIRST_COUNTS_WAIT, first_counts.changed()).await;
+                    updater.update_until_unwatched(load_board, &gateway_state.metrics).await;
+                };
                 tokio::select! {
                     () = gateway_state.stopping.cancelled() => {}
-                    () = updater.update_until_unwatched(load_board, &gateway_state.metrics) => {}
+                    () = updates => {}
                     // This branch never completes.
                     () = board_loading::refresh_day_counts_periodically(&gateway_state, &site, &day_counts) => {}
                 }

@@ -113,10 +113,14 @@ function LiveTotals(props: { board?: BoardPush; queue: string; attentionCount?: 
     },
     {
       title: t("list.waiting"),
-      value: sum(({ state }) => (state?.waiting ?? 0) + (state?.offered ?? 0)),
+      value: sum(({ state }) => state?.waiting),
       note: longestWait && t("upTo", { time: longestWait }),
     },
-    { title: t("list.chatting"), value: sum((one) => one.assigned) },
+    {
+      title: t("list.chatting"),
+      value: sum((one) => one.assigned),
+      note: t("ringingCount", { value: sum(({ state }) => state?.offered) }),
+    },
     {
       title: t("agentsOnline"),
       value: queue ? sum((one) => one.agentsOnline) : formatCount(online?.length),

@@ -165,7 +165,9 @@ function CountedRow(props: { counted: CountedConversation; figure?: string; time
         {comments.map((comment) => (
           <q key={comment}>{comment}</q>
         ))}
-        {comments.length === 0 && <p class="muted truncated">{preview}</p>}
+        {comments.length === 0 && (
+          <p class="muted truncated">{rating || nps ? t("noComment") : preview}</p>
+        )}
       </a>
       <CountedValue {...props} />
     </li>

@@ -6,7 +6,16 @@ import { listDays, PERIOD_PRESETS, periodOfPreset, rangeOfPeriod } from "./repor
 export const BROWSER_TIME_ZONE = new Intl.DateTimeFormat().resolvedOptions().timeZone || "UTC";
 export const GROUP_DIMENSIONS = ["queue", "agent", "channel", "tag"] as const;
 /** These choices go along to the other pages of Reports. */
-const SHARED_PARAMETERS = ["period", "first", "last", "zone", "businessHours", "filter"];
+const SHARED_PARAMETERS = [
+  "period",
+  "first",
+  "last",
+  "zone",
+  "businessHours",
+  "filter",
+  "by",
+  "plot",
+];
 
 type QueryChanges = Record<string, string | string[] | undefined>;
 export type ReportScope = ReturnType<typeof parseScope>;

@@ -113,6 +113,7 @@ function configureAxes({ unit, before, present }: PlotProps, style: CSSStyleDecl
   }[unit];
   const ticks = {
     color,
+    padding: 8,
     maxTicksLimit: 6,
     precision: unit === "share" ? 2 : 0,
     stepSize: unit === "seconds" ? TIME_STEPS.find((step) => step * 5 >= highest) : undefined,
@@ -121,6 +122,11 @@ function configureAxes({ unit, before, present }: PlotProps, style: CSSStyleDecl
   const hidden = { display: false };
   return {
     x: { grid: hidden, border: hidden, ticks: { color, maxRotation: 0, autoSkipPadding: 12 } },
-    y: { ...range, ticks, border: hidden, grid: { color: style.getPropertyValue("--line") } },
+    y: {
+      ...range,
+      ticks,
+      border: hidden,
+      grid: { drawTicks: false, color: style.getPropertyValue("--line") },
+    },
   };
 }

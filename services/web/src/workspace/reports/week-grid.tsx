@@ -5,12 +5,8 @@ import { formatFigure } from "./report-figures";
 import { HOUR_KEYS, hourName, weekdayName } from "./report-groups";
 
 const WEEKDAY_KEYS = [..."1234567"];
-const CELL_STEPS: Record<string, number> = {
-  ArrowLeft: -1,
-  ArrowRight: 1,
-  ArrowUp: -24,
-  ArrowDown: 24,
-};
+/** These hours are always shown. Earlier and later ones are left out while they are empty. */
+const OFFICE_HOURS = [8, 18];
 
 export interface WeekCell {
   /** The weekday and the hour. */
@@ -25,6 +21,8 @@ export interface WeekCell {
 export function WeekGrid({ label, cells }: { label: string; cells: WeekCell[] }) {
   const byKey = new Map(cells.map((cell) => [cell.key.join(), cell]));
   const highest = Math.max(1, ...cells.map(({ value }) => value));
+  const usedHours = [...OFFICE_HOURS, ...cells.map(({ key }) => Number(key[1]))];
+  const hours = HOUR_KEYS.slice(Math.min(...usedHours), Math.max(...usedHours) + 1);
   const renderCell = (day: string, hour: string) => {
     const cell = byKey.get(`${day},${hour}`);
     if (!cell) return <td key={hour} />;
@@ -36,7 +34,7 @@ export function WeekGrid({ label, cells }: { label: string; cells: WeekCell[] })
           aria-label={text}
           data-tooltip={text}
           tabIndex={cell === cells[0] ? 0 : -1}
-          onKeyDown={moveFocus}
+          onKeyDown={(event) => moveFocus(event, hours.length)}
         >
           {formatFigure("count", cell.value)}
         </a>
@@ -44,12 +42,12 @@ export function WeekGrid({ label, cells }: { label: string; cells: WeekCell[] })
     );
   };
   return (
-    <div class="week-grid">
+    <div class="week-grid" style={{ "--hours": hours.length }}>
       <Table label={label}>
         <thead>
           <tr>
             <td />
-            {HOUR_KEYS.map((hour) => (
+            {hours.map((hour) => (
               <th key={hour} scope="col">
                 {Number(hour)}
               </th>
@@ -60,7 +58,7 @@ export function WeekGrid({ label, cells }: { label: string; cells: WeekCell[] })
           {WEEKDAY_KEYS.map((day) => (
             <tr key={day}>
               <th scope="row">{weekdayName(day)}</th>
-              {HOUR_KEYS.map((hour) => renderCell(day, hour))}
+              {hours.map((hour) => renderCell(day, hour))}
             </tr>
           ))}
         </tbody>
@@ -69,8 +67,8 @@ export function WeekGrid({ label, cells }: { label: string; cells: WeekCell[] })
   );
 }
 
-function moveFocus(event: KeyboardEvent & { currentTarget: HTMLElement }): void {
-  const step = CELL_STEPS[event.key];
+function moveFocus(event: KeyboardEvent & { currentTarget: HTMLElement }, columns: number): void {
+  const step = { ArrowLeft: -1, ArrowRight: 1, ArrowUp: -columns, ArrowDown: columns }[event.key];
   if (!step || event.altKey || event.metaKey) return;
   event.preventDefault();
   const cells = [...(event.currentTarget.closest("tbody")?.querySelectorAll("td") ?? [])];
