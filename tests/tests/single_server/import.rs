@@ -75,7 +75,7 @@ async fn each_figure_of_the_sample_week_lists_its_conversations() {
     ] {
         // The courier may still be counting.
         wait_until(format!("the list of {figure} is as long as the figure"), || async {
-            let mut request = json!({ "from": from, "filters": [filter] });
+            let mut request = json!({ "from": from, "filters": filter });
             let report = supervisor.call_json("GetStatistics", request.clone()).await;
             (request["figure"], request["pageToken"]) = (figure.into(), "".into());
             let mut listed = 0;
