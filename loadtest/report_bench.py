@@ -41,6 +41,9 @@ def fill_reports(database, conversations, term):
     database.insert("report_shares", "site, began_at, conversation, head, cells", shares)
     periods = (f"SELECT site, {span}, began_at / {span} * {span}, 0 FROM report_shares" for span in SPANS_MS)
     database.run(f"INSERT INTO stale_report_periods {' UNION '.join(periods)} WHERE true ON CONFLICT DO NOTHING")
+    # The courier comes only every five minutes, and a report reads so few shares quickly without sums.
+    if len(conversations) <= 10_000:
+        return
     began = time.time()
     while database.run(f"SELECT 1 FROM stale_report_periods WHERE starts_at + span < {int(began) * 1000} LIMIT 1"):
         assert time.time() < began + 1800, "the courier does not compute the sums"

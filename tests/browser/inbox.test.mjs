@@ -182,7 +182,7 @@ test("the browser's language holds until the agent chooses another", async (t) =
   await page.locator(".status-button").click();
   await page.locator(".status-menu select").selectOption("de");
   await page.getByRole("link", { name: "Nicht zugewiesen" }).click();
-  await findChatRow(page, "Ada").click();
+  await findChatRow(page, "Kim0").click();
   await page.getByRole("log").getByText(/^(Heute|Gestern)$/).first().waitFor();
 });
 
