@@ -39,8 +39,10 @@ $(PAGES): node_modules/.installed $(PAGE_SOURCES)
 
 pictures: pages ## Make the pictures of the README and the handbook, and the app's icons.
 	tests/setup.sh browser
+	tests/need.sh pngquant=pngquant /usr/share/fonts/opentype/inter=fonts-inter
 	tests/build.sh
 	FRONTDESK_BIN=target/debug/frontdesk node tests/browser/pictures/main.mjs
+	pngquant --force --nofs --ext .png services/docs/pictures/*.png
 
 deny: ## Check the licences, sources and duplicates of dependencies, and security advisories.
 	tests/deny.sh

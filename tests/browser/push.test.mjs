@@ -14,7 +14,9 @@ import { PHONE } from "./support/workspace-fixture.mjs";
 let frontdesk, service, firefox, phone, visitor, chat;
 
 before(async () => {
-  frontdesk = await startFrontdesk({ settings: 'courier.webhook_allowed_networks = ["127.0.0.1/32"]' });
+  frontdesk = await startFrontdesk({
+    settings: 'courier.webhook_allowed_networks = ["127.0.0.1/32"]',
+  });
   await frontdesk.applyAndRestart("queues: [{ name: general }]");
   service = await startPushService();
   firefox = await launchFirefox(service);
@@ -49,7 +51,9 @@ async function reply(text) {
   await phone.keyboard.down("Control");
   await phone.keyboard.press("Enter");
   await phone.keyboard.up("Control");
-  await expectEventually(() => chat.messages.at(-1).text, text);
+  await expectEventually(() => chat.messages.at(-1).text, text).catch(async () =>
+    assert.fail(`the reply did not arrive: ${await phone.evaluate(() => document.body.innerText)}`),
+  );
 }
 
 async function readAlex() {
@@ -111,8 +115,13 @@ test("a chat survives while the telephone is locked, and messages and mentions r
   await expectNotifications("Sam mentions you: It ships today");
   await unlockPhone();
   await reply("It ships today.");
-  const { events } = await frontdesk.callAs("supervisor", "ListEvents", { conversationId: chat.id });
-  assert.deepEqual(events.filter((event) => event.released), []);
+  const { events } = await frontdesk.callAs("supervisor", "ListEvents", {
+    conversationId: chat.id,
+  });
+  assert.deepEqual(
+    events.filter((event) => event.released),
+    [],
+  );
   assert.equal(service.requests.length, 4, "each push was shown");
 });
 
@@ -120,7 +129,10 @@ test("no push goes to a device that signed out, is gone, or lies in the inner ne
   await chooseInMenu("Sign out");
   await phone.waitForSelector("[name=password]");
   assert.equal((await readAlex()).onCall, undefined);
-  const keys = { publicKey: createECDH("prime256v1").generateKeys("base64url"), authSecret: "A".repeat(22) };
+  const keys = {
+    publicKey: createECDH("prime256v1").generateKeys("base64url"),
+    authSecret: "A".repeat(22),
+  };
   for (const endpoint of [`${service.url}/gone`, "http://127.0.0.2/inner"])
     await frontdesk.callAs("agent", "SetOwnPushSubscription", { endpoint, ...keys });
   service.requests.length = 0;
@@ -129,7 +141,10 @@ test("no push goes to a device that signed out, is gone, or lies in the inner ne
     await mentionAlex("Still there?");
     await expectEventually(countRefusals, round);
   }
-  assert.deepEqual(service.requests.map(({ path }) => path), ["/gone"]);
+  assert.deepEqual(
+    service.requests.map(({ path }) => path),
+    ["/gone"],
+  );
 });
 
 test("the next sign-in on the telephone gets pushes again by itself", async () => {

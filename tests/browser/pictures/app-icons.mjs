@@ -17,7 +17,9 @@ export async function saveAppIcons(page) {
   const logo = await readFile(`${WORKSPACE}icon.svg`, "utf8");
   for (const { name, size, style = "" } of ICONS) {
     await page.setViewportSize({ width: size, height: size });
-    await page.setContent(`<style>* { margin: 0; transform-origin: center } ${style}</style>${logo}`);
+    await page.setContent(
+      `<style>* { margin: 0; transform-origin: center } ${style}</style>${logo}`,
+    );
     await page.screenshot({ path: `${WORKSPACE}public/icons/${name}.png`, omitBackground: true });
   }
 }

@@ -2,7 +2,7 @@
 // app's icons. Run it with `make pictures`.
 
 import { fileURLToPath } from "node:url";
-import { launchBrowser, openPage } from "../support/browser.mjs";
+import { launchBrowser, openPage, retryUntilPassing } from "../support/browser.mjs";
 import { startFrontdesk } from "../support/frontdesk.mjs";
 import * as actions from "../support/user-actions.mjs";
 import { findChatRow, findComposer, PHONE } from "../support/workspace-fixture.mjs";
@@ -10,21 +10,30 @@ import { saveAppIcons } from "./app-icons.mjs";
 import { showDesignSample } from "./design-sample.mjs";
 
 const FOLDER = fileURLToPath(new URL("../../../services/docs/pictures/", import.meta.url));
-const SCREEN = { width: 1360, height: 800 };
-const PAGES = { customers: "#/customers", live: "#/live", reports: "#/reports", settings: "#/settings/widget" };
+const QUESTIONS = `${FOLDER}../../web/src/workspace/settings/rules/five-questions.json`;
+const SCREEN = { width: 1440, height: 800 };
+const PAGES = {
+  customers: "#/customers",
+  live: "#/live",
+  reports: "#/reports",
+  settings: "#/settings/widget",
+};
 const LOOK = { deviceScaleFactor: 1.5, reducedMotion: "reduce", permissions: ["notifications"] };
 const FRAME_STYLE = `body { display: flex; gap: 24px; align-items: end; width: max-content; margin: 0 }
-  img { border: 1px solid #8885; border-radius: 12px }`;
+  img { outline: 1px solid #8885; outline-offset: -1px; border-radius: 12px }`;
 /** Parts of a page load after each other, and lists follow a change within a second. */
 const SETTLE_MS = 1_500;
 
 const frontdesk = await startFrontdesk({ sample: true });
+const callAsSam = (method, request) => frontdesk.callAs("supervisor", method, request);
 const browser = await launchBrowser();
 try {
+  await frontdesk.ctl("apply", "-f", QUESTIONS);
   await saveAppIcons(await browser.newPage());
-  const sam = await openPage(browser, { ...LOOK, viewport: SCREEN });
-  const visitor = await openPage(browser, { ...LOOK, viewport: { width: 380, height: 640 } });
+  const sam = await openScreen(SCREEN);
+  const visitor = await openScreen({ width: 380, height: 640 });
   await actions.signInAndGoOnline(sam, frontdesk, "supervisor");
+  await actions.signIn(await openScreen(PHONE), frontdesk, "agent");
   await actions.openWidget(visitor, frontdesk.demo);
   const home = await photograph(visitor);
   await playChat(sam, visitor);
@@ -43,16 +52,52 @@ try {
   await frontdesk.stop();
 }
 
+/** The widget uses the system's font, which differs between machines. */
+async function openScreen(viewport) {
+  const user = await openPage(browser, { ...LOOK, viewport });
+  await user.context.addInitScript(() =>
+    addEventListener("DOMContentLoaded", () =>
+      document.documentElement.style.setProperty("--frontdesk-font", "Inter"),
+    ),
+  );
+  return user;
+}
+
+/** Gives the chat's new record the history of the sample's customer with the same name. */
+async function recogniseCustomer(query) {
+  const [customerId, otherCustomerId] = await retryUntilPassing(async () => {
+    const { customers } = await callAsSam("ListCustomers", { query });
+    return [customers[1].customerId, customers[0].customerId];
+  });
+  await callAsSam("MergeCustomer", { customerId, otherCustomerId });
+  const details = {
+    phone: "+44 20 7946 0412",
+    externalId: "C-2041",
+    note: "Orders every month. Likes mild teas.",
+  };
+  await callAsSam("UpdateCustomer", { customerId, ...details });
+}
+
 async function playChat(agent, visitor) {
   const question = "Hi! I need a gift for a friend who loves green tea. Any ideas?";
-  await actions.submitStartForm(visitor, "Clara Novak", question);
+  await actions.submitStartForm(visitor, "Hannah Weber", question);
+  await recogniseCustomer("Hannah Weber");
   await actions.acceptOffer(agent, question);
-  await actions.sendAgentMessage(agent, "Hello Clara! Mist Garden with two Harbour cups is our favourite gift.");
-  await visitor.page.getByRole("log").getByText("Hello Clara").waitFor();
-  await actions.sendVisitorMessage(visitor, "Lovely. Would it arrive by Friday? It's her birthday.");
+  await actions.sendAgentMessage(
+    agent,
+    "Hello Hannah! Mist Garden with two Harbour cups is our favourite gift.",
+  );
+  await visitor.page.getByRole("log").getByText("Hello Hannah").waitFor();
+  await actions.sendVisitorMessage(
+    visitor,
+    "Lovely. Would it arrive by Friday? It's her birthday.",
+  );
   const conversationId = agent.page.url().split("/").at(-1);
-  await frontdesk.callAs("supervisor", "UpdateConversation", { conversationId, addTags: ["gift", "advice"] });
-  await frontdesk.callAs("supervisor", "CreateNote", { conversationId, text: "Both are in stock. Gift wrap is **free** this week." });
+  await callAsSam("UpdateConversation", { conversationId, addTags: ["gift", "advice"] });
+  await callAsSam("CreateNote", {
+    conversationId,
+    text: "Both are in stock. Gift wrap is **free** this week.",
+  });
   await agent.page.goto(`${frontdesk.workspace}#/inbox/all/${conversationId}`);
   await findComposer(agent.page).fill("Yes, if you order today. Shall we wrap it for her?");
 }
@@ -61,7 +106,7 @@ async function saveTelephonePicture(agent) {
   await agent.page.setViewportSize({ ...PHONE, height: 760 });
   await agent.page.goto(`${frontdesk.workspace}#/inbox/all`);
   const list = await photograph(agent);
-  await findChatRow(agent.page, "Clara Novak").click();
+  await findChatRow(agent.page, "Hannah Weber").click();
   const thread = await photograph(agent);
   await agent.page.goBack();
   await agent.page.locator(".status-button").click();

@@ -47,10 +47,14 @@ export async function startPushService() {
 }
 
 async function checkProof(authorization, subscribedKey, audience) {
-  const [, header, claims, signature, key] = /^vapid t=(.+)\.(.+)\.(.+), k=(.+)$/.exec(authorization);
+  const [, header, claims, signature, key] = /^vapid t=(.+)\.(.+)\.(.+), k=(.+)$/.exec(
+    authorization,
+  );
   assert.deepEqual(decode(key), subscribedKey);
   const publicKey = await subtle.importKey("raw", subscribedKey, ES256, false, ["verify"]);
-  assert.ok(await subtle.verify(ES256, publicKey, decode(signature), Buffer.from(`${header}.${claims}`)));
+  assert.ok(
+    await subtle.verify(ES256, publicKey, decode(signature), Buffer.from(`${header}.${claims}`)),
+  );
   const { aud, exp, sub } = JSON.parse(decode(claims));
   const hours = (exp - Date.now() / 1_000) / 3_600;
   assert.deepEqual([aud, hours > 0 && hours <= 24], [audience, true]);

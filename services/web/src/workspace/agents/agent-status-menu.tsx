@@ -3,7 +3,7 @@
 import "./agent-status-menu.css";
 import type { AgentStatus } from "@frontdesk/client/staff";
 import { CheckIcon, CircleDotIcon, LogOutIcon, UserRoundIcon } from "lucide-preact";
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { useCommands } from "../app/commands";
 import { lazyComponent } from "../app/lazy";
 import { t as app } from "../app/texts";
@@ -53,6 +53,8 @@ export function AgentStatusMenu() {
   }));
   useCommands([...statusCommands, ...actions].map((one) => ({ ...one, group: app("account") })));
   usePush(store);
+  // Switches that came late would move the open menu under the pointer.
+  useEffect(() => void PushSwitches.preload(), []);
   const trigger = (
     <>
       <Avatar name={me.name} src={getPictureUrl(store, me.id ?? "")} status={status} />

@@ -57,7 +57,9 @@ export async function restorePush(store: StaffStore): Promise<void> {
     if (!(error instanceof HttpError)) store.showToast(t("unreachable"));
     return;
   }
-  if (readPushChoice(store) === "onCall" && !store.agentState.onCall) await setOnCall(store, true);
+  const { onCall, status } = store.agentState;
+  if (readPushChoice(store) === "onCall" && !onCall && status !== "AGENT_STATUS_OFFLINE")
+    await setOnCall(store, true);
 }
 
 /** The browser unsubscribes too, because the server may be out of reach. */

@@ -35,7 +35,7 @@ export function PushSwitches() {
           change({ onCall }, () => (onCall ? choosePush(store, "onCall") : endOnCall(store)))
         }
       />
-      <p id={hintId} class="caption" role="status">
+      <p id={hintId} class="caption" role="status" style={{ minHeight: "2lh" }}>
         {pending ? t("pending") : (obstacle ?? t("onCallHint"))}
       </p>
     </>
