@@ -43,7 +43,7 @@ export async function clickInInbox(page, click, round) {
 }
 
 export async function clickInFeatures(page, click, round) {
-  const open = (name, loads) => click(`open ${name}`, link(`.rail [aria-label="${name}"]`, loads));
+  const open = (name, loads) => click(`open ${name}`, link(`.rail-item[href^="#/${name.toLowerCase()}"]`, loads));
   await open("Customers", ".row-link");
   await click("open a customer", { target: `.row-link >> nth=${round % 10}`, shows: ".back-link" });
   await open("Live", ".live-columns a");
