@@ -35,7 +35,7 @@ function ChangeLine({ change, document }: { change: SummedChange; document: Site
             <span class="change-place">
               {t(after ? "added" : "removed", { name: describeStep(path, document) })}
             </span>{" "}
-            <Badge>{describePlace(path.slice(0, -1), document)}</Badge>
+            <Badge>{describePlace(path, document, -1)}</Badge>
           </summary>
           <DocumentValue value={before ?? after} {...{ path, document }} />
           {change.parts.map((part) => (

@@ -1,5 +1,6 @@
 // Names places and values of the document in plain words.
 
+import { pageOfRule, type Rule } from "../rules/rule-document";
 import { languageName, PAGE_LANGUAGE } from "../../page-language";
 import { describeDuration, parseDuration } from "../kit/durations";
 import { calendarTitle } from "../queues/calendar-title";
@@ -46,9 +47,13 @@ export function describeStep(path: NamedPath, document: SiteDocument): string {
   return `${title || shorten(textForStaff(text ?? label)) || name || step.item}`;
 }
 
-/** Such as "Queues › Sales › Longest wait". */
-export function describePlace(path: NamedPath, document: SiteDocument): string {
-  return path.map((_, index) => describeStep(path.slice(0, index + 1), document)).join(" › ");
+/** Such as "Queues › Sales › Longest wait". `end` cuts it as `slice` does. */
+export function describePlace(path: NamedPath, document: SiteDocument, end?: number): string {
+  const steps = path.map((_, index) => describeStep(path.slice(0, index + 1), document));
+  // Greetings and canned replies are rules only in the document.
+  const rule = path[0] === "rules" && path[1] && findItem(path.slice(0, 2), document);
+  if (rule) steps[0] = t(`page.${pageOfRule(rule as Rule)}`);
+  return steps.slice(0, end).join(" › ");
 }
 
 /** Replaces positions in lists by the names of their items. */
