@@ -1,10 +1,10 @@
 // Names places and values of the document in plain words.
 
-import { pageOfRule, type Rule } from "../rules/rule-document";
 import { languageName, PAGE_LANGUAGE } from "../../page-language";
 import { describeDuration, parseDuration } from "../kit/durations";
 import { calendarTitle } from "../queues/calendar-title";
 import { describeDate, isDate, isWeekday, weekdayName } from "../queues/opening-hours";
+import { pageOfRule, type Rule } from "../rules/rule-document";
 import { shorten, targetTitle, textForStaff } from "../rules/rule-sentences";
 import { t as ruleText } from "../rules/texts";
 import { t } from "../texts";

@@ -3,7 +3,7 @@
 import { Trash2Icon } from "lucide-preact";
 import { AddNamedButton, Card, IconButton, LocalizedTextField } from "../kit";
 import { toUniqueName } from "../queues/queue-edits";
-import { createMailTemplate, inSiteLanguages } from "../rules/rule-templates";
+import { createMailTemplate, inOneLanguage } from "../rules/rule-templates";
 import { useDocument } from "../settings-store";
 import { t as common } from "../texts";
 import { t } from "./texts";
@@ -17,7 +17,7 @@ export function TemplatesCard() {
     const taken = names.map((name) => ({ name }));
     document.set(
       [...PATH, toUniqueName(title, "mail", taken)],
-      inSiteLanguages(createMailTemplate("newMail"), document.draft),
+      inOneLanguage(createMailTemplate("newMail"), document.draft),
     );
   };
   const addButton = <AddNamedButton title={t("addTemplate")} add={add} />;

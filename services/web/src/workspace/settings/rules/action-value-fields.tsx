@@ -7,7 +7,7 @@ import { useDocument } from "../settings-store";
 import { VisitorTextField } from "./form-parts";
 import { isPriorityName, type RuleContext, uniqueName } from "./rule-document";
 import { mailTitle, priorityTitle, shorten } from "./rule-sentences";
-import { createMailTemplate, inSiteLanguages } from "./rule-templates";
+import { createMailTemplate, inOneLanguage } from "./rule-templates";
 import { t } from "./texts";
 
 /** No template can have this name. */
@@ -25,7 +25,7 @@ export function useAddMailTemplate(site: RuleContext): () => string {
   return () => {
     const taken = Object.keys(site.mail?.templates ?? {}).map((name) => ({ name }));
     const name = uniqueName("mail", taken, "-");
-    document.set(["mail", "templates", name], inSiteLanguages(createMailTemplate("newMail"), site));
+    document.set(["mail", "templates", name], inOneLanguage(createMailTemplate("newMail"), site));
     return name;
   };
 }

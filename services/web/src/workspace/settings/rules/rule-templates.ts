@@ -35,6 +35,13 @@ export function inSiteLanguages<Value>(value: Value, site: SiteDocument): Value 
   return JSON.parse(JSON.stringify(value, reduce));
 }
 
+/** For a sample that people overwrite at once. Its translations would stay behind. */
+export function inOneLanguage<Value>(value: Value, site: SiteDocument): Value {
+  const languages = siteLanguages(site);
+  if (languages.includes(TEXTS_LANGUAGE)) return inSiteLanguages(value, {});
+  return inSiteLanguages(value, { languages: languages.slice(0, 1) });
+}
+
 type MailName = "rateTomorrow" | "followUp" | "discount";
 type TemplateName =
   | MailName

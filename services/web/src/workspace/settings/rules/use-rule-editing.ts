@@ -4,7 +4,7 @@ import { useRoute } from "../../app/router";
 import { openSettings, renameInAddress } from "../routing";
 import { useDocument } from "../settings-store";
 import { pageOfRule, type RuleContext, type RuleSections, withTemplate } from "./rule-document";
-import { inSiteLanguages, type RuleTemplate } from "./rule-templates";
+import { inOneLanguage, inSiteLanguages, type RuleTemplate } from "./rule-templates";
 
 export function useRuleContext(): RuleContext {
   const { draft } = useDocument();
@@ -17,7 +17,7 @@ export function useAddToDraft() {
   const document = useDocument();
   const site = useRuleContext();
   return (template: Partial<RuleTemplate>, opened: keyof RuleSections) => {
-    const added = inSiteLanguages(template, site);
+    const added = (template.title ? inSiteLanguages : inOneLanguage)(template, site);
     for (const [path, value] of added.defaults ?? [])
       if (document.get(path) === undefined) document.set(path, value);
     const { rules, questions } = withTemplate(site, { rules: [], questions: [], ...added });
