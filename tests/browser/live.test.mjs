@@ -5,13 +5,13 @@ import { test } from "node:test";
 import { Agent, Frontdesk } from "@frontdesk/client/staff";
 import { expectEventually, expectGoodPage, expectOnlyRefusal } from "./support/browser.mjs";
 import { frontdesk, setUpFixture } from "./support/fixture.mjs";
-import { click, signIn } from "./support/user-actions.mjs";
+import { chooseAction, click, sendAgentMessage, signIn } from "./support/user-actions.mjs";
 
 let supervisor;
 
 setUpFixture(async (openUsers) => {
   await frontdesk.apply("queues: [{ name: general }, { name: sales, title: Sales team, answer_within: 1s }]");
-  [supervisor] = await openUsers(1, { viewport: { width: 1440, height: 900 } });
+  [supervisor] = await openUsers(1, { reducedMotion: "reduce", viewport: { width: 1440, height: 900 } });
   await signIn(supervisor, frontdesk, "supervisor", "#/live");
   await supervisor.page.getByText("Nothing is late.").waitFor();
 });
@@ -56,7 +56,11 @@ test("a live chat goes only to an agent who is online, and shows its last messag
   await click(page, "Show everybody's");
   await findRow("Chatting now", "Hello?").getByRole("link").click();
   await page.getByRole("log").getByText("My order is late").waitFor();
+  await chooseAction(supervisor, "Join");
+  await sendAgentMessage(supervisor, "I am sorry");
+  await expectEventually(() => chat.messages.at(-1).text, "I am sorry");
   await page.goBack();
+  await findRow("Chatting now", "+ Sam").waitFor();
 });
 
 test("each of more than 500 conversations can be reached", async () => {

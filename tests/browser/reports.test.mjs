@@ -52,7 +52,7 @@ setUpFixture(async (openUsers) => {
     const { rows } = JSON.parse(await frontdesk.ctl("statistics", "--output", "json"));
     assert.equal(rows?.[0].counts.nps_answers, 3);
   });
-  [supervisor] = await openUsers(1, { timezoneId: TIME_ZONE });
+  [supervisor] = await openUsers(1, { reducedMotion: "reduce", timezoneId: TIME_ZONE });
   await signIn(supervisor, frontdesk, "supervisor", "#/reports");
 });
 
