@@ -55,7 +55,9 @@ test("Sam switches every template on, and Alex comes to work", async () => {
     } while ((await templates.count()) > 0);
   }
   await saveDraft(sam);
+  assert.match(await frontdesk.ctl("config", "get"), /Five common questions.*\(NPS\).*Discount.*Escalate/s);
   // New rules take up to 2 s to reach chats.
+  sam.recordsNetworkErrors = false;
   await frontdesk.killAndRestart();
   await signInAndGoOnline(alex, frontdesk, "agent");
 });
@@ -149,7 +151,7 @@ test("in the evening the home screen says when the team is back, and lists Ada's
   await ada.page.getByText(/We are not here right now. We are back \w+day/).waitFor();
   await ada.page.getByRole("button", { name: "I want a refund" }).click();
   await expectInThread(ada, "You get your money back.");
-  // The restart cuts Sam's connection, and the test's own script may not run in the frame of a mail.
-  const isUnexpected = (problem) => !/ERR_CONNECTION|^Blocked script/.test(problem);
+  // The test's own script may not run in the frame of a mail.
+  const isUnexpected = (problem) => !problem.startsWith("Blocked script");
   assert.deepEqual(users.flatMap(({ problems }) => problems).filter(isUnexpected), []);
 });

@@ -106,7 +106,7 @@ test("the agent sees typed text and emoji, and the site's survey replaces the fi
   await fixture.frontdesk.callAs("agent", "ChangeOwnProfile", { name: "Alex", picture: PIXEL });
   await fixture.startAcceptedChat(page, "Survey me");
   await page.locator(".panel-header img.avatar").waitFor();
-  await fixture.agent.page.getByText(/Kolkata|Calcutta/).first().waitFor({ state: "attached" });
+  await fixture.agent.page.getByText("India Standard Time").first().waitFor({ state: "attached" });
   await page.getByText("Our team sees what you type").waitFor();
   await findComposer(page).pressSequentially("Not sent ");
   await page.getByRole("button", { name: "Add an emoji" }).press("Enter");
