@@ -9,8 +9,10 @@ import { signJwt } from "./support/samples.mjs";
 import { acceptOffer, signInAndGoOnline } from "./support/user-actions.mjs";
 
 let agent;
+let secret;
 
 setUpFixture(async (openUsers) => {
+  secret = (await frontdesk.ctl("identity", "create-secret")).trim();
   [agent] = await openUsers(1);
   await signInAndGoOnline(agent, frontdesk, "agent");
 });
@@ -39,7 +41,6 @@ test("a sign-in during the chat shows the verified data apart, also after a relo
   await typed.getByText("platinum").waitFor();
   assert.equal(await verified.count(), 0);
 
-  const secret = (await frontdesk.ctl("identity", "create-secret")).trim();
   const attributes = { tier: "gold" };
   const customer = { sub: "4711", name: "Ada", email: "ada@shop.example", attributes };
   await requestToken({ previousToken: token, identityToken: signJwt(secret, customer) });
@@ -55,9 +56,13 @@ test("a sign-in during the chat shows the verified data apart, also after a relo
   assert.deepEqual(await findAccessibilityProblems(agent.page), []);
 });
 
-test("an offer calls a visitor without a name by the address", async () => {
-  const { token } = await requestToken({});
-  const firstMessage = { clientMsgId: "1", text: "Hello" };
-  await startChat(token, { attributes: { email: "bo@shop.example" }, firstMessage });
-  await agent.page.locator(".offer", { hasText: "bo@shop.example" }).waitFor();
+test("an offer shows the name that staff have given the customer", async () => {
+  const baseUrl = frontdesk.listen;
+  const { email, password } = frontdesk.loginOf("supervisor");
+  const staff = await callApi({ baseUrl }, "SignIn", { email, password });
+  const record = { externalId: "815", name: "Bo Berg" };
+  await callApi({ baseUrl, token: staff.token }, "CreateCustomer", record);
+  const { token } = await requestToken({ identityToken: signJwt(secret, { sub: "815" }) });
+  await startChat(token, { firstMessage: { clientMsgId: "1", text: "Hello" } });
+  await agent.page.locator(".offer", { hasText: "Bo Berg" }).waitFor();
 });

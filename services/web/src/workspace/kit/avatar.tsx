@@ -17,7 +17,7 @@ interface AvatarProps {
 
 export function Avatar({ name = "", seed = name, src, size = "md", status }: AvatarProps) {
   const [loadedSrc, setLoadedSrc] = useState<string>();
-  const hash = [...seed].reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) % 65521, 7);
+  const hash = [...seed].reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) % 9239, 7);
   const letters = findInitials(name).slice(0, size === "xs" ? 1 : 2);
   return (
     <span
