@@ -34,7 +34,7 @@ pub(super) async fn list_counted_conversations(
 ) -> Result<v1::ListCountedConversationsResponse, DeskError> {
     let (episodes, next_page_token) = find_counted_episodes(&call, &request).await?;
     let ids = Vec::from_iter(episodes.iter().map(|episode| episode.conversation));
-    if request.include_surveys && !ids.is_empty() {
+    if request.include_surveys {
         call.audit(call.site(), json!({ "conversations": ids })).await?;
     }
     let mut summaries = load_summaries(&call, ids).await?;

@@ -100,6 +100,9 @@ pub(super) fn request_about(method: &ApiMethod, subjects: &[(FieldDescriptor, Va
         }
         "CreatePasswordLink" => json!({ "purpose": RESET }),
         "ListConversations" => json!({ "includeMessages": true }),
+        "ListCountedConversations" => {
+            json!({ "from": "2020-01-01T00:00:00Z", "figure": "rated", "includeSurveys": true })
+        }
         "ReplayWebhook" => json!({ "from": "2020-01-01T00:00:00Z" }),
         "UpdateCustomer" => json!({ "name": "Ada" }),
         "SetOwnPushSubscription" => {

@@ -68,7 +68,8 @@ async fn error_over_grpc(
 fn supervisors_change_nothing_but_blocks_and_messages() {
     let own = all_methods().iter().filter(|m| m.rules.callers() == Callers::Supervisors);
     let mut names: Vec<_> = own.filter(|m| m.verb != "GET").map(|m| m.descriptor.name()).collect();
-    names.retain(|name| !name.starts_with("Explain"));
+    let only_calculate = ["PlanStaffing", "ReplayChats"];
+    names.retain(|name| !name.starts_with("Explain") && !only_calculate.contains(name));
     assert_eq!(names, ["LiftVisitorBlock", "RemoveMessage"]);
 }
 
