@@ -88,6 +88,7 @@ test("the visitor sees that the guest leaves", async () => {
 });
 
 test("a mentioned colleague can open the chat", async () => {
+  await sam.page.getByRole("link", { name: "Mentions" }).click();
   await alex.page.keyboard.press("Alt+n");
   const field = alex.page.getByRole("textbox", { name: "Private note" });
   await field.pressSequentially("@");

@@ -29,7 +29,7 @@ export function MessageLog(props: ThreadProps) {
     void store.actions.loadEarlierEvents(chat);
   };
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: whoever has no mouse scrolls it by keys.
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it.
     <div ref={scrollContainer} class="message-scroller" onScroll={onScroll} tabIndex={0}>
       {chat.hasEarlierEvents && (
         <Button class="secondary small load-earlier" onClick={loadEarlier}>

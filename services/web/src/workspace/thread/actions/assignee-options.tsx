@@ -1,4 +1,4 @@
-// The people to whom a conversation can be assigned, the most available first.
+// The possible assignees of a conversation, the most available first.
 
 import type { AgentState } from "@frontdesk/client/staff";
 import { UserXIcon } from "lucide-preact";
