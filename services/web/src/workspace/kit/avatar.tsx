@@ -7,17 +7,15 @@ const HUES = [5, 55, 90, 125, 155, 185, 215, 245, 275, 310];
 
 interface AvatarProps {
   name: string | undefined;
-  /** Chooses the colour in place of the name. */
-  seed?: string;
   src?: string;
   size?: "xs" | "sm" | "md" | "lg" | "xl";
   /** An agent's status, shown as a dot. */
   status?: string;
 }
 
-export function Avatar({ name = "", seed = name, src, size = "md", status }: AvatarProps) {
+export function Avatar({ name = "", src, size = "md", status }: AvatarProps) {
   const [loadedSrc, setLoadedSrc] = useState<string>();
-  const hash = [...seed].reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) % 9239, 7);
+  const hash = [...name].reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) % 9239, 7);
   const letters = findInitials(name).slice(0, size === "xs" ? 1 : 2);
   return (
     <span
