@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 import { Frontdesk } from "@frontdesk/client";
 import { openAdminPage, openEntry, saveDraft, signInToAdmin } from "./support/admin.mjs";
 import { expectAccessible, expectEventually, saveScreenshot } from "./support/browser.mjs";
-import { expectAccessibleAtAllSizes } from "./support/console-fixture.mjs";
+import { expectAccessibleAtAllSizes } from "./support/workspace-fixture.mjs";
 import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 import { click, signIn } from "./support/user-actions.mjs";
 

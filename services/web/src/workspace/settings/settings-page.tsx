@@ -60,9 +60,7 @@ export function SettingsPage() {
         {isReady && page ? (
           <page.View key={page.path} rest={rest} />
         ) : (
-          <div class="page">
-            <Loading />
-          </div>
+          <div class="page">{!settings.refreshError && <Loading />}</div>
         )}
         {settings.document.isLoaded && <SaveBar />}
       </div>
