@@ -46,14 +46,11 @@ async function chooseInMenu(text) {
 }
 
 async function reply(text) {
-  await phone.locator(".composer-field[aria-label=Reply]").click();
-  await phone.keyboard.type(text);
-  await phone.keyboard.down("Control");
-  await phone.keyboard.press("Enter");
-  await phone.keyboard.up("Control");
-  await expectEventually(() => chat.messages.at(-1).text, text).catch(async () =>
-    assert.fail(`the reply did not arrive: ${await phone.evaluate(() => document.body.innerText)}`),
-  );
+  const line = await phone.waitForSelector(".ProseMirror[aria-label=Reply] p");
+  // Keys would get lost, because the windows of Firefox's notifications take the focus.
+  await line.evaluate((line, text) => line.replaceChildren(text), text);
+  await phone.locator(".send-button:enabled").click();
+  await expectEventually(() => chat.messages.at(-1).text, text);
 }
 
 async function readAlex() {

@@ -13,7 +13,7 @@ const FOLDER = fileURLToPath(new URL("../../../services/docs/pictures/", import.
 const QUESTIONS = `${FOLDER}../../web/src/workspace/settings/rules/five-questions.json`;
 const SCREEN = { width: 1440, height: 800 };
 const PAGES = {
-  customers: "#/customers",
+  customers: "#/customers/external_id=C-2041",
   live: "#/live",
   reports: "#/reports",
   settings: "#/settings/widget",
@@ -29,6 +29,8 @@ const callAsSam = (method, request) => frontdesk.callAs("supervisor", method, re
 const browser = await launchBrowser();
 try {
   await frontdesk.ctl("apply", "-f", QUESTIONS);
+  const document = "queues: [{ name: general, title: Support }, { name: sales, title: Sales }]";
+  await callAsSam("ApplyConfiguration", { document });
   await saveAppIcons(await browser.newPage());
   const sam = await openScreen(SCREEN);
   const visitor = await openScreen({ width: 380, height: 640 });
@@ -93,7 +95,7 @@ async function playChat(agent, visitor) {
     "Lovely. Would it arrive by Friday? It's her birthday.",
   );
   const conversationId = agent.page.url().split("/").at(-1);
-  await callAsSam("UpdateConversation", { conversationId, addTags: ["gift", "advice"] });
+  await callAsSam("UpdateConversation", { conversationId, addTags: ["gift"] });
   await callAsSam("CreateNote", {
     conversationId,
     text: "Both are in stock. Gift wrap is **free** this week.",

@@ -1,5 +1,5 @@
 // Subscribes this browser to Web Push. It never sets On call without a working subscription, because
-// customers would then wait for somebody whom nothing reaches.
+// customers would then wait for an agent who hears nothing.
 
 import { HttpError } from "@frontdesk/client/api";
 import { requestErrorText } from "../store/request-error-texts";
