@@ -108,9 +108,9 @@ test("the workspace marks a visitor who has left, until they are back", async (t
   await openWidget(visitor, fixture.frontdesk.demo);
   await submitStartForm(visitor, "Lise", "I must go soon");
   await acceptOffer(fixture.agent, "I must go soon");
-  await visitor.page.goto("about:blank");
   // A short absence does not count, so the page's clock skips it.
   await page.evaluate(() => (window.clockErrorMs = 20_000));
+  await visitor.page.goto("about:blank");
   const warning = page.locator("#reply-destination[data-warns=true]", { hasText: "Lise" });
   await warning.waitFor();
   await findChatRow(page, "Lise").getByText("left").waitFor();
