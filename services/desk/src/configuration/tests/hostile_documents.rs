@@ -30,7 +30,8 @@ fn huge_deep_and_recursive_documents_are_refused() {
     ] {
         let problems = check_text(&text).err().unwrap_or_default();
         assert_eq!(problems.len(), 1, "{attack}");
-        assert!(problems[0].field.len() + problems[0].reason.len() < 500, "{attack}");
+        // The reason for an unknown key lists all sections, so it grows with the settings.
+        assert!(problems[0].field.len() + problems[0].reason.len() < 1_000, "{attack}");
     }
 }
 
