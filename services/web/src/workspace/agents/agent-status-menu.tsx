@@ -6,7 +6,6 @@ import { CheckIcon, CircleDotIcon, LogOutIcon, UserRoundIcon } from "lucide-prea
 import { useEffect, useState } from "preact/hooks";
 import { useCommands } from "../app/commands";
 import { lazyComponent } from "../app/lazy";
-import { t as app } from "../app/texts";
 import { Avatar, Button, ConfirmDialog, Labeled, Popover, Switch } from "../kit";
 import { LanguageChooser } from "../language-chooser";
 import { usePush } from "../push/use-push";
@@ -42,30 +41,30 @@ export function AgentStatusMenu() {
   const closeDialog = () => setDialog(undefined);
   const signOut = () => (store.unsavedSettingsCount ? setDialog("signOut") : store.signOut());
   const actions = [
-    { id: "profile", title: app("profile"), Icon: UserRoundIcon, run: () => setDialog("profile") },
+    { id: "profile", title: t("profile"), Icon: UserRoundIcon, run: () => setDialog("profile") },
     { id: "sign-out", title: t("signOut"), Icon: LogOutIcon, run: signOut },
   ];
   const statusCommands = AGENT_STATUSES.filter((other) => other !== status).map((id) => ({
     id,
-    title: app("setStatus", { status: agentStatusName(id) }),
+    title: t("setStatus", { status: agentStatusName(id) }),
     Icon: CircleDotIcon,
     run: () => store.setStatus(id),
   }));
-  useCommands([...statusCommands, ...actions].map((one) => ({ ...one, group: app("account") })));
+  useCommands([...statusCommands, ...actions].map((one) => ({ ...one, group: t("account") })));
   usePush(store);
   // Switches that came late would move the open menu under the pointer.
   useEffect(() => void PushSwitches.preload(), []);
   const trigger = (
     <>
       <Avatar name={me.name} src={getPictureUrl(store, me.id ?? "")} status={status} />
-      <span class="visually-hidden">{`${app("account")}: ${agentStatusName(status)}`}</span>
+      <span class="visually-hidden">{`${t("account")}: ${agentStatusName(status)}`}</span>
     </>
   );
   return (
     <>
       <Popover
         class="rail-item status-button"
-        label={app("account")}
+        label={t("account")}
         placement="right-end"
         trigger={trigger}
       >
@@ -75,7 +74,7 @@ export function AgentStatusMenu() {
             <hr />
             <div class="stack">
               <Switch
-                label={app("sounds")}
+                label={t("sounds")}
                 checked={notifier.enabled}
                 onChange={() => notifier.toggleEnabled()}
               />
@@ -107,7 +106,7 @@ export function AgentStatusMenu() {
           confirm={() => store.signOut()}
           close={closeDialog}
         >
-          <p>{app("signOutLosesChanges")}</p>
+          <p>{t("signOutLosesChanges")}</p>
         </ConfirmDialog>
       )}
     </>
@@ -130,7 +129,7 @@ function StatusChoices({ close }: { close(): void }) {
     <>
       <div class="cluster">
         <strong class="grow truncated">{store.me.name}</strong>
-        {capacity > 0 && <span class="caption">{app("capacity", { used, capacity })}</span>}
+        {capacity > 0 && <span class="caption">{t("capacity", { used, capacity })}</span>}
       </div>
       {AGENT_STATUSES.map((choice) => (
         <Button

@@ -2,10 +2,10 @@
 
 import { PhoneMissedIcon } from "lucide-preact";
 import { conversationHref } from "../app/router";
-import { t } from "../app/texts";
 import { Menu } from "../kit";
 import { PAGE_LANGUAGE } from "../page-language";
 import { useWorkspace } from "../store/use-workspace";
+import { t } from "../texts";
 
 const TIME_FORMAT = new Intl.DateTimeFormat(PAGE_LANGUAGE, { timeStyle: "short" });
 

@@ -6,7 +6,6 @@ import { BellOffIcon } from "lucide-preact";
 import { useEffect } from "preact/hooks";
 import { useCurrentTime } from "../../ui/observable-store";
 import { keysLabel, useCommands } from "../app/commands";
-import { t as app } from "../app/texts";
 import { useCustomerName } from "../customers/customer-name";
 import { useCustomer } from "../customers/use-customer";
 import { formatSeconds, shortWaitText } from "../durations";
@@ -57,7 +56,7 @@ function OfferCard({ offer, isFirst }: { offer: OfferPush; isFirst: boolean }) {
   ] as const;
   useCommands(
     answers.map(
-      (answer) => isFirst && { ...answer, title: app(`offer.${answer.id}`), group: t("offers") },
+      (answer) => isFirst && { ...answer, title: t(`offer.${answer.id}`), group: t("offers") },
     ),
   );
   return (
