@@ -8,6 +8,8 @@ function countOpenRequests() {
   globalThis.openRequests = new Set();
   globalThis.fetch = (...args) => {
     const answer = fetch(...args);
+    // The counts of the views are loaded every second, whatever was clicked.
+    if (String(args[0]).includes("/v1/views")) return answer;
     globalThis.openRequests.add(answer);
     answer
       .then((response) => response.clone().arrayBuffer())
@@ -36,7 +38,8 @@ function watchNextClick({ input, shows, loads, timeoutMs }) {
       requestAnimationFrame(check);
     });
   globalThis.clickTimes = new Promise((resolve, reject) => {
-    setTimeout(() => reject(new Error(`the click did not show ${loads ?? shows}`)), timeoutMs);
+    const fail = () => reject(new Error(`the click did not show ${loads ?? shows}, but: ${document.body.innerText.slice(0, 300)}`));
+    setTimeout(fail, timeoutMs);
     const measure = async ({ timeStamp }) => {
       const paintedAt = await paintWhen(() => document.querySelector(shows));
       // Preact starts its effects, and with them the requests, after the paint.

@@ -9,6 +9,7 @@ import { routeHref } from "../app/router";
 import { Avatar, FoldingSection, LoadFailure, Loading } from "../kit";
 import { languageName, PAGE_LANGUAGE } from "../page-language";
 import type { StaffChat } from "../store/staff-chat";
+import { useWorkspace } from "../store/use-workspace";
 import { formatMoment } from "../tickets/ticket-texts";
 import { ConversationProperties } from "./conversation-properties";
 import { CustomerDetails } from "./customer-details";
@@ -21,6 +22,7 @@ import { useCustomer } from "./use-customer";
 const SEARCH_DELAY_MS = 200;
 
 export function CustomerColumn({ chat }: { chat: StaffChat }) {
+  useWorkspace();
   const { id } = chat.visitor;
   return (
     <aside class="customer-column" aria-label={t("customer")}>

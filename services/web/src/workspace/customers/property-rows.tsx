@@ -7,7 +7,7 @@ import { parseWebAddress } from "../../ui/links";
 /** Shows nothing without a value. */
 export function Property({ name, children }: { name: string; children: ComponentChildren }) {
   if (!children) return null;
-  const href = typeof children === "string" && parseWebAddress(children);
+  const href = typeof children === "string" && /^http/i.test(children) && parseWebAddress(children);
   return (
     <div>
       <dt>{name}</dt>

@@ -11,6 +11,7 @@ import {
   PencilIcon,
 } from "lucide-preact";
 import type { ComponentChildren } from "preact";
+import { useMemo } from "preact/hooks";
 import { AgentAvatar } from "../agents/agent-avatar";
 import { agentName } from "../agents/agent-name";
 import { useCustomerName } from "../customers/customer-name";
@@ -38,7 +39,26 @@ interface ConversationRowProps {
   children?: ComponentChildren;
 }
 
+/** The store changes with each key and each message, and most rows then stay as they are. */
 export function ConversationRow(props: ConversationRowProps) {
+  const { children, ...facts } = props;
+  const store = useStaffStore();
+  const chat = store.chats.get(props.conversation.conversationId);
+  const now = store.serverTimeMs();
+  const typist = chat?.typingIndicator.visible && chat.typingParticipant;
+  const changing = [
+    chooseRowClock(props.conversation, now),
+    typist,
+    !chat?.draft,
+    chat?.hasVisitorLeft(now),
+  ];
+  return useMemo(
+    () => <RowContent {...props} />,
+    [JSON.stringify([facts, changing]), children, store.team, store.welcome],
+  );
+}
+
+function RowContent(props: ConversationRowProps) {
   const { conversation: row, href, isCurrent, query, children } = props;
   const store = useStaffStore();
   const name = useCustomerName(row.visitor, row.visitor?.name || row.mailAddress);

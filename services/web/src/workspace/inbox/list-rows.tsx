@@ -91,7 +91,10 @@ function useShownRows({ pages, rows }: ConversationList, currentId = "") {
     return () => void pages.show(undefined);
   }, [pages, first, last]);
   useLayoutEffect(() => {
-    if (ids.includes(currentId)) virtualizer.scrollToIndex(ids.indexOf(currentId));
+    if (!ids.includes(currentId)) return;
+    // Scrolling now would lay the page out before the new thread is complete.
+    const frame = requestAnimationFrame(() => virtualizer.scrollToIndex(ids.indexOf(currentId)));
+    return () => cancelAnimationFrame(frame);
   }, [currentId, ids.length > 0]);
   return { scroller, virtualizer, items };
 }

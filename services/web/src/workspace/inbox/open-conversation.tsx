@@ -2,7 +2,7 @@
 
 import type { ConversationState } from "@frontdesk/client/staff";
 import { MessagesSquareIcon, PanelRightIcon } from "lucide-preact";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useMemo, useState } from "preact/hooks";
 import { readStoredText, writeStoredText } from "../../ui/browser-storage";
 import { keysLabel, runCommand, useCommands } from "../app/commands";
 import { lazyComponent } from "../app/lazy";
@@ -30,10 +30,11 @@ interface OpenConversationProps {
 }
 
 export function OpenConversation({ id, rows, steps }: OpenConversationProps) {
-  const chat = useWorkspace().chats.get(id);
+  const details = useLateColumn(id);
   const { isColumn, isShown, toggle } = useCustomerDetails(id);
+  const chat = useWorkspace().chats.get(id);
+  const isUnknown = chat?.isInaccessible && !chat.phase;
   const title = t("customerDetails");
-  useEffect(() => void CustomerColumn.preload(), []);
   useCommands([
     !!id && {
       id: "customer-details",
@@ -45,7 +46,6 @@ export function OpenConversation({ id, rows, steps }: OpenConversationProps) {
     },
   ]);
   if (!id) return <NoConversation hasRows={rows.length > 0} />;
-  const details = chat?.phase && <CustomerColumn key={id} chat={chat} />;
   return (
     <div class="inbox-detail" data-full-screen>
       <ConversationPane
@@ -64,13 +64,26 @@ export function OpenConversation({ id, rows, steps }: OpenConversationProps) {
           />
         }
       />
-      {isShown && isColumn && <div class="inbox-customer">{details}</div>}
+      {isShown && isColumn && !isUnknown && <div class="inbox-customer">{details}</div>}
       {isShown && !isColumn && (
         <Dialog title={title} layout="drawer" close={toggle}>
           {details}
         </Dialog>
       )}
     </div>
+  );
+}
+
+/** The column follows one frame after the thread, so that the messages are painted sooner. */
+function useLateColumn(id: string | undefined) {
+  const [lateId, setLateId] = useState<string>();
+  const chat = useWorkspace().chats.get(lateId);
+  // Preact runs an effect before the paint if the component renders twice, as it does here.
+  useLayoutEffect(() => void requestAnimationFrame(() => setTimeout(setLateId, 0, id)), [id]);
+  useEffect(() => void CustomerColumn.preload(), []);
+  return useMemo(
+    () => chat?.phase && <CustomerColumn key={chat.id} chat={chat} />,
+    [chat, chat?.phase],
   );
 }
 
