@@ -46,9 +46,11 @@ export async function clickInFeatures(page, click, round) {
   const open = (name, loads) => click(`open ${name}`, link(`.rail-item[href^="#/${name.toLowerCase()}"]`, loads));
   await open("Customers", ".row-link");
   await click("open a customer", { target: `.row-link >> nth=${round % 10}`, shows: ".back-link" });
+  await click("go back to the customers", { target: ".back-link", shows: "main [type=search]", loads: ".row-link" });
   await open("Live", ".live-columns a");
   await open("Reports", ".report");
   await click("open the ratings", link(".tabs a:nth-child(2)", ".report"));
+  await click("open the overview", link(".tabs a:nth-child(1)", ".report"));
   await open("Settings", ".settings-content h1");
   const links = page.locator(".settings-sidebar .nav-item:not([aria-current])");
   for (const hash of await links.evaluateAll((all) => all.map((a) => a.hash)))
