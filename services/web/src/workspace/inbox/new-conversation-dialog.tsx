@@ -79,7 +79,7 @@ function listWays(customer: Customer): Recipient[] {
 function RecipientStep({ customer, change, close }: StepProps) {
   const [query, setQuery] = useState("");
   const answer = usePagedAnswer("ListCustomers", customer ? undefined : { query, pageSize: 8 });
-  // Enter must never choose somebody whom an earlier text has found.
+  // Enter must never choose a result of an earlier search.
   const found = answer.status === "loaded" ? (answer.pages[0]?.customers ?? []) : [];
   const ways = (customer ? [customer] : found).flatMap(listWays);
   if (/^\S+@\S+\.\S+$/.test(query) && !ways.some(({ email }) => email === query))

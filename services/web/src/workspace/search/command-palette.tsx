@@ -76,7 +76,11 @@ function useFoundLinks(text: string): PickerOption[] {
     ...((found.status === "loaded" && found.pages[0]?.hits) || []).map((hit) => ({
       ...person(getCustomerName(hit.conversation?.visitor)),
       value: conversationHref(hit.conversation?.conversationId ?? ""),
-      hint: <HitExcerpt hit={hit} />,
+      hint: (
+        <span class="palette-excerpt">
+          <HitExcerpt hit={hit} />
+        </span>
+      ),
       group: t("conversations"),
     })),
     {
