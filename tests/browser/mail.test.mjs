@@ -148,6 +148,7 @@ test("a forgotten password is replaced through a mail", async () => {
 
 test("the owner changes the sender, adds a template and sends a test mail", async () => {
   const { page } = owner;
+  await page.reload();
   await signInToAdmin(owner, frontdesk);
   await openAdminPage(owner, "Mail");
   await page.getByLabel("Sender name").fill("Harbour & Pine");

@@ -71,7 +71,7 @@ describe("the lines of a conversation", () => {
 
   it("show a missed target, but not each new due time", () => {
     expect(noticeOf({ targetMissed: { target: "TARGET_RESOLVE" } })).toBe(
-      "SLA target missed: Solution",
+      "SLA target missed: Resolution",
     );
     expect(isShownAsNotice(createEvent({ dueTimesChanged: {} }))).toBe(false);
   });
