@@ -49,6 +49,17 @@ test("a chat goes on in the settings, where offers ring and messages count", asy
   assert.deepEqual(problems, []);
 });
 
+test("stray keys resolve nothing and publish no note", async (t) => {
+  const { page } = await openChatWithDraft(t);
+  for (const key of ["Alt+n", "Escape", "r", "Enter", "Escape"]) await page.keyboard.press(key);
+  await page.locator("[data-message-kind=note]", { hasText: "Half a sentence" }).waitFor();
+  const address = page.url();
+  await page.keyboard.type("We see");
+  assert.equal(page.url(), address);
+  await page.goto(address.slice(0, -1));
+  await page.locator(".conversation-pane .empty-state").waitFor();
+});
+
 test("two tabs share sign-in, draft and read mark, ring once, and sign out together", async (t) => {
   const { page, context, chat } = await openChatWithDraft(t);
   const other = await context.newPage();
@@ -68,8 +79,10 @@ test("two tabs share sign-in, draft and read mark, ring once, and sign out toget
   await expectEventually(async () => (await countTones()).sort(), [0, 1]);
   await openFeature({ page }, "Inbox");
   await expectEventually(() => other.title(), "Customers · Frontdesk");
+  await other.evaluate(() => (sessionStorage["frontdesk:workspace:first-message:sam"] = "Dear Ada"));
   await chooseInAccountMenu({ page }, "Sign out");
   await other.getByText("You signed out in another tab").waitFor();
+  assert.deepEqual(await other.evaluate(() => Object.keys(sessionStorage)), []);
   await signInOnPage({ page }, fixture.frontdesk, "agent", `${fixture.frontdesk.workspace}#/reports`);
   await page.getByText("This page is for supervisors").waitFor();
   await expectEventually(() => other.locator(".rail-label").allTextContents(), ["Inbox", "Customers"]);

@@ -1,6 +1,7 @@
 // Starts the workspace: the form of a one-time link, the sign-in form, or the signed-in person's pages.
 
 import "./kit/kit.css";
+import { clearBrowserStorage } from "@frontdesk/client";
 import { render } from "preact";
 import { hideInputMethodKeys } from "../ui/input-method";
 import { ReloadBanner } from "./app/banners";
@@ -32,6 +33,9 @@ let store: StaffStore | undefined;
 function showWorkspace(): void {
   render(null, container);
   store?.close();
+  // Sign out deletes all unsent texts, and only this tab can reach its own.
+  if (store && !session.isSignedIn && session.endReason !== "expired")
+    clearBrowserStorage("frontdesk:workspace:", ["session"]);
   const isBackFromProvider = location.hash.startsWith("#sign-in=");
   store = session.isSignedIn && !isBackFromProvider ? new StaffStore(session) : undefined;
   session.subscribe(showWorkspace);
@@ -57,6 +61,15 @@ document.documentElement.lang = PAGE_LANGUAGE;
 hideInputMethodKeys(window);
 installTooltips();
 addEventListener("keydown", handleShortcut);
+// Unsent messages end with the tab.
+addEventListener("beforeunload", (event) => {
+  if (
+    store?.chats.all.some(({ id }) =>
+      store?.client.outbox.getConversationEntries(id).some(({ status }) => status !== "sent"),
+    )
+  )
+    event.preventDefault();
+});
 // A link that is pasted into this tab changes only the fragment.
 addEventListener("hashchange", () => LINK_PATTERN.test(location.hash) && location.reload());
 const [, kind, token] = LINK_PATTERN.exec(location.hash) ?? [];

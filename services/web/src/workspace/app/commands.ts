@@ -23,6 +23,7 @@ type OptionalCommands = readonly (Command | false | undefined)[];
 
 const IS_APPLE = /^(Mac|iP)/.test(globalThis.navigator?.platform ?? "");
 const SEQUENCE_TIMEOUT_MS = 1_500;
+const TYPING_PAUSE_MS = 1_000;
 const TEXT_FIELDS = "input:not([type=checkbox]), textarea, select, [contenteditable=true]";
 const KEY_LABELS: Record<string, string> = {
   mod: IS_APPLE ? "⌘" : "Ctrl",
@@ -36,6 +37,8 @@ const sources = new Set<{ order: number; commands: OptionalCommands }>();
 let sourceCount = 0;
 /** The first key of a sequence such as "g i". */
 let prefix: { key: string; atMs: number } | undefined;
+/** A letter without a command begins a text that has missed its field. Its "e" must resolve nothing. */
+let typingEndsAtMs = 0;
 
 /** Offers the commands for as long as the component is shown. */
 export function useCommands(commands: OptionalCommands): void {
@@ -73,6 +76,8 @@ export function describeKeyPress(event: KeyboardEvent, isApple = IS_APPLE): stri
   const hasAlt = altKey && !metaKey && ctrlKey === isApple;
   const hasMod = !altKey && (isApple ? metaKey : ctrlKey);
   if (!hasMod && (metaKey || (ctrlKey && !altKey))) return "";
+  // Windows types ä for Alt and 0228 on the number pad.
+  if (altKey && code.startsWith("Numpad")) return "";
   const usesPosition = (hasAlt && isApple) || /^(?!\p{Script=Latin})\p{L}$/u.test(key);
   const name = (usesPosition ? code.replace(/^(Key|Digit)/, "") : key).toLowerCase();
   // Shift is part of characters such as ? and /.
@@ -89,6 +94,12 @@ export function handleShortcut(event: KeyboardEvent): void {
   const key = describeKeyPress(event);
   if (isIn(TEXT_FIELDS) && !/^(mod|alt)\+/.test(key)) return;
   if (isIn("a, button, summary") && key === "enter") return;
+  if (event.timeStamp < typingEndsAtMs && /^(shift\+)?(.|backspace)$/.test(key)) {
+    typingEndsAtMs = event.timeStamp + TYPING_PAUSE_MS;
+    // A space would press the focused button.
+    event.preventDefault();
+    return;
+  }
   const continues = earlier && event.timeStamp - earlier.atMs < SEQUENCE_TIMEOUT_MS;
   const commands = listCommands();
   const wanted = continues ? `${earlier.key} ${key}` : key;
@@ -99,4 +110,5 @@ export function handleShortcut(event: KeyboardEvent): void {
     if (!event.repeat || /^[jk]$|arrow/.test(key)) command.run();
   } else if (commands.some(({ keys }) => keys?.some((sequence) => sequence.startsWith(`${key} `))))
     prefix = { key, atMs: event.timeStamp };
+  else if (/^(shift\+)?\p{L}$/u.test(key)) typingEndsAtMs = event.timeStamp + TYPING_PAUSE_MS;
 }

@@ -127,13 +127,18 @@ function ComposerModes({ focus, ...props }: ChatProps & { focus(): void }) {
     focus();
   };
   const otherMode = chat.activeMode === "note" ? "reply" : "note";
+  // R is pressed out of habit, so it continues a private draft and never makes a reply of it.
+  const modeOfKey = (mode: ComposerMode) =>
+    mode === "reply" && chat.draft ? chat.activeMode : mode;
+  const keysOf = (mode: ComposerMode) =>
+    chat.allowedModes.filter((one) => modeOfKey(one) === mode).map((one) => MODES[one].key);
   useCommands(
     chat.allowedModes.map((mode) => ({
       id: mode,
       title: t(`mode.${mode}`),
       group: t("writing"),
       Icon: MODES[mode].Icon,
-      keys: [MODES[mode].key, ...(mode === otherMode ? ["alt+n"] : [])],
+      keys: [...keysOf(mode), ...(mode === otherMode ? ["alt+n"] : [])],
       run: () => write(mode),
     })),
   );

@@ -1,12 +1,10 @@
 // The commands of the inbox that work on every page.
 
 import { SearchIcon, SquarePenIcon } from "lucide-preact";
-import { useEffect, useState } from "preact/hooks";
-import { removeStoredKey } from "../../ui/browser-storage";
+import { useState } from "preact/hooks";
 import { useCommands } from "../app/commands";
 import { lazyComponent } from "../app/lazy";
 import { navigate, routeHref } from "../app/router";
-import type { StaffStore } from "../store/staff-store";
 import { useWorkspace } from "../store/use-workspace";
 import { t } from "./texts";
 import { listViews } from "./views";
@@ -15,14 +13,9 @@ const NewConversationDialog = lazyComponent(
   async () => (await import("./new-conversation-dialog")).NewConversationDialog,
 );
 
-export const firstMessageKey = ({ me }: StaffStore) => `frontdesk:inbox:first-message:${me.id}`;
-
 export function InboxCommands() {
   const store = useWorkspace();
   const [isWriting, setWriting] = useState(false);
-  useEffect(() => {
-    store.beforeSignOut.add(async () => removeStoredKey("sessionStorage", firstMessageKey(store)));
-  }, [store]);
   const group = t("inbox");
   useCommands([
     {

@@ -14,7 +14,6 @@ import { Button, Dialog, FormDialog, Labeled, LoadFailure, Notice, OptionList } 
 import { usePagedAnswer } from "../search/paged-answer";
 import { requestErrorText } from "../store/request-error-texts";
 import { useStaffStore } from "../store/use-workspace";
-import { firstMessageKey } from "./inbox-commands";
 import { t } from "./texts";
 
 /** `openedFor` is the customer on whose page the draft began. Without `email` it goes to the widget. */
@@ -43,7 +42,7 @@ export function NewConversationDialog(props: { customer?: Customer; close(): voi
 
 /** The tab keeps a text through Esc, a reload and an expired sign-in. */
 function useDraft(customer: Customer | undefined) {
-  const key = firstMessageKey(useStaffStore());
+  const key = `frontdesk:workspace:first-message:${useStaffStore().me.id}`;
   const openedFor = customer?.customerId ?? "anybody";
   const readDrafts = (): Draft[] => readStoredJson("sessionStorage", key, decodeDrafts) ?? [];
   const [draft, setDraft] = useState<Draft>(() => {

@@ -32,7 +32,7 @@ export class SettingsStore extends ObservableStore {
   constructor(staff: StaffStore) {
     super();
     this.staff = staff;
-    const draftKey = `frontdesk:settings-draft:${staff.me.id}`;
+    const draftKey = `frontdesk:workspace:settings-draft:${staff.me.id}`;
     this.document = new DocumentStore(
       {
         call: (method, request) => staff.call(method, request),
@@ -71,7 +71,6 @@ export class SettingsStore extends ObservableStore {
     );
     addEventListener("pagehide", keepDraft, options);
     staff.ended.addEventListener("abort", keepDraft);
-    staff.beforeSignOut.add(async () => document.discard());
   }
 
   /** Shows the reason in a toast and gives `undefined` if the action fails. */

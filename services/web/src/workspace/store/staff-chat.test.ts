@@ -50,6 +50,13 @@ describe("role in a chat", () => {
     applyEvents(chat, { released: { agent: alex } }, { assigned: { agent: sam } });
     expect(chat).toMatchObject({ role: "assignee", allowedModes: ["reply", "note"], guests: [] });
   });
+
+  it("stays private if the chat ends between two whispers", () => {
+    const chat = createChat(sam);
+    chat.chosenMode = "whisper";
+    applyEvents(chat, { assigned: { agent: alex } }, { resolved: {} });
+    expect(chat.activeMode).toBe("note");
+  });
 });
 
 describe("events that the server's state already includes", () => {

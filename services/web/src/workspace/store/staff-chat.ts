@@ -225,7 +225,7 @@ export class StaffChat {
   get activeMode(): ComposerMode {
     const { allowedModes } = this;
     if (this.isReadOnly || allowedModes.includes(this.chosenMode)) return this.chosenMode;
-    return this.chosenMode === "whisper" && this.draft ? "note" : (allowedModes[0] ?? "note");
+    return this.chosenMode === "whisper" ? "note" : (allowedModes[0] ?? "note");
   }
 
   get unreadCount(): number {

@@ -10,6 +10,9 @@ import type { StaffChat } from "./staff-chat";
 import type { StaffStore } from "./staff-store";
 
 const MAX_TEAM_AGE_MS = 3_000;
+const ID_PATTERN = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/;
+/** Stands for a damaged id in an address, which could make the server end the connection. */
+const UNKNOWN_ID = "00000000-0000-7000-8000-000000000000";
 
 export const StoreContext = createContext<StaffStore | undefined>(undefined);
 
@@ -35,7 +38,10 @@ export function useFrames(listener: (frame: ServerFrame) => void): void {
 /** Follows and selects a conversation. A `state` from a list shows until the server has answered. */
 export function useChat(id: string | undefined, state?: ConversationState): StaffChat | undefined {
   const { chats } = useWorkspace();
-  const chat = useMemo(() => (id ? chats.open(id, state) : undefined), [chats, id]);
+  const chat = useMemo(
+    () => (id ? chats.open(ID_PATTERN.test(id) ? id : UNKNOWN_ID, state) : undefined),
+    [chats, id],
+  );
   useLayoutEffect(() => chat && chats.select(chat), [chats, chat]);
   return chat;
 }
