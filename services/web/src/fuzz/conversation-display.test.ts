@@ -1,11 +1,7 @@
 // Tests how the pages show a conversation with any events and any participants.
 
 import { decodeServerBatch } from "@frontdesk/client/decode";
-import type {
-  ConversationEvent,
-  OutboxEntry,
-  Participant,
-} from "@frontdesk/client/staff";
+import type { ConversationEvent, OutboxEntry, Participant } from "@frontdesk/client/staff";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { createThreadLines } from "../ui/thread-lines";
