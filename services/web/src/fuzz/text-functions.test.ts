@@ -167,8 +167,7 @@ describe("texts", () => {
         vi.stubGlobal("location", { hash: `#sign-in=${outcome}`, pathname: "/", search: "" });
         vi.stubGlobal("history", { replaceState });
         const takenOutcome = consumeSignInOutcome();
-        expect(takenOutcome ?? "a").toMatch(/^[a-z-]+$/);
-        expect(replaceState).toHaveBeenCalledTimes(takenOutcome ? 1 : 0);
+        expect(replaceState).toHaveBeenCalledExactlyOnceWith(null, "", "#/");
         for (const one of [takenOutcome ?? "", outcome]) {
           expect(typeof signInOutcomeText(one)).toBe("string");
           expect(signInOutcomeText(one)).toMatch(/^[A-Z].*\.$/);
