@@ -188,6 +188,8 @@ describe("the workspace", () => {
     ["#/live", sam, "page"],
   ])("renders any server messages at %s", async (hash, person, pageClass) => {
     vi.stubGlobal("reportError", vi.fn());
+    vi.stubGlobal("requestAnimationFrame", (paint: () => void) => setTimeout(paint));
+    vi.stubGlobal("cancelAnimationFrame", (frame: number) => clearTimeout(frame));
     vi.stubGlobal("matchMedia", () => Object.assign(new EventTarget(), { matches: true }));
     vi.stubGlobal(
       "ResizeObserver",
@@ -207,6 +209,8 @@ describe("the workspace", () => {
         store.views = [{ viewId: "mine", query: { assignee: "me" } }];
         const container = new FakeElement("div");
         render(<Shell store={store} />, container as unknown as Element);
+        // The customer column follows the first paint.
+        await vi.advanceTimersByTimeAsync(5);
         for (const text of texts) {
           server.lastSocket.onmessage?.({ data: text } as never);
           await runPendingPromises();
