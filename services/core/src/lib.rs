@@ -15,6 +15,7 @@ pub mod limits;
 pub mod mail;
 pub mod matching;
 pub mod messages;
+pub mod models;
 pub mod planning;
 pub mod presence;
 pub mod principal;

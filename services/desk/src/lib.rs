@@ -22,6 +22,7 @@ mod import;
 mod inbox;
 mod mail_server;
 mod metrics;
+mod models;
 mod push;
 mod rule_results;
 mod search;
@@ -74,6 +75,7 @@ pub const DESK_SCHEMAS: &[Schema] = &[
     schema!("conversation_links"),
     schema!("images"),
     schema!("inbox"),
+    schema!("models"),
     schema!("seen_origins"),
     schema!("setup"),
     schema!("sign_in"),
@@ -96,6 +98,7 @@ const FEATURES: &[fn(&mut api::Handlers)] = &[
     import::add_handlers,
     inbox::add_handlers,
     mail_server::add_handlers,
+    models::add_handlers,
     push::add_handlers,
     rule_results::add_handlers,
     search::add_handlers,

@@ -16,6 +16,7 @@ use frontdesk_core::identity::password_link::{LinkPurpose, LinkTokenHash};
 use frontdesk_core::identity::sign_in_settings::{ApiKeyRevocations, IdentitySecretRecord};
 use frontdesk_core::ids::VisitorId;
 use frontdesk_core::ids::{AgentId, AttachmentId, ConversationId, SiteId};
+use frontdesk_core::models::{ModelAccess, ModelJob};
 use frontdesk_core::push::{PushRecipients, PushSubscription};
 use frontdesk_core::site::images::ImageKey;
 use frontdesk_core::time::Timestamp;
@@ -341,6 +342,15 @@ impl Desk for DeskService {
         ids: Vec<AttachmentId>,
     ) -> Result<(), ApiError> {
         Ok(self.store.remove_attachment_records(site, &ids).await.map_err(DeskError::from)?)
+    }
+
+    async fn reserve_model_call(
+        &self,
+        site: &SiteId,
+        job: ModelJob,
+        now: Timestamp,
+    ) -> Result<ModelAccess, ApiError> {
+        Ok(crate::models::reserve_call(self, site, job, now).await?)
     }
 
     async fn list_push_subscriptions(

@@ -20,6 +20,7 @@ pub mod fuzzing;
 mod local_roles;
 mod metrics;
 mod network_range;
+pub mod outbound;
 mod placement;
 mod remote;
 pub mod tls;

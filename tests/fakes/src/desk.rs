@@ -6,6 +6,8 @@ use frontdesk_core::audit::AuditEntry;
 use frontdesk_core::identity::open_sign_ins::SignInId;
 use frontdesk_core::identity::sign_in_settings::ApiKeyRevocations;
 use frontdesk_core::ids::{AgentId, AttachmentId, ConversationId, SiteId};
+use frontdesk_core::models::{ModelAccess, ModelJob};
+use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{
     AgentAccount, ApiError, ApiKeyWithAccount, AttachmentFilter, AttachmentRecord, AttachmentState,
     Desk, DeskApi, ForwardedAnswer, ForwardedCall, NewSignIn, PasswordOutcome, PasswordSignIn,
@@ -78,6 +80,16 @@ impl Desk for FakeDesk {
     async fn find_site_config(&self, id: &SiteId) -> Result<Option<Arc<SiteConfig>>, ApiError> {
         let site = self.answer("find_site_config", || self.site_config()).await?;
         Ok((site.id == *id).then_some(site))
+    }
+
+    async fn reserve_model_call(
+        &self,
+        _: &SiteId,
+        job: ModelJob,
+        _: Timestamp,
+    ) -> Result<ModelAccess, ApiError> {
+        let endpoint = self.site.lock().config.models.endpoint_mut(job).clone().unwrap();
+        Ok(ModelAccess { url: endpoint.url, model: endpoint.model, api_key: String::new() })
     }
 
     async fn list_site_configs(&self) -> Result<Vec<Arc<SiteConfig>>, ApiError> {

@@ -14,6 +14,7 @@ mod presence;
 mod queueing;
 mod routing;
 mod samples;
+mod scripted_model;
 mod sessions;
 mod sessions_calls;
 mod site;
@@ -25,6 +26,7 @@ pub use presence::FakePresence;
 pub use queueing::FakeQueueing;
 pub use routing::FakeRouting;
 pub use samples::*;
+pub use scripted_model::ScriptedModel;
 pub use sessions::FakeSessions;
 pub use site::*;
 

@@ -37,6 +37,7 @@ demo shop is not unless it is asked for.
 - frontdesk.v1.ImportService
 - frontdesk.v1.InboxService
 - frontdesk.v1.MailServerService
+- frontdesk.v1.ModelService
 - frontdesk.v1.PasswordLinkService
 - frontdesk.v1.PushService
 - frontdesk.v1.RoutingService

@@ -20,6 +20,7 @@ use crate::identity::page_origins::OriginRule;
 use crate::identity::sign_in_settings::{IdentitySettings, SignInSettings};
 use crate::ids::{AgentId, AttachmentId, CalendarId, ConversationId, QueueId, SiteId};
 use crate::mail::MailSettings;
+use crate::models::ModelSettings;
 use crate::presence::AgentProfile;
 use crate::principal::UserRole;
 use crate::push::PushKey;
@@ -66,6 +67,8 @@ pub struct SiteConfig {
     /// Absent until somebody of the staff turns pushes on.
     #[schemars(skip)]
     pub push_key: Option<PushKey>,
+    #[schemars(skip)]
+    pub models: ModelSettings,
     /// The name of the site in mails and pages. Stays as it is if absent.
     #[schemars(extend("default" = null))]
     pub title: String,
@@ -131,6 +134,7 @@ impl Default for SiteConfig {
             widget_key: String::new(),
             sign_in: SignInSettings::default(),
             push_key: None,
+            models: ModelSettings::default(),
             title: String::new(),
             languages: Vec::new(),
             outdated_translations: BTreeMap::new(),
@@ -165,6 +169,7 @@ impl SiteConfig {
     pub fn inherit_hidden_fields(&mut self, current: &Self, now: Timestamp) {
         (self.id, self.widget_key) = (current.id.clone(), current.widget_key.clone());
         (self.sign_in, self.push_key) = (current.sign_in.clone(), current.push_key.clone());
+        self.models = current.models.clone();
         for webhook in &mut self.webhooks {
             let stored = current.webhooks.iter().find(|stored| stored.id == webhook.id);
             webhook.secrets = stored.map(|stored| stored.secrets.clone()).unwrap_or_default();

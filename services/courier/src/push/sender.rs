@@ -10,6 +10,7 @@ use frontdesk_core::ids::VisitorId;
 use frontdesk_core::mail::MailAddress;
 use frontdesk_core::push::{PlannedPush, PushKey, PushSubscription};
 use frontdesk_core::webhooks::parse_webhook_url;
+use frontdesk_rpc::outbound::OutboundError::{Status, Unreachable};
 use frontdesk_rpc::{ApiError, with_deadline};
 use frontdesk_telemetry::metric_catalog;
 use std::time::Duration;
@@ -68,14 +69,14 @@ impl PushSubscriber {
         device: &PushSubscription,
     ) {
         let mut result = self.post_push(batch, push, payload, device).await;
-        if let Err(DeliveryError::Status(500..) | DeliveryError::Unreachable(_)) = result {
+        if let Err(DeliveryError::Outbound(Status(500..) | Unreachable(_))) = result {
             tokio::time::sleep(RETRY_PAUSE).await;
             result = self.post_push(batch, push, payload, device).await;
         }
         let (desk, site) = (&self.context.desk, &batch.site.id);
         let outcome = match result {
             Ok(()) => "sent",
-            Err(DeliveryError::Status(404 | 410)) => {
+            Err(DeliveryError::Outbound(Status(404 | 410))) => {
                 // If this fails, the next push gets the same answer.
                 let removal = desk.remove_push_subscription(site, &device.endpoint);
                 let _ = with_deadline(CALL_DEADLINE, "desk", removal).await;

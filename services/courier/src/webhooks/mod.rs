@@ -1,6 +1,5 @@
 //! Webhooks: sends the events of conversations to the receivers that a site has configured.
 
-mod name_lookups;
 mod request;
 pub(crate) mod sender;
 mod subscriber;

@@ -1,12 +1,13 @@
 //! Tests the sender against sockets that misbehave, and against addresses that it must refuse.
 
 use super::request::WebhookRequest;
-use super::sender::{DeliveryError, WebhookSender, parse_proxy};
+use super::sender::{DeliveryError, WebhookSender};
 use crate::store::TestStore;
 use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::webhooks::{EncryptedWebhookKey, WebhookConfig};
 use frontdesk_rpc::SystemClock;
+use frontdesk_rpc::outbound::{OutboundClient, OutboundError};
 use std::sync::Arc;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
@@ -52,7 +53,7 @@ async fn private_addresses_are_refused_in_every_spelling() {
     let (_listener, port) = listen().await;
     for host in ["127.0.0.1", "localhost", "0x7f.1", "2130706433", "[::ffff:7f00:1]", "0.0.0.0"] {
         let result = send_test(&format!("http://{host}:{port}"), &["10.0.0.0/8"], None).await;
-        assert_eq!(result, Err(DeliveryError::RefusedAddress), "{host}");
+        assert_eq!(result, Err(OutboundError::RefusedAddress.into()), "{host}");
     }
 }
 
@@ -63,7 +64,7 @@ async fn redirect_is_a_failure() {
     let redirect = "HTTP/1.1 307 Moved\r\nlocation: /other\r\ncontent-length: 0\r\n\r\n";
     let (result, _) =
         tokio::join!(send_test(&url, LOOPBACK, None), answer_once(&listener, redirect));
-    assert_eq!(result, Err(DeliveryError::Status(307)));
+    assert_eq!(result, Err(OutboundError::Status(307).into()));
 }
 
 #[tokio::test(start_paused = true)]
@@ -71,7 +72,7 @@ async fn silent_receiver_times_out() {
     let (_listener, port) = listen().await;
     let started_at = tokio::time::Instant::now();
     let result = send_test(&format!("http://127.0.0.1:{port}"), LOOPBACK, None).await;
-    assert_eq!((result, started_at.elapsed().as_secs()), (Err(DeliveryError::TimedOut), 10));
+    assert_eq!((result, started_at.elapsed().as_secs()), (Err(OutboundError::TimedOut.into()), 10));
 }
 
 #[tokio::test]
@@ -107,6 +108,6 @@ async fn configured_proxy_gets_the_request() {
     );
     assert_eq!((result, request_line.trim()), (Ok(()), "POST http://crm.invalid/hook HTTP/1.1"));
     let private = send_test("http://10.0.0.1", &[], Some(&proxy)).await;
-    assert_eq!(private, Err(DeliveryError::RefusedAddress));
-    assert!(parse_proxy("socks5://a").is_err());
+    assert_eq!(private, Err(OutboundError::RefusedAddress.into()));
+    assert!(OutboundClient::new(Vec::new(), Some("socks5://a")).is_err());
 }

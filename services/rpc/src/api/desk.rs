@@ -12,6 +12,7 @@ use frontdesk_core::identity::open_sign_ins::SignInId;
 use frontdesk_core::identity::password_link::LinkTokenHash;
 use frontdesk_core::identity::sign_in_settings::{ApiKeyRevocations, IdentitySecretRecord};
 use frontdesk_core::ids::{AgentId, AttachmentId, CalendarId, ConversationId, SiteId, VisitorId};
+use frontdesk_core::models::{ModelAccess, ModelJob};
 use frontdesk_core::presence::NodeRole;
 use frontdesk_core::push::{PushRecipients, PushSubscription};
 use frontdesk_core::rules::SiteRules;
@@ -109,6 +110,11 @@ role_calls! {
 
         /// The name that the staff sees. `None` if the visitor has no record.
         async fn find_customer_name(&site: SiteId, visitor: VisitorId) -> Option<String>
+            => any_desk_route();
+
+        /// Counts one call against the site's daily budget. `InvalidState` if that is used up, or
+        /// if the job has no model.
+        async fn reserve_model_call(&site: SiteId, job: ModelJob, now: Timestamp) -> ModelAccess
             => any_desk_route();
 
         async fn find_image(key: ImageKey) -> Option<Vec<u8>> => any_desk_route();

@@ -105,6 +105,7 @@ pub(super) fn request_about(method: &ApiMethod, subjects: &[(FieldDescriptor, Va
         }
         "ReplayWebhook" => json!({ "from": "2020-01-01T00:00:00Z" }),
         "UpdateCustomer" => json!({ "name": "Ada" }),
+        "SetModel" => json!({ "job": "chat", "url": "http://127.0.0.1:1", "model": "small" }),
         "SetOwnPushSubscription" => {
             let (key, secret) = ("A".repeat(87), "A".repeat(22));
             json!({ "endpoint": "http://127.0.0.1:1", "publicKey": key, "authSecret": secret })

@@ -1,0 +1,168 @@
+//! Calls OpenAI-compatible endpoints for chat and embeddings. Prompts, answers and keys must never
+//! reach a log or an error.
+
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::models::{ChatPrompt, ModelAccess, ModelJob};
+use frontdesk_rpc::outbound::OutboundError::{self, UnusableAnswer};
+use frontdesk_rpc::outbound::{OutboundClient, read_answer};
+use frontdesk_rpc::{ApiError, Clock as _, Desk, SystemClock};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use std::sync::Arc;
+use std::time::Duration;
+
+const TEXTS_IN_A_REQUEST: usize = 64;
+const EMBEDDINGS_TIMEOUT: Duration = Duration::from_secs(25);
+/// 64 vectors of 4,096 numbers, with 32 bytes for each number.
+const MAX_EMBEDDINGS_BYTES: usize = 8 << 20;
+const MAX_CHAT_BYTES: usize = 256 << 10;
+
+/// A model's failure is `InvalidState`, so that no caller spends the budget on repetitions.
+#[derive(Clone)]
+pub struct Models {
+    desk: Arc<dyn Desk>,
+    client: OutboundClient,
+}
+
+impl Models {
+    pub fn new(desk: Arc<dyn Desk>, client: OutboundClient) -> Self {
+        Self { desk, client }
+    }
+
+    pub async fn chat(&self, site: &SiteId, prompt: &ChatPrompt) -> Result<String, ApiError> {
+        let access = self.desk.reserve_model_call(site, ModelJob::Chat, SystemClock.now()).await?;
+        request_chat(&self.client, &access, prompt).await.map_err(|error| log_failure(site, &error))
+    }
+
+    /// One vector of length 1 for each text.
+    pub async fn embed(&self, site: &SiteId, texts: &[String]) -> Result<Vec<Vec<f32>>, ApiError> {
+        let (job, mut vectors) = (ModelJob::Embeddings, Vec::new());
+        for texts in texts.chunks(TEXTS_IN_A_REQUEST) {
+            let access = self.desk.reserve_model_call(site, job, SystemClock.now()).await?;
+            let answer = request_embeddings(&self.client, &access, texts).await;
+            vectors.extend(answer.map_err(|error| log_failure(site, &error))?);
+        }
+        Ok(vectors)
+    }
+
+    pub async fn test(&self, site: &SiteId, job: ModelJob) -> Result<(), ApiError> {
+        let prompt = ChatPrompt::new("Answer with one word.", "Hello");
+        match job {
+            ModelJob::Chat => self.chat(site, &prompt).await.map(drop),
+            ModelJob::Embeddings => self.embed(site, &[prompt.input]).await.map(drop),
+        }
+    }
+}
+
+fn log_failure(site: &SiteId, error: &OutboundError) -> ApiError {
+    tracing::warn!(event = "assistant.model_failed", %site, %error, "failed to call a model");
+    ApiError::InvalidState(error.to_string())
+}
+
+fn build_request(
+    client: &OutboundClient,
+    access: &ModelAccess,
+    path: &str,
+    mut body: Value,
+) -> Result<reqwest::RequestBuilder, OutboundError> {
+    body["model"] = json!(access.model);
+    let url =
+        format!("{}/{path}", access.url).parse().map_err(|_| OutboundError::RefusedAddress)?;
+    let request = client.start_request(reqwest::Method::POST, url)?;
+    let request = request.header("content-type", "application/json").body(body.to_string());
+    Ok(if access.api_key.is_empty() { request } else { request.bearer_auth(&access.api_key) })
+}
+
+/// Refuses an answer that is empty or was cut off.
+pub async fn request_chat(
+    client: &OutboundClient,
+    access: &ModelAccess,
+    prompt: &ChatPrompt,
+) -> Result<String, OutboundError> {
+    let deadline = tokio::time::Instant::now() + Duration::from_millis(prompt.timeout_ms);
+    let ask = |mut body: Value| async move {
+        body["messages"] = json!([
+            { "role": "system", "content": prompt.instructions },
+            { "role": "user", "content": prompt.input },
+        ]);
+        if let Some(Ok(schema)) = prompt.json_schema.as_deref().map(serde_json::from_str::<Value>) {
+            let format = json!({ "name": "answer", "schema": schema });
+            body["response_format"] = json!({ "type": "json_schema", "json_schema": format });
+        }
+        let request = build_request(client, access, "chat/completions", body)?;
+        read_answer(request.timeout(deadline - tokio::time::Instant::now()), MAX_CHAT_BYTES).await
+    };
+    let mut bytes = ask(json!({ "max_tokens": prompt.max_tokens, "temperature": 0 })).await;
+    if bytes == Err(OutboundError::Status(400)) {
+        // Hosted models that reason refuse both options, and their reasoning takes tokens too.
+        bytes = ask(json!({ "max_completion_tokens": prompt.max_tokens + 2_000 })).await;
+    }
+    let answer: Value = serde_json::from_slice(&bytes?).map_err(|_| UnusableAnswer)?;
+    let choice = &answer["choices"][0];
+    let text = choice["message"]["content"].as_str().unwrap_or_default();
+    let text = text.split_once("</think>").map_or(text, |(_reasoning, rest)| rest).trim();
+    let is_complete = !text.is_empty() && choice["finish_reason"] != "length";
+    is_complete.then(|| text.into()).ok_or(UnusableAnswer)
+}
+
+#[derive(Deserialize)]
+struct EmbeddingsAnswer {
+    data: Vec<IndexedEmbedding>,
+}
+
+#[derive(Deserialize)]
+struct IndexedEmbedding {
+    #[serde(default)]
+    index: usize,
+    embedding: Vec<f32>,
+}
+
+/// Makes one request.
+pub async fn request_embeddings(
+    client: &OutboundClient,
+    access: &ModelAccess,
+    texts: &[String],
+) -> Result<Vec<Vec<f32>>, OutboundError> {
+    let request = build_request(client, access, "embeddings", json!({ "input": texts }))?;
+    let bytes = read_answer(request.timeout(EMBEDDINGS_TIMEOUT), MAX_EMBEDDINGS_BYTES).await?;
+    let EmbeddingsAnswer { mut data } =
+        serde_json::from_slice(&bytes).map_err(|_| UnusableAnswer)?;
+    data.sort_by_key(|item| item.index);
+    let normalize = |IndexedEmbedding { embedding, .. }: &IndexedEmbedding| {
+        let length = embedding.iter().map(|x| x * x).sum::<f32>().sqrt();
+        let is_usable = length.is_normal() && embedding.len() == data[0].embedding.len();
+        is_usable.then(|| embedding.iter().map(|x| x / length).collect::<Vec<_>>())
+    };
+    let vectors: Option<Vec<_>> = data.iter().map(normalize).collect();
+    vectors.filter(|vectors| vectors.len() == texts.len()).ok_or(UnusableAnswer)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use frontdesk_fakes::ScriptedModel;
+
+    #[tokio::test]
+    async fn only_a_whole_answer_in_time_is_used() {
+        let endpoint = ScriptedModel::start().await;
+        let client = OutboundClient::new(vec!["127.0.0.0/8".parse().unwrap()], None).unwrap();
+        let prompt = ChatPrompt { timeout_ms: 2_000, ..ChatPrompt::new("Greet.", "Hi") };
+        for (script, expected) in [
+            ("say:<think>Hm.</think> Hello", Ok("Hello".into())),
+            ("reason:Hello", Ok("Hello".into())),
+            ("cut:Hel", Err(UnusableAnswer)),
+            ("wrong", Err(UnusableAnswer)),
+            ("fail", Err(OutboundError::Status(500))),
+            ("silent", Err(OutboundError::TimedOut)),
+        ] {
+            assert_eq!(request_chat(&client, &endpoint.access(script), &prompt).await, expected);
+        }
+
+        let (access, texts) = (endpoint.access("words"), ["a b".into(), "c".into()]);
+        let vectors = request_embeddings(&client, &access, &texts).await.unwrap();
+        assert!((vectors[0].iter().map(|x| x * x).sum::<f32>() - 1.0).abs() < 1e-5);
+        let public_only = OutboundClient::new(Vec::new(), None).unwrap();
+        let refusal = request_embeddings(&public_only, &access, &texts).await;
+        assert_eq!(refusal, Err(OutboundError::RefusedAddress));
+    }
+}

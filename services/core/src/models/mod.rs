@@ -1,0 +1,68 @@
+//! The language models of a site, behind OpenAI-compatible endpoints. The site's document does not
+//! contain them, so an API key that applies a document cannot send conversations elsewhere.
+
+use serde::{Deserialize, Serialize};
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ModelSettings {
+    pub chat: Option<ModelEndpoint>,
+    pub embeddings: Option<ModelEndpoint>,
+    /// Requests to both models together, from midnight in UTC.
+    pub daily_calls: u32,
+}
+
+impl Default for ModelSettings {
+    fn default() -> Self {
+        Self { chat: None, embeddings: None, daily_calls: 2_000 }
+    }
+}
+
+impl ModelSettings {
+    pub fn endpoint_mut(&mut self, job: ModelJob) -> &mut Option<ModelEndpoint> {
+        match job {
+            ModelJob::Chat => &mut self.chat,
+            ModelJob::Embeddings => &mut self.embeddings,
+        }
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ModelJob {
+    Chat,
+    Embeddings,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ModelEndpoint {
+    /// Such as `https://api.example.com/v1`, without a slash at the end.
+    pub url: String,
+    pub model: String,
+    pub encrypted_key: Option<Vec<u8>>,
+}
+
+/// Has no `Debug`, because the key must never be logged.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct ModelAccess {
+    pub url: String,
+    pub model: String,
+    /// Empty if the endpoint needs none.
+    pub api_key: String,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ChatPrompt {
+    /// Frontdesk's own words. The texts of customers and articles belong in `input`.
+    pub instructions: String,
+    pub input: String,
+    pub max_tokens: u32,
+    pub timeout_ms: u64,
+    /// The form of the answer. An endpoint may ignore it.
+    pub json_schema: Option<String>,
+}
+
+impl ChatPrompt {
+    pub fn new(instructions: impl Into<String>, input: impl Into<String>) -> Self {
+        let (instructions, input) = (instructions.into(), input.into());
+        Self { instructions, input, max_tokens: 500, timeout_ms: 12_000, json_schema: None }
+    }
+}

@@ -1,0 +1,173 @@
+//! The endpoints of a site's language models, and its daily budget. No answer of the API has a key.
+
+use crate::api::{Call, Handlers};
+use crate::store::DeskStore;
+use crate::{DeskError, DeskService};
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::models::{ModelAccess, ModelEndpoint, ModelJob, ModelSettings};
+use frontdesk_core::time::Timestamp;
+use frontdesk_core::webhooks::parse_webhook_url;
+use frontdesk_proto::v1;
+use frontdesk_rpc::{ApiError, Desk as _};
+use frontdesk_store::desk::{Row, StoreResult};
+use frontdesk_store::sql;
+use serde_json::json;
+
+const DAY_MS: u64 = 86_400_000;
+
+pub(crate) fn add_handlers(handlers: &mut Handlers) {
+    handlers.add(get_models);
+    handlers.add(set_model);
+    handlers.add(set_model_budget);
+    handlers.add(test_model);
+}
+
+pub(crate) async fn read_settings(
+    desk: &DeskService,
+    site: &SiteId,
+) -> Result<ModelSettings, DeskError> {
+    Ok(desk.find_site_config(site).await?.ok_or(DeskError::NotFound("site"))?.models.clone())
+}
+
+/// The pages recognise the word "budget" in the refusal.
+pub(crate) async fn reserve_call(
+    desk: &DeskService,
+    site: &SiteId,
+    job: ModelJob,
+    now: Timestamp,
+) -> Result<ModelAccess, DeskError> {
+    let refuse = |reason: &str| DeskError::from(ApiError::InvalidState(reason.into()));
+    let mut settings = read_settings(desk, site).await?;
+    let ModelEndpoint { url, model, encrypted_key } =
+        settings.endpoint_mut(job).take().ok_or_else(|| refuse("no model is set"))?;
+    let key = encrypted_key.map(|key| desk.store.decrypt_secret(&key_context(site, &url), &key));
+    let key = key.transpose().map_err(|_| refuse("cannot read the model's key: enter it again"))?;
+    if !desk.store.count_model_call(site, now.as_millis() / DAY_MS, settings.daily_calls).await? {
+        return Err(refuse("today's budget of model calls is used up"));
+    }
+    Ok(ModelAccess {
+        url,
+        model,
+        api_key: String::from_utf8_lossy(&key.unwrap_or_default()).into(),
+    })
+}
+
+fn key_context(site: &SiteId, url: &str) -> String {
+    format!("model of {site} at {url}")
+}
+
+fn parse_job(name: &str) -> Result<ModelJob, DeskError> {
+    match name {
+        "chat" => Ok(ModelJob::Chat),
+        "embeddings" => Ok(ModelJob::Embeddings),
+        _ => Err(DeskError::NotFound("job")),
+    }
+}
+
+async fn get_models(call: Call, _: v1::GetModelsRequest) -> Result<v1::SiteModels, DeskError> {
+    let (store, site, day) = (&call.desk.store, call.site(), call.author.at.as_millis() / DAY_MS);
+    let settings = store.find_site(site).await?.ok_or(DeskError::NotFound("site"))?.value.models;
+    let select = sql!("SELECT calls FROM model_calls WHERE site = $1 AND day = $2", site, day);
+    let describe = |endpoint: ModelEndpoint| v1::SiteModel {
+        url: endpoint.url,
+        model: endpoint.model,
+        has_api_key: endpoint.encrypted_key.is_some(),
+    };
+    Ok(v1::SiteModels {
+        chat: settings.chat.map(describe),
+        embeddings: settings.embeddings.map(describe),
+        daily_calls: settings.daily_calls,
+        calls_today: store.fetch_optional(select, Row::read).await?.unwrap_or(0),
+    })
+}
+
+async fn set_model(call: Call, request: v1::SetModelRequest) -> Result<v1::SiteModels, DeskError> {
+    let (job, key) = (parse_job(&request.job)?, request.api_key.trim());
+    let (url, model) = (request.url.trim().trim_end_matches('/'), request.model.trim());
+    if !url.is_empty() && (parse_webhook_url(url).is_err() || url.contains('?')) {
+        return Err(ApiError::invalid_field("url", "must look like https://example.com/v1").into());
+    } else if !url.is_empty() && !(1..=500).contains(&model.len()) {
+        return Err(ApiError::invalid_field("model", "must have 1 to 500 bytes").into());
+    } else if key.len() > 4_096 || !key.bytes().all(|byte| byte.is_ascii_graphic()) {
+        return Err(ApiError::invalid_field("api_key", "must be at most 4 KiB of ASCII").into());
+    }
+    let encrypt = || call.desk.store.encrypt_secret(&key_context(call.site(), url), key.as_bytes());
+    let change = call.desk.change_site_outside_document(call.site(), |config| {
+        let endpoint = config.models.endpoint_mut(job);
+        // A stored key never goes to another address.
+        let kept_key =
+            endpoint.take().filter(|old| old.url == url).and_then(|old| old.encrypted_key);
+        let encrypted_key = if key.is_empty() { kept_key } else { Some(encrypt()) };
+        let changed = ModelEndpoint { url: url.into(), model: model.into(), encrypted_key };
+        *endpoint = (!url.is_empty()).then_some(changed);
+        Ok(((), call.audit_entry(&request.job, json!({ "url": url, "model": model }))?))
+    });
+    change.await?;
+    get_models(call, v1::GetModelsRequest {}).await
+}
+
+async fn set_model_budget(
+    call: Call,
+    request: v1::SetModelBudgetRequest,
+) -> Result<v1::SiteModels, DeskError> {
+    let change = call.desk.change_site_outside_document(call.site(), |config| {
+        config.models.daily_calls = request.daily_calls;
+        Ok(((), call.audit_entry(call.site(), json!({ "daily_calls": request.daily_calls }))?))
+    });
+    change.await?;
+    get_models(call, v1::GetModelsRequest {}).await
+}
+
+async fn test_model(
+    call: Call,
+    request: v1::TestModelRequest,
+) -> Result<v1::TestModelResponse, DeskError> {
+    call.assistant.test_model(call.site(), parse_job(&request.job)?).await?;
+    Ok(v1::TestModelResponse {})
+}
+
+impl DeskStore {
+    /// Returns whether the budget had room for the call.
+    async fn count_model_call(&self, site: &SiteId, day: u64, budget: u32) -> StoreResult<bool> {
+        let upsert = sql!(
+            "INSERT INTO model_calls (site, day, calls) VALUES ($1, $2, 1)
+            ON CONFLICT (site) DO UPDATE
+            SET day = $2, calls = CASE WHEN model_calls.day = $2 THEN model_calls.calls + 1 ELSE 1 END
+            WHERE model_calls.day <> $2 OR model_calls.calls < $3",
+            site,
+            day,
+            budget,
+        );
+        Ok(budget > 0 && self.count_changed_rows(upsert).await? > 0)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::store::TestStore;
+    use crate::test_api::TestApi;
+    use frontdesk_store::conformance::desk::{add_sites, site_id};
+
+    frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; budget_lasts_for_a_site_and_a_day);
+
+    async fn budget_lasts_for_a_site_and_a_day(desk: &mut TestStore) {
+        add_sites(desk, &["one", "two"]).await;
+        for (site, day) in [("one", 1), ("two", 1), ("one", 2)] {
+            for has_room in [true, true, false] {
+                assert_eq!(desk.count_model_call(&site_id(site), day, 2).await, Ok(has_room));
+            }
+        }
+    }
+
+    #[tokio::test]
+    async fn key_stays_only_with_its_address() {
+        let (api, site) = (TestApi::start().await, site_id("demo"));
+        for (host, key, sent) in [("a", "secret", "secret"), ("a", "", "secret"), ("b", "", "")] {
+            let (job, url, model) = ("chat".into(), format!("https://{host}/v1"), "small".into());
+            api.call(v1::SetModelRequest { job, url, model, api_key: key.into() }).await.unwrap();
+            let access = reserve_call(&api.desk, &site, ModelJob::Chat, Timestamp::ZERO).await;
+            assert_eq!(access.unwrap().api_key, sent);
+        }
+    }
+}

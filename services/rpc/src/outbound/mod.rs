@@ -1,0 +1,154 @@
+//! Calls addresses that a site has chosen, such as its webhooks and models. The client follows no
+//! redirect, and connects only to public addresses and to the networks that the operator allows.
+
+mod name_lookups;
+
+use crate::NetworkRange;
+use crate::tls::outbound_client_config;
+use frontdesk_core::webhooks::{MAX_WEBHOOK_CONCURRENCY, is_public_address};
+use name_lookups::NameLookups;
+use reqwest::dns::{Addrs, Name, Resolve, Resolving};
+use reqwest::redirect::Policy;
+use reqwest::{Client, Method, Proxy, RequestBuilder};
+use std::error::Error;
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::time::Duration;
+use url::{Host, Url};
+
+/// From the DNS lookup to the last byte.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
+/// Many servers close an idle connection after 5 s. A request at that moment would fail.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(4);
+const MAX_CAUSE_CHARS: usize = 200;
+
+/// The settings pages recognise these texts, to translate them.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum OutboundError {
+    #[error("the receiver answered with status {0}")]
+    Status(u16),
+    #[error("the receiver did not answer within the time limit")]
+    TimedOut,
+    #[error("the address is not public, and courier.webhook_allowed_networks does not allow it")]
+    RefusedAddress,
+    #[error("cannot reach the receiver: {0}")]
+    Unreachable(String),
+    #[error("the answer is too long or has the wrong form")]
+    UnusableAnswer,
+}
+
+impl From<reqwest::Error> for OutboundError {
+    fn from(error: reqwest::Error) -> Self {
+        if error.is_timeout() {
+            return Self::TimedOut;
+        }
+        let error = error.without_url();
+        let mut cause: &(dyn Error + 'static) = &error;
+        while let Some(deeper) = cause.source() {
+            cause = deeper;
+        }
+        let describe = || cause.to_string().chars().take(MAX_CAUSE_CHARS).collect();
+        cause.downcast_ref::<Self>().cloned().unwrap_or_else(|| Self::Unreachable(describe()))
+    }
+}
+
+#[derive(Clone)]
+struct AddressFilter {
+    allowed_networks: Arc<[NetworkRange]>,
+    lookups: NameLookups,
+}
+
+impl AddressFilter {
+    fn allows(&self, address: IpAddr) -> bool {
+        is_public_address(address) || self.allowed_networks.iter().any(|n| n.contains(address))
+    }
+
+    /// An address in the URL never reaches the resolver. `resolve` checks names.
+    fn allows_host_of(&self, url: &Url) -> bool {
+        match url.host() {
+            Some(Host::Ipv4(address)) => self.allows(address.into()),
+            Some(Host::Ipv6(address)) => self.allows(address.into()),
+            Some(Host::Domain(_)) | None => true,
+        }
+    }
+}
+
+/// The client connects to exactly these addresses, so a second DNS answer cannot replace them.
+impl Resolve for AddressFilter {
+    fn resolve(&self, name: Name) -> Resolving {
+        let filter = self.clone();
+        Box::pin(async move {
+            let found = filter.lookups.look_up(name.as_str()).await?.into_iter();
+            let allowed: Vec<_> = found.filter(|address| filter.allows(address.ip())).collect();
+            if allowed.is_empty() {
+                return Err(OutboundError::RefusedAddress.into());
+            }
+            Ok(Box::new(allowed.into_iter()) as Addrs)
+        })
+    }
+}
+
+#[derive(Clone)]
+pub struct OutboundClient {
+    client: Client,
+    filter: AddressFilter,
+}
+
+impl OutboundClient {
+    /// A proxy resolves the names of receivers, so it must refuse private addresses itself.
+    pub fn new(
+        allowed_networks: Vec<NetworkRange>,
+        proxy_url: Option<&str>,
+    ) -> Result<Self, String> {
+        let filter = AddressFilter {
+            allowed_networks: allowed_networks.into(),
+            lookups: NameLookups::default(),
+        };
+        let tls = outbound_client_config(None).map_err(|e| e.to_string())?;
+        let builder = Client::builder()
+            .tls_backend_preconfigured(Arc::unwrap_or_clone(tls))
+            .user_agent("Frontdesk")
+            .redirect(Policy::none())
+            .no_proxy()
+            .timeout(REQUEST_TIMEOUT)
+            .pool_idle_timeout(IDLE_TIMEOUT)
+            .pool_max_idle_per_host(MAX_WEBHOOK_CONCURRENCY);
+        let builder = match proxy_url {
+            Some(url) => builder.proxy(parse_proxy(url)?),
+            None => builder.dns_resolver(Arc::new(filter.clone())),
+        };
+        Ok(Self { client: builder.build().map_err(|e| e.to_string())?, filter })
+    }
+
+    pub fn start_request(&self, method: Method, url: Url) -> Result<RequestBuilder, OutboundError> {
+        if !self.filter.allows_host_of(&url) {
+            return Err(OutboundError::RefusedAddress);
+        }
+        Ok(self.client.request(method, url))
+    }
+}
+
+/// Sends the request, and returns the body of a successful answer.
+pub async fn read_answer(
+    request: RequestBuilder,
+    max_bytes: usize,
+) -> Result<Vec<u8>, OutboundError> {
+    let (mut answer, mut body) = (request.send().await?, Vec::new());
+    if !answer.status().is_success() {
+        return Err(OutboundError::Status(answer.status().as_u16()));
+    }
+    while let Some(chunk) = answer.chunk().await? {
+        if body.len() + chunk.len() > max_bytes {
+            return Err(OutboundError::UnusableAnswer);
+        }
+        body.extend_from_slice(&chunk);
+    }
+    Ok(body)
+}
+
+/// The client would ignore a proxy of another kind, and connect without the address filter.
+fn parse_proxy(text: &str) -> Result<Proxy, String> {
+    let url = Url::parse(text).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
+    let proxy = url.and_then(|url| Proxy::all(url).ok());
+    proxy.ok_or_else(|| "courier.webhook_proxy_url must look like http://proxy:3128".into())
+}
