@@ -74,7 +74,7 @@ pub fn settings_as_env_variables(
 }
 
 impl TestCluster {
-    /// Starts a cluster with additional arguments. It has a courier only with `--couriers`.
+    /// Starts a cluster with additional arguments. Couriers and assistants must be asked for.
     pub async fn start(arguments: &[&str]) -> Self {
         Self::start_with_settings(arguments, &[]).await
     }
@@ -87,8 +87,8 @@ impl TestCluster {
         command.envs(settings_as_env_variables(&with_lifted_limits(settings)));
         command.args(["cluster", "up", "--base-port", "0", "--output", "json", "--data"]);
         command.arg(folder.path()).args(arguments);
-        if !arguments.contains(&"--couriers") {
-            command.args(["--couriers", "0"]);
+        for option in ["--couriers", "--assistants"].iter().filter(|o| !arguments.contains(o)) {
+            command.args([option, "0"]);
         }
         let mut process = TestProcess::start(&mut command);
         let first_line =

@@ -13,6 +13,7 @@ pub mod ids;
 pub mod inbox;
 pub mod limits;
 pub mod mail;
+pub mod matcher;
 pub mod matching;
 pub mod messages;
 pub mod models;

@@ -3,7 +3,7 @@
 use crate::follow::Cursors;
 use crate::settings::CourierSettings;
 use crate::store::CourierStore;
-use frontdesk_rpc::{ApiError, Clock, Desk, Presence, Sessions, ShardOwnership};
+use frontdesk_rpc::{ApiError, Assistant, Clock, Desk, Presence, Sessions, ShardOwnership};
 use frontdesk_store::attachments::AttachmentStore;
 use frontdesk_store::desk::{DeskDatabase, DeskStoreError};
 use std::sync::Arc;
@@ -12,6 +12,7 @@ pub struct CourierDeps {
     pub sessions: Arc<dyn Sessions>,
     pub presence: Arc<dyn Presence>,
     pub desk: Arc<dyn Desk>,
+    pub assistant: Arc<dyn Assistant>,
     /// The desk's database, which also has the courier's tables.
     pub store: DeskDatabase,
     pub files: Arc<dyn AttachmentStore>,
@@ -24,6 +25,7 @@ pub(crate) struct CourierContext {
     pub(crate) sessions: Arc<dyn Sessions>,
     pub(crate) presence: Arc<dyn Presence>,
     pub(crate) desk: Arc<dyn Desk>,
+    pub(crate) assistant: Arc<dyn Assistant>,
     pub(crate) store: CourierStore,
     pub(crate) files: Arc<dyn AttachmentStore>,
     pub(crate) clock: Arc<dyn Clock>,
@@ -33,13 +35,14 @@ pub(crate) struct CourierContext {
 
 impl CourierContext {
     pub(crate) fn new(deps: CourierDeps, settings: CourierSettings) -> Self {
-        let CourierDeps { sessions, presence, desk, store, files, clock, .. } = deps;
+        let CourierDeps { sessions, presence, desk, assistant, store, files, clock, .. } = deps;
         let store = CourierStore::from(store);
         let cursors = Cursors::new(store.clone(), clock.clone());
         Self {
             sessions,
             presence,
             desk,
+            assistant,
             store,
             files,
             clock,

@@ -1,7 +1,9 @@
 //! The settings of the courier role.
 
+use crate::CourierStartError;
 use frontdesk_core::limits::LimitSettings;
 use frontdesk_rpc::NetworkRange;
+use frontdesk_rpc::outbound::OutboundClient;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;

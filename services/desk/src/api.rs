@@ -11,7 +11,8 @@ use frontdesk_core::identity::open_sign_ins::SignInId;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::Principal;
 use frontdesk_rpc::{
-    ApiError, ApiHandlers, CourierCalls, DeskApi, ForwardedAnswer, ForwardedCall, Sessions,
+    ApiError, ApiHandlers, Assistant, CourierCalls, DeskApi, ForwardedAnswer, ForwardedCall,
+    Sessions,
 };
 use serde_json::Value;
 use std::ops::Deref;
@@ -27,6 +28,7 @@ pub struct DeskApiDeps {
     pub visitor_data: Arc<VisitorDataService>,
     pub sessions: Arc<dyn Sessions>,
     pub courier: CourierCalls,
+    pub assistant: Arc<dyn Assistant>,
 }
 
 pub struct DeskApiService {

@@ -35,6 +35,7 @@ impl TestApi {
             visitor_data: Arc::new(visitor_data),
             sessions,
             courier: CourierCalls::absent(),
+            assistant: Arc::new(frontdesk_rpc::AbsentAssistant),
         });
         Self { desk, api, _folder: folder }
     }

@@ -75,6 +75,7 @@ async fn run_command(command: FrontdeskCommand) -> ExitCode {
         FrontdeskCommand::Queueing(args) => run_role(ProcessRole::Queueing, &args).await,
         FrontdeskCommand::Desk(args) => run_role(ProcessRole::Desk, &args).await,
         FrontdeskCommand::Courier(args) => run_role(ProcessRole::Courier, &args).await,
+        FrontdeskCommand::Assistant(args) => run_role(ProcessRole::Assistant, &args).await,
         FrontdeskCommand::Cluster(args) => run_local_cluster_command(args.command).await,
         FrontdeskCommand::Config(args) => match settings::load_settings(&args) {
             Err(error) => print_error_and_return_code("settings", &error, EXIT_USAGE),

@@ -7,8 +7,8 @@ use serde::Deserialize;
 /// Crates that all roles may import.
 const SHARED_CRATES: [&str; 6] = ["bus", "core", "proto", "rpc", "store", "telemetry"];
 /// No role may import another.
-const ROLE_CRATES: [&str; 7] =
-    ["courier", "desk", "gateway", "presence", "queueing", "routing", "sessions"];
+const ROLE_CRATES: [&str; 8] =
+    ["assistant", "courier", "desk", "gateway", "presence", "queueing", "routing", "sessions"];
 
 /// Dependencies that `core` may have. They only process data, without waiting, clocks, random
 /// numbers or input and output. `jiff` is built with its own time zones and without access to those

@@ -52,6 +52,8 @@ pub enum NodeRole {
     Desk,
     /// Follows conversations for search, mail and webhooks, for shards of sites.
     Courier,
+    /// Matches questions with articles, and calls models.
+    Assistant,
 }
 
 impl NodeRole {
@@ -67,6 +69,7 @@ impl NodeRole {
             Self::Routing => "routing",
             Self::Desk => "desk",
             Self::Courier => "courier",
+            Self::Assistant => "assistant",
         }
     }
 }

@@ -65,6 +65,8 @@ pub(crate) enum FrontdeskCommand {
     Desk(RoleProcessArgs),
     /// Run a courier process: it sends mail and webhooks, reads mail and keeps the search index.
     Courier(RoleProcessArgs),
+    /// Run an assistant process: it matches questions with articles, and calls models.
+    Assistant(RoleProcessArgs),
     /// Run and test a whole cluster on this machine.
     Cluster(LocalClusterArgs),
     /// Print the settings in force, with secrets hidden.
@@ -274,6 +276,9 @@ pub(crate) struct ClusterUpArgs {
     /// Number of courier processes.
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub(crate) couriers: u16,
+    /// Number of assistant processes.
+    #[arg(long, value_name = "N", default_value_t = 1)]
+    pub(crate) assistants: u16,
     /// Number of routing processes.
     #[arg(long, value_name = "N", default_value_t = 2)]
     pub(crate) routing: u16,

@@ -38,6 +38,7 @@ pub(super) async fn run_desk(mut process: RoleProcess) -> Result<(), ClusterRole
         visitor_data: visitor_data.clone(),
         sessions,
         courier: CourierCalls::answered_by(cluster.clone()),
+        assistant: cluster.clone(),
     });
     let roles = LocalRoles::default()
         .add_process(Arc::new(process.build_process_info_service()))

@@ -1,8 +1,9 @@
-//! Runs one role of a cluster: `frontdesk gateway|sessions|presence|routing|queueing|desk|courier`.
+//! Runs one role of a cluster, such as `frontdesk gateway`.
 //!
 //! The role crates are the same as in `frontdesk dev`. This module only connects them and defines
 //! the order of starting and stopping.
 
+mod assistant;
 mod backends;
 mod courier;
 mod desk;
@@ -40,6 +41,7 @@ pub(crate) enum ProcessRole {
     Sessions,
     Queueing,
     Routing,
+    Assistant,
     Courier,
     Gateway,
 }
@@ -113,6 +115,7 @@ pub(crate) async fn run_cluster_role(
         ProcessRole::Routing => queueing_and_routing::run_routing(process).await,
         ProcessRole::Queueing => queueing_and_routing::run_queueing(process).await,
         ProcessRole::Desk => desk::run_desk(process).await,
+        ProcessRole::Assistant => assistant::run_assistant(process).await,
         ProcessRole::Courier => courier::run_courier(process).await,
     };
     // Stopped last, so that traces of the shutdown are sent too.

@@ -35,6 +35,7 @@ pub(super) async fn check_presence_group(
             findings
                 .extend(REQUIRED_ROLES.into_iter().map(|role| check_role_processes(&view, role)));
             findings.push(check_role_processes(&view, NodeRole::Courier));
+            findings.push(check_role_processes(&view, NodeRole::Assistant));
             let sharded_roles = NodeRole::SHARDED.into_iter().filter(|role| {
                 REQUIRED_ROLES.contains(role) || view.nodes_with_role(*role).next().is_some()
             });
@@ -155,11 +156,17 @@ fn check_role_processes(view: &ClusterView, role: NodeRole) -> DoctorFinding {
             check,
             "none: chats work, but mail, webhooks and search wait; start one",
         ),
-        0 => DoctorFinding::new_failed(check, "none: start one"),
-        1 if !matches!(role, NodeRole::Desk | NodeRole::Courier) => DoctorFinding::new_warning(
+        0 if role == NodeRole::Assistant => DoctorFinding::new_warning(
             check,
-            format!("only {}: start another one that can take over when it fails", names[0]),
+            "none: people get all questions, and agents get no suggestions; start one",
         ),
+        0 => DoctorFinding::new_failed(check, "none: start one"),
+        1 if !matches!(role, NodeRole::Desk | NodeRole::Courier | NodeRole::Assistant) => {
+            DoctorFinding::new_warning(
+                check,
+                format!("only {}: start another one that can take over when it fails", names[0]),
+            )
+        }
         _ => DoctorFinding::new_passed(check, names.join(", ")),
     }
 }

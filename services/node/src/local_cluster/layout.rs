@@ -123,6 +123,7 @@ fn process_kinds_and_numbers(args: &ClusterUpArgs) -> impl Iterator<Item = (Proc
         (ProcessRole::Sessions, args.sessions),
         (ProcessRole::Queueing, args.queueing),
         (ProcessRole::Routing, args.routing),
+        (ProcessRole::Assistant, args.assistants),
         (ProcessRole::Courier, args.couriers),
         (ProcessRole::Gateway, args.gateways),
     ];

@@ -17,6 +17,7 @@ use crate::keys;
 use crate::private_folder::create_private_folder;
 use crate::scheduled_backups::BackupSchedule;
 use crate::settings::FrontdeskSettings;
+use frontdesk_assistant::AssistantService;
 use frontdesk_bus::{Bus, LocalBus};
 use frontdesk_core::ids::{InvalidId, NodeId};
 use frontdesk_core::presence::{NodeRole, build_node_id};
@@ -112,6 +113,7 @@ struct RunningRoles {
     routing: Arc<dyn Routing>,
     routing_tasks: frontdesk_routing::RunningRouting,
     courier: RunningCourier,
+    assistant: Arc<AssistantService>,
 }
 
 /// A process whose roles run. Clients can connect after `listen`.
@@ -341,7 +343,10 @@ async fn start_roles(
     );
     let observers: [Arc<dyn ConversationObserver>; 2] = [queueing.clone(), routing.clone()];
     relay.set_observers(observers);
-    let courier = start_embedded_courier(settings, storage, &sessions, &desk, presence.clone())?;
+    let outbound = settings.courier.build_outbound_client()?;
+    let assistant = Arc::new(AssistantService::new(desk.clone(), outbound));
+    let courier =
+        start_embedded_courier(settings, storage, &sessions, &desk, presence.clone(), &assistant)?;
     let schedule = BackupSchedule {
         settings: settings.backup.clone(),
         data: settings.data.clone(),
@@ -362,6 +367,7 @@ async fn start_roles(
         routing,
         routing_tasks,
         courier,
+        assistant,
     })
 }
 
@@ -371,8 +377,10 @@ fn start_embedded_courier(
     sessions: &Arc<SessionsService>,
     desk: &Arc<DeskService>,
     presence: Arc<PresenceService>,
+    assistant: &Arc<AssistantService>,
 ) -> Result<RunningCourier, CourierStartError> {
     let deps = CourierDeps {
+        assistant: assistant.clone(),
         presence,
         sessions: sessions.clone(),
         desk: desk.clone(),
@@ -403,6 +411,7 @@ fn build_gateway_deps(
             visitor_data: roles.visitor_data.clone(),
             sessions: roles.sessions.clone(),
             courier: roles.courier.calls(),
+            assistant: roles.assistant.clone(),
         })),
         statistics: roles.statistics.clone(),
         visitor_data: roles.visitor_data.clone(),

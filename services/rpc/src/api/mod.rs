@@ -7,6 +7,7 @@
 //! complete, such as that of all sites, travels in parts (`calls::answer_parts`).
 
 mod api_keys;
+mod assistant;
 mod courier;
 mod desk;
 mod desk_api;
@@ -30,6 +31,7 @@ mod voter;
 mod webhooks;
 
 pub use api_keys::{API_KEY_PREFIX, ApiKeyWithAccount, SentApiKey, encode_hex, hash_secret};
+pub use assistant::{AbsentAssistant, Assistant};
 pub use courier::{COURIER_SINGLETON_SHARD, Courier, CourierCalls, HeadNotice};
 pub use desk::{AttachmentFilter, Desk, RulesOfSite, SiteRulesUpdate};
 pub use desk_api::{

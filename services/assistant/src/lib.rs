@@ -1,0 +1,9 @@
+//! The role `assistant`: it matches questions with articles, and calls models. It stores nothing, so
+//! any process can answer for any site.
+
+pub mod matcher;
+pub mod models;
+mod service;
+mod site_matchers;
+
+pub use service::AssistantService;

@@ -1,0 +1,41 @@
+//! Answers the calls of the role.
+
+use crate::models::Models;
+use crate::site_matchers::SiteMatchers;
+use async_trait::async_trait;
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::matcher::ArticleMatch;
+use frontdesk_rpc::outbound::OutboundClient;
+use frontdesk_rpc::{ApiError, Assistant, Desk};
+use std::sync::Arc;
+
+pub struct AssistantService {
+    models: Models,
+    matchers: Arc<SiteMatchers>,
+}
+
+impl AssistantService {
+    pub fn new(desk: Arc<dyn Desk>, outbound: OutboundClient) -> Self {
+        let models = Models::new(desk.clone(), outbound);
+        Self { matchers: Arc::new(SiteMatchers::new(desk, models.clone())), models }
+    }
+}
+
+#[async_trait]
+impl Assistant for AssistantService {
+    async fn match_questions(
+        &self,
+        site: &SiteId,
+        questions: Vec<String>,
+    ) -> Result<Vec<Vec<ArticleMatch>>, ApiError> {
+        self.matchers.match_questions(site, questions).await
+    }
+
+    async fn match_held_out_questions(
+        &self,
+        site: &SiteId,
+        questions: Vec<String>,
+    ) -> Result<Vec<Vec<ArticleMatch>>, ApiError> {
+        self.matchers.match_held_out_questions(site, questions).await
+    }
+}
