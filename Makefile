@@ -14,7 +14,7 @@ PAGE_SOURCES := $(shell find $(WEB)/src $(WEB)/public $(WEB)/scripts $(CLIENT)/s
 	proto/frontdesk/v1 -name generated -prune -o -type f -print 2>/dev/null) \
 	$(wildcard $(WEB)/*.json $(CLIENT)/*.json $(CLIENT)/*.yaml)
 
-.PHONY: help run build pages pictures deny verify fix test test-all kube-test fuzz soak shift attack bad-day bench microbench click-bench rivals rivals-needs clean
+.PHONY: help run build pages pictures deny verify fix test test-all kube-test fuzz soak shift attack bad-day bench microbench click-bench assistant-bench rivals rivals-needs clean
 
 help: ## List the targets.
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /  \1\t/' | expand -t 12
@@ -100,6 +100,11 @@ microbench: pages ## Measure single parts with criterion: make microbench ARGS="
 
 click-bench: pages ## Time clicks in the browser with 10,000 open and 1,000,000 resolved conversations.
 	tests/browser/click-bench/run.sh $(ARGS)
+
+assistant-bench: ## Measure how often the assistant is right: make assistant-bench DATA=FOLDER
+	$(if $(DATA),,$(error Name the folder with the questions: make assistant-bench DATA=FOLDER))
+	$(if $(filter undefined,$(origin EMBEDDINGS_URL)),tests/models/with-models.sh) \
+	  cargo run --release --locked -p frontdesk-assistant --example assistant_bench -- $(DATA)
 
 rivals: rivals-needs pages $(RIVALS)/node_modules/.installed $(CENTRIFUGO) $(NATS_SERVER) ## Compare Frontdesk with Socket.IO, Centrifugo, NATS JetStream and a minimal relay.
 	cargo build --profile dist --locked -p frontdesk-node -p frontdesk-rivals

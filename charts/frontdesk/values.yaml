@@ -248,7 +248,7 @@ settings:
   routing: {}
   # -- `[desk]`: limits for sign-ins, and the cost of a password hash.
   desk: {}
-  # -- `[courier]`: `public_url` for links in mails, the networks that webhooks may reach, `check_secs`.
+  # -- `[courier]`: `public_url` for links in mails, the networks that webhooks and models may be in, `check_secs`.
   courier: {}
 
 # @section -- Processes
@@ -520,6 +520,47 @@ courier:
   # -- More containers in each pod.
   extraContainers: []
 
+assistant:
+  # -- Number of `assistant` processes. They match questions with articles, and call models. Each process fetches the embeddings of the examples for itself.
+  replicas: 2
+  # -- Seconds that a process has to stop before Kubernetes kills it.
+  gracePeriodSeconds: 30
+  # -- Requests and limits of CPU and memory.
+  resources:
+    requests: { cpu: 100m, memory: 128Mi }
+    limits: { memory: 1Gi }
+  spread:
+    # -- Spread the pods evenly over zones: if possible (`ScheduleAnyway`), or strictly (`DoNotSchedule`).
+    zones: ScheduleAnyway
+    # -- Spread the pods evenly over hosts: if possible (`ScheduleAnyway`), or strictly (`DoNotSchedule`).
+    hosts: ScheduleAnyway
+  # -- Priority class of the pods.
+  priorityClassName: ""
+  # -- Node selector of the pods.
+  nodeSelector: {}
+  # -- Tolerations of the pods.
+  tolerations: []
+  # -- Affinity of the pods.
+  affinity: {}
+  # -- Annotations of the Deployment or StatefulSet.
+  annotations: {}
+  # -- More labels of the pods.
+  podLabels: {}
+  # -- More annotations of the pods.
+  podAnnotations: {}
+  # -- More environment variables.
+  extraEnv: []
+  # -- ConfigMaps and Secrets whose entries become environment variables.
+  extraEnvFrom: []
+  # -- More volumes.
+  extraVolumes: []
+  # -- Where these volumes are mounted.
+  extraVolumeMounts: []
+  # -- More init containers. With `restartPolicy: Always`, they keep running beside the process.
+  extraInitContainers: []
+  # -- More containers in each pod.
+  extraContainers: []
+
 # @section -- Gateways
 gateway:
   # -- Number of gateways. They accept the connections of browsers and apps. With autoscaling, this number is ignored.
@@ -700,6 +741,10 @@ networkPolicy:
     courierPorts: [443, 465, 587, 993]
     # -- Addresses that couriers may reach on these ports: `[{ipBlock: {cidr: …}}]`. Empty: any address.
     courierTargets: []
+    # -- Ports of models, and of their proxy. Only assistants may connect to them.
+    assistantPorts: [443]
+    # -- Addresses that assistants may reach on these ports: `[{ipBlock: {cidr: …}}]`. Empty: any address.
+    assistantTargets: []
     # -- Ports of the trace collector, if `settings.telemetry` names one.
     tracePorts: [4317]
     # -- Addresses of PostgreSQL and Redis: `[{ipBlock: {cidr: …}}]`. Empty: any address with these ports.

@@ -24,7 +24,7 @@ DOCUMENTS = {
 NAMESPACE = "chat"
 #: The parser in C is faster, but not available everywhere.
 YAML_LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
-ROLES = ["presence", "sessions", "queueing", "routing", "desk", "courier", "gateway"]
+ROLES = ["presence", "sessions", "queueing", "routing", "desk", "courier", "assistant", "gateway"]
 
 #: Values with which the chart generates no secret.
 MINIMAL_VALUES = {
@@ -215,7 +215,7 @@ def chart_cases():
         "mail": minimal_values(
             mail={"existingSecret": {"name": "mail", "imapKey": "imap-url"}},
             settings={"courier": {"public_url": "https://chat.example"}},
-            networkPolicy={"egress": {"courierPorts": [2525]}},
+            networkPolicy={"egress": {"courierPorts": [2525], "assistantPorts": [11434]}},
         ),
         "provider": minimal_values(
             oidc={"existingSecret": {"name": "oidc"}, "caSecret": {"name": "corporate-ca"}},

@@ -116,7 +116,7 @@ class RenderedSettings(unittest.TestCase):
         """A changed setting of one role does not replace the pods of other roles."""
         allowed_sections = {"gateway.rs": {"gateway"}, "sessions.rs": {"sessions"}, "desk.rs": {"desk"}}
         allowed_sections["queueing_and_routing.rs"] = {"queueing", "routing"}
-        allowed_sections["courier.rs"] = {"courier"}
+        allowed_sections["courier.rs"] = allowed_sections["assistant.rs"] = {"courier"}
         # Only gateways read these settings there.
         allowed_sections["process_info.rs"] = {"gateway"}
         all_used_sections = set()

@@ -189,7 +189,7 @@ class InvalidValues(unittest.TestCase):
     def test_removed_defaults_cause_clear_errors(self):
         """`null` removes a default value. Templates must not fail with a nil pointer then."""
         base = chart.merge_values(chart.chart_cases()["public issuer"], chart.chart_cases()["ingress nginx"])
-        equal_roles = {"queueing", "routing", "desk", "courier"}
+        equal_roles = {"queueing", "routing", "desk", "courier", "assistant"}
 
         def value_paths(values, path=()):
             for key, value in values.items():

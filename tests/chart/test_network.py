@@ -157,8 +157,8 @@ class Policies(unittest.TestCase):
         self.assertEqual(len(policies), 1)
         for role in chart.ROLES:
             file_policies = egress_policies_by_name(objects, "out-files") if role in ["gateway", "desk", "courier"] else []
-            courier_policies = egress_policies_by_name(objects, "out-courier") if role == "courier" else []
-            self.assertCountEqual(egress_policies_of_component(objects, role), policies + file_policies + courier_policies)
+            own_policies = egress_policies_by_name(objects, f"out-{role}") if role in ["courier", "assistant"] else []
+            self.assertCountEqual(egress_policies_of_component(objects, role), policies + file_policies + own_policies)
         ports = sorted(str(p["port"]) for rule in policies[0]["egress"] for p in rule["ports"])
         self.assertEqual(ports, ["53", "53", "5432", "6379", "peers"])
         # `peers` is a port of the release. Other pods may have a port with the same name.
@@ -208,6 +208,9 @@ class Policies(unittest.TestCase):
 
     def test_only_couriers_reach_mail_servers_and_webhooks(self):
         self.check_only_these_roles_may_reach(["courier"], "mail", "out-courier", 2525)
+
+    def test_only_assistants_reach_models(self):
+        self.check_only_these_roles_may_reach(["assistant"], "mail", "out-assistant", 11434)
 
     def test_only_roles_with_files_reach_the_object_store(self):
         self.check_only_these_roles_may_reach(["gateway", "desk", "courier"], "object store", "out-files", 9000)

@@ -10,6 +10,7 @@ SECRETS_BY_ROLE = {
     "presence": set(),
     "sessions": {"FRONTDESK_POSTGRES__URL", "FRONTDESK_REDIS__PASSWORD"},
     "queueing": set(),
+    "assistant": set(),
     "routing": {"FRONTDESK_REDIS__PASSWORD"},
     "desk": {"FRONTDESK_POSTGRES__URL", "FRONTDESK_ENCRYPTION__SECRET"},
     "courier": {"FRONTDESK_POSTGRES__URL", "FRONTDESK_ENCRYPTION__SECRET"},

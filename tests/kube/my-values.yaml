@@ -10,3 +10,4 @@ desk: { resources: &small { requests: { cpu: 40m } } }
 queueing: { resources: *small, replicas: 1 }
 routing: { resources: *small, replicas: 1 }
 courier: { resources: *small, replicas: 1 }
+assistant: { resources: *small, replicas: 1 }

@@ -24,6 +24,9 @@ desk:
 courier:
   replicas: 3
   spread: { zones: DoNotSchedule, hosts: ScheduleAnyway }
+assistant:
+  replicas: 3
+  spread: { zones: DoNotSchedule, hosts: ScheduleAnyway }
 gateway:
   spread: { zones: DoNotSchedule, hosts: ScheduleAnyway }
   autoscaling:

@@ -21,6 +21,7 @@ queueing: &small { replicas: 1, resources: { requests: { cpu: 40m } } }
 routing: *small
 desk: *small
 courier: *small
+assistant: *small
 gateway:
   replicas: 2
   connectionsPerPod: 1000

@@ -125,6 +125,7 @@ client_key: /tls/{{ index . 0 }}/tls.key
 {{- if include "frontdesk.usesFiles" $role }}{{ $_ := set $sections "attachments" $all.attachments }}{{ end -}}
 {{- /* Limits for mail are among the settings of the gateways. */ -}}
 {{- if eq $role "courier" }}{{ $_ := set $sections "gateway" (pick $root.Values.settings.gateway "limits" "attachment_max_bytes") }}{{ end -}}
+{{- if eq $role "assistant" }}{{ $_ := set $sections "courier" (pick $root.Values.settings.courier "webhook_allowed_networks" "webhook_proxy_url") }}{{ end -}}
 data = "/data"
 {{- range $section := keys $sections | sortAlpha }}
 {{- $settings := index $sections $section }}

@@ -22,3 +22,9 @@ pub struct MatcherExamples {
     pub revision: u64,
     pub examples: Vec<(ArticleId, String)>,
 }
+
+/// Only the beginning of a question or an example counts. It fits into the 512 tokens of a small
+/// model for embeddings.
+pub fn cut_matched_text(text: &str) -> &str {
+    crate::text::cut_to_bytes(text.trim(), 500).trim_end()
+}

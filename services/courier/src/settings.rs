@@ -49,6 +49,14 @@ pub struct CourierSettings {
     pub webhook_proxy_url: Option<String>,
 }
 
+impl CourierSettings {
+    pub fn build_outbound_client(&self) -> Result<OutboundClient, CourierStartError> {
+        let networks = self.webhook_allowed_networks.clone().unwrap_or_default();
+        OutboundClient::new(networks, self.webhook_proxy_url.as_deref())
+            .map_err(CourierStartError::InvalidSetting)
+    }
+}
+
 impl Default for CourierSettings {
     fn default() -> Self {
         Self {

@@ -54,6 +54,7 @@ services:
   routing-2: { <<: *frontdesk, command: [routing, --name, routing-2, --internal-listen, "0.0.0.0:7100", --advertise, "routing-2:7100"] }
   desk-1: { <<: *frontdesk, command: [desk, --name, desk-1, --internal-listen, "0.0.0.0:7100", --advertise, "desk-1:7100"] }
   courier-1: { <<: *frontdesk, command: [courier, --name, courier-1, --internal-listen, "0.0.0.0:7100", --advertise, "courier-1:7100"] }
+  assistant-1: { <<: *frontdesk, command: [assistant, --name, assistant-1, --internal-listen, "0.0.0.0:7100", --advertise, "assistant-1:7100"] }
   gateway-1: { <<: *frontdesk, command: [gateway, --name, gateway-1, --internal-listen, "0.0.0.0:7100", --advertise, "gateway-1:7100", --listen, "0.0.0.0:8080"], ports: ["127.0.0.1:8080:8080"] }
   gateway-2: { <<: *frontdesk, command: [gateway, --name, gateway-2, --internal-listen, "0.0.0.0:7100", --advertise, "gateway-2:7100", --listen, "0.0.0.0:8080"], ports: ["127.0.0.1:8081:8080"] }
 

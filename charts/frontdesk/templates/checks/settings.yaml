@@ -1,6 +1,6 @@
 {{- if .Values.hooks.checkSettings }}
 {{- $env := dict }}
-{{- range $role := list "presence" "sessions" "queueing" "routing" "desk" "courier" "gateway" }}
+{{- range $role := list "presence" "sessions" "queueing" "routing" "desk" "courier" "assistant" "gateway" }}
 {{- range (index $.Values $role).extraEnv }}
 {{- if and (hasPrefix "FRONTDESK_" .name) .value (not (contains "$(" .value)) }}{{ $_ := set $env .name .value }}{{ end }}
 {{- end }}

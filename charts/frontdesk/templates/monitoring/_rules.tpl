@@ -77,8 +77,8 @@ groups:
           long.
   - name: frontdesk.processes
     rules:
-      {{- $effects := dict "sessions" "no message is accepted" "queueing" "waiting visitors get no agent" "routing" "waiting visitors get no agent" "desk" "nobody can sign in" "courier" "no mail and no webhook is sent" "gateway" "nobody can connect" }}
-      {{- range $role := list "sessions" "queueing" "routing" "desk" "courier" "gateway" }}
+      {{- $effects := dict "sessions" "no message is accepted" "queueing" "waiting visitors get no agent" "routing" "waiting visitors get no agent" "desk" "nobody can sign in" "courier" "no mail and no webhook is sent" "assistant" "people get all questions" "gateway" "nobody can connect" }}
+      {{- range $role := list "sessions" "queueing" "routing" "desk" "courier" "assistant" "gateway" }}
       {{- $effect := get $effects $role }}
       - alert: FrontdeskRoleGone
         expr: sum(up{ {{- $m -}} ,role={{ $role | quote }}}) == 0 or absent(up{ {{- $m -}} ,role={{ $role | quote }}})

@@ -165,28 +165,30 @@ spec:
       to:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+{{- range $role, $targets := dict "courier" "mail servers and the receivers of webhooks" "assistant" "models" }}
 ---
-# Out of couriers, besides: mail servers and the receivers of webhooks.
+# Out of {{ $role }}s, besides: {{ $targets }}.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "frontdesk.name" (list $ "out-courier") }}
+  name: {{ include "frontdesk.name" (list $ (print "out-" $role)) }}
   labels:
-    {{- include "frontdesk.labels" (list $ "out-courier") | nindent 4 }}
+    {{- include "frontdesk.labels" (list $ (print "out-" $role)) | nindent 4 }}
 spec:
   podSelector:
     matchLabels:
-      {{- include "frontdesk.selector" (list $ "courier") | nindent 6 }}
+      {{- include "frontdesk.selector" (list $ $role) | nindent 6 }}
   policyTypes: [Egress]
   egress:
     - ports:
-        {{- range .egress.courierPorts }}
+        {{- range get $.Values.networkPolicy.egress (print $role "Ports") }}
         - port: {{ int . }}
         {{- end }}
-      {{- with .egress.courierTargets }}
+      {{- with get $.Values.networkPolicy.egress (print $role "Targets") }}
       to:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+{{- end }}
 {{- if get $.Values.settings.gateway "oidc" }}
 ---
 # Out of gateways, besides: the OpenID provider, wherever it is.

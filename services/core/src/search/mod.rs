@@ -17,3 +17,4 @@ pub use entry::{VisitorAddress, searchable_text, visitor_addresses};
 pub use excerpt::{Excerpt, ExcerptFinder, ExcerptPart};
 pub use query::{IndexQuery, MAX_FILTER_BYTES, MatchFrequency, SearchFilter, SearchedState};
 pub use term::{Term, hash_bytes};
+pub use tokenizer::is_unspaced;

@@ -12,6 +12,7 @@ use frontdesk_core::identity::open_sign_ins::SignInId;
 use frontdesk_core::identity::password_link::LinkTokenHash;
 use frontdesk_core::identity::sign_in_settings::{ApiKeyRevocations, IdentitySecretRecord};
 use frontdesk_core::ids::{AgentId, AttachmentId, CalendarId, ConversationId, SiteId, VisitorId};
+use frontdesk_core::matcher::MatcherExamples;
 use frontdesk_core::models::{ModelAccess, ModelJob};
 use frontdesk_core::presence::NodeRole;
 use frontdesk_core::push::{PushRecipients, PushSubscription};
@@ -69,6 +70,12 @@ role_calls! {
         async fn list_site_configs() -> Vec<Arc<SiteConfig>> => any_desk_route();
 
         async fn read_last_inbox_change(&site: SiteId) -> v1::InboxPush => any_desk_route();
+
+        /// The answer has no examples if their revision is the known one.
+        async fn load_matcher_examples(
+            &site: SiteId,
+            known_revision: Option<u64>,
+        ) -> MatcherExamples => any_desk_route();
 
         /// Uses the set-up link. A repeated call has the same id for the new `administrator`.
         async fn set_up_site(

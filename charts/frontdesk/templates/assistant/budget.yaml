@@ -1,0 +1,1 @@
+{{- include "frontdesk.budget" (list $ "assistant") }}

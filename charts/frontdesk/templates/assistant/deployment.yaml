@@ -1,0 +1,1 @@
+{{- include "frontdesk.deployment" (list $ "assistant") }}

@@ -1,0 +1,162 @@
+//! Keeps a fitted matcher for each site that asks. Every call checks the revision of the examples,
+//! so a withdrawn article is never matched. Fitting runs on one blocking thread at a time.
+
+mod embeddings;
+#[cfg(test)]
+mod tests;
+
+use crate::matcher::Matcher;
+use crate::models::Models;
+use embeddings::{EmbeddedQuestions, EmbeddingCache};
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::matcher::{ArticleMatch, MAX_MATCHED_QUESTIONS, cut_matched_text};
+use frontdesk_core::search::hash_bytes;
+use frontdesk_core::text::fold_words;
+use frontdesk_rpc::{ApiError, Desk};
+use hashlink::LruCache;
+use std::collections::HashSet;
+use std::sync::Arc;
+use tokio::sync::Mutex;
+use tokio::task::{JoinError, spawn_blocking};
+
+const MAX_CACHED_SITES: usize = 32;
+/// Held-out questions are matched in this many groups. Each learns from the others.
+const FOLDS: u64 = 5;
+
+#[derive(Clone, Default)]
+struct CachedSite {
+    /// With the revision of its examples.
+    matcher: Arc<Mutex<Option<(u64, Arc<Matcher>)>>>,
+    embeddings: Arc<Mutex<EmbeddingCache>>,
+}
+
+pub(crate) struct SiteMatchers {
+    desk: Arc<dyn Desk>,
+    models: Models,
+    sites: parking_lot::Mutex<LruCache<SiteId, CachedSite>>,
+    fitting_turn: Arc<Mutex<()>>,
+}
+
+/// Everything that is needed to match the questions of one call.
+struct QuestionBatch {
+    matcher: Arc<Matcher>,
+    questions: Vec<String>,
+    embedded: Option<EmbeddedQuestions>,
+}
+
+impl SiteMatchers {
+    pub(crate) fn new(desk: Arc<dyn Desk>, models: Models) -> Self {
+        let sites = LruCache::new(MAX_CACHED_SITES).into();
+        Self { desk, models, sites, fitting_turn: Arc::default() }
+    }
+
+    pub(crate) async fn match_questions(
+        self: &Arc<Self>,
+        site: &SiteId,
+        questions: Vec<String>,
+    ) -> Result<Vec<Vec<ArticleMatch>>, ApiError> {
+        let batch = self.prepare_batch(site, questions).await?;
+        spawn_blocking(move || batch.match_all()).await.map_err(task_failure)
+    }
+
+    pub(crate) async fn match_held_out_questions(
+        self: &Arc<Self>,
+        site: &SiteId,
+        questions: Vec<String>,
+    ) -> Result<Vec<Vec<ArticleMatch>>, ApiError> {
+        let batch = Arc::new(self.prepare_batch(site, questions).await?);
+        let mut matches = vec![Vec::new(); batch.questions.len()];
+        for fold in 0..FOLDS {
+            let batch = batch.clone();
+            for (place, found) in self.fit_in_turn(move || batch.match_fold(fold)).await? {
+                matches[place] = found;
+            }
+        }
+        Ok(matches)
+    }
+
+    async fn prepare_batch(
+        self: &Arc<Self>,
+        site: &SiteId,
+        questions: Vec<String>,
+    ) -> Result<QuestionBatch, ApiError> {
+        if questions.len() > MAX_MATCHED_QUESTIONS {
+            return Err(ApiError::Internal("too many questions in one call".into()));
+        }
+        let questions: Vec<String> = questions.iter().map(|q| cut_matched_text(q).into()).collect();
+        let cached = {
+            let mut sites = self.sites.lock();
+            let cached = sites.remove(site).unwrap_or_default();
+            sites.insert(site.clone(), cached.clone());
+            cached
+        };
+        let matcher = self.current_matcher(site, &cached).await?;
+        let embedded = self.embed_questions(site, cached.embeddings, &matcher, &questions).await;
+        Ok(QuestionBatch { matcher, questions, embedded })
+    }
+
+    async fn current_matcher(
+        &self,
+        site: &SiteId,
+        cached: &CachedSite,
+    ) -> Result<Arc<Matcher>, ApiError> {
+        let mut fitted = cached.matcher.clone().lock_owned().await;
+        let known_revision = fitted.as_ref().map(|(revision, _)| *revision);
+        let loaded = self.desk.load_matcher_examples(site, known_revision).await?;
+        if let Some((_, matcher)) = fitted.as_ref().filter(|known| known.0 == loaded.revision) {
+            return Ok(matcher.clone());
+        }
+        // The thread stores the result itself, because the caller may give up first.
+        self.fit_in_turn(move || {
+            fitted.insert((loaded.revision, Arc::new(Matcher::fit(loaded.examples)))).1.clone()
+        })
+        .await
+    }
+
+    async fn fit_in_turn<T: Send + 'static>(
+        &self,
+        fit: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<T, ApiError> {
+        let turn = self.fitting_turn.clone().lock_owned().await;
+        let fitting = spawn_blocking(move || {
+            let _turn = turn;
+            fit()
+        });
+        fitting.await.map_err(task_failure)
+    }
+}
+
+impl QuestionBatch {
+    fn match_all(&self) -> Vec<Vec<ArticleMatch>> {
+        let find = |question: &String| {
+            let embedding = self.embedded.as_ref().map(|e| (&*e.classifier, e.vector_of(question)));
+            self.matcher.find_articles(question, embedding)
+        };
+        self.questions.iter().map(find).collect()
+    }
+
+    /// The place and the matches of each question in this fold. Equal texts share a fold.
+    fn match_fold(&self, fold: u64) -> Vec<(usize, Vec<ArticleMatch>)> {
+        let key_of = |text: &str| {
+            hash_bytes(fold_words(text).replace(|c: char| !c.is_alphanumeric(), "").as_bytes())
+        };
+        let questions = self.questions.iter().enumerate().filter(|q| key_of(q.1) % FOLDS == fold);
+        let held_out: HashSet<_> = questions.clone().map(|(_, text)| key_of(text)).collect();
+        if held_out.is_empty() {
+            return Vec::new();
+        }
+        let others = self.matcher.examples().filter(|(_, text)| !held_out.contains(&key_of(text)));
+        let matcher = Matcher::fit(others.map(|(article, text)| (article, text.clone())).collect());
+        let embedded = self.embedded.as_ref();
+        let classifier = embedded.map(|e| matcher.fit_embeddings(|text| e.vector_of(text)));
+        let find = |(place, question): (usize, &String)| {
+            let embedding = classifier.as_ref().zip(embedded.map(|e| e.vector_of(question)));
+            (place, matcher.find_articles(question, embedding))
+        };
+        questions.map(find).collect()
+    }
+}
+
+fn task_failure(error: JoinError) -> ApiError {
+    ApiError::Internal(format!("the matcher failed: {error}"))
+}

@@ -1,0 +1,88 @@
+//! Tests what is cached for a site, and what happens when its model fails.
+
+use super::*;
+use crate::matcher::tests::{article, shop_examples};
+use frontdesk_core::ids::ArticleId;
+use frontdesk_core::matcher::MatcherExamples;
+use frontdesk_core::models::ModelEndpoint;
+use frontdesk_fakes::{FakeRoles, ScriptedModel, demo_site};
+use frontdesk_rpc::outbound::OutboundClient;
+use frontdesk_rpc::{NetworkRange, SystemClock};
+
+struct MatchedShop {
+    roles: FakeRoles,
+    endpoint: ScriptedModel,
+    matchers: Arc<SiteMatchers>,
+}
+
+impl MatchedShop {
+    async fn start() -> Self {
+        let roles = FakeRoles::new(Arc::new(SystemClock));
+        let client = OutboundClient::new(NetworkRange::loopback_ranges(), None).unwrap();
+        let matchers =
+            SiteMatchers::new(roles.desk.clone(), Models::new(roles.desk.clone(), client));
+        let shop =
+            Self { roles, endpoint: ScriptedModel::start().await, matchers: matchers.into() };
+        shop.change_examples(|examples| *examples = shop_examples());
+        shop
+    }
+
+    fn change_examples(&self, change: impl FnOnce(&mut Vec<(ArticleId, String)>)) {
+        let MatcherExamples { revision, examples } = &mut self.roles.desk.site.lock().examples;
+        *revision += 1;
+        change(examples);
+    }
+
+    fn use_model(&self, script: &str) {
+        let (url, model) = (self.endpoint.url.clone(), script.into());
+        self.roles.desk.site.lock().config.models.embeddings =
+            Some(ModelEndpoint { url, model, encrypted_key: None });
+    }
+
+    async fn best_article(&self, question: &str) -> Option<ArticleId> {
+        let matches = self.matchers.match_questions(&demo_site(), vec![question.into()]).await;
+        matches.unwrap()[0].first().map(|best| best.article)
+    }
+
+    fn request_sizes(&self) -> Vec<usize> {
+        self.endpoint.requests().iter().map(|r| r["input"].as_array().unwrap().len()).collect()
+    }
+}
+
+#[tokio::test]
+async fn withdrawn_article_is_gone_at_once() {
+    let shop = MatchedShop::start().await;
+    assert_eq!(shop.best_article("退款").await, Some(article(1)));
+    shop.change_examples(|examples| examples.retain(|example| example.0 != article(1)));
+    assert_eq!(shop.best_article("退款").await, None);
+}
+
+#[tokio::test]
+async fn example_is_embedded_once_for_each_model() {
+    let shop = MatchedShop::start().await;
+    shop.use_model("words");
+    assert_eq!(shop.best_article("my money").await, Some(article(1)));
+    shop.change_examples(|examples| examples.push((article(4), "Gift cards".into())));
+    assert_eq!(shop.best_article("Gift cards").await, Some(article(4)));
+    shop.use_model("other-words");
+    shop.best_article(" ").await;
+    assert_eq!(shop.request_sizes(), [12, 1, 1, 13]);
+}
+
+#[tokio::test]
+async fn letters_decide_while_the_model_fails() {
+    let shop = MatchedShop::start().await;
+    for script in ["fail", "fail", "wrong", "silent"] {
+        shop.use_model(script);
+        assert_eq!(shop.best_article("my parcel").await, Some(article(2)), "{script}");
+    }
+    assert_eq!(shop.request_sizes().len(), 3, "a pause follows a failure");
+}
+
+#[tokio::test]
+async fn held_out_question_does_not_find_itself() {
+    let shop = MatchedShop::start().await;
+    let questions = vec!["忘记密码？".into(), "my parcel".into()];
+    let matches = shop.matchers.match_held_out_questions(&demo_site(), questions).await.unwrap();
+    assert_eq!((matches[0].len(), matches[1][0].article), (0, article(2)));
+}
