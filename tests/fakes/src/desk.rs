@@ -6,6 +6,7 @@ use frontdesk_core::audit::AuditEntry;
 use frontdesk_core::identity::open_sign_ins::SignInId;
 use frontdesk_core::identity::sign_in_settings::ApiKeyRevocations;
 use frontdesk_core::ids::{AgentId, AttachmentId, ConversationId, SiteId};
+use frontdesk_core::matcher::MatcherExamples;
 use frontdesk_core::models::{ModelAccess, ModelJob};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{
@@ -30,6 +31,7 @@ pub struct FakeDesk {
     pub exported_conversations: Mutex<Vec<ConversationId>>,
     /// Each of these calls of the public API has got an empty answer.
     pub forwarded_calls: Mutex<Vec<ForwardedCall>>,
+    pub matcher_examples: Mutex<MatcherExamples>,
     audit_log: Mutex<Vec<AuditEntry>>,
 }
 
@@ -80,6 +82,14 @@ impl Desk for FakeDesk {
     async fn find_site_config(&self, id: &SiteId) -> Result<Option<Arc<SiteConfig>>, ApiError> {
         let site = self.answer("find_site_config", || self.site_config()).await?;
         Ok((site.id == *id).then_some(site))
+    }
+
+    async fn load_matcher_examples(
+        &self,
+        _: &SiteId,
+        _: Option<u64>,
+    ) -> Result<MatcherExamples, ApiError> {
+        Ok(self.matcher_examples.lock().clone())
     }
 
     async fn reserve_model_call(

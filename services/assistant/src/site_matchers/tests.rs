@@ -28,7 +28,7 @@ impl MatchedShop {
     }
 
     fn change_examples(&self, change: impl FnOnce(&mut Vec<(ArticleId, String)>)) {
-        let MatcherExamples { revision, examples } = &mut self.roles.desk.site.lock().examples;
+        let MatcherExamples { revision, examples } = &mut *self.roles.desk.matcher_examples.lock();
         *revision += 1;
         change(examples);
     }
