@@ -4,7 +4,7 @@ use crate::ids::ArticleId;
 use serde::{Deserialize, Serialize};
 
 /// If the best match is less confident, no article is worth offering.
-pub const MIN_OFFER_CONFIDENCE: f32 = 0.03;
+pub const MIN_OFFER_CONFIDENCE: f32 = 0.05;
 /// The most questions in one call.
 pub const MAX_MATCHED_QUESTIONS: usize = 500;
 

@@ -6,7 +6,7 @@ use frontdesk_core::search::hash_bytes;
 const ROUNDS: usize = 10;
 const LEARNING_RATE: f32 = 1.0;
 /// Learning starts from the direction of each class's mean, with this length.
-const FIRST_LENGTH: f32 = 8.0;
+const FIRST_LENGTH: f32 = 17.0;
 /// Learning stops after it has changed this many weights, which takes about two seconds.
 const MAX_WEIGHT_CHANGES: usize = 1_000_000_000;
 

@@ -15,10 +15,14 @@ use frontdesk_core::matcher::ArticleMatch;
 use letters::Vocabulary;
 
 const MAX_MATCHES: usize = 3;
+/// Empty classes stand for missing articles. Otherwise a site's only article would be certain.
+const MIN_CLASSES: usize = 20;
 /// The share of the letters in a score when embeddings are there too.
 const LETTER_SHARE: f32 = 0.5;
 /// If the examples know less of a question's letters, it is probably in another language.
 const MIN_KNOWN_LETTERS: f32 = 0.3;
+/// Embeddings find unrelated texts more alike than letters do. This power evens that out.
+const EMBEDDING_LIKENESS_POWER: f32 = 1.5;
 /// The centre of few embeddings is mostly their topic, so it is averaged with this many zeros.
 const CENTRE_ZEROS: f32 = 10.0;
 
@@ -88,17 +92,18 @@ impl Matcher {
         parts.extend(embedding.map(|(fitted, embedding)| {
             (&fitted.classifier, direction_from(&fitted.centre, embedding), 1.0 - letter_share)
         }));
-        let mut scores = vec![0.0; self.articles.len()];
+        let mut scores = vec![0.0; self.articles.len().max(MIN_CLASSES)];
         for (classifier, vector, share) in &parts {
             let pairs = scores.iter_mut().zip(classifier.score_classes(vector));
             pairs.for_each(|(sum, score)| *sum += share * score);
         }
-        let mut classes: Vec<_> = softmax(scores).into_iter().enumerate().collect();
+        let mut classes: Vec<_> = (0..self.articles.len()).zip(softmax(scores)).collect();
         classes.sort_by(|a, b| b.1.total_cmp(&a.1));
+        let power = if embedding.is_some() { EMBEDDING_LIKENESS_POWER } else { 1.0 };
         let to_match = |(class, probability): (usize, f32)| {
             let likeness =
                 parts.iter().map(|(by, vector, share)| share * by.likeness(class, vector));
-            let confidence = probability * likeness.sum::<f32>().min(1.0);
+            let confidence = probability * likeness.sum::<f32>().min(1.0).powf(power);
             (confidence > 0.0).then_some(ArticleMatch { article: self.articles[class], confidence })
         };
         let mut matches: Vec<_> =
