@@ -5,6 +5,7 @@
 
 mod activity;
 mod alarm;
+mod articles;
 mod channels;
 mod client_views;
 mod consent;
@@ -20,6 +21,7 @@ mod skills_and_invitations;
 mod tickets;
 mod trace;
 
+pub use articles::{article_from_proto, article_to_proto};
 pub use client_views::{
     agent_status_from_proto, agent_view_to_agent_state, build_offer_push, phase_to_client_phase,
     summary_to_conversation_state,

@@ -94,7 +94,11 @@ uuid_id!(
     ConnectionId,
     "connection id"
 );
-
+uuid_id!(
+    /// An article in all its languages.
+    ArticleId,
+    "article id"
+);
 uuid_id!(
     /// An entry of the audit log.
     AuditId,

@@ -3,6 +3,7 @@
 //! Nothing here is async, reads a clock, draws a random number or does I/O. Times and ids come with
 //! the commands.
 
+pub mod articles;
 pub mod audit;
 pub mod cluster;
 pub mod conversation;

@@ -5,6 +5,7 @@
 mod accounts;
 mod api;
 mod api_keys;
+mod articles;
 mod attachments;
 mod audit;
 mod backups;
@@ -67,6 +68,7 @@ use frontdesk_store::schema;
 pub const DESK_SCHEMAS: &[Schema] = &[
     schema!("accounts"),
     schema!("api_keys"),
+    schema!("articles"),
     schema!("attachments"),
     schema!("audit"),
     schema!("backups"),
@@ -88,6 +90,7 @@ pub const DESK_SCHEMAS: &[Schema] = &[
 const FEATURES: &[fn(&mut api::Handlers)] = &[
     accounts::api::add_handlers,
     api_keys::api::add_handlers,
+    articles::api::add_handlers,
     audit::api::add_handlers,
     backups::add_handlers,
     blocks::add_handlers,

@@ -2,6 +2,7 @@
 
 use crate::accounts::password::PasswordChecker;
 use crate::api_keys::last_use::KEY_USE_INTERVAL;
+use crate::articles::ArticleCache;
 use crate::configuration::DocumentWorker;
 use crate::error::DeskError;
 use crate::expiring_cache::ExpiringCache;
@@ -29,6 +30,7 @@ pub struct DeskService {
     pub(crate) setup: SetupSettings,
     pub(crate) password_checker: PasswordChecker,
     pub(crate) document_worker: DocumentWorker,
+    pub(crate) articles: ArticleCache,
     pub(crate) sites_by_id: ExpiringCache<SiteId, Arc<SiteConfig>>,
     pub(crate) sites_by_widget_key: ExpiringCache<String, Arc<SiteConfig>>,
     pub(crate) accounts_by_id: ExpiringCache<(SiteId, AgentId), Arc<AgentAccount>>,
@@ -54,6 +56,7 @@ impl DeskService {
             setup: settings.setup.clone(),
             password_checker: PasswordChecker::new(settings).await?,
             document_worker: DocumentWorker::default(),
+            articles: ArticleCache::default(),
             sites_by_id: ExpiringCache::new(keep_for),
             sites_by_widget_key: ExpiringCache::new(keep_for),
             accounts_by_id: ExpiringCache::new(keep_for),

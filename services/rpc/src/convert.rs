@@ -66,6 +66,7 @@ pub fn scope_to_proto(scope: ApiKeyScope) -> v1::ApiKeyScope {
         ApiKeyScope::Agents => v1::ApiKeyScope::Agents,
         ApiKeyScope::Privacy => v1::ApiKeyScope::Privacy,
         ApiKeyScope::Import => v1::ApiKeyScope::Import,
+        ApiKeyScope::Articles => v1::ApiKeyScope::Articles,
     }
 }
 
@@ -84,6 +85,7 @@ pub fn scope_from_proto(scope: v1::ApiKeyScope) -> Option<ApiKeyScope> {
         v1::ApiKeyScope::Agents => Some(ApiKeyScope::Agents),
         v1::ApiKeyScope::Privacy => Some(ApiKeyScope::Privacy),
         v1::ApiKeyScope::Import => Some(ApiKeyScope::Import),
+        v1::ApiKeyScope::Articles => Some(ApiKeyScope::Articles),
     }
 }
 

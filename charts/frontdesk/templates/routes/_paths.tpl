@@ -23,6 +23,7 @@ demo shop is not unless it is asked for.
 {{- define "frontdesk.grpcServices" -}}
 - frontdesk.v1.AccountService
 - frontdesk.v1.ApiKeyService
+- frontdesk.v1.ArticleService
 - frontdesk.v1.AuditService
 - frontdesk.v1.AuthService
 - frontdesk.v1.BackupService

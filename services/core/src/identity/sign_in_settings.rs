@@ -131,6 +131,7 @@ pub enum ApiKeyScope {
     Agents,
     Privacy,
     Import,
+    Articles,
 }
 
 impl ApiKeyScope {
@@ -168,6 +169,7 @@ impl ApiKeyScope {
             Self::Agents => "agents",
             Self::Privacy => "privacy",
             Self::Import => "import",
+            Self::Articles => "articles",
         }
     }
 }

@@ -33,13 +33,14 @@ impl DeskStore {
         self.fetch_optional(select, Row::read).await
     }
 
-    /// Each with the time of its last use. Omits the pictures of agents.
+    /// Each with the time of its last use. Omits the pictures of agents and of articles.
     pub(crate) async fn list_uploaded_images(
         &self,
         site: &SiteId,
     ) -> StoreResult<Vec<(ImageId, Timestamp)>> {
         let select = sql!(
             "SELECT name, used_at FROM site_images WHERE site = $1 AND name NOT LIKE 'agent:%'
+            AND name NOT IN (SELECT image FROM article_pictures WHERE site = $1)
             ORDER BY used_at DESC, name",
             site,
         );

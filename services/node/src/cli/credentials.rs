@@ -65,6 +65,8 @@ pub(crate) enum ApiKeyScopeArgument {
     Privacy,
     /// Import history.
     Import,
+    /// Read, write and publish articles.
+    Articles,
 }
 
 #[derive(Debug, Subcommand)]

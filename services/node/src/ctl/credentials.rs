@@ -94,6 +94,7 @@ fn scope_to_proto(scope: ApiKeyScopeArgument) -> ApiKeyScope {
         ApiKeyScopeArgument::Agents => ApiKeyScope::Agents,
         ApiKeyScopeArgument::Privacy => ApiKeyScope::Privacy,
         ApiKeyScopeArgument::Import => ApiKeyScope::Import,
+        ApiKeyScopeArgument::Articles => ApiKeyScope::Articles,
     }
 }
 

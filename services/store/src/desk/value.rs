@@ -10,7 +10,7 @@
 
 use super::{DeskStoreError, StoreResult};
 use frontdesk_core::ids::{
-    AgentId, AttachmentId, AuditId, ConversationId, CustomerId, Seq, SiteId, VisitorId,
+    AgentId, ArticleId, AttachmentId, AuditId, ConversationId, CustomerId, Seq, SiteId, VisitorId,
 };
 use frontdesk_core::time::Timestamp;
 use serde::Serialize;
@@ -134,6 +134,7 @@ stored_as!(Arc<str>, String, |text| text.to_string(), |text| Ok(text.into()));
 stored_as!(SiteId, String, |id| id.to_string(), |text| text.parse().map_err(damaged));
 stored_as!(Uuid, [u8; 16], |id| id.into_bytes(), |bytes| Ok(Uuid::from_bytes(bytes)));
 stored_as!(AgentId, Uuid, |id| id.as_uuid(), |id| Ok(AgentId::from_uuid(id)));
+stored_as!(ArticleId, Uuid, |id| id.as_uuid(), |id| Ok(ArticleId::from_uuid(id)));
 stored_as!(AttachmentId, Uuid, |id| id.as_uuid(), |id| Ok(AttachmentId::from_uuid(id)));
 stored_as!(AuditId, Uuid, |id| id.as_uuid(), |id| Ok(AuditId::from_uuid(id)));
 stored_as!(ConversationId, Uuid, |id| id.as_uuid(), |id| Ok(ConversationId::from_uuid(id)));

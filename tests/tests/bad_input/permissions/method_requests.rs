@@ -57,6 +57,9 @@ pub(super) async fn create_subjects(
             "key_id" => {
                 auditor.call_json("CreateApiKey", new_key_request()).await["key"]["id"].take()
             }
+            "article_id" => {
+                auditor.call_json("CreateArticle", new_article_request()).await["articleId"].take()
+            }
             "view_id" => {
                 let view = json!({ "name": "Late", "shared": true });
                 auditor.call_json("CreateView", view).await["viewId"].take()
@@ -79,6 +82,10 @@ pub(super) async fn create_subjects(
 
 const RESET: &str = "PASSWORD_LINK_PURPOSE_RESET";
 
+fn new_article_request() -> Value {
+    json!({ "article": { "texts": [{ "language": "en", "title": new_uuid() }] } })
+}
+
 fn new_key_request() -> Value {
     json!({ "bot": "Helper", "scopes": ["API_KEY_SCOPE_READ"], "queues": ["sales"] })
 }
@@ -95,6 +102,7 @@ pub(super) fn request_about(method: &ApiMethod, subjects: &[(FieldDescriptor, Va
         }
         "ChangeOwnProfile" => json!({ "name": "Kim" }),
         "CreateApiKey" => new_key_request(),
+        "CreateArticle" | "UpdateArticle" => new_article_request(),
         "CreateConversation" => {
             json!({ "kind": 1, "customer": { "email": "a@example.com" }, "text": "Hi" })
         }

@@ -10,6 +10,8 @@ const READ_CONVERSATIONS: &str = "GetConversation ListEvents ListConversations L
 const WRITE_CONVERSATIONS: &str = "CreateConversation CreateMessage CreateNote UpdateConversation \
     PickConversation AssignConversation UnassignConversation SnoozeConversation \
     ResolveConversation ReopenConversation BatchUpdateConversations CreateView UpdateView DeleteView";
+const WRITE_ARTICLES: &str = "ListArticles GetArticle CreateArticle UpdateArticle \
+    ListArticleVersions PreviewArticle UploadImage";
 const READ_CUSTOMERS: &str = "GetCustomer ListCustomers";
 const WRITE_CUSTOMERS: &str = "CreateCustomer UpdateCustomer MergeCustomer";
 
@@ -43,7 +45,7 @@ fn few_methods_are_open_to_agents_and_their_bots() {
                DeleteOwnPushSubscription SetOnCall";
     let all = format!(
         "{reading} {sending} {own} {READ_CONVERSATIONS} {WRITE_CONVERSATIONS} \
-         {READ_CUSTOMERS} {WRITE_CUSTOMERS}"
+         {READ_CUSTOMERS} {WRITE_CUSTOMERS} {WRITE_ARTICLES}"
     );
     assert_only(&all, |method| method.rules.callers() == Callers::Staff);
 }
@@ -68,6 +70,7 @@ fn site_wide_scopes_open_only_their_own_methods() {
         (ApiKeyScope::Agents, "ListAgents CreateAgent"),
         (ApiKeyScope::Privacy, "ExportCustomer EraseCustomer RemoveMessage RemoveConversation"),
         (ApiKeyScope::Import, "ImportConversations"),
+        (ApiKeyScope::Articles, &*format!("{WRITE_ARTICLES} DeleteArticle")),
     ] {
         assert_only(names, |method| method.rules.scope() == scope);
     }
@@ -75,7 +78,8 @@ fn site_wide_scopes_open_only_their_own_methods() {
 
 #[test]
 fn changes_and_reads_of_messages_are_audited() {
-    let without_effect = "ExplainQueueChoice PlanStaffing TryRules RebuildIndexes SendTestMail";
+    let without_effect =
+        "PreviewArticle ExplainQueueChoice PlanStaffing TryRules RebuildIndexes SendTestMail";
     // An image counts once a document names it, a link has its own entry, and a count is anonymous.
     // On call is part of the status, which the log does not record.
     let harmless = "SetOnCall UploadImage MailPasswordLink CountCannedReplyUse";

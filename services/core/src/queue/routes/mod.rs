@@ -203,7 +203,7 @@ pub fn choose_route<'r>(routes: &'r [QueueRoute], visit: &VisitContext<'_>) -> R
 
 /// Whether a pattern with `*` matches the whole text. The time is proportional to the sum of both
 /// lengths.
-fn matches_pattern(pattern: &str, text: &str) -> bool {
+pub(crate) fn matches_pattern(pattern: &str, text: &str) -> bool {
     let Some((prefix, rest)) = pattern.split_once('*') else { return pattern == text };
     let (middle, suffix) = rest.rsplit_once('*').unwrap_or(("", rest));
     let between = text.strip_prefix(prefix).and_then(|text| text.strip_suffix(suffix));

@@ -1,0 +1,90 @@
+//! Trims what people write into an article, and checks its limits.
+
+use super::{Article, ArticleText};
+use crate::ids::slug_problem;
+use crate::text::{cut_to_bytes, fold_words};
+use crate::webhooks::parse_webhook_url;
+
+pub(super) const MAX_ANSWER_BYTES: usize = 2_000;
+const MAX_LINE_BYTES: usize = 500;
+const MAX_LIST_LINES: usize = 100;
+pub const MAX_BODY_BYTES: usize = 100_000;
+/// 20 × (100 KB of body + 50 KB of examples) fit into a message of 4 MiB.
+const MAX_LANGUAGES: usize = 20;
+
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{field} {reason}")]
+pub struct ArticleProblem {
+    pub field: &'static str,
+    pub reason: String,
+}
+
+type Checked = Result<(), ArticleProblem>;
+
+impl Article {
+    pub fn trim_and_check(&mut self) -> Checked {
+        if let Some(reason) = slug_problem(&self.slug) {
+            return refuse("slug", reason);
+        }
+        if !self.look_up_url.is_empty() && parse_webhook_url(&self.look_up_url).is_err() {
+            return refuse("look_up_url", "must be an http or https address without a password");
+        }
+        trim_list("pages", &mut self.pages)?;
+        if !(1..=MAX_LANGUAGES).contains(&self.texts.len()) {
+            return refuse("texts", format!("must have 1 to {MAX_LANGUAGES} languages"));
+        }
+        let mut languages = std::collections::BTreeSet::new();
+        for text in &mut self.texts {
+            if !languages.insert(text.language.clone()) {
+                return refuse("texts", format!("has the language {} twice", text.language));
+            }
+            if let Err(ArticleProblem { field, reason }) = trim_article_text(text) {
+                return refuse(field, format!("{reason} (language {})", text.language));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Empty for a name without Latin letters and digits. It leaves room for a suffix of 9 bytes.
+pub fn make_slug(name: &str) -> String {
+    let folded = fold_words(name).replace(|c: char| !c.is_ascii_alphanumeric(), " ");
+    cut_to_bytes(&folded, 55).split_whitespace().collect::<Vec<_>>().join("-")
+}
+
+fn trim_article_text(text: &mut ArticleText) -> Checked {
+    trim_line("title", &mut text.title)?;
+    trim_line("category", &mut text.category)?;
+    trim_list("examples", &mut text.examples)?;
+    trim_text("body", &mut text.body, MAX_BODY_BYTES)?;
+    trim_text("short_answer", &mut text.short_answer, MAX_ANSWER_BYTES)?;
+    trim_text("look_up_template", &mut text.look_up_template, MAX_ANSWER_BYTES)?;
+    if text.title.is_empty() { refuse("title", "is empty") } else { Ok(()) }
+}
+
+fn trim_list(field: &'static str, lines: &mut Vec<String>) -> Checked {
+    lines.retain(|line| !line.trim().is_empty());
+    if lines.len() > MAX_LIST_LINES {
+        return refuse(field, format!("has more than {MAX_LIST_LINES} entries"));
+    }
+    lines.iter_mut().try_for_each(|line| trim_line(field, line))
+}
+
+fn trim_line(field: &'static str, line: &mut String) -> Checked {
+    *line = line.trim().replace('\n', " ");
+    trim_text(field, line, MAX_LINE_BYTES)
+}
+
+fn trim_text(field: &'static str, text: &mut String, max_bytes: usize) -> Checked {
+    text.retain(|c| !c.is_control() || c == '\n' || c == '\t');
+    // Spaces at the start make a block of code.
+    *text = text.trim_start_matches('\n').trim_end().to_owned();
+    if text.len() > max_bytes {
+        return refuse(field, format!("is longer than {max_bytes} bytes"));
+    }
+    Ok(())
+}
+
+fn refuse(field: &'static str, reason: impl Into<String>) -> Checked {
+    Err(ArticleProblem { field, reason: reason.into() })
+}

@@ -1,0 +1,171 @@
+//! Shows the Markdown of articles as HTML and as plain text. The HTML never runs a script, and never
+//! loads anything from another server.
+
+use pulldown_cmark::{Alignment, Event, HeadingLevel, LinkType, Options, Parser, Tag, TagEnd};
+use std::collections::BTreeMap;
+use url::Url;
+
+/// These HTML tags disappear, and their content stays. Others show as text, such as `<your name>`.
+const DROPPED_TAGS: &str = "a b blockquote br center code dd details div dl dt em figure h1 h2 h3 \
+    h4 hr i li ol p pre small span strong sub summary sup table tbody td th thead tr u ul wbr";
+
+fn parse_markdown(markdown: &str) -> Parser<'_> {
+    let mut options = Options::ENABLE_TABLES | Options::ENABLE_STRIKETHROUGH;
+    // This option would also swallow the end of a heading such as `GET /orders/{id}`.
+    options.set(Options::ENABLE_HEADING_ATTRIBUTES, markdown.contains("{#"));
+    Parser::new_ext(markdown, options)
+}
+
+/// `resolve` completes relative addresses: the path of a picture, or the slug of another article.
+pub fn render_article(markdown: &str, resolve: impl Fn(&str) -> String) -> String {
+    let mut link_ends = Vec::new();
+    let safe_events = parse_without_html(markdown).filter_map(|event| match event {
+        Event::Start(tag @ (Tag::Link { .. } | Tag::Image { .. })) => {
+            let safe = make_link_safe(tag, &resolve);
+            link_ends.push(safe.as_ref().map(Tag::to_end));
+            safe.map(Event::Start)
+        }
+        Event::End(TagEnd::Link | TagEnd::Image) => link_ends.pop()?.map(Event::End),
+        // An alignment would be an inline style, which the content security policy refuses.
+        Event::Start(Tag::Table(columns)) => {
+            Some(Event::Start(Tag::Table(vec![Alignment::None; columns.len()])))
+        }
+        event => Some(event),
+    });
+    let mut events: Vec<Event<'_>> = safe_events.collect();
+    rewrite_headings(&mut events);
+    let mut html = String::new();
+    pulldown_cmark::html::push_html(&mut html, events.into_iter());
+    // These scroll sideways, also by keyboard.
+    html.replace("<pre>", "<pre tabindex=\"0\">").replace("<table>", "<table tabindex=\"0\">")
+}
+
+/// The words without markup and addresses. Each block is a line.
+pub fn article_plain_text(markdown: &str) -> String {
+    let mut text = String::new();
+    for event in parse_without_html(markdown) {
+        match event {
+            Event::Text(part) | Event::Code(part) => text.push_str(&part),
+            Event::SoftBreak | Event::End(TagEnd::TableCell) => text.push(' '),
+            Event::End(
+                TagEnd::Emphasis | TagEnd::Strong | TagEnd::Strikethrough | TagEnd::Link,
+            ) => {}
+            Event::End(_) | Event::Start(Tag::List(_)) | Event::HardBreak
+                if !text.ends_with('\n') =>
+            {
+                text.push('\n');
+            }
+            _ => {}
+        }
+    }
+    text.trim().to_owned()
+}
+
+/// The addresses of all links and pictures, as written.
+pub fn find_addresses(markdown: &str) -> Vec<String> {
+    let addresses = parse_markdown(markdown).filter_map(|event| match event {
+        Event::Start(Tag::Link { dest_url, .. } | Tag::Image { dest_url, .. }) => Some(dest_url),
+        _ => None,
+    });
+    addresses.map(|address| address.to_string()).collect()
+}
+
+/// The anchor that GitHub gives a heading. It keeps the letters of all scripts.
+pub fn slugify(text: &str) -> String {
+    let mut slug = text.trim().to_lowercase().replace(' ', "-");
+    slug.retain(|c| c.is_alphanumeric() || c == '-' || c == '_');
+    slug
+}
+
+pub(super) fn first_paragraph(markdown: &str) -> Option<&str> {
+    let events = parse_markdown(markdown).into_offset_iter();
+    let paragraphs = events.filter(|(event, _)| *event == Event::Start(Tag::Paragraph));
+    let mut texts = paragraphs.map(|(_, range)| markdown[range].trim());
+    texts.find(|text| !text.starts_with("![") && !text.contains("<!--"))
+}
+
+fn parse_without_html(markdown: &str) -> impl Iterator<Item = Event<'_>> {
+    parse_markdown(markdown).into_offset_iter().flat_map(|(event, range)| {
+        let events = match event {
+            Event::Start(Tag::HtmlBlock) => {
+                let text = drop_known_tags(&markdown[range]);
+                [Some(Event::Start(Tag::Paragraph)), Some(Event::Text(text.into()))]
+            }
+            Event::Html(_) => [None, None],
+            Event::End(TagEnd::HtmlBlock) => [Some(Event::End(TagEnd::Paragraph)), None],
+            Event::InlineHtml(tag) if matches!(&*tag, "<br>" | "<br/>" | "<br />") => {
+                [Some(Event::HardBreak), None]
+            }
+            Event::InlineHtml(tag) => [Some(Event::Text(drop_known_tags(&tag).into())), None],
+            event => [Some(event), None],
+        };
+        events.into_iter().flatten()
+    })
+}
+
+/// Also drops comments. The result is text, so a mistake here cannot let HTML through.
+fn drop_known_tags(mut html: &str) -> String {
+    let mut text = String::new();
+    while let Some((before, tag)) = html.split_once('<') {
+        text.push_str(before);
+        let name = tag.strip_prefix('/').unwrap_or(tag).split([' ', '\n', '/', '<', '>']).next();
+        let skip_to = |end: &str| tag.split_once(end).map_or("", |(_, rest)| rest);
+        html = if tag.starts_with("!--") {
+            skip_to("-->")
+        } else if DROPPED_TAGS.split(' ').any(|known| Some(known) == name) {
+            skip_to(">")
+        } else {
+            text.push('<');
+            tag
+        };
+    }
+    text + html
+}
+
+/// A picture of another server becomes a link. `None` leaves only the link's text.
+fn make_link_safe<'a>(tag: Tag<'a>, resolve: &impl Fn(&str) -> String) -> Option<Tag<'a>> {
+    let is_picture = matches!(tag, Tag::Image { .. });
+    let (Tag::Link { link_type, mut dest_url, title, id }
+    | Tag::Image { link_type, mut dest_url, title, id }) = tag
+    else {
+        return None;
+    };
+    // This parser reads an address as browsers do, also with tabs or backslashes.
+    let base = Url::parse("https://relative.invalid").ok()?;
+    let is_relative =
+        Url::parse(&dest_url).is_err() && base.join(&dest_url).ok()?.host() == base.host();
+    if is_relative && link_type != LinkType::Email && !dest_url.starts_with('#') {
+        dest_url = resolve(&dest_url).into();
+    }
+    match base.join(&dest_url).ok()?.scheme() {
+        "http" | "https" if is_picture && is_relative => {
+            Some(Tag::Image { link_type, dest_url, title, id })
+        }
+        "http" | "https" | "mailto" | "tel" => Some(Tag::Link { link_type, dest_url, title, id }),
+        _ => None,
+    }
+}
+
+/// Gives each heading an anchor and no other attribute. The first level belongs to the title.
+fn rewrite_headings(events: &mut [Event<'_>]) {
+    let mut uses = BTreeMap::<String, u32>::new();
+    let (mut start, mut words, mut chosen_id) = (0, String::new(), None);
+    for place in 0..events.len() {
+        match &events[place] {
+            Event::Start(Tag::Heading { id, .. }) => {
+                (start, words, chosen_id) = (place, String::new(), id.clone());
+            }
+            Event::Text(part) | Event::Code(part) => words.push_str(part),
+            Event::End(TagEnd::Heading(level)) => {
+                let level = HeadingLevel::H2.max(*level);
+                let slug = slugify(chosen_id.as_deref().unwrap_or(&words));
+                let earlier = *uses.entry(slug.clone()).and_modify(|n| *n += 1).or_default();
+                let id = Some(if earlier == 0 { slug } else { format!("{slug}-{earlier}") }.into());
+                let (classes, attrs) = (Vec::new(), Vec::new());
+                events[start] = Event::Start(Tag::Heading { level, id, classes, attrs });
+                events[place] = Event::End(TagEnd::Heading(level));
+            }
+            _ => {}
+        }
+    }
+}

@@ -1,0 +1,181 @@
+//! Lists, reads and changes articles for the staff and for programs.
+
+use crate::api::{Call, Handlers};
+use crate::error::DeskError;
+use frontdesk_core::articles::{Article, MAX_BODY_BYTES, make_slug, render_article};
+use frontdesk_core::ids::ArticleId;
+use frontdesk_core::principal::UserRole;
+use frontdesk_core::text::{cut_to_bytes, fold_words};
+use frontdesk_proto::convert::{article_from_proto, article_to_proto, timestamp_to_proto};
+use frontdesk_proto::v1;
+use frontdesk_rpc::ApiError;
+use frontdesk_store::desk::Row;
+use frontdesk_store::sql;
+use serde_json::json;
+use sha2::{Digest as _, Sha256};
+use uuid::Uuid;
+
+const MAX_ARTICLES: u32 = 10_000;
+const MAX_PAGE_SIZE: usize = 500;
+
+pub(crate) fn add_handlers(handlers: &mut Handlers) {
+    handlers.add(list_articles);
+    handlers.add(get_article);
+    handlers.add(create_article);
+    handlers.add(update_article);
+    handlers.add(delete_article);
+    handlers.add(list_article_versions);
+    handlers.add(preview_article);
+}
+
+async fn list_articles(
+    call: Call,
+    request: v1::ListArticlesRequest,
+) -> Result<v1::ListArticlesResponse, DeskError> {
+    let site = call.desk.load_site_articles(call.site()).await?;
+    let query = fold_words(request.query.trim());
+    let mut found = site.articles.iter().filter(|article| {
+        let is_unfinished = article.texts.iter().any(|text| text.draft || text.out_of_date);
+        let names = article.texts.iter().flat_map(|text| [&text.title, &text.category]);
+        article.slug >= request.page_token
+            && (is_unfinished || !request.only_unfinished)
+            && names.chain([&article.slug]).any(|name| fold_words(name).contains(&query))
+    });
+    let page_size = match request.page_size as usize {
+        0 => MAX_PAGE_SIZE,
+        size => size.min(MAX_PAGE_SIZE),
+    };
+    let page = found.by_ref().take(page_size);
+    let articles = page.map(|article| article_to_proto(article, false)).collect();
+    let next_page_token = found.next().map(|next| next.slug.clone()).unwrap_or_default();
+    Ok(v1::ListArticlesResponse { articles, next_page_token })
+}
+
+async fn get_article(call: Call, request: v1::GetArticleRequest) -> Result<v1::Article, DeskError> {
+    Ok(article_to_proto(&load_version(&call, &request.article_id, request.version).await?, true))
+}
+
+async fn create_article(
+    call: Call,
+    request: v1::CreateArticleRequest,
+) -> Result<v1::Article, DeskError> {
+    let seed = match request.request_id.as_bytes() {
+        [] => call.random_bytes.as_slice(),
+        request_id => request_id,
+    };
+    let hash = Sha256::digest([call.caller.id.as_bytes().as_slice(), seed].concat());
+    let id = ArticleId::from_uuid(Uuid::from_bytes(std::array::from_fn(|n| hash[n])));
+    if let Some(created) = call.desk.store.find_article(call.site(), id).await? {
+        return Ok(article_to_proto(&created, true));
+    }
+    let count = sql!("SELECT count(*) FROM articles WHERE site = $1", call.site());
+    if call.desk.store.fetch_one(count, Row::read::<u32>).await? >= MAX_ARTICLES {
+        let reason = format!("{MAX_ARTICLES} articles exist: delete one");
+        return Err(ApiError::InvalidState(reason).into());
+    }
+    let article = read_sent_article(&call, id, request.article).await?;
+    store_next_version(&call, article, &Article::new(id, "", Vec::new())).await
+}
+
+async fn update_article(
+    call: Call,
+    request: v1::UpdateArticleRequest,
+) -> Result<v1::Article, DeskError> {
+    let latest = load_version(&call, &request.article_id, 0).await?;
+    let mut article = read_sent_article(&call, latest.id, request.article).await?;
+    let edited = load_version(&call, &request.article_id, article.version).await?;
+    article.mark_outdated_translations(&edited.texts);
+    // A repeated call ends here, too.
+    if article.has_same_content(&latest) {
+        return Ok(article_to_proto(&latest, true));
+    }
+    if edited.version != latest.version {
+        let reason = format!("the article now has version {}; read it again", latest.version);
+        return Err(ApiError::InvalidState(reason).into());
+    }
+    store_next_version(&call, article, &latest).await
+}
+
+async fn delete_article(
+    call: Call,
+    request: v1::DeleteArticleRequest,
+) -> Result<v1::DeleteArticleResponse, DeskError> {
+    let article = load_version(&call, &request.article_id, 0).await?;
+    call.audit(article.id, json!({ "version": article.version })).await?;
+    call.desk.store.delete_article(call.site(), article.id).await?;
+    Ok(v1::DeleteArticleResponse {})
+}
+
+async fn list_article_versions(
+    call: Call,
+    request: v1::ListArticleVersionsRequest,
+) -> Result<v1::ListArticleVersionsResponse, DeskError> {
+    let select = sql!(
+        "SELECT version, created_at, author_name FROM article_versions
+        WHERE site = $1 AND article = $2 ORDER BY version DESC LIMIT 1000",
+        call.site(),
+        request.article_id.parse::<ArticleId>()?
+    );
+    let versions = call.desk.store.fetch_all(select.or_missing("article"), |row| {
+        let (version, updated_at) = (row.read()?, Some(timestamp_to_proto(row.read()?)));
+        Ok(v1::Article { version, updated_at, author_name: row.read()?, ..Default::default() })
+    });
+    Ok(v1::ListArticleVersionsResponse { versions: versions.await? })
+}
+
+async fn preview_article(
+    _: Call,
+    request: v1::PreviewArticleRequest,
+) -> Result<v1::PreviewArticleResponse, DeskError> {
+    let html = render_article(cut_to_bytes(&request.body, MAX_BODY_BYTES), str::to_owned);
+    Ok(v1::PreviewArticleResponse { html })
+}
+
+async fn load_version(call: &Call, id: &str, version: u32) -> Result<Article, DeskError> {
+    Ok(call.desk.store.load_article_version(call.site(), id.parse()?, version).await?)
+}
+
+async fn read_sent_article(
+    call: &Call,
+    id: ArticleId,
+    sent: Option<v1::Article>,
+) -> Result<Article, DeskError> {
+    let mut article = article_from_proto(id, sent.unwrap_or_default())
+        .map_err(|_| ApiError::invalid_field("language", "must be a code such as de"))?;
+    if article.slug.is_empty() {
+        let slug = make_slug(article.texts.first().map_or("", |text| &text.title));
+        let others = sql!(
+            "SELECT id FROM articles WHERE site = $1 AND slug = $2 AND id <> $3",
+            call.site(),
+            slug,
+            id
+        );
+        let is_free =
+            !slug.is_empty() && call.desk.store.transaction(vec![others]).await?.is_empty();
+        let unique = format!("{slug}-{:.8}", id.to_string());
+        article.slug = if is_free { slug } else { unique.trim_start_matches('-').into() };
+    }
+    article.trim_and_check().map_err(|bad| ApiError::invalid_field(bad.field, bad.reason))?;
+    Ok(article)
+}
+
+async fn store_next_version(
+    call: &Call,
+    article: Article,
+    latest: &Article,
+) -> Result<v1::Article, DeskError> {
+    // A bot gets here only with the scope for articles.
+    let role = if call.caller.is_bot { UserRole::Administrator } else { call.caller.role };
+    if (article.is_public() || latest.is_public()) && !role.may_supervise() {
+        return Err(DeskError::Forbidden("only a supervisor may change a public article".into()));
+    }
+    // The address gets the identities of customers, as a webhook does.
+    if article.look_up_url != latest.look_up_url && role != UserRole::Administrator {
+        return Err(DeskError::Forbidden("only an administrator may change a look-up".into()));
+    }
+    let (updated_at, author_name) = (call.author.at, call.author.name.to_string());
+    let article = Article { version: latest.version + 1, updated_at, author_name, ..article };
+    call.audit(article.id, json!({ "version": article.version })).await?;
+    call.desk.store.insert_article_version(call.site(), &article).await?;
+    Ok(article_to_proto(&article, true))
+}

@@ -1,0 +1,134 @@
+//! The tables of articles.
+
+use super::SiteArticles;
+use crate::store::DeskStore;
+use frontdesk_core::articles::Article;
+use frontdesk_core::ids::{ArticleId, SiteId};
+use frontdesk_store::desk::{DeskStoreError, Row, Statement, StoreResult, as_json, as_list};
+use frontdesk_store::sql;
+use std::collections::HashMap;
+use std::sync::Arc;
+
+const LATEST_CONTENT: &str = "(SELECT content FROM article_versions AS v
+    WHERE v.site = articles.site AND v.article = articles.id AND v.version = articles.version)";
+
+/// Makes the assistant read the site's examples again.
+pub(crate) fn raise_revision(site: &SiteId) -> Statement {
+    raise_revisions(site, 0)
+}
+
+fn raise_revisions(site: &SiteId, changed_articles: u32) -> Statement {
+    sql!(
+        "INSERT INTO article_revisions AS r (site, revision, examples_revision) VALUES ($1, $2, 1)
+        ON CONFLICT (site) DO UPDATE
+        SET revision = r.revision + $2, examples_revision = r.examples_revision + 1",
+        site,
+        changed_articles
+    )
+}
+
+impl DeskStore {
+    pub(super) async fn find_articles_revision(&self, site: &SiteId) -> StoreResult<u64> {
+        let select = sql!("SELECT revision FROM article_revisions WHERE site = $1", site);
+        Ok(self.fetch_optional(select, Row::read).await?.unwrap_or(0))
+    }
+
+    pub(crate) async fn find_examples_revision(&self, site: &SiteId) -> StoreResult<u64> {
+        let select = sql!("SELECT examples_revision FROM article_revisions WHERE site = $1", site);
+        Ok(self.fetch_optional(select, Row::read).await?.unwrap_or(0))
+    }
+
+    /// Takes the unchanged articles from `known`.
+    pub(super) async fn list_articles(
+        &self,
+        site: &SiteId,
+        known: &SiteArticles,
+    ) -> StoreResult<Vec<Arc<Article>>> {
+        let select = sql!(
+            "SELECT id, CASE WHEN revision > $2 THEN {LATEST_CONTENT} ELSE 'null' END
+            FROM articles WHERE site = $1 ORDER BY slug",
+            site,
+            known.revision
+        );
+        let known: HashMap<_, _> = known.articles.iter().map(|old| (old.id, old)).collect();
+        let mut articles = Vec::new();
+        for mut row in self.transaction(vec![select.long_read()]).await? {
+            let (id, changed): (ArticleId, Option<Article>) = (row.read()?, row.read_json()?);
+            articles.extend(changed.map(Arc::new).or_else(|| known.get(&id).copied().cloned()));
+            // Parsing thousands of articles must not delay chats.
+            tokio::task::consume_budget().await;
+        }
+        Ok(articles)
+    }
+
+    pub(crate) async fn find_article(
+        &self,
+        site: &SiteId,
+        id: ArticleId,
+    ) -> StoreResult<Option<Article>> {
+        let select =
+            sql!("SELECT {LATEST_CONTENT} FROM articles WHERE site = $1 AND id = $2", site, id);
+        self.fetch_optional(select, Row::read_json).await
+    }
+
+    /// Version 0 is the latest.
+    pub(super) async fn load_article_version(
+        &self,
+        site: &SiteId,
+        id: ArticleId,
+        version: u32,
+    ) -> StoreResult<Article> {
+        let select = sql!(
+            "SELECT content FROM article_versions WHERE site = $1 AND article = $2
+            AND (version = $3 OR $3 = 0) ORDER BY version DESC LIMIT 1",
+            site,
+            id,
+            version
+        );
+        self.fetch_optional(select, Row::read_json).await?.ok_or(DeskStoreError::Missing("article"))
+    }
+
+    /// Fails with `Taken("version")` if somebody else has stored this version.
+    pub(super) async fn insert_article_version(
+        &self,
+        site: &SiteId,
+        article: &Article,
+    ) -> StoreResult<()> {
+        let Article { id, slug, version, updated_at, author_name, .. } = article;
+        let set_latest = sql!(
+            "INSERT INTO articles (site, id, slug, version, revision)
+            VALUES ($1, $2, $3, $4, (SELECT revision FROM article_revisions WHERE site = $1))
+            ON CONFLICT (site, id) DO UPDATE SET slug = $3, version = $4, revision = excluded.revision",
+            site,
+            id,
+            slug,
+            version
+        );
+        let add_version = sql!(
+            "INSERT INTO article_versions (site, article, version, created_at, author_name, content)
+            VALUES ($1, $2, $3, $4, $5, $6)",
+            site,
+            id,
+            version,
+            updated_at,
+            author_name,
+            as_json(article)
+        );
+        let keep_pictures = sql!(
+            "INSERT INTO article_pictures (site, article, image)
+            SELECT $1::text, $2::uuid, unnest($3::text[]) WHERE true ON CONFLICT DO NOTHING",
+            site,
+            id,
+            as_list(article.picture_ids().iter().map(ToString::to_string))
+        );
+        let (set_latest, add_version) =
+            (set_latest.or_taken("slug"), add_version.or_taken("version"));
+        let statements = vec![raise_revisions(site, 1), set_latest, add_version, keep_pictures];
+        self.transaction(statements).await.map(drop)
+    }
+
+    pub(super) async fn delete_article(&self, site: &SiteId, id: ArticleId) -> StoreResult<()> {
+        let delete = sql!("DELETE FROM articles WHERE site = $1 AND id = $2", site, id);
+        self.transaction(vec![raise_revisions(site, 1), delete]).await.map(drop)
+    }
+}

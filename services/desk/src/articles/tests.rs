@@ -1,0 +1,103 @@
+//! Tests the versions, rights and tables of articles.
+
+use super::*;
+use crate::store::TestStore;
+use crate::test_api::TestApi;
+use frontdesk_core::articles::{ArticleText, PICTURE_PATH};
+use frontdesk_core::ids::ArticleId;
+use frontdesk_core::principal::UserRole;
+use frontdesk_core::site::images::{ImageId, ImageKey};
+use frontdesk_proto::convert::article_to_proto;
+use frontdesk_proto::v1;
+use frontdesk_rpc::ApiError;
+use frontdesk_store::conformance::desk::{add_sites, site_id};
+use frontdesk_store::desk::DeskStoreError::Taken;
+
+fn new_article(slug: &str) -> Article {
+    let body = format!("![]({PICTURE_PATH}{})", ImageId(1));
+    let texts = [("de", "Geld zurück?"), ("zh", "退款")]
+        .map(|(code, title)| ArticleText::new(code.parse().unwrap(), title, &body));
+    let id = ArticleId::from_uuid(uuid::Uuid::now_v7());
+    Article { version: 1, ..Article::new(id, slug, texts.into()) }
+}
+
+async fn create(api: &TestApi, request_id: &str) -> v1::Article {
+    let article = Some(article_to_proto(&new_article(""), true));
+    api.call(v1::CreateArticleRequest { article, request_id: request_id.into() }).await.unwrap()
+}
+
+fn edit(article: &v1::Article, change: fn(&mut v1::Article)) -> v1::UpdateArticleRequest {
+    let mut article = article.clone();
+    change(&mut article);
+    v1::UpdateArticleRequest { article_id: article.article_id.clone(), article: Some(article) }
+}
+
+frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; article_keeps_versions_and_pictures);
+
+async fn article_keeps_versions_and_pictures(desk: &mut TestStore) {
+    add_sites(desk, &["one", "two"]).await;
+    let (site, first) = (&site_id("one"), new_article("a"));
+    desk.put_image(site, ImageKey::Uploaded(ImageId(1)), vec![1], first.updated_at).await.unwrap();
+    let second = Article { version: 2, texts: Vec::new(), ..first.clone() };
+    desk.insert_article_version(site, &first).await.unwrap();
+    desk.insert_article_version(site, &second).await.unwrap();
+    assert_eq!(desk.insert_article_version(site, &second).await, Err(Taken("version")));
+    assert_eq!(desk.insert_article_version(site, &new_article("a")).await, Err(Taken("slug")));
+    assert_eq!(desk.list_articles(site, &SiteArticles::default()).await, Ok(vec![second.into()]));
+    assert_eq!(desk.load_article_version(site, first.id, 1).await.as_ref(), Ok(&first));
+    assert_eq!(desk.find_article(&site_id("two"), first.id).await, Ok(None));
+    assert_eq!(desk.list_uploaded_images(site).await, Ok(vec![]));
+    desk.delete_article(site, first.id).await.unwrap();
+    assert!(desk.load_article_version(site, first.id, 1).await.is_err());
+    assert_eq!(desk.list_uploaded_images(site).await.unwrap().len(), 1);
+    assert_eq!(desk.find_articles_revision(site).await, Ok(3));
+}
+
+#[tokio::test]
+async fn list_follows_changes_page_by_page() {
+    let api = TestApi::start().await;
+    let list = async |page_token: &str| {
+        let (query, page_token) = ("ZURÜCK".into(), page_token.into());
+        let request =
+            v1::ListArticlesRequest { query, page_token, page_size: 1, only_unfinished: false };
+        let mut page = api.call(request).await.unwrap();
+        (page.articles.remove(0).slug, page.next_page_token)
+    };
+    assert_eq!(create(&api, "1").await, create(&api, "1").await);
+    assert_eq!(list("").await, ("geld-zuruck".into(), "".into()));
+    let second = create(&api, "2").await.slug;
+    assert_eq!(list("").await, ("geld-zuruck".into(), second.clone()));
+    assert_eq!(list(&second).await, (second.clone(), "".into()));
+}
+
+#[tokio::test]
+async fn reworded_original_outdates_translations_and_other_edits() {
+    let api = TestApi::start().await;
+    let first = create(&api, "").await;
+    let reword = edit(&first, |article| article.texts[0].body = "Neu".into());
+    let second = api.call(reword.clone()).await.unwrap();
+    assert!(second.texts[1].out_of_date);
+    assert_eq!(api.call(reword).await.unwrap(), second);
+    let translate = |article: &mut v1::Article| article.texts[1].body = "新".into();
+    assert!(matches!(api.call(edit(&first, translate)).await, Err(ApiError::InvalidState(_))));
+    assert!(!api.call(edit(&second, translate)).await.unwrap().texts[1].out_of_date);
+}
+
+#[tokio::test]
+async fn publishing_needs_a_supervisor_and_a_look_up_an_administrator() {
+    let api = TestApi::start().await;
+    let public = v1::Article { version: 0, ..create(&api, "").await };
+    let look_up = edit(&public, |article| article.look_up_url = "https://a.example".into());
+    let hide = edit(&public, |article| article.staff_only = true);
+    let draft = edit(&public, |article| article.texts.iter_mut().for_each(|t| t.draft = true));
+    for (role, request, is_allowed) in [
+        (UserRole::Supervisor, look_up, false),
+        (UserRole::Agent, hide.clone(), false),
+        (UserRole::Supervisor, hide, true),
+        (UserRole::Agent, draft, true),
+        (UserRole::Agent, edit(&public, |_| {}), false),
+    ] {
+        let answer = api.call_with(request, |call| call.caller.role = role).await;
+        assert_eq!(answer.is_ok(), is_allowed, "{answer:?}");
+    }
+}
