@@ -2,6 +2,7 @@
 
 mod agent_capacity;
 mod alarms;
+mod articles;
 mod audit_log;
 mod backup;
 mod bots;

@@ -6,12 +6,15 @@ use std::path::PathBuf;
 #[derive(Debug, Args)]
 pub(crate) struct ApplyArgs {
     /// Configuration document (YAML or JSON), or `-` for standard input.
-    #[arg(long, short = 'f', value_name = "FILE")]
-    pub(crate) file: PathBuf,
+    #[arg(long, short = 'f', value_name = "FILE", required_unless_present = "path")]
+    pub(crate) file: Option<PathBuf>,
+    /// A folder of articles in Markdown, or a configuration document.
+    #[arg(conflicts_with = "file")]
+    pub(crate) path: Option<PathBuf>,
     /// Only print what would change.
     #[arg(long)]
     pub(crate) dry_run: bool,
-    /// Delete what the document leaves out. Accounts always stay.
+    /// Delete what the document or the folder leaves out. Accounts always stay.
     #[arg(long)]
     pub(crate) prune: bool,
     /// Refuse the document unless this version is in force.

@@ -73,7 +73,7 @@ pub(crate) enum CtlCommand {
     },
     #[command(flatten)]
     ApiCall(super::ApiCallCommand),
-    /// Apply a site's configuration: queues, opening hours, rules and agents.
+    /// Apply a site's configuration, or a folder of articles.
     Apply(ApplyArgs),
     /// Print the site's configuration or its history.
     #[command(subcommand)]

@@ -20,7 +20,11 @@ pub(super) async fn apply_configuration_file(
     output: OutputFormat,
     args: ApplyArgs,
 ) -> Result<(), CtlError> {
-    let ApplyArgs { file, dry_run, prune, expected_version } = args;
+    let file = args.file.clone().or(args.path.clone()).unwrap_or_default();
+    if file.is_dir() {
+        return super::articles::apply_article_folder(api, output, &file, &args).await;
+    }
+    let ApplyArgs { dry_run, prune, expected_version, .. } = args;
     let (file_name, document) = read_document(&file)?;
     let expected_version = expected_version.unwrap_or(0);
     let request = v1::ApplyConfigurationRequest { document, dry_run, prune, expected_version };

@@ -3,6 +3,8 @@
 
 mod accounts;
 mod api_calls;
+mod article_folder;
+mod articles;
 mod audit_log;
 mod backup;
 mod cluster;

@@ -1,4 +1,4 @@
-//! Imports the sample conversations of `frontdesk dev`, moved into the last seven days.
+//! Imports the samples of `frontdesk dev`: articles, and conversations moved into the last seven days.
 
 use super::sample_routine::generate_routine_conversations;
 use super::{SingleServer, SingleServerError, build_gateway_deps};
@@ -10,7 +10,7 @@ use frontdesk_proto::api_methods::api_methods;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::method::UnaryRequest;
 use frontdesk_proto::v1::{
-    ImportConversationsRequest, ImportedConversation, UpdateCustomerRequest,
+    CreateArticleRequest, ImportConversationsRequest, ImportedConversation, UpdateCustomerRequest,
 };
 use frontdesk_rpc::ForwardedCall;
 
@@ -22,6 +22,10 @@ pub(super) async fn import_sample_week(
     server: &SingleServer,
     site: &SiteId,
 ) -> Result<(), SingleServerError> {
+    for line in include_str!("sample_articles.jsonl").lines() {
+        let article = Some(serde_json::from_str(line)?);
+        call_desk(server, site, CreateArticleRequest { article, ..Default::default() }).await?;
+    }
     let now = timestamp_to_proto(current_operator().at).seconds;
     let mut conversations = Vec::new();
     for line in include_str!("sample_week.jsonl").lines() {

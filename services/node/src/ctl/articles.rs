@@ -1,0 +1,146 @@
+//! `frontdesk ctl apply FOLDER`: makes a site's articles equal to a folder of Markdown files.
+
+use super::article_folder::{ArticleFolder, file_slug};
+use super::{ApiClient, CtlError, print_answer};
+use crate::cli::{ApplyArgs, OutputFormat};
+use crate::plural::format_count;
+use frontdesk_core::articles::{Article, PICTURE_PATH, find_addresses};
+use frontdesk_proto::client_errors::grpc_retry_delay;
+use frontdesk_proto::convert::{article_from_proto, article_to_proto};
+use frontdesk_proto::method::UnaryRequest;
+use frontdesk_proto::v1;
+use std::collections::BTreeMap;
+use std::error::Error;
+use std::path::Path;
+use std::time::Duration;
+use tonic::{Code, Status};
+
+const MAX_PACED_ATTEMPTS: usize = 20;
+
+pub(super) async fn apply_article_folder(
+    api: &ApiClient,
+    output: OutputFormat,
+    root: &Path,
+    args: &ApplyArgs,
+) -> Result<(), CtlError> {
+    let folder = ArticleFolder::read(root)?;
+    for key in folder.ignored_keys {
+        eprintln!("warning: the key {key:?} of the front matter is ignored");
+    }
+    let (mut stored_ids, mut changes) = (list_ids_by_slug(api).await?, Vec::new());
+    for (slug, (mut article, paths)) in folder.articles {
+        let refusal = |error| CtlError::Usage(format!("stopped at the article {slug}: {error}"));
+        for (text, path) in article.texts.iter_mut().zip(paths) {
+            replace_file_addresses(api, root, &path, &mut text.body).await.map_err(refusal)?;
+        }
+        let sign =
+            apply_article(api, args, article, stored_ids.remove(&slug)).await.map_err(refusal)?;
+        changes.extend(sign.map(|sign| format!("{sign} {slug}")));
+    }
+    while args.prune
+        && let Some((slug, article_id)) = stored_ids.pop_first()
+    {
+        if !args.dry_run {
+            call_paced(api, v1::DeleteArticleRequest { article_id }).await?;
+        }
+        changes.push(format!("- {slug}"));
+    }
+    let kept: Vec<String> = stored_ids.into_keys().collect();
+    print_answer(output, &serde_json::json!({ "changes": changes, "kept": kept }), |_| {
+        changes.iter().for_each(|change| println!("{change}"));
+        kept.iter().for_each(|slug| println!("  kept {slug}; --prune deletes it"));
+        let outcome = if args.dry_run { "found, not applied" } else { "applied" };
+        println!("{} {outcome}", format_count(changes.len(), "change"));
+    })
+}
+
+/// Returns the sign of the change, if there is one.
+async fn apply_article(
+    api: &ApiClient,
+    args: &ApplyArgs,
+    mut article: Article,
+    stored_id: Option<String>,
+) -> Result<Option<char>, Box<dyn Error>> {
+    let Some(article_id) = stored_id else {
+        if !args.dry_run {
+            let article = Some(article_to_proto(&article, true));
+            call_paced(api, v1::CreateArticleRequest { article, ..Default::default() }).await?;
+        }
+        return Ok(Some('+'));
+    };
+    let latest = v1::GetArticleRequest { article_id: article_id.clone(), version: 0 };
+    let stored = article_from_proto(article.id, call_paced(api, latest).await?)?;
+    for earlier in &stored.texts {
+        match article.texts.iter_mut().find(|text| text.language == earlier.language) {
+            Some(text) => text.out_of_date = earlier.out_of_date,
+            None if args.prune => {}
+            None => article.texts.push(earlier.clone()),
+        }
+    }
+    let is_changed = !article.has_same_content(&stored);
+    if is_changed && !args.dry_run {
+        let article = Some(article_to_proto(&article, true));
+        call_paced(api, v1::UpdateArticleRequest { article_id, article }).await?;
+    }
+    Ok(is_changed.then_some('~'))
+}
+
+/// Uploads the pictures that a file shows, and turns its links to other files into slugs.
+async fn replace_file_addresses(
+    api: &ApiClient,
+    root: &Path,
+    file: &Path,
+    body: &mut String,
+) -> Result<(), Box<dyn Error>> {
+    for address in find_addresses(body) {
+        let (name, anchor) = address.split_at(address.find('#').unwrap_or(address.len()));
+        let path = file.with_file_name(name.replace("%20", " "));
+        let replacement = match name.to_lowercase().rsplit('.').next() {
+            _ if name.starts_with('/') || name.contains(':') => continue,
+            Some("md") => file_slug(&path) + anchor,
+            Some("png" | "jpg" | "jpeg" | "webp") => {
+                let root = root.canonicalize()?;
+                let path = path.canonicalize().ok().filter(|path| path.starts_with(root));
+                let content = std::fs::read(path.ok_or(format!("{name} is not in the folder"))?)?;
+                let uploaded = call_paced(api, v1::UploadImageRequest { content }).await;
+                PICTURE_PATH.to_owned()
+                    + &uploaded.map_err(|why| format!("{name}: {why}"))?.image_id
+            }
+            _ => continue,
+        };
+        for opening in ["](", "](<", "]: "] {
+            *body =
+                body.replace(&format!("{opening}{address}"), &format!("{opening}{replacement}"));
+        }
+    }
+    Ok(())
+}
+
+async fn list_ids_by_slug(api: &ApiClient) -> Result<BTreeMap<String, String>, CtlError> {
+    let (mut ids, mut request) = (BTreeMap::new(), v1::ListArticlesRequest::default());
+    loop {
+        let page = call_paced(api, request.clone()).await?;
+        ids.extend(page.articles.into_iter().map(|article| (article.slug, article.article_id)));
+        request.page_token = page.next_page_token;
+        if request.page_token.is_empty() {
+            return Ok(ids);
+        }
+    }
+}
+
+/// Waits whenever the caller's rate limit is reached.
+async fn call_paced<R: UnaryRequest + Clone>(
+    api: &ApiClient,
+    request: R,
+) -> Result<R::Answer, CtlError> {
+    let delay = |status: Status| grpc_retry_delay(&status).unwrap_or(Duration::from_secs(1));
+    for _ in 1..MAX_PACED_ATTEMPTS {
+        match api.call(request.clone()).await {
+            Err(status) if status.code() == Code::ResourceExhausted => {
+                tokio::time::sleep(delay(status)).await;
+            }
+            answer => return Ok(answer?),
+        }
+    }
+    Ok(api.call(request).await?)
+}
