@@ -74,7 +74,7 @@ def test_trial(trial):
 
 
 def test_full_node(trial):
-    """The new pods want 340m, and wait for the only voter. They must not get its room."""
+    """The new pods want 380m, and wait for the only voter. They must not get its room."""
     [voter] = list_objects("pods -l app.kubernetes.io/component=presence")
     node = voter["spec"]["nodeName"]
     amounts = re.search(r"Allocatable:\s+cpu:\s+(\w+).*\n  cpu +(\w+) \(", run(f"kubectl describe node {node}"), re.S)

@@ -22,6 +22,7 @@ mod images;
 mod import;
 mod inbox;
 mod mail_server;
+mod matcher_examples;
 mod metrics;
 mod models;
 mod push;

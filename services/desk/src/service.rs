@@ -16,6 +16,7 @@ use frontdesk_core::identity::password_link::{LinkPurpose, LinkTokenHash};
 use frontdesk_core::identity::sign_in_settings::{ApiKeyRevocations, IdentitySecretRecord};
 use frontdesk_core::ids::VisitorId;
 use frontdesk_core::ids::{AgentId, AttachmentId, ConversationId, SiteId};
+use frontdesk_core::matcher::MatcherExamples;
 use frontdesk_core::models::{ModelAccess, ModelJob};
 use frontdesk_core::push::{PushRecipients, PushSubscription};
 use frontdesk_core::site::images::ImageKey;
@@ -342,6 +343,14 @@ impl Desk for DeskService {
         ids: Vec<AttachmentId>,
     ) -> Result<(), ApiError> {
         Ok(self.store.remove_attachment_records(site, &ids).await.map_err(DeskError::from)?)
+    }
+
+    async fn load_matcher_examples(
+        &self,
+        site: &SiteId,
+        known_revision: Option<u64>,
+    ) -> Result<MatcherExamples, ApiError> {
+        Ok(self.collect_matcher_examples(site, known_revision).await?)
     }
 
     async fn reserve_model_call(
