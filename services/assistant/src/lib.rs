@@ -1,6 +1,7 @@
 //! The role `assistant`: it matches questions with articles, and calls models. It stores nothing, so
 //! any process can answer for any site.
 
+mod accuracy;
 pub mod matcher;
 pub mod models;
 mod service;

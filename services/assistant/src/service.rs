@@ -5,6 +5,7 @@ use crate::site_matchers::SiteMatchers;
 use async_trait::async_trait;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::matcher::ArticleMatch;
+use frontdesk_core::sorted_questions::Accuracy;
 use frontdesk_rpc::outbound::OutboundClient;
 use frontdesk_rpc::{ApiError, Assistant, Desk};
 use std::sync::Arc;
@@ -29,6 +30,19 @@ impl Assistant for AssistantService {
         questions: Vec<String>,
     ) -> Result<Vec<Vec<ArticleMatch>>, ApiError> {
         self.matchers.match_questions(site, questions).await
+    }
+
+    async fn measure_accuracy(
+        &self,
+        site: &SiteId,
+        wanted_percent: u8,
+    ) -> Result<Accuracy, ApiError> {
+        crate::accuracy::measure_accuracy(self.matchers.clone(), site.clone(), wanted_percent).await
+    }
+
+    async fn group_questions(&self, questions: Vec<String>) -> Result<Vec<u32>, ApiError> {
+        let group = move || crate::matcher::groups::group_by_likeness(&questions);
+        tokio::task::spawn_blocking(group).await.map_err(crate::site_matchers::task_failure)
     }
 
     async fn match_held_out_questions(

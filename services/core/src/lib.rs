@@ -26,6 +26,7 @@ pub mod queue;
 pub mod rules;
 pub mod search;
 pub mod site;
+pub mod sorted_questions;
 pub mod statistics;
 #[cfg(test)]
 mod test_support;

@@ -26,6 +26,7 @@ mod matcher_examples;
 mod metrics;
 mod models;
 mod push;
+mod questions;
 mod rule_results;
 mod search;
 mod seen_origins;
@@ -83,6 +84,7 @@ pub const DESK_SCHEMAS: &[Schema] = &[
     schema!("setup"),
     schema!("sign_in"),
     schema!("push"),
+    schema!("questions"),
     schema!("statistics"),
     schema!("visitor_data"),
 ];
@@ -104,6 +106,7 @@ const FEATURES: &[fn(&mut api::Handlers)] = &[
     mail_server::add_handlers,
     models::add_handlers,
     push::add_handlers,
+    questions::add_handlers,
     rule_results::add_handlers,
     search::add_handlers,
     sign_in::open_sign_ins::add_handlers,

@@ -15,7 +15,7 @@ use frontdesk_core::identity::open_sign_ins::SignInId;
 use frontdesk_core::identity::password_link::{LinkPurpose, LinkTokenHash};
 use frontdesk_core::identity::sign_in_settings::{ApiKeyRevocations, IdentitySecretRecord};
 use frontdesk_core::ids::VisitorId;
-use frontdesk_core::ids::{AgentId, AttachmentId, ConversationId, SiteId};
+use frontdesk_core::ids::{AgentId, ArticleId, AttachmentId, ConversationId, SiteId};
 use frontdesk_core::matcher::MatcherExamples;
 use frontdesk_core::models::{ModelAccess, ModelJob};
 use frontdesk_core::push::{PushRecipients, PushSubscription};
@@ -360,6 +360,19 @@ impl Desk for DeskService {
         now: Timestamp,
     ) -> Result<ModelAccess, ApiError> {
         Ok(crate::models::reserve_call(self, site, job, now).await?)
+    }
+
+    async fn list_test_questions(
+        &self,
+        site: &SiteId,
+    ) -> Result<Vec<(String, Option<ArticleId>)>, ApiError> {
+        let sorted = self.store.list_sorted_questions(site, crate::questions::MAX_LISTED_QUESTIONS);
+        Ok(sorted
+            .await
+            .map_err(DeskError::from)?
+            .into_iter()
+            .map(|q| (q.text, q.article))
+            .collect())
     }
 
     async fn list_push_subscriptions(

@@ -27,6 +27,7 @@ mod others_conversations;
 mod outgoing_mail;
 mod page_input;
 mod proof_of_work;
+mod questions;
 mod reading_and_resuming;
 mod routing_rules;
 mod rule_results;

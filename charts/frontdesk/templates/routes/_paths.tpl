@@ -41,6 +41,7 @@ demo shop is not unless it is asked for.
 - frontdesk.v1.ModelService
 - frontdesk.v1.PasswordLinkService
 - frontdesk.v1.PushService
+- frontdesk.v1.QuestionService
 - frontdesk.v1.RoutingService
 - frontdesk.v1.RuleResultService
 - frontdesk.v1.SearchService

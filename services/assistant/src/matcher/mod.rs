@@ -5,6 +5,7 @@
 //! change of a parameter with `make assistant-bench`.
 
 mod classifier;
+pub(crate) mod groups;
 mod letters;
 #[cfg(test)]
 pub(crate) mod tests;

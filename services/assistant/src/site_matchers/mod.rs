@@ -5,6 +5,7 @@ mod embeddings;
 #[cfg(test)]
 mod tests;
 
+use crate::accuracy::MatcherTest;
 use crate::matcher::Matcher;
 use crate::models::Models;
 use embeddings::{EmbeddedQuestions, EmbeddingCache};
@@ -24,14 +25,15 @@ const MAX_CACHED_SITES: usize = 32;
 const FOLDS: u64 = 5;
 
 #[derive(Clone, Default)]
-struct CachedSite {
+pub(crate) struct CachedSite {
     /// With the revision of its examples.
     matcher: Arc<Mutex<Option<(u64, Arc<Matcher>)>>>,
     embeddings: Arc<Mutex<EmbeddingCache>>,
+    pub(crate) test: Arc<Mutex<MatcherTest>>,
 }
 
 pub(crate) struct SiteMatchers {
-    desk: Arc<dyn Desk>,
+    pub(crate) desk: Arc<dyn Desk>,
     models: Models,
     sites: parking_lot::Mutex<LruCache<SiteId, CachedSite>>,
     fitting_turn: Arc<Mutex<()>>,
@@ -75,6 +77,13 @@ impl SiteMatchers {
         Ok(matches)
     }
 
+    pub(crate) fn cached_site(&self, site: &SiteId) -> CachedSite {
+        let mut sites = self.sites.lock();
+        let cached = sites.remove(site).unwrap_or_default();
+        sites.insert(site.clone(), cached.clone());
+        cached
+    }
+
     async fn prepare_batch(
         self: &Arc<Self>,
         site: &SiteId,
@@ -84,12 +93,7 @@ impl SiteMatchers {
             return Err(ApiError::Internal("too many questions in one call".into()));
         }
         let questions: Vec<String> = questions.iter().map(|q| cut_matched_text(q).into()).collect();
-        let cached = {
-            let mut sites = self.sites.lock();
-            let cached = sites.remove(site).unwrap_or_default();
-            sites.insert(site.clone(), cached.clone());
-            cached
-        };
+        let cached = self.cached_site(site);
         let matcher = self.current_matcher(site, &cached).await?;
         let embedded = self.embed_questions(site, cached.embeddings, &matcher, &questions).await;
         Ok(QuestionBatch { matcher, questions, embedded })
@@ -157,6 +161,6 @@ impl QuestionBatch {
     }
 }
 
-fn task_failure(error: JoinError) -> ApiError {
+pub(crate) fn task_failure(error: JoinError) -> ApiError {
     ApiError::Internal(format!("the matcher failed: {error}"))
 }

@@ -3,6 +3,7 @@
 use super::cells::{CellValues, write_key_part};
 use super::record::{ConversationRecord, Episode, EpisodeEnd, EpisodeStart, RecordedOfferOutcome};
 use super::table::Dimension;
+use super::{ASSISTANT_CONFIRMED, ASSISTANT_HANDED_OVER};
 use crate::ids::{AgentId, QueueId};
 use crate::inbox::ListFact;
 use crate::site::SiteConfig;
@@ -49,6 +50,11 @@ pub enum CountStatistic {
     Detractors,
     /// The sum of the ratings.
     RatingSum,
+    /// The assistant took part. The next three are its outcomes.
+    WithAssistant,
+    AssistantConfirmed,
+    AssistantLeft,
+    AssistantHandedOver,
 }
 
 impl CountStatistic {
@@ -101,6 +107,7 @@ pub fn compute_shares(
         share.count(episode.first_person, CountStatistic::Conversations, index == 0);
         share.add_arrival();
         share.add_answers();
+        share.add_assistant_outcome();
         share.add_outcome(index + 1 == record.episodes.len());
         share.add_live_work();
         for ((queue, agent), values) in share.cells {
@@ -205,6 +212,20 @@ impl<'r> EpisodeShare<'r> {
         if let Some(is_in_time) = episode.is_answered_in_time {
             self.count(episode.first_person, CountStatistic::AnswersDue, true);
             self.count(episode.first_person, CountStatistic::AnswersInTime, is_in_time);
+        }
+    }
+
+    /// Silence is no success, and neither is a conversation that needed a person in the end.
+    fn add_assistant_outcome(&mut self) {
+        let Episode { assistant_step, first_person, ended, .. } = self.episode;
+        let Some(step) = assistant_step.as_deref() else { return };
+        self.count(None, CountStatistic::WithAssistant, true);
+        if step == ASSISTANT_HANDED_OVER || first_person.is_some() {
+            self.count(None, CountStatistic::AssistantHandedOver, true);
+        } else if step == ASSISTANT_CONFIRMED {
+            self.count(None, CountStatistic::AssistantConfirmed, true);
+        } else {
+            self.count(None, CountStatistic::AssistantLeft, ended.is_some());
         }
     }
 

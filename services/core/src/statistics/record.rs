@@ -88,6 +88,8 @@ pub struct Episode {
     /// The agents of offers and assignments who are programs.
     pub bots: Vec<AgentId>,
     pub is_with_bot: bool,
+    /// The kind of the assistant's last activity.
+    pub assistant_step: Option<Arc<str>>,
     /// When the wait for `first_person` began, if a bot had the conversation before.
     pub left_bots_at: Option<Timestamp>,
     /// `None` until the SLA target for the first answer is met or missed.
@@ -125,6 +127,7 @@ impl Episode {
             last_person: None,
             bots: Vec::new(),
             is_with_bot: false,
+            assistant_step: None,
             left_bots_at: None,
             is_answered_in_time: None,
             has_met_targets: None,

@@ -109,6 +109,11 @@ impl RecordBuilder {
                     episode.agent_at_survey = episode.last_person.filter(|_| !episode.is_with_bot);
                 }
             }
+            EventBody::Activity(activity) if activity.kind.starts_with("assistant_") => {
+                if let Some(episode) = self.record.episodes.last_mut() {
+                    episode.assistant_step = Some(activity.kind.clone());
+                }
+            }
             EventBody::Erased { .. } => self.record.tags.clear(),
             _ => {}
         }

@@ -4,7 +4,8 @@ use super::CountStatistic::*;
 use super::DurationStatistic::*;
 use super::*;
 use crate::conversation::{
-    Event, EventBody, OfferOutcome, QueuedReason, ReleasedReason, ResolvedReason, UnservedReason,
+    Activity, Event, EventBody, OfferOutcome, QueuedReason, ReleasedReason, ResolvedReason,
+    UnservedReason,
 };
 use crate::ids::{ConversationId, OfferId, Seq, VisitorId};
 use crate::principal::{Participant, ParticipantKind};
@@ -292,6 +293,27 @@ fn conversation_that_a_bot_or_the_staff_ends_is_not_abandoned() {
     let all = [with_bot, vec![resolved_at(90, 1)], vec![end(ResolvedReason::Erased)]];
     let row = totals(&all.map(|events| record_after_start(0, "sales", events)));
     assert_eq!(row.counts_of([Arrivals, BotOnlyEpisodes, Served, Abandoned]), [3, 1, 0, 0]);
+}
+
+#[test]
+fn silence_after_the_assistant_is_no_success() {
+    let step = |kind| {
+        let activity = Activity::for_staff("a".parse().unwrap(), kind, &[], "");
+        (1, agent_participant(7), EventBody::Activity(activity.into()))
+    };
+    for (events, expected) in [
+        (vec![step(ASSISTANT_REPLIED)], [0, 0, 0]),
+        (vec![step(ASSISTANT_REPLIED), resolved_at(9, 7)], [0, 1, 0]),
+        (vec![step(ASSISTANT_REPLIED), step(ASSISTANT_CONFIRMED)], [1, 0, 0]),
+        (vec![step(ASSISTANT_CONFIRMED), assigned_at(9, 1)], [0, 0, 1]),
+        (vec![step(ASSISTANT_HANDED_OVER), resolved_at(9, 7)], [0, 0, 1]),
+    ] {
+        let row = totals(&[record_after_start(0, "sales", events)]);
+        assert_eq!(
+            row.counts_of([AssistantConfirmed, AssistantLeft, AssistantHandedOver]),
+            expected
+        );
+    }
 }
 
 #[test]

@@ -4,10 +4,11 @@ use super::{Importer, derive_uuid};
 use crate::api::parse_optional;
 use crate::validate::normalize_name;
 use frontdesk_core::conversation::{
-    ConversationHistory, HistoricMessage, SUBJECT_ATTRIBUTE, StartRequest,
+    Activity, ConversationHistory, HistoricMessage, SUBJECT_ATTRIBUTE, StartRequest,
 };
 use frontdesk_core::ids::AgentId;
-use frontdesk_core::principal::Participant;
+use frontdesk_core::principal::{Participant, ParticipantKind};
+use frontdesk_core::statistics::{ASSISTANT_CONFIRMED, ASSISTANT_HANDED_OVER, ASSISTANT_REPLIED};
 use frontdesk_proto::convert::timestamp_from_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{AgentAccount, ApiError};
@@ -46,6 +47,7 @@ impl Importer<'_> {
             accepted_at: given.accepted_at.as_ref().and_then(timestamp_from_proto),
             answer_due_at: given.answer_due_at.as_ref().and_then(timestamp_from_proto),
             nps: given.nps,
+            assistant_step: read_assistant_step(&given.assistant_outcome)?,
             snoozed_until: given.snoozed_until.as_ref().and_then(timestamp_from_proto),
         })
     }
@@ -101,6 +103,18 @@ impl Importer<'_> {
             normalize_name(&agent.name).or(Err(ApiError::InvalidArgument(problem.into())))?;
         let key = if agent.email.is_empty() { &name } else { &agent.email };
         let id = derive_uuid(&self.site.id, "agent", &key.to_lowercase());
-        Ok(Participant::agent_participant(AgentId::from_uuid(id), name))
+        let kind = if agent.bot { ParticipantKind::Bot } else { ParticipantKind::Agent };
+        Ok(Participant { kind, ..Participant::agent_participant(AgentId::from_uuid(id), name) })
     }
+}
+
+fn read_assistant_step(outcome: &str) -> Result<Option<Activity>, ApiError> {
+    let (kind, text) = match outcome {
+        "" => return Ok(None),
+        "replied" => (ASSISTANT_REPLIED, "The assistant replied"),
+        "confirmed" => (ASSISTANT_CONFIRMED, "The customer confirmed the answer"),
+        "handed_over" => (ASSISTANT_HANDED_OVER, "The assistant handed over"),
+        _ => return Err(ApiError::invalid_field("assistant_outcome", "is not valid")),
+    };
+    Ok(Some(Activity::for_staff("import-assistant".parse()?, kind, &[], text)))
 }

@@ -113,6 +113,8 @@ impl VisitorDataService {
         // also deleted if the events cannot be erased.
         let erased_events = self.erase_remaining_events(erasure).await;
         let erased_rows = self.desk.store.erase_courier_data(site, conversation).await;
+        let erased_rows =
+            erased_rows.and(self.desk.store.erase_sorted_question(site, conversation).await);
         let erased_rows = erased_rows.map_err(|error| ApiError::from(DeskError::from(error)));
         let files = self.list_conversation_files(site, conversation).await?;
         self.delete_files_and_records(site, files).await.and(erased_events).and(erased_rows)

@@ -122,6 +122,8 @@ impl VisitorDataService {
             self.sessions.submit_command(CommandEnvelope { conversation, origin, command }).await?;
             self.sessions.erase_removed_message(conversation, seq).await?;
         }
+        let erased = self.desk.store.erase_sorted_question(&removal.site, conversation).await;
+        erased.map_err(DeskError::from)?;
         let deleted = self.delete_files_and_records(&removal.site, removal.files.clone()).await;
         self.sessions.finish_erasures(Vec::new()).await.and(deleted).map(drop)
     }

@@ -58,7 +58,8 @@ impl VisitorDataService {
         &self,
         progress: &mut RetentionProgress,
     ) -> Result<(), ApiError> {
-        let mut result = Ok(());
+        let signals = self.desk.store.remove_old_help_signals(self.clock.now()).await;
+        let mut result = signals.map_err(|error| ApiError::from(DeskError::from(error)));
         for site in self.desk.list_site_configs().await? {
             let (retention, now) = (site.privacy.retention, self.clock.now());
             let conversations = self.erase_expired_conversations(&site, now, progress).await;

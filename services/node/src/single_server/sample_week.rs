@@ -1,5 +1,6 @@
 //! Imports the samples of `frontdesk dev`: articles, and conversations moved into the last seven days.
 
+use super::sample_questions::import_sample_questions;
 use super::sample_routine::generate_routine_conversations;
 use super::{SingleServer, SingleServerError, build_gateway_deps};
 use crate::operator_identity::current_operator;
@@ -12,7 +13,7 @@ use frontdesk_proto::method::UnaryRequest;
 use frontdesk_proto::v1::{
     CreateArticleRequest, ImportConversationsRequest, ImportedConversation, UpdateCustomerRequest,
 };
-use frontdesk_rpc::ForwardedCall;
+use frontdesk_rpc::{ApiError, ForwardedCall};
 
 /// The present in the file: 2026-01-08T00:00:00Z.
 const FILE_END_SECONDS: i64 = 1_767_830_400;
@@ -22,9 +23,11 @@ pub(super) async fn import_sample_week(
     server: &SingleServer,
     site: &SiteId,
 ) -> Result<(), SingleServerError> {
+    let mut articles = Vec::new();
     for line in include_str!("sample_articles.jsonl").lines() {
         let article = Some(serde_json::from_str(line)?);
-        call_desk(server, site, CreateArticleRequest { article, ..Default::default() }).await?;
+        let request = CreateArticleRequest { article, ..Default::default() };
+        articles.push(call_desk(server, site, request).await?);
     }
     let now = timestamp_to_proto(current_operator().at).seconds;
     let mut conversations = Vec::new();
@@ -49,14 +52,14 @@ pub(super) async fn import_sample_week(
         let details: UpdateCustomerRequest = serde_json::from_str(line)?;
         call_desk(server, site, details).await?;
     }
-    Ok(())
+    import_sample_questions(server, site, &articles, now).await
 }
 
-async fn call_desk<R: UnaryRequest>(
+pub(super) async fn call_desk<R: UnaryRequest>(
     server: &SingleServer,
     site: &SiteId,
     request: R,
-) -> Result<(), SingleServerError> {
+) -> Result<R::Answer, SingleServerError> {
     let author = current_operator();
     let (id, role, name) = (author.id.as_uuid(), author.role, author.name.clone());
     let path = R::PATH;
@@ -72,6 +75,6 @@ async fn call_desk<R: UnaryRequest>(
         timeout: std::time::Duration::from_secs(30),
     };
     let desk = build_gateway_deps(&server.storage, &server.roles, &server.node).desk_api;
-    desk.answer_forwarded_call(call).await?.into_result()?;
-    Ok(())
+    let answer = desk.answer_forwarded_call(call).await?.into_result()?;
+    Ok(prost::Message::decode(answer.as_slice()).map_err(|e| ApiError::Internal(e.to_string()))?)
 }

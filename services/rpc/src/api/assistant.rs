@@ -5,6 +5,7 @@ use crate::cluster::ClusterClient;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::matcher::ArticleMatch;
 use frontdesk_core::presence::NodeRole;
+use frontdesk_core::sorted_questions::Accuracy;
 use std::time::Duration;
 
 fn any_assistant_route() -> CallRoute {
@@ -18,6 +19,13 @@ role_calls! {
         /// Up to three published public articles for each question, the best first.
         async fn match_questions(&site: SiteId, questions: Vec<String>) -> Vec<Vec<ArticleMatch>>
             => any_assistant_route();
+
+        /// Takes seconds after a change of the examples, and goes on if the caller gives up.
+        async fn measure_accuracy(&site: SiteId, wanted_percent: u8) -> Accuracy
+            => any_assistant_route();
+
+        /// Questions with like wording get the same number.
+        async fn group_questions(questions: Vec<String>) -> Vec<u32> => any_assistant_route();
 
         /// Matches each question as if it were no example. This takes seconds of CPU time.
         async fn match_held_out_questions(

@@ -11,7 +11,9 @@ use frontdesk_core::identity::conversation_link::ConversationLink;
 use frontdesk_core::identity::open_sign_ins::SignInId;
 use frontdesk_core::identity::password_link::LinkTokenHash;
 use frontdesk_core::identity::sign_in_settings::{ApiKeyRevocations, IdentitySecretRecord};
-use frontdesk_core::ids::{AgentId, AttachmentId, CalendarId, ConversationId, SiteId, VisitorId};
+use frontdesk_core::ids::{
+    AgentId, ArticleId, AttachmentId, CalendarId, ConversationId, SiteId, VisitorId,
+};
 use frontdesk_core::matcher::MatcherExamples;
 use frontdesk_core::models::{ModelAccess, ModelJob};
 use frontdesk_core::presence::NodeRole;
@@ -70,6 +72,10 @@ role_calls! {
         async fn list_site_configs() -> Vec<Arc<SiteConfig>> => any_desk_route();
 
         async fn read_last_inbox_change(&site: SiteId) -> v1::InboxPush => any_desk_route();
+
+        /// The newest sorted questions, each with the article that answers it.
+        async fn list_test_questions(&site: SiteId) -> Vec<(String, Option<ArticleId>)>
+            => any_desk_route();
 
         /// The answer has no examples if their revision is the known one.
         async fn load_matcher_examples(

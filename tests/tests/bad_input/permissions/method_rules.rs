@@ -60,13 +60,14 @@ fn keys_for_configuration_and_mail_reach_no_conversations_or_secrets() {
 
 #[test]
 fn site_wide_scopes_open_only_their_own_methods() {
-    let supervising = "FollowConversation ListCountedConversations ReplayChats";
+    let supervising =
+        "FollowConversation ListCountedConversations ReplayChats ListQuestions GetHelpSignals";
     for (scope, names) in [
         (ApiKeyScope::ConversationsRead, &*format!("{READ_CONVERSATIONS} {supervising}")),
-        (ApiKeyScope::ConversationsWrite, WRITE_CONVERSATIONS),
+        (ApiKeyScope::ConversationsWrite, &*format!("{WRITE_CONVERSATIONS} SortQuestion")),
         (ApiKeyScope::CustomersRead, READ_CUSTOMERS),
         (ApiKeyScope::CustomersWrite, WRITE_CUSTOMERS),
-        (ApiKeyScope::Reports, "GetStatistics PlanStaffing GetRuleCounts"),
+        (ApiKeyScope::Reports, "GetStatistics PlanStaffing GetRuleCounts GetAssistantAccuracy"),
         (ApiKeyScope::Agents, "ListAgents CreateAgent"),
         (ApiKeyScope::Privacy, "ExportCustomer EraseCustomer RemoveMessage RemoveConversation"),
         (ApiKeyScope::Import, "ImportConversations"),
@@ -78,8 +79,7 @@ fn site_wide_scopes_open_only_their_own_methods() {
 
 #[test]
 fn changes_and_reads_of_messages_are_audited() {
-    let without_effect =
-        "PreviewArticle ExplainQueueChoice PlanStaffing TryRules RebuildIndexes SendTestMail";
+    let without_effect = "PreviewArticle ExplainQueueChoice PlanStaffing TryRules TryAssistant RebuildIndexes SendTestMail";
     // An image counts once a document names it, a link has its own entry, and a count is anonymous.
     // On call is part of the status, which the log does not record.
     let harmless = "SetOnCall UploadImage MailPasswordLink CountCannedReplyUse";
@@ -91,6 +91,7 @@ fn changes_and_reads_of_messages_are_audited() {
         "ListConversations",
         "FollowConversation",
         "ListCountedConversations",
+        "ListQuestions",
     ];
     assert_only(&format!("{without_effect} {harmless} {searches}"), |method| {
         let needs_entry =

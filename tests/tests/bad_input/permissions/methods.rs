@@ -68,9 +68,9 @@ async fn error_over_grpc(
 fn supervisors_change_nothing_but_blocks_and_messages() {
     let own = all_methods().iter().filter(|m| m.rules.callers() == Callers::Supervisors);
     let mut names: Vec<_> = own.filter(|m| m.verb != "GET").map(|m| m.descriptor.name()).collect();
-    let only_calculate = ["PlanStaffing", "ReplayChats"];
+    let only_calculate = ["PlanStaffing", "ReplayChats", "TryAssistant"];
     names.retain(|name| !name.starts_with("Explain") && !only_calculate.contains(name));
-    assert_eq!(names, ["LiftVisitorBlock", "RemoveMessage"]);
+    assert_eq!(names, ["LiftVisitorBlock", "RemoveMessage", "SortQuestion"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

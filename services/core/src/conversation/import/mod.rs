@@ -42,6 +42,7 @@ pub struct ConversationHistory {
     pub accepted_at: Option<Timestamp>,
     pub answer_due_at: Option<Timestamp>,
     pub nps: Option<u32>,
+    pub assistant_step: Option<Activity>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -117,6 +118,7 @@ impl ConversationHistory {
             add(&by, at, Some(body));
         }
         add(&system, end, tags);
+        add(&system, end, self.assistant_step.clone().map(|step| EventBody::Activity(step.into())));
         add(
             self.assignee.as_ref().unwrap_or(if self.was_live { &visitor } else { &system }),
             end,

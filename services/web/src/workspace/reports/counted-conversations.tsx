@@ -20,7 +20,13 @@ import {
 import { PAGE_LANGUAGE } from "../page-language";
 import { useStaffStore } from "../store/use-workspace";
 import { changeQuery, type ReportScope, readChoice, reportHref } from "./report-address";
-import { COUNTED_LISTS, type CountedListName, formatFigure, parseSeconds } from "./report-figures";
+import {
+  ASSISTANT_FIGURES,
+  COUNTED_LISTS,
+  type CountedListName,
+  formatFigure,
+  parseSeconds,
+} from "./report-figures";
 import { groupName, periodName } from "./report-groups";
 import { t } from "./texts";
 import { useReport } from "./use-report";
@@ -41,6 +47,7 @@ const LIST_FAMILIES: (readonly CountedListName[])[] = [
   ["firstResponse", "resolution", "handling"],
   ["inTime", "late", "slaMet", "slaMissed"],
   SURVEY_LISTS,
+  ASSISTANT_FIGURES,
 ];
 
 export function CountedConversationsPage({ scope }: { scope: ReportScope }) {

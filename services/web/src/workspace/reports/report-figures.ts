@@ -26,6 +26,10 @@ export const COUNTED_LISTS = {
   npsAnswers: ["nps_answers"],
   detractors: ["detractors"],
   promoters: ["promoters"],
+  withAssistant: ["with_assistant"],
+  confirmed: ["assistant_confirmed"],
+  left: ["assistant_left"],
+  handedOver: ["assistant_handed_over"],
 } as const;
 export type CountedListName = keyof typeof COUNTED_LISTS;
 
@@ -76,9 +80,18 @@ export const FIGURES = {
   rating: meanFigure("rating", "rating", "ratings"),
   ratings: countFigure("ratings"),
   npsAnswers: countFigure("npsAnswers"),
+  withAssistant: countFigure("withAssistant"),
+  confirmed: countFigure("confirmed", 1),
+  left: countFigure("left"),
+  handedOver: countFigure("handedOver"),
 };
 export type FigureName = keyof typeof FIGURES;
-export const FIGURE_NAMES = Object.keys(FIGURES) as FigureName[];
+/** These have a tab of their own. */
+export const ASSISTANT_FIGURES = ["withAssistant", "confirmed", "left", "handedOver"] as const;
+export const FIGURE_NAMES = Object.keys(FIGURES).slice(
+  0,
+  -ASSISTANT_FIGURES.length,
+) as FigureName[];
 
 const POINTS = { share: 100, rating: 10, nps: 1 };
 

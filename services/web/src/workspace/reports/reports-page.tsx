@@ -16,7 +16,7 @@ import {
   readChoice,
   reportHref,
 } from "./report-address";
-import { FIGURE_NAMES } from "./report-figures";
+import { ASSISTANT_FIGURES, FIGURE_NAMES } from "./report-figures";
 import { ReportTable } from "./report-table";
 import { ReportToolbar } from "./report-toolbar";
 import { StaffingView } from "./staffing-view";
@@ -25,7 +25,8 @@ import { type ComparedReport, useComparedReport, useReport } from "./use-report"
 import { WeekGrid } from "./week-grid";
 import "./reports.css";
 
-const TABS = ["overview", "ratings", "staffing", "replay"] as const;
+const TABS = ["overview", "ratings", "assistant", "staffing", "replay"] as const;
+const MEASURED_VIEWS = { overview: Overview, ratings: Ratings, assistant: AssistantReport };
 /** So many of the first figures have a tile. */
 const MAIN_FIGURE_COUNT = 8;
 
@@ -44,7 +45,7 @@ export function ReportsPage() {
     return (
       <Page wide title={t("title")}>
         <Tabs label={t("title")} current={tab} tabs={tabs} />
-        {(tab === "overview" || tab === "ratings") && <MeasuredView scope={scope} tab={tab} />}
+        {tab !== "staffing" && tab !== "replay" && <MeasuredView scope={scope} tab={tab} />}
         {tab === "staffing" && <StaffingView timeZone={scope.period.timeZone} />}
         {tab === "replay" && <ReplayView scope={scope} />}
       </Page>
@@ -52,7 +53,8 @@ export function ReportsPage() {
   }, [route, team]);
 }
 
-function MeasuredView({ scope, tab }: { scope: ReportScope; tab: "overview" | "ratings" }) {
+function MeasuredView({ scope, tab }: { scope: ReportScope; tab: keyof typeof MEASURED_VIEWS }) {
+  const View = MEASURED_VIEWS[tab];
   const report = useComparedReport(scope);
   const { present, before } = report;
   const reload = () => {
@@ -65,7 +67,7 @@ function MeasuredView({ scope, tab }: { scope: ReportScope; tab: "overview" | "r
       <LoadFailure error={present.error ?? before.error} reload={reload} />
       {present.data?.rows?.length ? (
         <div class="stack report" aria-busy={present.isLoading}>
-          {tab === "overview" ? <Overview report={report} /> : <Ratings report={report} />}
+          <View report={report} />
         </div>
       ) : present.isLoading ? (
         <Loading rows={8} />
@@ -135,6 +137,18 @@ function Ratings({ report }: { report: ComparedReport }) {
           <PlotCard report={report} name="csat" />
           <PlotCard report={report} name="nps" />
         </div>
+      </div>
+    </>
+  );
+}
+
+function AssistantReport({ report }: { report: ComparedReport }) {
+  return (
+    <>
+      <ComparedTotals report={report} names={[...ASSISTANT_FIGURES]} />
+      <div class="report-plots">
+        <PlotCard report={report} name="confirmed" />
+        <PlotCard report={report} name="handedOver" />
       </div>
     </>
   );

@@ -1,0 +1,41 @@
+//! Tests the matcher with a site's sorted questions. The result counts only until the examples or the
+//! model for embeddings change.
+
+use crate::site_matchers::{SiteMatchers, task_failure};
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::sorted_questions::{Accuracy, TestedQuestion};
+use frontdesk_rpc::ApiError;
+use frontdesk_telemetry::tasks;
+use std::sync::Arc;
+
+#[derive(Default)]
+pub(crate) struct MatcherTest {
+    revision: Option<u64>,
+    /// The address and the name of the model for embeddings.
+    model: Option<(String, String)>,
+    questions: Vec<TestedQuestion>,
+}
+
+pub(crate) async fn measure_accuracy(
+    matchers: Arc<SiteMatchers>,
+    site: SiteId,
+    wanted_percent: u8,
+) -> Result<Accuracy, ApiError> {
+    let desk = &matchers.desk;
+    let mut test = matchers.cached_site(&site).test.lock_owned().await;
+    let revision = Some(desk.load_matcher_examples(&site, test.revision).await?.revision);
+    let model = desk.find_site_config(&site).await?.and_then(|c| c.models.embeddings.clone());
+    let model = model.map(|endpoint| (endpoint.url, endpoint.model));
+    if (revision, &model) == (test.revision, &test.model) {
+        return Ok(Accuracy::of_questions(&test.questions, wanted_percent));
+    }
+    let (texts, articles): (_, Vec<_>) = desk.list_test_questions(&site).await?.into_iter().unzip();
+    // A customer does not wait for the test, so it goes on when its caller gives up.
+    let testing = tasks::spawn("assistant.accuracy", async move {
+        let matches = matchers.match_held_out_questions(&site, texts).await?;
+        *test =
+            MatcherTest { revision, model, questions: articles.into_iter().zip(matches).collect() };
+        Ok(Accuracy::of_questions(&test.questions, wanted_percent))
+    });
+    testing.await.map_err(task_failure)?
+}

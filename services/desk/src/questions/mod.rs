@@ -1,0 +1,140 @@
+//! Lists and sorts the customers' first questions. They come from the journal when somebody asks, so
+//! a conversation costs nothing here. Only a sorted question is copied.
+
+mod help_signals;
+mod store;
+mod trial;
+
+pub(crate) use help_signals::HelpSignal;
+
+use crate::api::{Call, Handlers, parse_optional};
+use crate::error::DeskError;
+use frontdesk_core::conversation::EventBody;
+use frontdesk_core::ids::{ArticleId, ConversationId, Seq};
+use frontdesk_core::matcher::{MAX_MATCHED_QUESTIONS, cut_matched_text};
+use frontdesk_core::sorted_questions::has_three_words;
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_proto::convert::{event_from_proto, timestamp_to_proto};
+use frontdesk_proto::v1;
+use frontdesk_rpc::ApiError;
+use std::collections::HashMap;
+
+const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
+const RECENT_DAYS: u64 = 30;
+pub(crate) const MAX_LISTED_QUESTIONS: u32 = MAX_MATCHED_QUESTIONS as u32;
+/// From this confidence on, an unsorted question counts for its best article. No customer sees this.
+const PROBABLE_CONFIDENCE: f32 = 0.25;
+
+#[derive(Clone)]
+pub(crate) struct FirstQuestion {
+    conversation: ConversationId,
+    at: Timestamp,
+    pub(crate) text: String,
+    /// The team's choice.
+    pub(crate) article: Option<ArticleId>,
+}
+
+pub(crate) fn add_handlers(handlers: &mut Handlers) {
+    handlers.add(list_questions);
+    handlers.add(sort_question);
+    handlers.add(trial::get_assistant_accuracy);
+    handlers.add(trial::try_assistant);
+    handlers.add(help_signals::get_help_signals);
+}
+
+/// Answers to the site's own questions, such as an address, never count.
+async fn read_first_question(
+    call: &Call,
+    conversation: ConversationId,
+) -> Result<Option<FirstQuestion>, ApiError> {
+    let (summary, events) = match call.sessions.follow_event_page(conversation, Seq::ZERO).await {
+        Ok(page) if page.summary.site == *call.site() && !page.summary.erased => {
+            (page.summary, page.events)
+        }
+        Ok(_) | Err(ApiError::NotFound(_)) => return Ok(None),
+        Err(error) => return Err(error),
+    };
+    let events =
+        events.into_iter().flat_map(|followed| event_from_proto(followed.event, Seq::ZERO));
+    let own_events = events.filter(|event| event.by.id == summary.visitor.id);
+    let texts = own_events.filter_map(|event| match &event.body {
+        EventBody::Message { text, question: None, .. } => Some(cut_matched_text(text).to_owned()),
+        _ => None,
+    });
+    let text = texts.filter(|text| !text.is_empty()).take(2).reduce(|first, second| {
+        if has_three_words(&first) || first.len() >= second.len() { first } else { second }
+    });
+    Ok(text.map(|text| FirstQuestion { conversation, at: summary.started_at, text, article: None }))
+}
+
+/// Also returns their weight.
+async fn read_recent_questions(call: &Call) -> Result<(Vec<FirstQuestion>, u32), DeskError> {
+    let (store, since) = (&call.desk.store, call.author.at - Millis::new(RECENT_DAYS * DAY_MILLIS));
+    let sample = store.sample_conversations(call.site(), since, MAX_LISTED_QUESTIONS).await?;
+    let mut questions = Vec::new();
+    for &(id, _) in &sample {
+        questions.extend(read_first_question(call, id).await?.filter(|q| q.at >= since));
+    }
+    Ok((questions, sample.first().map_or(1, |row| row.1)))
+}
+
+async fn list_questions(
+    call: Call,
+    request: v1::ListQuestionsRequest,
+) -> Result<v1::ListQuestionsResponse, DeskError> {
+    let (site, assistant) = (call.site(), &call.assistant);
+    let sorted = call.desk.store.list_sorted_questions(site, store::MAX_EXAMPLES).await?;
+    let choices: HashMap<_, _> =
+        sorted.iter().map(|q| (q.text.to_lowercase(), q.article)).collect();
+    let (asked, weight) = match request.sorted {
+        true => (sorted.into_iter().take(MAX_MATCHED_QUESTIONS).collect(), 1),
+        false => read_recent_questions(&call).await?,
+    };
+    let texts = Vec::from_iter(asked.iter().map(|question| question.text.clone()));
+    let groups = assistant.group_questions(texts.clone()).await?;
+    let (matches, accuracy) = if request.replay {
+        let (accuracy, _) = trial::measure_accuracy(&call).await?;
+        (assistant.match_held_out_questions(site, texts).await?, Some(accuracy))
+    } else {
+        (assistant.match_questions(site, texts).await?, None)
+    };
+    let questions =
+        asked.into_iter().zip(matches).zip(groups).map(|((question, matches), group)| {
+            let choice = choices.get(&question.text.to_lowercase()).copied();
+            let probable = matches.first().filter(|best| best.confidence >= PROBABLE_CONFIDENCE);
+            let article = choice.unwrap_or(probable.map(|best| best.article));
+            v1::CustomerQuestion {
+                conversation_id: question.conversation.to_string(),
+                at: Some(timestamp_to_proto(question.at)),
+                sorted: choice.is_some(),
+                article_id: article.map(|id| id.to_string()).unwrap_or_default(),
+                group,
+                ..trial::describe_matches(question.text, &matches, accuracy)
+            }
+        });
+    Ok(v1::ListQuestionsResponse { questions: questions.collect(), weight })
+}
+
+async fn find_question(call: &Call, id: ConversationId) -> Result<FirstQuestion, DeskError> {
+    read_first_question(call, id).await?.ok_or(DeskError::NotFound("question"))
+}
+
+async fn sort_question(
+    call: Call,
+    request: v1::SortQuestionRequest,
+) -> Result<v1::SortQuestionResponse, DeskError> {
+    let (store, site, id) = (&call.desk.store, call.site(), request.conversation_id.parse()?);
+    if request.undo {
+        store.erase_sorted_question(site, id).await?;
+        return Ok(v1::SortQuestionResponse {});
+    }
+    let (at, article) = (call.author.at, parse_optional("article_id", &request.article_id)?);
+    let question = FirstQuestion { at, article, ..find_question(&call, id).await? };
+    store.put_sorted_question(site, &question).await?;
+    // An erasure may have passed between reading and writing.
+    if !find_question(&call, id).await.is_ok_and(|again| again.text == question.text) {
+        store.erase_sorted_question(site, id).await?;
+        return Err(DeskError::NotFound("question"));
+    }
+    Ok(v1::SortQuestionResponse {})
+}

@@ -1,0 +1,128 @@
+//! The table of sorted questions. Each change raises the articles' revision, so matchers learn again.
+
+use super::FirstQuestion;
+use crate::articles::raise_revision;
+use crate::store::DeskStore;
+use frontdesk_core::ids::{ArticleId, ConversationId, SiteId};
+use frontdesk_core::time::Timestamp;
+use frontdesk_store::desk::{DeskStoreError, Row, StoreResult, as_json};
+use frontdesk_store::sql;
+use std::collections::HashSet;
+
+/// Older questions no longer count as examples.
+pub(super) const MAX_EXAMPLES: u32 = 5_000;
+
+impl DeskStore {
+    pub(super) async fn put_sorted_question(
+        &self,
+        site: &SiteId,
+        question: &FirstQuestion,
+    ) -> StoreResult<()> {
+        let insert = sql!(
+            "INSERT INTO sorted_questions (site, conversation, sorted_at, article, question)
+            VALUES ($1, $2, $3, $4, $5)
+            ON CONFLICT (conversation) DO UPDATE SET sorted_at = $3, article = $4, question = $5",
+            site,
+            question.conversation,
+            question.at,
+            question.article,
+            as_json(&question.text)
+        );
+        self.transaction(vec![insert, raise_revision(site)]).await.map(drop)
+    }
+
+    pub(crate) async fn erase_sorted_question(
+        &self,
+        site: &SiteId,
+        id: ConversationId,
+    ) -> StoreResult<()> {
+        const ROW: &str = "WHERE site = $1 AND conversation = $2";
+        let clear =
+            sql!("UPDATE sorted_questions SET sorted_at = 0, question = '' {ROW}", site, id);
+        let delete = sql!("DELETE FROM sorted_questions {ROW}", site, id);
+        match self.transaction(vec![clear.clone().or_missing("row"), raise_revision(site)]).await {
+            Ok(_) => self.erase_rows(clear, delete).await,
+            Err(DeskStoreError::Missing(_)) => Ok(()),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// The newest first, and each text once.
+    pub(crate) async fn list_sorted_questions(
+        &self,
+        site: &SiteId,
+        limit: u32,
+    ) -> StoreResult<Vec<FirstQuestion>> {
+        let select = sql!(
+            "SELECT conversation, sorted_at, article, question FROM sorted_questions
+            WHERE site = $1 AND sorted_at > 0 ORDER BY sorted_at DESC LIMIT $2",
+            site,
+            limit
+        );
+        let read = |row: &mut Row| {
+            let (conversation, at, article) = (row.read()?, row.read()?, row.read()?);
+            Ok(FirstQuestion { conversation, at, article, text: row.read_json()? })
+        };
+        let (mut questions, mut seen) = (self.fetch_all(select, read).await?, HashSet::new());
+        questions.retain(|question| seen.insert(question.text.to_lowercase()));
+        Ok(questions)
+    }
+
+    pub(crate) async fn list_sorted_examples(
+        &self,
+        site: &SiteId,
+    ) -> StoreResult<Vec<(ArticleId, String)>> {
+        let questions = self.list_sorted_questions(site, MAX_EXAMPLES).await?;
+        Ok(questions.into_iter().filter_map(|one| Some((one.article?, one.text))).collect())
+    }
+
+    /// The newest first. Each comes with the number of conversations that it stands for.
+    pub(super) async fn sample_conversations(
+        &self,
+        site: &SiteId,
+        since: Timestamp,
+        size: u32,
+    ) -> StoreResult<Vec<(ConversationId, u32)>> {
+        let select = sql!(
+            "SELECT conversation, step FROM (
+                SELECT conversation, row_number() OVER (ORDER BY min(began_at)) AS place,
+                    (count(*) OVER () - 1) / $3::bigint + 1 AS step
+                FROM report_shares WHERE site = $1 AND began_at >= $2 GROUP BY conversation
+            ) AS recent WHERE place % step = 0 ORDER BY place DESC",
+            site,
+            since,
+            size
+        );
+        self.fetch_all(select.long_read(), |row| Ok((row.read()?, row.read()?))).await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::store::TestStore;
+    use frontdesk_core::ids::Seq;
+    use frontdesk_store::conformance::desk::{add_sites, site_id};
+    use frontdesk_store::desk::{ReportShare, report_share_statements};
+
+    frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; samples_sorts_and_erases);
+
+    async fn samples_sorts_and_erases(desk: &mut TestStore) {
+        add_sites(desk, &["one", "two"]).await;
+        let (site, at) = (site_id("one"), Timestamp::from_millis(2));
+        let id = |n: u64| ConversationId::from_uuid(uuid::Uuid::from_u128(n.into()));
+        let shares = (1..=7).map(|n| {
+            let (site, began_at) = (site.clone(), Timestamp::from_millis(n));
+            ReportShare { site, conversation: id(n), head: Seq::new(1), began_at, cells: vec![] }
+        });
+        desk.transaction(report_share_statements(shares.collect())).await.unwrap();
+        assert_eq!(desk.sample_conversations(&site, at, 2).await, Ok(vec![(id(7), 3), (id(4), 3)]));
+
+        let question = FirstQuestion { conversation: id(7), at, article: None, text: "a\0".into() };
+        desk.put_sorted_question(&site, &question).await.unwrap();
+        for (eraser, left) in [("two", 1), ("one", 0)] {
+            desk.erase_sorted_question(&site_id(eraser), id(7)).await.unwrap();
+            assert_eq!(desk.list_sorted_questions(&site, 9).await.unwrap().len(), left);
+        }
+    }
+}

@@ -1,0 +1,55 @@
+//! Imports two weeks of the sample shop's conversations with its assistant, and sorts most of them.
+
+use super::sample_week::{DAY_SECONDS, call_desk};
+use super::{SingleServer, SingleServerError};
+use frontdesk_core::ids::SiteId;
+use frontdesk_proto::protobuf_time::ProtoTimestamp;
+use frontdesk_proto::v1;
+use serde_json::json;
+
+/// The slug of the article, or the answer of a person; the outcome; the days ago; the question.
+type SampleQuestion = (String, String, i64, String);
+
+/// `now` is in seconds since 1970.
+pub(super) async fn import_sample_questions(
+    server: &SingleServer,
+    site: &SiteId,
+    articles: &[v1::Article],
+    now: i64,
+) -> Result<(), SingleServerError> {
+    let (mut conversations, mut choices) = (Vec::new(), Vec::new());
+    for (number, line) in (0_i64..).zip(include_str!("sample_questions.jsonl").lines()) {
+        let (source, outcome, days_ago, question): SampleQuestion = serde_json::from_str(line)?;
+        let start = (now / DAY_SECONDS - days_ago) * DAY_SECONDS + 30_000 + number * 7_919 % 36_000;
+        let after = |seconds: i64| ProtoTimestamp { seconds: start + seconds, nanos: 0 };
+        let article = articles.iter().find(|article| article.slug == source);
+        let (agent, answer, wait) = match article.and_then(|article| article.texts.first()) {
+            Some(text) => (json!({ "name": "Assistant", "bot": true }), &text.short_answer, 1),
+            None => (json!({ "name": "Priya" }), &source, 70),
+        };
+        conversations.push(serde_json::from_value(json!({
+            "externalId": format!("question-{number}"), "live": true, "channel": "web",
+            "assignee": agent, "assistantOutcome": outcome, "resolvedAt": after(180),
+            "messages": [
+                { "at": after(0), "text": question },
+                { "at": after(wait), "text": answer, "agent": agent },
+            ],
+        }))?);
+        let article_id = article.map(|article| article.article_id.clone()).unwrap_or_default();
+        choices.push((days_ago > 2).then_some(article_id));
+    }
+    let imported =
+        call_desk(server, site, v1::ImportConversationsRequest { conversations }).await?;
+    for (v1::ImportResult { conversation_id, .. }, choice) in
+        imported.results.into_iter().zip(choices)
+    {
+        let Some(article_id) = choice else { continue };
+        call_desk(
+            server,
+            site,
+            v1::SortQuestionRequest { conversation_id, article_id, undo: false },
+        )
+        .await?;
+    }
+    Ok(())
+}

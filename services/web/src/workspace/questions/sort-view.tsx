@@ -1,0 +1,182 @@
+// Sorts the customers' questions with one key for each, and shows how often the assistant is right.
+
+import type { CustomerQuestion } from "@frontdesk/client/api";
+import { CheckCheckIcon } from "lucide-preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { useCommands } from "../app/commands";
+import { navigate, routeHref, useRoute } from "../app/router";
+import {
+  Button,
+  Card,
+  Dialog,
+  EmptyState,
+  Keys,
+  LoadFailure,
+  Loading,
+  Notice,
+  OptionList,
+  Segments,
+} from "../kit";
+import { FigureTiles } from "../reports/figure-tiles";
+import { formatFigure } from "../reports/report-figures";
+import { useReport } from "../reports/use-report";
+import { useQuery, useStaffStore } from "../store/use-workspace";
+import { distinctQuestions } from "./question-groups";
+import { ListState, QuestionLink, shareTile, type ViewProps } from "./question-parts";
+import { t } from "./texts";
+
+/** A test fits the matcher five times, so it waits for a pause in the sorting. */
+const TEST_DELAY_MS = 3_000;
+
+interface SortProps extends ViewProps {
+  /** Resolves to `undefined` after a failure. */
+  save(
+    question: CustomerQuestion,
+    choice: { articleId?: string; undo?: boolean },
+  ): Promise<unknown>;
+}
+
+export function SortView({ titles }: ViewProps) {
+  const store = useStaffStore();
+  const list = useRoute().query.get("list") === "sorted" ? "sorted" : "toSort";
+  const [changes, setChanges] = useState(0);
+  const lastCall = useRef<Promise<unknown>>(Promise.resolve());
+  // Calls take turns, so that Undo never overtakes its choice.
+  const save: SortProps["save"] = ({ conversationId }, choice) => {
+    const call = () =>
+      store.attempt(() => store.call("SortQuestion", { conversationId, ...choice }));
+    lastCall.current = lastCall.current.then(call).finally(() => setChanges((count) => count + 1));
+    return lastCall.current;
+  };
+  const Questions = list === "sorted" ? SortedQuestions : UnsortedQuestions;
+  return (
+    <>
+      <div class="cluster">
+        <Segments
+          label={t("show")}
+          value={list}
+          options={(["toSort", "sorted"] as const).map((value) => ({ value, label: t(value) }))}
+          onChange={(list) => navigate(routeHref(["articles", "sort"], { list }))}
+        />
+      </div>
+      <Questions titles={titles} save={save} />
+      <AccuracyCard changes={changes} />
+    </>
+  );
+}
+
+function UnsortedQuestions({ titles, save }: SortProps) {
+  const list = useReport("ListQuestions", {});
+  const [done, setDone] = useState<CustomerQuestion[]>([]);
+  const [isPicking, setPicking] = useState(false);
+  const open = distinctQuestions(list.data?.questions).filter(
+    (one) => !one.sorted && !done.includes(one),
+  );
+  const [question, previous] = [open[0], done.at(-1)];
+  const putBack = (one: CustomerQuestion) => setDone((all) => all.filter((other) => other !== one));
+  const skip = () => setDone([...done, ...open.slice(0, 1)]);
+  const choose = async (articleId: string) => {
+    skip();
+    if (question && !(await save(question, { articleId }))) putBack(question);
+  };
+  const undo = async () => previous && (await save(previous, { undo: true })) && putBack(previous);
+  const matches = (question?.matchedArticleIds ?? []).map((id, place) => ({
+    key: `${place + 1}`,
+    title: titles.get(id) ?? "…",
+    run: () => choose(id),
+  }));
+  const choices = [
+    ...matches,
+    question && { key: "a", title: t("otherArticle"), run: () => setPicking(true) },
+    question && { key: "n", title: t("noArticle"), run: () => choose("") },
+    question && { key: "s", title: t("skip"), run: skip },
+    previous && { key: "u", title: t("undo"), run: undo },
+  ].filter((choice) => choice !== undefined);
+  useCommands(
+    choices.map(({ key, ...rest }) => ({
+      ...rest,
+      id: `sort-${key}`,
+      keys: [key],
+      group: t("toSort"),
+    })),
+  );
+  if (!list.data) return <ListState {...list} />;
+  const options = [...titles].map(([value, label]) => ({ value, label }));
+  const close = () => setPicking(false);
+  return (
+    <Card
+      title={question && t("whichArticle")}
+      description={t("remaining", { count: open.length })}
+    >
+      {question ? (
+        <p class="sorted-question" aria-live="polite">
+          <QuestionLink {...question} />
+        </p>
+      ) : (
+        <EmptyState title={t("nothingToSort")} Icon={CheckCheckIcon}>
+          {t("noQuestionsHelp")}
+        </EmptyState>
+      )}
+      <div class="cluster sort-choices">
+        {choices.map(({ key, title, run }, place) => (
+          <Button key={key} class={place < matches.length ? "secondary" : "ghost"} onClick={run}>
+            <Keys keys={key.toUpperCase()} /> {title}
+          </Button>
+        ))}
+      </div>
+      {isPicking && (
+        <Dialog title={t("whichArticle")} layout="palette" close={close}>
+          <OptionList label={t("whichArticle")} options={options} onPick={choose} close={close} />
+        </Dialog>
+      )}
+    </Card>
+  );
+}
+
+function SortedQuestions({ titles, save }: SortProps) {
+  const list = useReport("ListQuestions", { sorted: true });
+  return (
+    <Card title={t("tested")}>
+      <ListState {...list} />
+      <ul class="row-list">
+        {list.data?.questions?.map((question) => (
+          <li key={question.conversationId}>
+            <div class="row-text">
+              <QuestionLink {...question} />
+              <span class="muted">{titles.get(question.articleId ?? "") ?? t("noArticle")}</span>
+            </div>
+            <Button
+              class="ghost small"
+              onClick={() => save(question, { undo: true }).then(list.reload)}
+            >
+              {t("undo")}
+            </Button>
+          </li>
+        ))}
+      </ul>
+    </Card>
+  );
+}
+
+function AccuracyCard({ changes }: { changes: number }) {
+  const { data, error, isLoading, reload } = useQuery("GetAssistantAccuracy", {});
+  useEffect(() => {
+    const timer = changes && setTimeout(reload, TEST_DELAY_MS);
+    return () => clearTimeout(timer);
+  }, [changes]);
+  const { tested = 0, answerable = 0, answered, wantedPercent = 0 } = data ?? {};
+  const tiles = [
+    { title: t("tested"), value: `${tested}`, note: t("answerable", { count: answerable }) },
+    shareTile(t("offeredRight"), data?.offeredRight, answerable),
+    shareTile(t("answered"), answered, tested),
+    shareTile(t("answeredRight"), data?.answeredRight, answered),
+  ];
+  const share = formatFigure("share", wantedPercent / 100);
+  return (
+    <Card title={t("accuracy")} description={t("accuracyHelp")}>
+      {isLoading ? <Loading /> : <LoadFailure error={error} reload={reload} />}
+      {data && <FigureTiles tiles={tiles} />}
+      {data && !answered && <Notice>{t("onlyOffers", { share })}</Notice>}
+    </Card>
+  );
+}

@@ -1,0 +1,108 @@
+// Tries the assistant with a typed question, and with those of the last 30 days.
+
+import type { CustomerQuestion } from "@frontdesk/client/api";
+import { useState } from "preact/hooks";
+import { MessageText } from "../../ui/markdown-text";
+import { routeHref, useRoute } from "../app/router";
+import { Badge, Card, LoadFailure, Loading } from "../kit";
+import { PAGE_LANGUAGE } from "../page-language";
+import { FigureTiles } from "../reports/figure-tiles";
+import { useReport } from "../reports/use-report";
+import { distinctQuestions } from "./question-groups";
+import { ArticleLink, ListState, QuestionLink, shareTile, type ViewProps } from "./question-parts";
+import { t } from "./texts";
+
+const OUTCOMES = [
+  { name: "answer", tone: "good", articles: 1 },
+  { name: "offer", tone: "info", articles: 3 },
+  { name: "hand_over", tone: "neutral", articles: 0 },
+] as const;
+
+export function TrialView({ titles }: ViewProps) {
+  const [draft, setDraft] = useState("");
+  const [text, setText] = useState("");
+  const trial = useReport("TryAssistant", text ? { text, language: PAGE_LANGUAGE } : undefined);
+  const reply = trial.isLoading ? undefined : trial.data;
+  const ask = (event: Event) => {
+    event.preventDefault();
+    setText(draft.trim());
+    trial.reload();
+  };
+  return (
+    <>
+      <Card title={t("try")} description={t("tryHelp")}>
+        <form class="cluster" onSubmit={ask}>
+          <input
+            class="grow"
+            type="text"
+            maxLength={500}
+            aria-label={t("question")}
+            value={draft}
+            onInput={(event) => setDraft(event.currentTarget.value)}
+          />
+          <button type="submit" class="primary">
+            {t("ask")}
+          </button>
+        </form>
+        <div class="stack trial-reply" aria-live="polite">
+          {trial.isLoading ? <Loading /> : <LoadFailure {...trial} />}
+          {reply && <Outcome question={reply} titles={titles} />}
+          {reply?.outcome === "offer" && <p class="caption">{t("firstAnswer")}</p>}
+          {reply?.answer && (
+            <blockquote>
+              <MessageText text={reply.answer} by={{ id: "", kind: "PARTICIPANT_KIND_BOT" }} />
+            </blockquote>
+          )}
+        </div>
+      </Card>
+      <ReplayCard titles={titles} />
+    </>
+  );
+}
+
+function Outcome({ question, titles }: ViewProps & { question: CustomerQuestion }) {
+  const outcome = OUTCOMES.find(({ name }) => name === question.outcome) ?? OUTCOMES[2];
+  return (
+    <div class="cluster question-outcome">
+      <Badge tone={outcome.tone}>{t(`outcome.${outcome.name}`)}</Badge>
+      {question.matchedArticleIds?.slice(0, outcome.articles).map((id) => (
+        <ArticleLink key={id} id={id} titles={titles} />
+      ))}
+    </div>
+  );
+}
+
+function ReplayCard({ titles }: ViewProps) {
+  const shown = useRoute().query.get("replay");
+  const list = useReport("ListQuestions", shown ? { replay: true } : undefined);
+  const all = list.data?.questions ?? [];
+  const select = (name: string | null) =>
+    all.filter((one) => name === "all" || name === one.outcome);
+  const href = (replay: string) => routeHref(["articles", "assistant"], { replay });
+  const tiles = OUTCOMES.map(({ name }) => ({
+    ...shareTile(t(`outcome.${name}`), select(name).length, all.length),
+    href: href(name),
+  }));
+  const total = { title: t("questions"), value: `${all.length}`, href: href("all") };
+  const start = !shown && (
+    <a class="secondary" href={total.href}>
+      {t("startReplay")}
+    </a>
+  );
+  return (
+    <Card title={t("replay")} description={t("replayHelp")} actions={start}>
+      <ListState {...list} />
+      {all.length > 0 && <FigureTiles tiles={[total, ...tiles]} />}
+      <ul class="row-list question-rows">
+        {distinctQuestions(select(shown)).map((question) => (
+          <li key={question.conversationId}>
+            <div class="row-text">
+              <QuestionLink {...question} />
+              <Outcome question={question} titles={titles} />
+            </div>
+          </li>
+        ))}
+      </ul>
+    </Card>
+  );
+}

@@ -1,0 +1,37 @@
+//! Tests that a sorted question teaches the assistant, and that each kind of removal reaches it.
+
+use frontdesk_tests::server::TestServer;
+use serde_json::json;
+
+const QUESTION: &str = "my zloty, quickly";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn sorted_question_is_an_example_until_it_is_removed() {
+    let server = TestServer::start().await;
+    let staff = server.supervisor().await;
+    let article = json!({ "texts": [{ "language": "en", "title": "Refunds", "body": "Soon." }] });
+    let article = staff.call_json("CreateArticle", json!({ "article": article })).await;
+    let ask = || staff.call_json("TryAssistant", json!({ "text": QUESTION }));
+    for (removal, mut request) in [
+        ("RemoveMessage", json!({ "seq": 4 })),
+        ("RemoveConversation", json!({})),
+        ("SortQuestion", json!({ "undo": true })),
+    ] {
+        let messages =
+            ["Hello", QUESTION].map(|text| json!({ "at": "2025-03-01T09:00:00Z", "text": text }));
+        let import = json!({ "conversations": [{ "externalId": removal, "messages": messages }] });
+        let imported = staff.call_json("ImportConversations", import).await;
+        let id = &imported["results"][0]["conversationId"];
+        let choice = json!({ "conversationId": id, "articleId": article["articleId"] });
+        staff.call_json("SortQuestion", choice).await;
+        assert_eq!(ask().await["answer"], "Soon.");
+        let accuracy = staff.call_json("GetAssistantAccuracy", json!({})).await;
+        assert_eq!(accuracy["answerable"], 1);
+        assert!(accuracy["offeredRight"].is_null(), "the question was tested against itself");
+
+        request["conversationId"] = id.clone();
+        staff.call_json(removal, request).await;
+        assert_eq!(ask().await["outcome"], "hand_over", "{removal}");
+        assert!(staff.call_json("GetAssistantAccuracy", json!({})).await["tested"].is_null());
+    }
+}
