@@ -25,6 +25,8 @@ const PAGES = {
   "reports/ratings": ".card",
   "reports/staffing": ".card",
   "reports/replay": ".card",
+  articles: ".article-list table",
+  "articles/new?title=Tea&body=**Hot**": ".article-body strong",
   customers: ".row-link",
 };
 const LOOKS = [

@@ -2,6 +2,7 @@
 
 import {
   ActivityIcon,
+  BookOpenIcon,
   ChartColumnIcon,
   InboxIcon,
   SearchIcon,
@@ -14,7 +15,7 @@ import { lazyComponent } from "./lazy";
 
 export interface Feature {
   /** The first segment of its addresses. */
-  name: "inbox" | "search" | "customers" | "live" | "reports" | "settings";
+  name: "inbox" | "search" | "customers" | "articles" | "live" | "reports" | "settings";
   Icon: ComponentType;
   /** The rail lists the features that have a shortcut. */
   keys?: string;
@@ -29,6 +30,7 @@ const SearchPage = lazyPage(async () => (await import("../search/search-page")).
 const CustomersPage = lazyPage(
   async () => (await import("../customers/customers-page")).CustomersPage,
 );
+const ArticlesPage = lazyPage(async () => (await import("../articles/articles-page")).ArticlesPage);
 const LivePage = lazyPage(async () => (await import("../live/live-page")).LivePage);
 const ReportsPage = lazyPage(async () => (await import("../reports/reports-page")).ReportsPage);
 const SettingsPage = lazyPage(async () => (await import("../settings/settings-page")).SettingsPage);
@@ -37,6 +39,7 @@ export const FEATURES: readonly Feature[] = [
   { name: "inbox", Icon: InboxIcon, keys: "g i", Page: InboxPage },
   { name: "search", Icon: SearchIcon, Page: SearchPage },
   { name: "customers", Icon: UsersRoundIcon, keys: "g c", Page: CustomersPage },
+  { name: "articles", Icon: BookOpenIcon, keys: "g h", Page: ArticlesPage },
   { name: "live", Icon: ActivityIcon, keys: "g l", needsSupervisor: true, Page: LivePage },
   { name: "reports", Icon: ChartColumnIcon, keys: "g r", needsSupervisor: true, Page: ReportsPage },
   { name: "settings", Icon: SettingsIcon, keys: "g s", needsSupervisor: true, Page: SettingsPage },

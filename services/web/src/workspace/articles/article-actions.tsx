@@ -1,0 +1,94 @@
+// Saves, publishes and deletes an article, and brings an earlier version back into the editor.
+
+import type { Article } from "@frontdesk/client/api";
+import { useState } from "preact/hooks";
+import { useCommands } from "../app/commands";
+import { navigate, routeHref } from "../app/router";
+import { Button, ConfirmDialog, Dialog, LoadFailure, Menu, OptionList } from "../kit";
+import { PAGE_LANGUAGE } from "../page-language";
+import { useQuery, useStaffStore } from "../store/use-workspace";
+import { t } from "./texts";
+import type { ArticleEdit } from "./use-article-edit";
+
+const TIME = new Intl.DateTimeFormat(PAGE_LANGUAGE, { dateStyle: "medium", timeStyle: "short" });
+
+export function ArticleActions(edit: ArticleEdit) {
+  const store = useStaffStore();
+  const { stored, unsaved, texts, text, save } = edit;
+  const [dialog, setDialog] = useState<"versions" | "delete">();
+  const close = () => setDialog(undefined);
+  const saveAsItIs = () => save(text.draft ?? false);
+  const removeText = () => edit.change({ texts: texts.filter((other) => other !== text) });
+  const remove = async () => {
+    await store.call("DeleteArticle", { articleId: stored.articleId ?? "" });
+    edit.setUnsaved();
+    navigate(routeHref(["articles"]));
+  };
+  const items = [
+    { label: t("versions"), run: () => setDialog("versions") },
+    !text.draft && { label: t("unpublish"), run: () => save(true) },
+    text !== texts[0] && { label: t("removeTranslation"), run: removeText },
+    store.isSupervisor && { label: t("delete"), danger: true, run: () => setDialog("delete") },
+  ];
+  useCommands([
+    {
+      id: "save-article",
+      title: t("save"),
+      group: t("articles"),
+      keys: ["mod+s"],
+      run: saveAsItIs,
+    },
+  ]);
+  return (
+    <div class="actions grow">
+      {unsaved && (
+        <Button class="ghost" onClick={() => edit.setUnsaved()}>
+          {t("discard")}
+        </Button>
+      )}
+      {text.draft && <Button onClick={saveAsItIs}>{t("saveDraft")}</Button>}
+      {(store.isSupervisor || edit.article.staffOnly) && (
+        <Button class="primary" aria-busy={edit.isBusy} onClick={() => save(false)}>
+          {t(text.draft ? "publish" : "save")}
+        </Button>
+      )}
+      {stored.articleId && <Menu label={t("moreActions")} items={items} />}
+      {dialog === "versions" && <VersionsDialog {...edit} close={close} />}
+      {dialog === "delete" && (
+        <ConfirmDialog
+          danger
+          title={t("delete")}
+          confirmLabel={t("delete")}
+          confirm={() => store.attempt(remove)}
+          close={close}
+        >
+          <p>{t("deleteHelp")}</p>
+        </ConfirmDialog>
+      )}
+    </div>
+  );
+}
+
+function VersionsDialog({ stored, setUnsaved, close }: ArticleEdit & { close(): void }) {
+  const store = useStaffStore();
+  const { articleId = "", version = 0 } = stored;
+  const { data, isLoading, ...failure } = useQuery("ListArticleVersions", { articleId });
+  const options = (data?.versions ?? []).map(({ version = 0, authorName, updatedAt }: Article) => ({
+    value: `${version}`,
+    label: t("version", { version }),
+    hint: `${authorName} · ${TIME.format(Date.parse(updatedAt ?? ""))}`,
+  }));
+  const open = (chosen: string) =>
+    store.attempt(async () => {
+      const earlier = await store.call("GetArticle", { articleId, version: Number(chosen) });
+      setUnsaved({ ...earlier, version });
+      close();
+    });
+  return (
+    <Dialog title={t("versions")} close={close}>
+      <p class="muted">{t("versionsHelp")}</p>
+      <OptionList label={t("versions")} options={options} isLoading={isLoading} onPick={open} />
+      <LoadFailure {...failure} />
+    </Dialog>
+  );
+}

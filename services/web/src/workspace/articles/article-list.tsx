@@ -1,0 +1,103 @@
+// The list of articles, with the state of their translations.
+
+import type { Article, ArticleText } from "@frontdesk/client/api";
+import { BookOpenIcon, SearchXIcon } from "lucide-preact";
+import { formatDay } from "../../ui/format";
+import { navigate, routeHref, useRoute } from "../app/router";
+import {
+  Badge,
+  Button,
+  EmptyState,
+  LoadFailure,
+  Loading,
+  SearchField,
+  Switch,
+  Table,
+} from "../kit";
+import { languageName, PAGE_LANGUAGE, TEXTS_LANGUAGE } from "../page-language";
+import { usePagedAnswer } from "../search/paged-answer";
+import { t } from "./texts";
+
+const COLUMNS = ["title", "category", "languages", "changed"] as const;
+
+/** The text in the workspace's language, or else the original. */
+export function readableText({ texts = [] }: Article): ArticleText {
+  return texts.find((text) => text.language === TEXTS_LANGUAGE) ?? texts[0] ?? {};
+}
+
+/** Such as "German · draft". */
+export function describeText({ language, draft, outOfDate }: ArticleText): string {
+  const state = outOfDate ? t("outOfDate") : draft && t("draft");
+  return [languageName(language), state].filter(Boolean).join(" · ");
+}
+
+export function ArticleList() {
+  const filters = useRoute().query;
+  const [query, onlyUnfinished] = [filters.get("q") ?? "", filters.has("unfinished")];
+  const answer = usePagedAnswer("ListArticles", { query, onlyUnfinished });
+  const sortKey = (one: Article) => [readableText(one).category, readableText(one).title].join();
+  const articles = answer.pages.flatMap((page) => page.articles ?? []);
+  articles.sort((a, b) => sortKey(a).localeCompare(sortKey(b), PAGE_LANGUAGE));
+  const filter = (q: string, only: boolean) =>
+    navigate(routeHref(["articles"], { q, unfinished: only || undefined }), { replace: true });
+  const empty =
+    query || onlyUnfinished ? (
+      <EmptyState title={t("noMatch")} Icon={SearchXIcon} />
+    ) : (
+      <EmptyState title={t("noArticles")} Icon={BookOpenIcon}>
+        {t("noArticlesHelp")}
+      </EmptyState>
+    );
+  return (
+    <div class="article-list stack" aria-busy={answer.isLoading}>
+      <div class="cluster">
+        <SearchField label={t("filter")} value={query} onInput={(q) => filter(q, onlyUnfinished)} />
+        <Switch
+          label={t("unfinished")}
+          checked={onlyUnfinished}
+          onChange={(only) => filter(query, only)}
+        />
+      </div>
+      {articles.length > 0 ? (
+        <Table label={t("articles")}>
+          <thead>
+            <tr>
+              {COLUMNS.map((column) => (
+                <th key={column}>{t(column)}</th>
+              ))}
+            </tr>
+          </thead>
+          <tbody>{articles.map(articleRow)}</tbody>
+        </Table>
+      ) : (
+        !answer.error && (answer.isLoading ? <Loading rows={8} /> : empty)
+      )}
+      <LoadFailure {...answer} />
+      {answer.loadMore && <Button onClick={answer.loadMore}>{t("showMore")}</Button>}
+    </div>
+  );
+}
+
+function articleRow(article: Article) {
+  const { title, category, language } = readableText(article);
+  return (
+    <tr key={article.articleId}>
+      <th scope="row">
+        <a class="row-link" href={routeHref(["articles", "edit", article.articleId], { language })}>
+          <bdi>{title}</bdi> {article.staffOnly && <Badge tone="info">{t("staffOnly")}</Badge>}
+        </a>
+      </th>
+      <td class="muted">{category}</td>
+      <td>
+        <div class="cluster">
+          {article.texts?.map((text) => (
+            <Badge key={text.language} tone={text.outOfDate || text.draft ? "warning" : "neutral"}>
+              {describeText(text)}
+            </Badge>
+          ))}
+        </div>
+      </td>
+      <td class="muted">{formatDay(Date.parse(article.updatedAt ?? ""), PAGE_LANGUAGE)}</td>
+    </tr>
+  );
+}

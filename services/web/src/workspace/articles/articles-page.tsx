@@ -1,0 +1,49 @@
+// The page Articles: its tabs at `#/articles/NAME`, and the editor at `new` and `edit/ID`.
+
+import "./articles.css";
+import { PlusIcon } from "lucide-preact";
+import type { ComponentType } from "preact";
+import { useCommands } from "../app/commands";
+import { navigate, routeHref, usePageTitle, useRoute } from "../app/router";
+import { Button, Page, Tabs } from "../kit";
+import { useStaffStore } from "../store/use-workspace";
+import { ArticleEditorPage } from "./article-editor";
+import { ArticleList } from "./article-list";
+import { t } from "./texts";
+
+interface Section {
+  id: string;
+  label: string;
+  View: ComponentType;
+  needsSupervisor?: boolean;
+}
+
+const LIST: Section = { id: "", label: t("articles"), View: ArticleList };
+const SECTIONS: Section[] = [LIST];
+
+export function ArticlesPage() {
+  const [name, id] = useRoute().path;
+  const isEditor = name === "new" || name === "edit";
+  return isEditor ? <ArticleEditorPage key={id} id={id} /> : <ArticleSections name={name} />;
+}
+
+function ArticleSections({ name }: { name: string | undefined }) {
+  const { isSupervisor } = useStaffStore();
+  const sections = SECTIONS.filter((section) => isSupervisor || !section.needsSupervisor);
+  const section = sections.find(({ id }) => id === name) ?? LIST;
+  const tabs = sections.map((tab) => ({ ...tab, href: routeHref(["articles", tab.id]) }));
+  const run = () => navigate(routeHref(["articles", "new"]));
+  usePageTitle(section.label);
+  useCommands([{ id: "new-article", title: t("new"), group: t("articles"), Icon: PlusIcon, run }]);
+  const actions = (
+    <Button class="primary" onClick={run}>
+      <PlusIcon /> {t("new")}
+    </Button>
+  );
+  return (
+    <Page wide title={t("articles")} actions={actions}>
+      {tabs.length > 1 && <Tabs label={t("articles")} current={section.id} tabs={tabs} />}
+      <section.View />
+    </Page>
+  );
+}
