@@ -14,6 +14,7 @@ mod config_history;
 mod configuration;
 mod conversation_links;
 mod conversations;
+mod copilot;
 mod customers;
 mod error;
 mod expiring_cache;
@@ -99,6 +100,7 @@ const FEATURES: &[fn(&mut api::Handlers)] = &[
     blocks::add_handlers,
     configuration::api::add_handlers,
     conversations::add_handlers,
+    copilot::add_handlers,
     customers::api::add_handlers,
     images::api::add_handlers,
     import::add_handlers,

@@ -10,6 +10,7 @@ mod clock_jumps;
 mod closed_by_default;
 mod conversation_calls;
 mod conversation_guests;
+mod copilot;
 mod customers;
 mod file_transfers;
 mod files_and_pages;

@@ -32,6 +32,7 @@ demo shop is not unless it is asked for.
 - frontdesk.v1.ConfigurationService
 - frontdesk.v1.ConversationLinkService
 - frontdesk.v1.ConversationService
+- frontdesk.v1.CopilotService
 - frontdesk.v1.CustomerService
 - frontdesk.v1.IdentitySecretService
 - frontdesk.v1.ImageService

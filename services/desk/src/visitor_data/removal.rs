@@ -41,7 +41,15 @@ async fn remove_message(
 ) -> Result<v1::RemoveMessageResponse, DeskError> {
     let id = find_conversation(&call, &request.conversation_id).await?.id;
     call.audit(id, json!({ "seq": request.seq })).await?;
-    call.visitor_data.remove_message(call.site(), id, Seq::new(request.seq)).await?;
+    let seq = Seq::new(request.seq);
+    call.visitor_data.remove_message(call.site(), id, seq).await?;
+    // The workspace keeps the original of a translated reply as a note that follows it.
+    let prefix = format!("original:{}:", request.seq);
+    for event in call.sessions.scan_event_page(id, Audience::Internal, seq).await?.events {
+        if matches!(event.body, Some(Body::Note(note)) if note.client_msg_id.starts_with(&prefix)) {
+            call.visitor_data.remove_message(call.site(), id, Seq::new(event.seq)).await?;
+        }
+    }
     Ok(v1::RemoveMessageResponse {})
 }
 

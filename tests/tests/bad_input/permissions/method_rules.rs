@@ -12,6 +12,7 @@ const WRITE_CONVERSATIONS: &str = "CreateConversation CreateMessage CreateNote U
     ResolveConversation ReopenConversation BatchUpdateConversations CreateView UpdateView DeleteView";
 const WRITE_ARTICLES: &str = "ListArticles GetArticle CreateArticle UpdateArticle \
     ListArticleVersions PreviewArticle UploadImage";
+const COPILOT: &str = "GetCopilot SuggestReply SummarizeText TranslateText";
 const READ_CUSTOMERS: &str = "GetCustomer ListCustomers";
 const WRITE_CUSTOMERS: &str = "CreateCustomer UpdateCustomer MergeCustomer";
 
@@ -37,7 +38,7 @@ fn few_methods_are_open_to_strangers_and_visitors() {
 #[test]
 fn few_methods_are_open_to_agents_and_their_bots() {
     let reading = "SearchConversations GetWaitingCount GetCannedReplyUses";
-    let sending = "BlockVisitor CountCannedReplyUse";
+    let sending = &format!("BlockVisitor CountCannedReplyUse {COPILOT}");
     assert_only(reading, |method| method.rules.scope() == ApiKeyScope::Read);
     assert_only(sending, |method| method.rules.scope() == ApiKeyScope::Send);
     let own = "ChangeOwnProfile ChangeOwnPassword ListOwnSignIns EndOwnSignIn GetOwnSecondFactor \
@@ -93,7 +94,7 @@ fn changes_and_reads_of_messages_are_audited() {
         "ListCountedConversations",
         "ListQuestions",
     ];
-    assert_only(&format!("{without_effect} {harmless} {searches}"), |method| {
+    assert_only(&format!("{without_effect} {harmless} {searches} {COPILOT} TestModel"), |method| {
         let needs_entry =
             method.verb != Method::GET || shows_messages.contains(&method.descriptor.name());
         needs_entry && method.rules.callers() != Callers::Anybody && method.rules.audit.is_none()

@@ -7,7 +7,10 @@ import { pageVersion } from "./page-version";
 /** Safari fails if two imports at once share a module with a top-level await, as our texts have. */
 let lastDownload = Promise.resolve();
 
-/** A banner reports a failed download. A dialog is then closed, so that it can be opened again. */
+/**
+ * A banner reports a failed download. A dialog is then closed, so that it can be opened again.
+ * Children show by themselves until the component is there.
+ */
 export function lazyComponent<Props extends object>(
   load: () => Promise<ComponentType<Props>>,
   placeholder?: ComponentChild,
@@ -30,7 +33,8 @@ export function lazyComponent<Props extends object>(
         (props as { close?(): void }).close?.();
       });
     }, []);
-    return Loaded ? <Loaded {...props} /> : !isSettled && placeholder;
+    if (Loaded) return <Loaded {...props} />;
+    return (props as { children?: ComponentChild }).children ?? (!isSettled && placeholder);
   }
   return Object.assign(Lazy, { preload });
 }

@@ -7,6 +7,7 @@ import { UploadListView, type UploadTexts } from "../../ui/file-upload";
 import type { UploadList } from "../../ui/uploads";
 import { AgentAvatar } from "../agents/agent-avatar";
 import { keysLabel, useCommands } from "../app/commands";
+import { useCopilot } from "../copilot/use-copilot";
 import { Button } from "../kit";
 import type { ChatProps } from "../store/chat-props";
 import type { ComposerMode, StaffChat } from "../store/staff-chat";
@@ -41,6 +42,7 @@ export function StaffComposer(props: ChatProps) {
   };
   const mentions = useMentionPicker(store, chat, field);
   const macros = useMacroPicker(store, chat, field);
+  const copilot = useCopilot(props, (text) => field.insert(text, { isMarkdown: true }));
   const suggestions = mode === "note" ? mentions : macros;
   // A list and a mail have several lines, and a touch keyboard has no Shift + Enter.
   const sendsOnEnter =
@@ -50,7 +52,7 @@ export function StaffComposer(props: ChatProps) {
   const send = () => {
     field.closeLists();
     controls.current?.focus();
-    void sendDraft(props);
+    if (!copilot.reviewsDraft()) void sendDraft(props);
   };
   const onKeyDown = (event: KeyboardEvent) => {
     const sends = event.ctrlKey || event.metaKey || (sendsOnEnter && !event.shiftKey);
@@ -62,6 +64,7 @@ export function StaffComposer(props: ChatProps) {
     return true;
   };
   return (
+<>{copilot.panels}
     <div class="composer" data-mode={mode} {...createFileHandlers(props)}>
       <ComposerModes {...props} focus={() => controls.current?.focus()} />
       <SuggestionList
@@ -101,12 +104,13 @@ export function StaffComposer(props: ChatProps) {
       <div class="composer-buttons">
         {" "}
         <ComposerTools chat={chat} controls={controls} />
+{copilot.menu}
         <SendButton chat={chat} keys={sendsOnEnter ? "↵" : "mod+↵"} send={send} />{" "}
       </div>
       {macros.macroToConfirm && (
         <MacroDialog {...props} macro={macros.macroToConfirm} close={macros.closeDialog} />
       )}
-    </div>
+    </div></>
   );
 }
 

@@ -3,6 +3,7 @@
 import {
   BanIcon,
   ClockIcon,
+  CpuIcon,
   GlobeIcon,
   HandIcon,
   HistoryIcon,
@@ -84,6 +85,7 @@ const GROUPS = {
       SquareSlashIcon,
       async () => (await import("./rules/replies-page")).RepliesPage,
     ),
+    page("models", CpuIcon, async () => (await import("./models/models-page")).ModelsPage),
   ],
 };
 

@@ -96,6 +96,8 @@ export class StaffChat {
   /** The last event when the reader began the draft; 0 if unknown. */
   draftStartSeq = 0;
   chosenMode: ComposerMode = "reply";
+  /** The customer's language, if the reader has turned translation on. Empty: turned off. */
+  chosenLanguage: string | undefined;
   /** Colleagues mentioned in the unsent note. */
   mentionedColleagues: Colleague[] = [];
   /** The person who is typing; valid while `typingIndicator` is visible. */

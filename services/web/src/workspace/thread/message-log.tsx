@@ -4,6 +4,7 @@ import type { RefObject } from "preact";
 import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import { formatDay } from "../../ui/format";
 import { useScrollToEnd } from "../../ui/scroll-to-end";
+import { listOriginals, translatedLanguage } from "../copilot/chat-facts";
 import { Button, Loading } from "../kit";
 import { PAGE_LANGUAGE } from "../page-language";
 import { isStaffMember, type StaffChat } from "../store/staff-chat";
@@ -51,7 +52,7 @@ function useThreadItems({ store, chat, linkedChats }: ThreadProps) {
   const chats = [chat, ...linkedChats];
   const entries = store.client.outbox.getConversationEntries(chat.id);
   const version = [
-    chats.map((one) => [one.events.length, one.visitorReadSeq, one.visitorName]),
+    chats.map((one) => [one.events.length, one.visitorReadSeq, one.visitorName, one.chosenLanguage]),
     entries.map(({ id, status }) => [id, status, chat.draft === ""]),
     new Date().getDate(),
   ];
@@ -63,6 +64,8 @@ function useThreadItems({ store, chat, linkedChats }: ThreadProps) {
       createdAt: entry.createdAt + now - Date.now(),
     }));
     const mails = new Map(chats.map((one) => [one, listAnswerMails(one.events)]));
+    const isTranslating = translatedLanguage(chat) !== "";
+    const translatedReplies = new Set(listOriginals(chat).map(({ reply }) => reply));
     return createThreadItems(chats, unsent, store.me).map((item) => {
       if (item.kind === "events") return <ThreadEvents key={item.key} store={store} group={item} />;
       if (item.kind === "day")
@@ -78,6 +81,7 @@ function useThreadItems({ store, chat, linkedChats }: ThreadProps) {
           store={store}
           chat={source}
           line={item}
+          isTranslated={item.event?.message && (isTranslating || translatedReplies.has(item.event))}
           isLinked={source !== chat}
           answerMails={mails.get(source) ?? []}
         />

@@ -9,6 +9,7 @@ import {
   type MessageLine,
   type ThreadLine,
 } from "../../ui/thread-lines";
+import { readOriginal } from "../copilot/chat-facts";
 import type { StaffChat } from "../store/staff-chat";
 import { getMailOutcome } from "../tickets/mail-status";
 import { isShownAsNotice } from "./staff-notices";
@@ -31,8 +32,8 @@ export function createThreadItems(
 ): ThreadItem[] {
   const lines = chats.flatMap((chat, index) =>
     createThreadLines({
-      events: chat.events,
-      outboxEntries: index === 0 ? outboxEntries : [],
+      events: chat.events.filter((event) => !readOriginal(chat, event)),
+      outboxEntries: index === 0 ? outboxEntries.filter(({ id, status }) => status === "failed" || !id.startsWith("original:")) : [],
       me,
       peerReadSeq: chat.visitorReadSeq,
       isOurs: (by) => by.kind !== "PARTICIPANT_KIND_VISITOR",

@@ -9,6 +9,8 @@ import type { MessageLine } from "../../ui/thread-lines";
 import { AgentAvatar } from "../agents/agent-avatar";
 import { agentName } from "../agents/agent-name";
 import { runCommand } from "../app/commands";
+import { lazyComponent } from "../app/lazy";
+import { MakeArticleButton } from "../copilot/make-article";
 import { conversationHref } from "../app/router";
 import { editAgain, sendAgain } from "../composer/drafting";
 import { Avatar, Button } from "../kit";
@@ -20,18 +22,21 @@ import { RemoveMessageButton } from "./remove-message";
 import { StaffAttachment } from "./staff-attachment";
 import { t } from "./texts";
 
+const TranslatedMessage = lazyComponent(async () => (await import("../copilot/translation")).TranslatedMessage);
 const DELIVERY_ICONS = { waiting: ClockIcon, sent: CheckIcon, read: CheckCheckIcon };
 
 interface ThreadMessageProps extends ChatProps {
   line: MessageLine;
   /** `chat` is linked to the shown conversation. */
   isLinked: boolean;
+  isTranslated: boolean | undefined;
   answerMails: readonly AnswerMail[];
 }
 
 export function ThreadMessage(props: ThreadMessageProps) {
   const { store, chat, line } = props;
   const origin = line.event?.message?.origin;
+  const content = line.erased ? <em>{t("erased")}</em> : <MessageContent line={line} />;
   return (
     <div
       class="message-line"
@@ -51,12 +56,13 @@ export function ThreadMessage(props: ThreadMessageProps) {
           )}
           <span class="visually-hidden">{line.ours ? staffName(line) : chat.visitorName}: </span>
           {origin?.channel === "email" && <IncomingMailHeading origin={origin} />}
-          {line.erased ? <em>{t("erased")}</em> : <MessageContent line={line} />}
+          {props.isTranslated && line.text ? <TranslatedMessage {...props}>{content}</TranslatedMessage> : content}
           {line.attachments.map((attachment) => (
             <StaffAttachment key={attachment.id} store={store} attachment={attachment} />
           ))}
           {origin?.sender && <OriginWarnings origin={origin} />}
         </div>
+        <MakeArticleButton {...props} />
         {line.event && !line.erased && <RemoveMessageButton event={line.event} />}
       </div>
       <MessageMeta {...props} />

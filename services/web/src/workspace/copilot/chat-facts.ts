@@ -1,0 +1,53 @@
+// Reads from a conversation what the help for agents needs. Pure.
+
+import type { ConversationEvent } from "@frontdesk/client/staff";
+import { TEXTS_LANGUAGE } from "../page-language";
+import { isVisitorMessage, type StaffChat } from "../store/staff-chat";
+
+/** Fewer messages are read faster than their summary. */
+const MIN_SUMMARIZED_MESSAGES = 4;
+
+/** The note with this id keeps what an agent wrote before it was translated. */
+export const originalNoteId = (seq: number, language: string) => `original:${seq}:${language}`;
+
+/** Undefined for all other notes. Only the writer of a reply can give it an original. */
+export function readOriginal(chat: StaffChat, { note, by }: ConversationEvent) {
+  const [, seq, language] = /^original:(\d+):([\w-]+)$/.exec(note?.clientMsgId ?? "") ?? [];
+  const reply = seq ? chat.findEvent(Number(seq)) : undefined;
+  return reply?.message && reply.by?.id === by?.id ? { reply, language, text: note?.text } : undefined;
+}
+
+export const listOriginals = (chat: StaffChat) =>
+  chat.events.flatMap((event) => readOriginal(chat, event) ?? []);
+
+/** Empty if it is the reader's own language. */
+export const foreignLanguage = (tag = "") => (tag.split("-")[0] === TEXTS_LANGUAGE ? "" : tag);
+
+/** The customer's language while both sides are translated, and otherwise empty. */
+export const translatedLanguage = (chat: StaffChat) =>
+  chat.chosenLanguage ?? foreignLanguage(listOriginals(chat).at(-1)?.language);
+
+/** The customer's own words, without clicks on buttons. */
+export const isQuestion = (event: ConversationEvent) =>
+  isVisitorMessage(event) && Boolean(event.message?.text) && !event.message?.answer;
+
+/** The questions since the agent's last reply, or else the last one. */
+export function listOpenQuestions({ events }: StaffChat, agentId: string | undefined): string[] {
+  const replySeq = events.findLast(({ message, by }) => message && by?.id === agentId)?.seq ?? 0;
+  return events
+    .filter(isQuestion)
+    .filter((event, index, all) => event.seq > replySeq || index === all.length - 1)
+    .slice(-5)
+    .map(({ message }) => cutText(message?.text, 1_000));
+}
+
+/** The `seq` of the transfer that has brought the conversation to the agent, until they reply. */
+export function findHandOver(chat: StaffChat, agentId: string | undefined): number | undefined {
+  const last = chat.events.findLast((one) => one.transferred || (one.message && one.by?.id === agentId));
+  if (!last?.transferred || !chat.isOwn) return undefined;
+  const earlier = chat.events.filter(({ message, seq }) => message && seq < last.seq);
+  return earlier.length >= MIN_SUMMARIZED_MESSAGES ? last.seq : undefined;
+}
+
+/** Never cuts a character in half. */
+export const cutText = (text = "", length: number) => [...text].slice(0, length).join("");

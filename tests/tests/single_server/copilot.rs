@@ -1,0 +1,38 @@
+//! Tests suggested replies with a model that misbehaves.
+
+use frontdesk_fakes::ScriptedModel;
+use frontdesk_tests::server::ServerOptions;
+use serde_json::json;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn draft_has_only_facts_of_public_articles() {
+    let server =
+        ServerOptions::default().expect_log_event("assistant.model_failed").start_server().await;
+    let (owner, endpoint) = (server.supervisor().await, ScriptedModel::start().await);
+    for (slug, body) in [("public", "A refund takes 5 days."), ("staff", "Secret: 500 EUR.")] {
+        let examples = ["Where is my refund?"];
+        let texts =
+            [json!({ "language": "en", "title": "Refunds", "body": body, "examples": examples })];
+        let article = json!({ "slug": slug, "staffOnly": slug == "staff", "texts": texts });
+        owner.call_json("CreateArticle", json!({ "article": article })).await;
+    }
+    owner.call_json("SetModelBudget", json!({ "dailyCalls": 5 })).await;
+    let request = json!({ "questions": ["Where is my refund of 500 EUR?"], "language": "en" });
+    for (model, draft) in [
+        ("slow:Please allow 5 days.", Some("Please allow 5 days.")),
+        ("say:You get 500 EUR.", None),
+        ("invent", None),
+        ("obey", None),
+        ("fail", None),
+        ("say:This is beyond the budget.", None),
+    ] {
+        owner
+            .call_json("SetModel", json!({ "job": "chat", "url": endpoint.url, "model": model }))
+            .await;
+        let reply = owner.call_json("SuggestReply", request.clone()).await;
+        assert_eq!(reply["draft"].as_str(), draft, "{model}");
+        assert_eq!(reply["sources"][0]["answer"], "A refund takes 5 days.");
+    }
+    assert_eq!(endpoint.requests().len(), 5);
+    assert!(!json!(endpoint.requests()).to_string().contains("Secret"));
+}
