@@ -5,6 +5,7 @@ use crate::site_matchers::SiteMatchers;
 use async_trait::async_trait;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::matcher::ArticleMatch;
+use frontdesk_core::models::{ChatPrompt, ModelJob};
 use frontdesk_core::sorted_questions::Accuracy;
 use frontdesk_rpc::outbound::OutboundClient;
 use frontdesk_rpc::{ApiError, Assistant, Desk};
@@ -24,6 +25,14 @@ impl AssistantService {
 
 #[async_trait]
 impl Assistant for AssistantService {
+    async fn ask_chat_model(&self, site: &SiteId, prompt: ChatPrompt) -> Result<String, ApiError> {
+        self.models.chat(site, &prompt).await
+    }
+
+    async fn test_model(&self, site: &SiteId, job: ModelJob) -> Result<(), ApiError> {
+        self.models.test(site, job).await
+    }
+
     async fn match_questions(
         &self,
         site: &SiteId,

@@ -4,6 +4,7 @@ use crate::calls::{CallRoute, CallTarget, role_calls};
 use crate::cluster::ClusterClient;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::matcher::ArticleMatch;
+use frontdesk_core::models::{ChatPrompt, ModelJob};
 use frontdesk_core::presence::NodeRole;
 use frontdesk_core::sorted_questions::Accuracy;
 use std::time::Duration;
@@ -16,6 +17,12 @@ fn any_assistant_route() -> CallRoute {
 role_calls! {
     "frontdesk.internal.v1.Assistant", ClusterClient;
     pub trait Assistant {
+        /// `InvalidState` if the site's model gives no usable answer.
+        async fn ask_chat_model(&site: SiteId, prompt: ChatPrompt) -> String
+            => any_assistant_route();
+
+        async fn test_model(&site: SiteId, job: ModelJob) -> () => any_assistant_route();
+
         /// Up to three published public articles for each question, the best first.
         async fn match_questions(&site: SiteId, questions: Vec<String>) -> Vec<Vec<ArticleMatch>>
             => any_assistant_route();

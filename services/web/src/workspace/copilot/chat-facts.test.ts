@@ -1,1 +1,24 @@
 import { expect, it } from "vitest";
+import { applyEvents, createChat } from "../store/fake-chat";
+import { findHandOver, listOpenQuestions, originalNoteId, translatedLanguage } from "./chat-facts";
+
+const me = { kind: "PARTICIPANT_KIND_AGENT", id: "me" } as const;
+const bot = { ...me, id: "bot" };
+const ask = (text: string) => ({ by: { kind: "PARTICIPANT_KIND_VISITOR" }, message: { text } }) as const;
+const reply = { by: me, message: { text: "Hallo" } };
+
+it("keeps a hand-over and its questions open until the agent replies", () => {
+  const [chat, offer] = [createChat(me), { ...reply, by: bot }];
+  applyEvents(chat, ask("a"), offer, ask("b"), offer, { transferred: {} }, { assigned: { agent: me } });
+  expect([findHandOver(chat, "me"), listOpenQuestions(chat, "me")]).toEqual([5, ["a", "b"]]);
+  applyEvents(chat, reply);
+  expect([findHandOver(chat, "me"), listOpenQuestions(chat, "me")]).toEqual([undefined, ["b"]]);
+});
+
+it("takes an original only from the writer of the reply", () => {
+  const [chat, note] = [createChat(me), { clientMsgId: originalNoteId(1, "ja"), text: "Hello" }];
+  applyEvents(chat, reply, { by: bot, note });
+  expect(translatedLanguage(chat)).toBe("");
+  applyEvents(chat, { by: me, note });
+  expect(translatedLanguage(chat)).toBe("ja");
+});
