@@ -1,0 +1,59 @@
+// Help for agents: articles in the composer, summaries, and translation of both sides.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { expectAccessible, expectEventually } from "./support/browser.mjs";
+import { startScriptedModel } from "./support/scripted-model.mjs";
+import { click, setStatusOnline } from "./support/user-actions.mjs";
+import { expectAccessibleAtAllSizes, findComposer, setUpWorkspaceFixture } from "./support/workspace-fixture.mjs";
+
+const fixture = setUpWorkspaceFixture("queues: [{ name: general, offer_timeout: 5m }]");
+const call = (method, request) => fixture.frontdesk.callAs("supervisor", method, request);
+
+test("both sides are translated, and the agent's original stays with its reply", async (t) => {
+  const url = await startScriptedModel(t, {
+    Hello: "Hi",
+    "Wo ist mein Paket?": "Where is my parcel?",
+    "Customer: Wo ist mein Paket?": "The customer misses a parcel.",
+    "It arrives in 2 days.": "Es kommt in 3 Tagen.",
+  });
+  const owner = await fixture.openWorkspace(t, "supervisor");
+  await owner.page.goto(`${fixture.frontdesk.workspace}#/settings/models`);
+  const form = owner.page.getByRole("form", { name: "Chat model" });
+  await form.getByLabel("Address").fill(url);
+  await form.getByLabel("Model name").fill("small");
+  await click(form, "Save and test");
+  await form.getByText("The model answers.").waitFor();
+
+  const { page } = fixture.agent;
+  const [log, dialog] = [page.getByRole("log"), page.getByRole("dialog")];
+  await setStatusOnline(fixture.agent);
+  const chat = await fixture.startAcceptedChat(t, "Jana", "Wo ist mein Paket?", { language: "de" });
+  await click(page, "Translate from German");
+  await log.getByText("Where is my parcel?").waitFor();
+  await page.keyboard.press("Alt+u");
+  await page.getByText("The customer misses a parcel.").waitFor();
+  await expectAccessibleAtAllSizes(fixture.agent, "copilot-translation");
+
+  await findComposer(page).fill("The model fails.");
+  await page.keyboard.press("Enter");
+  await dialog.getByText("The AI model gave no answer.").waitFor();
+  await click(dialog, "Close");
+  await findComposer(page).fill("It arrives in 2 days.");
+  await page.keyboard.press("Enter");
+  await dialog.getByText("A number or a link differs").waitFor();
+  await expectAccessible(fixture.agent);
+  await dialog.getByRole("textbox").fill("Es kommt in 2 Tagen.");
+  await click(dialog, "Send translation");
+  await log.getByText("It arrives in 2 days.").waitFor();
+  await page.reload();
+  await click(log, "Show what was sent");
+  await log.getByText("Es kommt in 2 Tagen.").waitFor();
+
+  const conversationId = chat.id;
+  const readEvents = async () => (await call("ListEvents", { conversationId })).events;
+  const messages = (await readEvents()).filter(({ message }) => message);
+  assert.deepEqual(messages.map(({ message }) => message.text), ["Wo ist mein Paket?", "Es kommt in 2 Tagen."]);
+  await call("RemoveMessage", { conversationId, seq: messages[1].seq });
+  assert.doesNotMatch(JSON.stringify(await readEvents()), /2 days/);
+});
