@@ -44,7 +44,10 @@ async function deliver({ store, chat }: ChatProps, id: string, request: OutboxRe
   void store.client.addToOutbox(clientMsgId, chat.id, { addNote });
 }
 
-export async function sendDraft(props: ChatProps, translation?: { text: string; language: string }): Promise<void> {
+export async function sendDraft(
+  props: ChatProps,
+  translation?: { text: string; language: string },
+): Promise<void> {
   const { chat } = props;
   if (!chat.canSendDraft) return;
   const prepared = chat.activeMode === "reply" && prepareReply(props);

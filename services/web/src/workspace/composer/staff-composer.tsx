@@ -64,53 +64,55 @@ export function StaffComposer(props: ChatProps) {
     return true;
   };
   return (
-<>{copilot.panels}
-    <div class="composer" data-mode={mode} {...createFileHandlers(props)}>
-      <ComposerModes {...props} focus={() => controls.current?.focus()} />
-      <SuggestionList
-        label={t("colleagues")}
-        suggestions={mentions}
-        renderItem={(agent) => (
-          <>
-            <AgentAvatar store={store} agent={agent} size="xs" /> {agent.name}
-          </>
-        )}
-      />
-      <MacroList picker={macros} />
-      <ComposerField
-        controls={controls}
-        markdown={chat.draft}
-        placeholder={t(`placeholder.${mode}`, { name: chat.visitorName })}
-        attributes={{
-          class: "composer-field",
-          dir: "auto",
-          "aria-label": t(`mode.${mode}`),
-          "aria-describedby": "reply-destination",
-          "aria-autocomplete": "list",
-          ...suggestions.ariaAttributes,
-        }}
-        onInput={(markdown) => changeDraft(props, markdown)}
-        onCaret={(typedText) => setCaret({ typedText })}
-        onKeyDown={onKeyDown}
-      />
-      {mode === "reply" && (
-        <UploadListView
-          uploads={chat.uploads}
-          texts={createUploadTexts(chat.uploads)}
-          showsPictures
+    <>
+      {copilot.panels}
+      <div class="composer" data-mode={mode} {...createFileHandlers(props)}>
+        <ComposerModes {...props} focus={() => controls.current?.focus()} />
+        <SuggestionList
+          label={t("colleagues")}
+          suggestions={mentions}
+          renderItem={(agent) => (
+            <>
+              <AgentAvatar store={store} agent={agent} size="xs" /> {agent.name}
+            </>
+          )}
         />
-      )}
-      <ExcessNotice excess={chat.draftExcess} />
-      <div class="composer-buttons">
-        {" "}
-        <ComposerTools chat={chat} controls={controls} />
-{copilot.menu}
-        <SendButton chat={chat} keys={sendsOnEnter ? "↵" : "mod+↵"} send={send} />{" "}
+        <MacroList picker={macros} />
+        <ComposerField
+          controls={controls}
+          markdown={chat.draft}
+          placeholder={t(`placeholder.${mode}`, { name: chat.visitorName })}
+          attributes={{
+            class: "composer-field",
+            dir: "auto",
+            "aria-label": t(`mode.${mode}`),
+            "aria-describedby": "reply-destination",
+            "aria-autocomplete": "list",
+            ...suggestions.ariaAttributes,
+          }}
+          onInput={(markdown) => changeDraft(props, markdown)}
+          onCaret={(typedText) => setCaret({ typedText })}
+          onKeyDown={onKeyDown}
+        />
+        {mode === "reply" && (
+          <UploadListView
+            uploads={chat.uploads}
+            texts={createUploadTexts(chat.uploads)}
+            showsPictures
+          />
+        )}
+        <ExcessNotice excess={chat.draftExcess} />
+        <div class="composer-buttons">
+          {" "}
+          <ComposerTools chat={chat} controls={controls} />
+          {copilot.menu}
+          <SendButton chat={chat} keys={sendsOnEnter ? "↵" : "mod+↵"} send={send} />{" "}
+        </div>
+        {macros.macroToConfirm && (
+          <MacroDialog {...props} macro={macros.macroToConfirm} close={macros.closeDialog} />
+        )}
       </div>
-      {macros.macroToConfirm && (
-        <MacroDialog {...props} macro={macros.macroToConfirm} close={macros.closeDialog} />
-      )}
-    </div></>
+    </>
   );
 }
 

@@ -4,12 +4,21 @@ import { findHandOver, listOpenQuestions, originalNoteId, translatedLanguage } f
 
 const me = { kind: "PARTICIPANT_KIND_AGENT", id: "me" } as const;
 const bot = { ...me, id: "bot" };
-const ask = (text: string) => ({ by: { kind: "PARTICIPANT_KIND_VISITOR" }, message: { text } }) as const;
+const ask = (text: string) =>
+  ({ by: { kind: "PARTICIPANT_KIND_VISITOR" }, message: { text } }) as const;
 const reply = { by: me, message: { text: "Hallo" } };
 
 it("keeps a hand-over and its questions open until the agent replies", () => {
   const [chat, offer] = [createChat(me), { ...reply, by: bot }];
-  applyEvents(chat, ask("a"), offer, ask("b"), offer, { transferred: {} }, { assigned: { agent: me } });
+  applyEvents(
+    chat,
+    ask("a"),
+    offer,
+    ask("b"),
+    offer,
+    { transferred: {} },
+    { assigned: { agent: me } },
+  );
   expect([findHandOver(chat, "me"), listOpenQuestions(chat, "me")]).toEqual([5, ["a", "b"]]);
   applyEvents(chat, reply);
   expect([findHandOver(chat, "me"), listOpenQuestions(chat, "me")]).toEqual([undefined, ["b"]]);

@@ -14,7 +14,9 @@ export const originalNoteId = (seq: number, language: string) => `original:${seq
 export function readOriginal(chat: StaffChat, { note, by }: ConversationEvent) {
   const [, seq, language] = /^original:(\d+):([\w-]+)$/.exec(note?.clientMsgId ?? "") ?? [];
   const reply = seq ? chat.findEvent(Number(seq)) : undefined;
-  return reply?.message && reply.by?.id === by?.id ? { reply, language, text: note?.text } : undefined;
+  return reply?.message && reply.by?.id === by?.id
+    ? { reply, language, text: note?.text }
+    : undefined;
 }
 
 export const listOriginals = (chat: StaffChat) =>
@@ -43,7 +45,9 @@ export function listOpenQuestions({ events }: StaffChat, agentId: string | undef
 
 /** The `seq` of the transfer that has brought the conversation to the agent, until they reply. */
 export function findHandOver(chat: StaffChat, agentId: string | undefined): number | undefined {
-  const last = chat.events.findLast((one) => one.transferred || (one.message && one.by?.id === agentId));
+  const last = chat.events.findLast(
+    (one) => one.transferred || (one.message && one.by?.id === agentId),
+  );
   if (!last?.transferred || !chat.isOwn) return undefined;
   const earlier = chat.events.filter(({ message, seq }) => message && seq < last.seq);
   return earlier.length >= MIN_SUMMARIZED_MESSAGES ? last.seq : undefined;

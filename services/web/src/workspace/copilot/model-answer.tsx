@@ -24,7 +24,8 @@ export function useModelAnswer(
 ): ModelAnswer {
   const key = method + JSON.stringify(request);
   const [outcomes, setOutcomes] = useState<Record<string, Partial<ModelAnswer>>>({});
-  const show = (outcome: Partial<ModelAnswer>) => setOutcomes((old) => ({ ...old, [key]: outcome }));
+  const show = (outcome: Partial<ModelAnswer>) =>
+    setOutcomes((old) => ({ ...old, [key]: outcome }));
   const ask = () => {
     if (!request) return;
     const answers = answersOfChats.get(chat) ?? new Map<string, Promise<ModelText>>();
@@ -45,8 +46,12 @@ export function ModelProblem({ error, hasNewFacts, retry }: ModelAnswer) {
   const isOfModel = error instanceof Refused && error.code === "ERROR_CODE_FAILED_PRECONDITION";
   return (
     <ProblemText>
-      {isOfModel ? t(error.message.includes("budget") ? "noBudget" : "noAnswer") : requestErrorText(error)}{" "}
-      <Button class="link-button" onClick={retry}>{t("tryAgain")}</Button>
+      {isOfModel
+        ? t(error.message.includes("budget") ? "noBudget" : "noAnswer")
+        : requestErrorText(error)}{" "}
+      <Button class="link-button" onClick={retry}>
+        {t("tryAgain")}
+      </Button>
     </ProblemText>
   );
 }

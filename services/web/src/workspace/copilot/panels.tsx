@@ -18,13 +18,23 @@ import type { CopilotProps } from "./use-copilot";
 /** A request holds 32 KiB, and a character takes up to 4 bytes. */
 const MAX_TRANSCRIPT_LENGTH = 7_000;
 
-function CopilotPanel(props: { title: string; isByModel: boolean; close(): void; children: ComponentChildren }) {
+function CopilotPanel(props: {
+  title: string;
+  isByModel: boolean;
+  close(): void;
+  children: ComponentChildren;
+}) {
   return (
     <section class="copilot-panel" aria-label={props.title} aria-live="polite">
       <div class="cluster">
         <SparklesIcon /> <b>{props.title}</b>
         <span class="caption grow">{props.isByModel && t("byModel")}</span>
-        <IconButton class="icon-button small" Icon={XIcon} label={t("close")} onClick={props.close} />
+        <IconButton
+          class="icon-button small"
+          Icon={XIcon}
+          label={t("close")}
+          onClick={props.close}
+        />
       </div>
       {props.children}
     </section>
@@ -50,10 +60,17 @@ export function SuggestedReply({ store, chat, insert, close }: CopilotProps) {
       {text && <MessageText text={text} by={store.me} />}
       {text && (
         <div class="cluster">
-          <Button class="secondary small" onClick={use}>{t("useReply")}</Button>
+          <Button class="secondary small" onClick={use}>
+            {t("useReply")}
+          </Button>
           <span class="caption">{t("sources")}</span>
           {sources.map((one, index) => (
-            <Button key={index} class="ghost small" aria-pressed={one === source} onClick={() => choose(one === source ? undefined : index)}>
+            <Button
+              key={index}
+              class="ghost small"
+              aria-pressed={one === source}
+              onClick={() => choose(one === source ? undefined : index)}
+            >
               <span class="truncated">{one.title}</span>
             </Button>
           ))}
@@ -66,9 +83,15 @@ export function SuggestedReply({ store, chat, insert, close }: CopilotProps) {
 export function Summary(props: CopilotProps & { upToSeq?: number }) {
   const { chat, hasModel, close } = props;
   const [openedAtSeq] = useState(chat.events.at(-1)?.seq ?? 0);
-  const messages = chat.events.filter(({ message, seq }) => message?.text && seq <= (props.upToSeq ?? openedAtSeq));
+  const messages = chat.events.filter(
+    ({ message, seq }) => message?.text && seq <= (props.upToSeq ?? openedAtSeq),
+  );
   const text = writeTranscript(messages);
-  const answer = useModelAnswer(props, "SummarizeText", hasModel && text !== "" && { text, language: TEXTS_LANGUAGE });
+  const answer = useModelAnswer(
+    props,
+    "SummarizeText",
+    hasModel && text !== "" && { text, language: TEXTS_LANGUAGE },
+  );
   const [first, ...later] = messages.filter(isQuestion);
   const lastSeq = messages.findLast(isVisitorMessage)?.seq ?? 0;
   const extract = [
@@ -79,15 +102,22 @@ export function Summary(props: CopilotProps & { upToSeq?: number }) {
   return (
     <CopilotPanel title={t("summary")} isByModel={Boolean(answer.text)} close={close}>
       {answer.text ? (
-        <p class="message-text" dir="auto">{answer.text}</p>
+        <p class="message-text" dir="auto">
+          {answer.text}
+        </p>
       ) : (
         <dl>
-          {extract.map(([label, event]) => event && (
-            <div key={label}>
-              <dt class="muted">{label}</dt>
-              <dd><MessageText text={event.message?.text ?? ""} by={event.by ?? {}} /></dd>
-            </div>
-          ))}
+          {extract.map(
+            ([label, event]) =>
+              event && (
+                <div key={label}>
+                  <dt class="muted">{label}</dt>
+                  <dd>
+                    <MessageText text={event.message?.text ?? ""} by={event.by ?? {}} />
+                  </dd>
+                </div>
+              ),
+          )}
         </dl>
       )}
       <ModelProblem {...answer} />

@@ -30,13 +30,18 @@ export function LanguageDialog(props: CopilotProps) {
       </Dialog>
     );
   const tags = new Set([chat.language, ...VISITOR_LANGUAGES, "zh-Hant", ...listOtherLanguages()]);
-  const options = [...tags].filter(foreignLanguage).map((tag) => ({ value: tag, label: languageName(tag) }));
+  const options = [...tags]
+    .filter(foreignLanguage)
+    .map((tag) => ({ value: tag, label: languageName(tag) }));
   const label = t("customerLanguage");
   return (
     <Dialog title={label} layout="palette" close={close}>
-      <OptionList {...{ label, value, close }} placeholder={label}
+      <OptionList
+        {...{ label, value, close }}
+        placeholder={label}
         options={value ? [{ value: "", label: t("stopTranslating") }, ...options] : options}
-        onPick={(language) => chooseLanguage(props, language)} />
+        onPick={(language) => chooseLanguage(props, language)}
+      />
     </Dialog>
   );
 }
@@ -56,10 +61,18 @@ export function ReviewDialog(props: CopilotProps) {
   return (
     <Dialog title={t("checkTranslation")} close={close}>
       <div class="stack">
-        <div class="macro-text"><MessageText text={chat.draft} by={store.me} /></div>
+        <div class="macro-text">
+          <MessageText text={chat.draft} by={store.me} />
+        </div>
         {answer.text ? (
           <Labeled label={t("willBeSent", { language: languageName(language) })}>
-            <textarea rows={5} dir="auto" lang={language} value={text} onInput={(event) => setText(event.currentTarget.value)} />
+            <textarea
+              rows={5}
+              dir="auto"
+              lang={language}
+              value={text}
+              onInput={(event) => setText(event.currentTarget.value)}
+            />
           </Labeled>
         ) : (
           !answer.error && <Loading />
@@ -67,8 +80,14 @@ export function ReviewDialog(props: CopilotProps) {
         <ModelProblem {...answer} />
         <div class="actions">
           <Button onClick={() => send()}>{t("sendOriginal")}</Button>
-          <button type="button" class="primary" ref={answer.text ? takeFocus : undefined} disabled={!text?.trim()}
-            onKeyDown={(event) => event.repeat && event.preventDefault()} onClick={() => send(text)}>
+          <button
+            type="button"
+            class="primary"
+            ref={answer.text ? takeFocus : undefined}
+            disabled={!text?.trim()}
+            onKeyDown={(event) => event.repeat && event.preventDefault()}
+            onClick={() => send(text)}
+          >
             {t("sendTranslation")}
           </button>
         </div>
@@ -78,12 +97,23 @@ export function ReviewDialog(props: CopilotProps) {
 }
 
 /** Shows a message in the reader's language. `children` is the message as the customer has it. */
-export function TranslatedMessage(props: ChatProps & { line: MessageLine; children: ComponentChildren }) {
+export function TranslatedMessage(
+  props: ChatProps & { line: MessageLine; children: ComponentChildren },
+) {
   const { chat, line, children } = props;
   const original = listOriginals(chat).find(({ reply }) => reply.seq === line.event?.seq)?.text;
-  const [isRecent] = useState(() => chat.events.filter(isQuestion).slice(-TRANSLATED_AT_ONCE).some(({ seq }) => seq === line.event?.seq));
+  const [isRecent] = useState(() =>
+    chat.events
+      .filter(isQuestion)
+      .slice(-TRANSLATED_AT_ONCE)
+      .some(({ seq }) => seq === line.event?.seq),
+  );
   const [isWanted = isRecent || Boolean(original), setWanted] = useState<boolean>();
-  const answer = useModelAnswer(props, "TranslateText", isWanted && !original && { text: line.text, language: TEXTS_LANGUAGE });
+  const answer = useModelAnswer(
+    props,
+    "TranslateText",
+    isWanted && !original && { text: line.text, language: TEXTS_LANGUAGE },
+  );
   const text = isWanted && (original ?? answer.text);
   const ofReply = t(text ? "showSent" : "showOriginal");
   const ofOthers = t(text ? "showOriginal" : isWanted ? "translating" : "tool.translate");

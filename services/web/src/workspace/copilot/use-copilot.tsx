@@ -42,15 +42,27 @@ export function useCopilot(props: ChatProps, insert: CopilotProps["insert"]) {
   const needsModel = shown === "summary" || shown === "translate" || handOver || offered;
   const { data, isLoading } = useQuery("GetCopilot", needsModel ? {} : undefined);
   const shared = { ...props, insert, hasModel: data?.hasChatModel ?? false };
-  const tools = TOOLS.map(([id, Icon, key]) => ({ id, Icon, title: t(`tool.${id}`), group: t("help"), keys: [key], run: () => show(id) }));
+  const tools = TOOLS.map(([id, Icon, key]) => ({
+    id,
+    Icon,
+    title: t(`tool.${id}`),
+    group: t("help"),
+    keys: [key],
+    run: () => show(id),
+  }));
   useCommands(tools);
   const Part = shown && PARTS[shown];
   const isOffered = shared.hasModel && offered && chat.chosenLanguage === undefined;
-  const items = tools.map((tool) => ({ ...tool, label: tool.title, keys: keysLabel(tool.keys.join()) }));
+  const items = tools.map((tool) => ({
+    ...tool,
+    label: tool.title,
+    keys: keysLabel(tool.keys.join()),
+  }));
   return {
     /** Shows the translation of a reply in place of sending it. Returns whether it does. */
     reviewsDraft() {
-      const isTranslated = language && chat.activeMode === "reply" && chat.draft.trim() && chat.canSendDraft;
+      const isTranslated =
+        language && chat.activeMode === "reply" && chat.draft.trim() && chat.canSendDraft;
       if (isTranslated) show("review");
       return Boolean(isTranslated);
     },
@@ -62,9 +74,14 @@ export function useCopilot(props: ChatProps, insert: CopilotProps["insert"]) {
           <Summary {...shared} upToSeq={handOver} close={() => closeHandOver(handOver)} />
         )}
         {(language || isOffered) && (
-          <Button class="ghost small translation-switch" onClick={() => (language ? show("translate") : chooseLanguage(props, offered))}>
+          <Button
+            class="ghost small translation-switch"
+            onClick={() => (language ? show("translate") : chooseLanguage(props, offered))}
+          >
             <LanguagesIcon />
-            {t(language ? "isTranslating" : "offerTranslation", { language: languageName(language || offered) })}
+            {t(language ? "isTranslating" : "offerTranslation", {
+              language: languageName(language || offered),
+            })}
           </Button>
         )}
       </>

@@ -52,7 +52,12 @@ function useThreadItems({ store, chat, linkedChats }: ThreadProps) {
   const chats = [chat, ...linkedChats];
   const entries = store.client.outbox.getConversationEntries(chat.id);
   const version = [
-    chats.map((one) => [one.events.length, one.visitorReadSeq, one.visitorName, one.chosenLanguage]),
+    chats.map((one) => [
+      one.events.length,
+      one.visitorReadSeq,
+      one.visitorName,
+      one.chosenLanguage,
+    ]),
     entries.map(({ id, status }) => [id, status, chat.draft === ""]),
     new Date().getDate(),
   ];

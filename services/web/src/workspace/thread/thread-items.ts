@@ -33,7 +33,12 @@ export function createThreadItems(
   const lines = chats.flatMap((chat, index) =>
     createThreadLines({
       events: chat.events.filter((event) => !readOriginal(chat, event)),
-      outboxEntries: index === 0 ? outboxEntries.filter(({ id, status }) => status === "failed" || !id.startsWith("original:")) : [],
+      outboxEntries:
+        index === 0
+          ? outboxEntries.filter(
+              ({ id, status }) => status === "failed" || !id.startsWith("original:"),
+            )
+          : [],
       me,
       peerReadSeq: chat.visitorReadSeq,
       isOurs: (by) => by.kind !== "PARTICIPANT_KIND_VISITOR",

@@ -10,9 +10,9 @@ import { AgentAvatar } from "../agents/agent-avatar";
 import { agentName } from "../agents/agent-name";
 import { runCommand } from "../app/commands";
 import { lazyComponent } from "../app/lazy";
-import { MakeArticleButton } from "../copilot/make-article";
 import { conversationHref } from "../app/router";
 import { editAgain, sendAgain } from "../composer/drafting";
+import { MakeArticleButton } from "../copilot/make-article";
 import { Avatar, Button } from "../kit";
 import { PAGE_LANGUAGE } from "../page-language";
 import type { ChatProps } from "../store/chat-props";
@@ -22,7 +22,9 @@ import { RemoveMessageButton } from "./remove-message";
 import { StaffAttachment } from "./staff-attachment";
 import { t } from "./texts";
 
-const TranslatedMessage = lazyComponent(async () => (await import("../copilot/translation")).TranslatedMessage);
+const TranslatedMessage = lazyComponent(
+  async () => (await import("../copilot/translation")).TranslatedMessage,
+);
 const DELIVERY_ICONS = { waiting: ClockIcon, sent: CheckIcon, read: CheckCheckIcon };
 
 interface ThreadMessageProps extends ChatProps {
@@ -56,7 +58,11 @@ export function ThreadMessage(props: ThreadMessageProps) {
           )}
           <span class="visually-hidden">{line.ours ? staffName(line) : chat.visitorName}: </span>
           {origin?.channel === "email" && <IncomingMailHeading origin={origin} />}
-          {props.isTranslated && line.text ? <TranslatedMessage {...props}>{content}</TranslatedMessage> : content}
+          {props.isTranslated && line.text ? (
+            <TranslatedMessage {...props}>{content}</TranslatedMessage>
+          ) : (
+            content
+          )}
           {line.attachments.map((attachment) => (
             <StaffAttachment key={attachment.id} store={store} attachment={attachment} />
           ))}

@@ -3,7 +3,18 @@
 import type { ApiResponse } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
 import { useQuery, useStaffStore } from "../../store/use-workspace";
-import { Badge, Button, Card, FieldRow, LoadFailure, Loading, Notice, NumberField, Page, TextField } from "../kit";
+import {
+  Badge,
+  Button,
+  Card,
+  FieldRow,
+  LoadFailure,
+  Loading,
+  Notice,
+  NumberField,
+  Page,
+  TextField,
+} from "../kit";
 import { t } from "./texts";
 
 interface ModelsProps {
@@ -71,8 +82,14 @@ function ModelCard({ job, models, reload }: ModelsProps & { job: "chat" | "embed
         {test === "passed" && <Notice tone="good">{t("answers")}</Notice>}
         {test instanceof Error && <Notice tone="bad">{describeProblem(test)}</Notice>}
         <div class="cluster">
-          <button type="submit" class="secondary" aria-busy={test === "running"}>{t("saveAndTest")}</button>
-          {saved && <Button class="ghost danger" onClick={() => save({ url: "", model: "", apiKey: "" })}>{t("remove")}</Button>}
+          <button type="submit" class="secondary" aria-busy={test === "running"}>
+            {t("saveAndTest")}
+          </button>
+          {saved && (
+            <Button class="ghost danger" onClick={() => save({ url: "", model: "", apiKey: "" })}>
+              {t("remove")}
+            </Button>
+          )}
         </div>
       </form>
     </Card>
@@ -91,13 +108,19 @@ function BudgetCard({ models: { dailyCalls: saved = 0, callsToday = 0 }, reload 
     event.preventDefault();
     void store.attempt(() => store.call("SetModelBudget", { dailyCalls })).then(reload);
   };
-  const badge = <Badge tone={callsToday < saved ? "neutral" : "bad"}>{t("usedToday", { count: callsToday })}</Badge>;
+  const badge = (
+    <Badge tone={callsToday < saved ? "neutral" : "bad"}>
+      {t("usedToday", { count: callsToday })}
+    </Badge>
+  );
   return (
     <Card title={t("budget")} description={t("budgetHelp")} actions={badge}>
       <form class="stack" onSubmit={submit}>
         <NumberField label={t("dailyCalls")} min={0} value={dailyCalls} onChange={setDailyCalls} />
         <div>
-          <button type="submit" class="secondary" disabled={(dailyCalls ?? saved) === saved}>{t("saveBudget")}</button>
+          <button type="submit" class="secondary" disabled={(dailyCalls ?? saved) === saved}>
+            {t("saveBudget")}
+          </button>
         </div>
       </form>
     </Card>
