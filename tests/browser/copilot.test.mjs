@@ -10,6 +10,30 @@ import { expectAccessibleAtAllSizes, findComposer, setUpWorkspaceFixture } from 
 const fixture = setUpWorkspaceFixture("queues: [{ name: general, offer_timeout: 5m }]");
 const call = (method, request) => fixture.frontdesk.callAs("supervisor", method, request);
 
+test("without a model, an agent answers from an article and makes a new one", async (t) => {
+  const text = { language: "en", title: "Refunds", body: "A refund takes 5 days.", examples: ["Where is my money?"] };
+  await call("CreateArticle", { article: { texts: [text] } });
+  const { page } = fixture.agent;
+  await setStatusOnline(fixture.agent);
+  await fixture.startAcceptedChat(t, "Maria", "Where is my money now?");
+  await click(page, "Writing help");
+  await page.getByRole("menuitem", { name: "Suggest a reply" }).click();
+  await page.getByRole("region", { name: "Suggested reply" }).getByText(text.body).waitFor();
+  await expectAccessible(fixture.agent);
+  await click(page, "Use this text");
+  await page.keyboard.press("Enter");
+  const reply = page.locator(".message-row", { hasText: text.body });
+  await reply.waitFor();
+
+  await page.keyboard.press("Alt+k");
+  await page.getByRole("option", { name: "Refunds" }).click();
+  await findComposer(page).locator("a[href*='/refunds']").waitFor();
+
+  await reply.getByRole("link", { name: "Make an article of this answer" }).click();
+  await expectEventually(() => page.getByLabel("Title", { exact: true }).inputValue(), "Where is my money now?");
+  await page.goBack();
+});
+
 test("both sides are translated, and the agent's original stays with its reply", async (t) => {
   const url = await startScriptedModel(t, {
     Hello: "Hi",
@@ -27,7 +51,6 @@ test("both sides are translated, and the agent's original stays with its reply",
 
   const { page } = fixture.agent;
   const [log, dialog] = [page.getByRole("log"), page.getByRole("dialog")];
-  await setStatusOnline(fixture.agent);
   const chat = await fixture.startAcceptedChat(t, "Jana", "Wo ist mein Paket?", { language: "de" });
   await click(page, "Translate from German");
   await log.getByText("Where is my parcel?").waitFor();

@@ -29,6 +29,10 @@ export const foreignLanguage = (tag = "") => (tag.split("-")[0] === TEXTS_LANGUA
 export const translatedLanguage = (chat: StaffChat) =>
   chat.chosenLanguage ?? foreignLanguage(listOriginals(chat).at(-1)?.language);
 
+/** The language of a text that goes into the composer. */
+export const draftLanguage = (chat: StaffChat) =>
+  (!translatedLanguage(chat) && chat.language) || TEXTS_LANGUAGE;
+
 /** The customer's own words, without clicks on buttons. */
 export const isQuestion = (event: ConversationEvent) =>
   isVisitorMessage(event) && Boolean(event.message?.text) && !event.message?.answer;
@@ -43,12 +47,15 @@ export function listOpenQuestions({ events }: StaffChat, agentId: string | undef
     .map(({ message }) => cutText(message?.text, 1_000));
 }
 
+const isHandOver = ({ transferred, activity }: ConversationEvent) =>
+  transferred || activity?.kind === "assistant_handed_over";
+
 /** The `seq` of the transfer that has brought the conversation to the agent, until they reply. */
 export function findHandOver(chat: StaffChat, agentId: string | undefined): number | undefined {
   const last = chat.events.findLast(
-    (one) => one.transferred || (one.message && one.by?.id === agentId),
+    (one) => isHandOver(one) || (one.message && one.by?.id === agentId),
   );
-  if (!last?.transferred || !chat.isOwn) return undefined;
+  if (!last || last.message || !chat.isOwn) return undefined;
   const earlier = chat.events.filter(({ message, seq }) => message && seq < last.seq);
   return earlier.length >= MIN_SUMMARIZED_MESSAGES ? last.seq : undefined;
 }

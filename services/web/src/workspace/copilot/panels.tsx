@@ -9,8 +9,7 @@ import { Button, IconButton, LoadFailure, Loading } from "../kit";
 import { TEXTS_LANGUAGE } from "../page-language";
 import { isStaffMember, isVisitorMessage } from "../store/staff-chat";
 import { useQuery } from "../store/use-workspace";
-import { articleReply } from "./article-picker";
-import { cutText, isQuestion, listOpenQuestions, translatedLanguage } from "./chat-facts";
+import { cutText, draftLanguage, isQuestion, listOpenQuestions } from "./chat-facts";
 import { ModelProblem, useModelAnswer } from "./model-answer";
 import { t } from "./texts";
 import type { CopilotProps } from "./use-copilot";
@@ -43,12 +42,12 @@ function CopilotPanel(props: {
 
 export function SuggestedReply({ store, chat, insert, close }: CopilotProps) {
   const [questions] = useState(() => listOpenQuestions(chat, store.me.id));
-  const language = (!translatedLanguage(chat) && chat.language) || TEXTS_LANGUAGE;
+  const language = draftLanguage(chat);
   const query = useQuery("SuggestReply", questions[0] ? { questions, language } : undefined);
   const { sources = [], draft } = query.data ?? {};
   const [chosen, choose] = useState<number>();
   const source = sources[chosen ?? (draft ? -1 : 0)];
-  const text = source ? articleReply(source) : draft;
+  const text = source?.answer ?? draft;
   const use = () => {
     close();
     insert(text ?? "");

@@ -20,7 +20,7 @@ export function RemoveMessageButton({
   return (
     <>
       <IconButton
-        class="icon-button small remove-message"
+        class="icon-button small message-action"
         Icon={Trash2Icon}
         label={t("removeMessage")}
         onClick={() => setAsking(true)}

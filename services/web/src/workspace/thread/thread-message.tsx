@@ -12,7 +12,7 @@ import { runCommand } from "../app/commands";
 import { lazyComponent } from "../app/lazy";
 import { conversationHref } from "../app/router";
 import { editAgain, sendAgain } from "../composer/drafting";
-import { MakeArticleButton } from "../copilot/make-article";
+import { MakeArticleLink } from "../copilot/make-article";
 import { Avatar, Button } from "../kit";
 import { PAGE_LANGUAGE } from "../page-language";
 import type { ChatProps } from "../store/chat-props";
@@ -68,7 +68,7 @@ export function ThreadMessage(props: ThreadMessageProps) {
           ))}
           {origin?.sender && <OriginWarnings origin={origin} />}
         </div>
-        <MakeArticleButton {...props} />
+        <MakeArticleLink {...props} />
         {line.event && !line.erased && <RemoveMessageButton event={line.event} />}
       </div>
       <MessageMeta {...props} />

@@ -1,0 +1,45 @@
+// Finds an article, and inserts its answer with a link. An article for staff is only opened.
+
+import { BookOpenIcon, LockIcon } from "lucide-preact";
+import { useState } from "preact/hooks";
+import { routeHref } from "../app/router";
+import { Dialog, LoadFailure, OptionList } from "../kit";
+import { useQuery } from "../store/use-workspace";
+import { draftLanguage } from "./chat-facts";
+import { t } from "./texts";
+import type { CopilotProps } from "./use-copilot";
+
+export function ArticlePicker({ chat, insert, close }: CopilotProps) {
+  const [query, onSearch] = useState("");
+  const search = useQuery("SearchArticles", { query, language: draftLanguage(chat) });
+  const hits = search.data?.hits ?? [];
+  const options = hits.map(({ articleId = "", title = "", staffOnly }) => ({
+    value: articleId,
+    label: title,
+    leading: staffOnly ? <LockIcon /> : <BookOpenIcon />,
+    hint: staffOnly && t("staffOnly"),
+  }));
+  const onPick = (id: string) => {
+    const {
+      answer = "",
+      title = "",
+      url = "",
+      staffOnly,
+    } = hits.find((hit) => hit.articleId === id) ?? {};
+    const link = `[${title.replace(/[[\]\\*_`]/g, "\\$&")}](${new URL(url, location.origin)})`;
+    if (staffOnly) window.open(routeHref(["articles", "edit", id]));
+    // The composer cannot take the focus until the dialog is gone.
+    else setTimeout(() => insert(`${answer}\n\n${link}`));
+  };
+  const label = t("searchArticles");
+  return (
+    <Dialog title={t("tool.article")} layout="palette" close={close}>
+      <OptionList
+        {...{ label, options, onSearch, onPick, close }}
+        placeholder={label}
+        isLoading={search.isLoading}
+      />
+      <LoadFailure {...search} />
+    </Dialog>
+  );
+}
