@@ -6,6 +6,8 @@ mod question_sets;
 
 use frontdesk_assistant::matcher::Matcher;
 use frontdesk_assistant::models::request_embeddings;
+use frontdesk_core::articles::ArticleText;
+use frontdesk_core::help::ArticleIndex;
 use frontdesk_core::models::ModelAccess;
 use frontdesk_rpc::NetworkRange;
 use frontdesk_rpc::outbound::OutboundClient;
@@ -54,6 +56,13 @@ impl BenchTable {
 async fn main() -> ExitCode {
     let mut table = BenchTable::default();
     measure_speed(&mut table);
+    for language in ["en", "de", "zh"] {
+        table.print_row(
+            &format!("xquad, search, top-1, {language}, %"),
+            measure_search(language),
+            88.0..,
+        );
+    }
     for (name, max_examples, figures) in QUESTION_SETS {
         let set = QuestionSet::read(name, max_examples);
         let mut runs = vec![("no model", set.judge_matcher(None))];
@@ -97,6 +106,22 @@ fn measure_speed(table: &mut BenchTable) {
     }
     let milliseconds = 1e3 * started.elapsed().as_secs_f64() / questions.len() as f64;
     table.print_row("matching a question, ms", milliseconds, ..5.0);
+}
+
+fn measure_search(language: &str) -> f64 {
+    #[derive(serde::Deserialize)]
+    struct PassageLine {
+        text: String,
+        questions: Vec<String>,
+    }
+    let passages: Vec<PassageLine> = read_json_lines(&format!("xquad/{language}.jsonl"));
+    let to_text = |passage: &PassageLine| {
+        ArticleText::new(language.parse().expect("unknown language"), "", &passage.text)
+    };
+    let index = &ArticleIndex::build(&passages.iter().map(to_text).collect::<Vec<_>>());
+    percent(passages.iter().enumerate().flat_map(|(place, passage)| {
+        passage.questions.iter().map(move |question| index.search(question).first() == Some(&place))
+    }))
 }
 
 /// `None` without `EMBEDDINGS_URL`.

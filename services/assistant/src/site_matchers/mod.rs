@@ -24,10 +24,11 @@ const MAX_CACHED_SITES: usize = 32;
 /// Held-out questions are matched in this many groups. Each learns from the others.
 const FOLDS: u64 = 5;
 
+type RevisionAndMatcher = (u64, Arc<Matcher>);
+
 #[derive(Clone, Default)]
 pub(crate) struct CachedSite {
-    /// With the revision of its examples.
-    matcher: Arc<Mutex<Option<(u64, Arc<Matcher>)>>>,
+    matcher: Arc<Mutex<Option<RevisionAndMatcher>>>,
     embeddings: Arc<Mutex<EmbeddingCache>>,
     pub(crate) test: Arc<Mutex<MatcherTest>>,
 }
