@@ -4,6 +4,7 @@ import "./articles.css";
 import { PlusIcon } from "lucide-preact";
 import type { ComponentType } from "preact";
 import { useCommands } from "../app/commands";
+import { lazyComponent } from "../app/lazy";
 import { navigate, routeHref, usePageTitle, useRoute } from "../app/router";
 import { Button, Page, Tabs } from "../kit";
 import { useStaffStore } from "../store/use-workspace";
@@ -19,7 +20,18 @@ interface Section {
 }
 
 const LIST: Section = { id: "", label: t("articles"), View: ArticleList };
-const SECTIONS: Section[] = [LIST];
+const QuestionsView = lazyComponent(
+  async () => (await import("../questions/questions-view")).QuestionsView,
+);
+const SECTIONS: Section[] = [
+  LIST,
+  ...(["sort", "frequent", "next", "assistant"] as const).map((id) => ({
+    id,
+    label: t(`tab.${id}`),
+    View: QuestionsView,
+    needsSupervisor: true,
+  })),
+];
 
 export function ArticlesPage() {
   const [name, id] = useRoute().path;

@@ -2,7 +2,7 @@
 
 import { useEffect, useState } from "preact/hooks";
 import { useRoute } from "../app/router";
-import { Loading, Page } from "../kit";
+import { Loading } from "../kit";
 import { PAGE_LANGUAGE } from "../page-language";
 import { useStaffStore } from "../store/use-workspace";
 import { FrequentView, WriteNextView } from "./frequent-views";
@@ -11,10 +11,10 @@ import { TrialView } from "./trial-view";
 
 const VIEWS = { sort: SortView, frequent: FrequentView, next: WriteNextView, assistant: TrialView };
 
-export function QuestionsPage({ title }: { title: string }) {
+export function QuestionsView() {
   const View = VIEWS[useRoute().path[0] as keyof typeof VIEWS];
   const titles = usePublicTitles();
-  return <Page title={title}>{titles && View ? <View titles={titles} /> : <Loading />}</Page>;
+  return titles && View ? <View titles={titles} /> : <Loading />;
 }
 
 function usePublicTitles() {

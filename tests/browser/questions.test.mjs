@@ -1,0 +1,28 @@
+// Tests that a supervisor sorts a sample question by keyboard, and that the assistant learns it.
+
+import { test } from "node:test";
+import { expectEventually } from "./support/browser.mjs";
+import { frontdesk, setUpFixture } from "./support/fixture.mjs";
+import { click, signIn } from "./support/user-actions.mjs";
+
+let sam;
+setUpFixture(async (openUsers) => ([sam] = await openUsers(1)), { sample: true });
+
+test("one key sorts a question, and the assistant learns from it", async () => {
+  const { page } = sam;
+  await signIn(sam, frontdesk, "supervisor", "#/articles/sort");
+  const readQuestion = () => page.locator(".sorted-question").innerText();
+  const question = await readQuestion();
+  await page.keyboard.press("n");
+  await expectEventually(async () => (await readQuestion()) === question, false);
+  await page.keyboard.press("u");
+  await expectEventually(readQuestion, question);
+  await page.keyboard.press("a");
+  await page.getByRole("dialog").getByRole("combobox").fill("warranty");
+  await Promise.all([page.waitForResponse(/:sort$/), page.keyboard.press("Enter")]);
+
+  await page.getByRole("link", { name: "Try", exact: true }).click();
+  await page.getByLabel("Question", { exact: true }).fill(question);
+  await click(sam, "Ask");
+  await page.locator(".question-outcome", { hasText: "warranty" }).waitFor();
+});
