@@ -20,7 +20,7 @@ export function FrequentView({
     .filter(({ articleId = "" }) => kind === "frequent" || !titles.has(articleId))
     .slice(0, MAX_ROWS[kind]);
   return (
-    <Card title={t(kind)} description={t(`${kind}Help`)}>
+    <Card title={t(kind)} description={t(`help.${kind}`)}>
       <ListState {...list} />
       {questions.length > 0 && groups.length === 0 && <p class="muted">{t("none")}</p>}
       <ul class="row-list question-rows">
