@@ -111,6 +111,7 @@ pub fn summary_to_conversation_state(
         preview: String::new(),
         messages: Vec::new(),
         has_more_messages: false,
+        with_assistant: summary.alarm_tracker.assistant.is_some(),
         in_quick_replies: summary.alarm_tracker.quick_replies.is_some(),
         flagged_by_rule: summary
             .alarm_tracker

@@ -4,6 +4,7 @@
 //! the commands.
 
 pub mod articles;
+pub mod assistant;
 pub mod audit;
 pub mod cluster;
 pub mod conversation;

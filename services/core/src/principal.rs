@@ -19,6 +19,8 @@ pub enum ParticipantKind {
     System,
 }
 
+const ASSISTANT_ID: Uuid = Uuid::from_u128(0xa551_57a7_0000_8000_8000_0000_0000_0000);
+
 /// A participant, as events name it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Participant {
@@ -33,6 +35,15 @@ impl Participant {
     /// Frontdesk itself.
     pub fn system_participant() -> Self {
         Self { kind: ParticipantKind::System, id: Uuid::nil(), name: Arc::from("") }
+    }
+
+    /// A bot without an account. It is no agent, so its messages meet no SLA target.
+    pub fn assistant_participant(name: Arc<str>) -> Self {
+        Self { kind: ParticipantKind::Bot, id: ASSISTANT_ID, name }
+    }
+
+    pub fn is_assistant(&self) -> bool {
+        self.kind == ParticipantKind::Bot && self.id == ASSISTANT_ID
     }
 
     pub fn agent_participant(id: AgentId, name: impl Into<Arc<str>>) -> Self {
@@ -60,6 +71,7 @@ impl Participant {
             ParticipantKind::Agent | ParticipantKind::Supervisor | ParticipantKind::Bot
         )
         .then(|| AgentId::from_uuid(self.id))
+        .filter(|_| !self.is_assistant())
     }
 }
 

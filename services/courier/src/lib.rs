@@ -6,6 +6,7 @@
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tasks of tests need no names"))]
 
 mod assignment;
+mod assistant;
 mod context;
 mod customers;
 mod delayed_rules;

@@ -1,6 +1,7 @@
 //! Builds the subjects and starts to follow conversations for them.
 
 use crate::assignment::AssignmentSubject;
+use crate::assistant::AssistantSubject;
 use crate::delayed_rules::DelayedRuleService;
 use crate::follow::{Follower, Subject};
 use crate::inbox::InboxSubject;
@@ -40,6 +41,7 @@ pub fn start_courier(
         Arc::new(AssignmentSubject(context.clone())),
         webhooks.clone(),
         Arc::new(PushSubject { context: context.clone(), sender: webhooks.sender.clone() }),
+        Arc::new(AssistantSubject { context: context.clone(), sender: webhooks.sender.clone() }),
         search.clone(),
         Arc::new(ReportSumRenewal(context.clone())),
         Arc::new(InboxSubject(context.clone())),

@@ -50,6 +50,11 @@ pub struct CourierSettings {
 }
 
 impl CourierSettings {
+    pub(crate) fn url_for_links(&self) -> Option<&str> {
+        let dev_url = || self.dev_url.as_ref()?.get().map(String::as_str);
+        Some(self.public_url.as_str()).filter(|url| !url.is_empty()).or_else(dev_url)
+    }
+
     pub fn build_outbound_client(&self) -> Result<OutboundClient, CourierStartError> {
         let networks = self.webhook_allowed_networks.clone().unwrap_or_default();
         OutboundClient::new(networks, self.webhook_proxy_url.as_deref())

@@ -9,6 +9,7 @@ use crate::error::DeskError;
 use crate::push::store::delete_endpoint_statement;
 use crate::validate;
 use async_trait::async_trait;
+use frontdesk_core::articles::Article;
 use frontdesk_core::audit::{AuditAuthor, AuditEntry};
 use frontdesk_core::identity::conversation_link::ConversationLink;
 use frontdesk_core::identity::open_sign_ins::SignInId;
@@ -343,6 +344,18 @@ impl Desk for DeskService {
         ids: Vec<AttachmentId>,
     ) -> Result<(), ApiError> {
         Ok(self.store.remove_attachment_records(site, &ids).await.map_err(DeskError::from)?)
+    }
+
+    async fn find_articles(
+        &self,
+        site: &SiteId,
+        ids: Vec<ArticleId>,
+    ) -> Result<Vec<Article>, ApiError> {
+        let mut articles = Vec::new();
+        for id in ids {
+            articles.extend(self.store.find_article(site, id).await.map_err(DeskError::from)?);
+        }
+        Ok(articles)
     }
 
     async fn load_matcher_examples(

@@ -4,6 +4,7 @@
 //! `tests/nextest.toml` limits how many of these tests run at once. With `cargo test`, use
 //! `--test-threads=1`.
 
+mod assistant;
 mod backup;
 mod courier_absence;
 mod courier_kills;

@@ -2,6 +2,7 @@
 //! state and are computed from its events.
 
 use super::alarm::{AlarmKind, RaisedAlarm};
+use super::assistant::AssistantState;
 use super::event::{Event, EventBody, QueuedReason, ResolvedReason};
 use super::limits::MAX_REMEMBERED_ALARMS;
 use super::questions::QuestionPart;
@@ -69,6 +70,9 @@ pub struct AlarmTracker {
     /// Set while the conversation is in the quick replies, and therefore not in its queue.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub quick_replies: Option<QuickReplyHold>,
+    /// Set while the assistant has the conversation.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub assistant: Option<Box<AssistantState>>,
     /// The rule that has marked the conversation on the board, until the staff writes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub flagged_by_rule: Option<Arc<str>>,

@@ -83,7 +83,9 @@ impl Conversation {
         }
         let first_message = start.first_message.as_ref().map(|(_, text)| &**text);
         let first_message = first_message.or(received.map(|received| &*received.text));
-        events.extend(RuleReaction::new(&mut state, rules, now).react_to_start(first_message));
+        events.extend(
+            RuleReaction::new(&mut state, rules, now).react_to_start(first_message, &events),
+        );
         events.extend(state.update_due_times(None, rules, now));
         Ok((state, AppliedCommand { events, outcome: CommandOutcome::Done }))
     }

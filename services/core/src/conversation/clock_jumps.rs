@@ -39,6 +39,7 @@ impl Conversation {
         limit(&mut alarms.last_visitor_action_at);
         alarms.answered_at.iter_mut().for_each(limit);
         alarms.unanswered_since.iter_mut().chain(&mut alarms.abandoned_at).for_each(limit);
+        alarms.assistant.iter_mut().for_each(|state| limit(&mut state.asked_at));
         if let Some(QuickReplyHold::Until(end)) = &mut alarms.quick_replies {
             *end = (now + QUICK_REPLY_PATIENCE).min(*end);
         }

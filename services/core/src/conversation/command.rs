@@ -10,6 +10,7 @@ use super::import::ConversationHistory;
 use super::inbox::AssignRequest;
 use super::questions::AnswerInput;
 use super::snooze::SnoozeRequest;
+use crate::assistant::AssistantReply;
 use crate::ids::{AgentId, ClientMsgId, ConversationId, OfferId, QueueId, Seq};
 use crate::matching::skills::Skills;
 use crate::principal::{Audience, Origin, Participant};
@@ -257,6 +258,8 @@ pub enum Command {
     },
     /// From queueing, when the visitor has clicked no quick reply in time.
     EndQuickReplies,
+    /// From the courier. `turn` is the event that has asked for the reply.
+    ReplyAsAssistant { turn: Seq, reply: Box<AssistantReply> },
     /// From the gateway. Gives an open, anonymous conversation to the customer who has signed in.
     IdentifyCustomer(CustomerSignIn),
     /// From desk, which has checked that the event `seq` has a text and this audience.

@@ -158,6 +158,7 @@ impl Conversation {
                 self.events_for_delayed_rule(rules, name, *chat_count, now)?
             }
             Command::EndQuickReplies => self.events_for_quick_reply_timeout(now),
+            Command::ReplyAsAssistant { turn, .. } => self.events_for_assistant_reply(*turn, now),
             Command::Note { client_msg_id, text, mentions } => {
                 self.events_for_note(client_msg_id, text, mentions)?
             }
@@ -204,6 +205,7 @@ impl Conversation {
             Command::Assign { request, has_reservation } => {
                 self.events_for_assign_request(request, *has_reservation)?
             }
+            Command::AssignInTurn { .. } if self.waits_for_assistant(now) => vec![],
             Command::AssignInTurn { assignee } => self.events_for_assignment_in_turn(assignee),
             Command::EndOffer { offer, outcome, reason } => {
                 self.events_for_ended_offer(*offer, *outcome, reason)?

@@ -8,6 +8,7 @@ mod activity;
 mod alarm;
 mod alarm_tracker;
 mod apply_command;
+mod assistant;
 mod channels;
 mod clock_jumps;
 mod command;
@@ -44,6 +45,7 @@ pub use alarm_tracker::{
     VisitorConnection,
 };
 pub use apply_command::AppliedCommand;
+pub use assistant::{AssistantState, CONTINUES_CONVERSATION};
 pub use channels::write_first::{SUBJECT_ATTRIBUTE, StaffOpening};
 pub use channels::{
     MessageDelivery, MessageOrigin, OPENING_MESSAGE_SEQ, ReceivedMessage, SenderCheck,

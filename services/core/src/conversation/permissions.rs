@@ -151,6 +151,7 @@ impl Conversation {
             | Command::HandleAbsentVisitor { .. }
             | Command::ReturnTransfer { .. }
             | Command::EndQuickReplies
+            | Command::ReplyAsAssistant { .. }
             | Command::IdentifyCustomer(_)
             | Command::ResolveBlocked
             | Command::Erase { .. }

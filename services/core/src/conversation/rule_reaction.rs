@@ -38,10 +38,10 @@ enum ActionSource<'a> {
 
 /// The reaction to one command.
 pub(super) struct RuleReaction<'a> {
-    conversation: &'a mut Conversation,
-    engine: Option<&'a RuleEngine>,
-    now: Timestamp,
-    events: Vec<Event>,
+    pub(super) conversation: &'a mut Conversation,
+    pub(super) engine: Option<&'a RuleEngine>,
+    pub(super) now: Timestamp,
+    pub(super) events: Vec<Event>,
 }
 
 pub(super) fn is_rule_message_id(id: &ClientMsgId, seq: Seq) -> bool {
@@ -91,13 +91,18 @@ impl<'a> RuleReaction<'a> {
         self.events
     }
 
-    pub(super) fn react_to_start(mut self, first_message: Option<&str>) -> Vec<Event> {
+    pub(super) fn react_to_start(
+        mut self,
+        first_message: Option<&str>,
+        events: &[Event],
+    ) -> Vec<Event> {
         let started = RuleCause::Started { first_message: first_message.unwrap_or_default() };
         let mut rules = self.select_rules(started);
         if let Some(text) = first_message {
             rules.extend(self.select_rules(RuleCause::Message(text)));
         }
         self.fire_rules(&rules);
+        self.pass_start_to_assistant(events);
         self.events
     }
 
@@ -123,13 +128,17 @@ impl<'a> RuleReaction<'a> {
             self.run_actions(ActionSource::Alarm, &alarm.actions);
         }
         match events.first().and_then(RuleCause::from_event) {
+            Some(RuleCause::Answered(_)) if self.conversation.is_with_assistant() => {
+                self.pass_message_to_assistant(&events[0], &[])
+            }
             Some(RuleCause::Answered(answer)) => self.react_to_answer(answer, &rules),
             Some(RuleCause::Message(_)) => {
-                self.leave_quick_replies();
+                self.pass_message_to_assistant(&events[0], &rules);
                 self.fire_rules(&rules);
             }
             _ => self.fire_rules(&rules),
         }
+        self.react_for_assistant(command, events);
         events.append(&mut self.events);
     }
 
@@ -183,7 +192,7 @@ impl<'a> RuleReaction<'a> {
         self.run_actions(ActionSource::Answer, &ordered);
     }
 
-    fn leave_quick_replies(&mut self) {
+    pub(super) fn leave_quick_replies(&mut self) {
         if self.conversation.is_in_quick_replies() {
             let queued = self.conversation.event_for_joining_queue();
             self.append_event(ActionSource::Answer, queued);
@@ -326,12 +335,19 @@ impl<'a> RuleReaction<'a> {
 }
 
 impl Conversation {
-    fn event_for_rule_message(&self, text: Arc<str>, part: Option<QuestionPart>) -> EventBody {
+    pub(super) fn next_rule_message_id(&self) -> ClientMsgId {
         let id = format!("{RULE_MESSAGE_PREFIX}{}", self.head_seq.next());
-        let client_msg_id = id.parse().expect("a word and a number are a valid id");
+        id.parse().expect("a word and a number are a valid id")
+    }
+
+    pub(super) fn event_for_rule_message(
+        &self,
+        text: Arc<str>,
+        part: Option<QuestionPart>,
+    ) -> EventBody {
         let question = part.map(Box::new);
         EventBody::Message {
-            client_msg_id,
+            client_msg_id: self.next_rule_message_id(),
             text,
             attachments: Vec::new(),
             question,

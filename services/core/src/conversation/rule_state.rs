@@ -118,6 +118,10 @@ impl Conversation {
         Some((*seq, ask))
     }
 
+    pub(super) fn close_open_question(&mut self) {
+        self.rule_state.iter_mut().for_each(|state| state.open_question = None);
+    }
+
     pub(super) fn has_fired_late_rule(&self, name: &Arc<str>) -> bool {
         self.rule_state.as_ref().is_some_and(|state| state.fired_late_rules.contains(name))
     }

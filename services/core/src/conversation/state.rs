@@ -224,6 +224,7 @@ impl Conversation {
         self.update_involved_staff(event);
         self.update_alarm_tracker(event);
         self.update_rule_state(event);
+        self.update_assistant_state(event);
         self.update_ticket_state(event);
         self.update_message_removals(event);
         self.apply_event_body(event);

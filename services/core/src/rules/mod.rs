@@ -24,8 +24,11 @@ pub use replay::{RuleFiring, RuleReplay};
 pub use texts::fill_in_name;
 
 pub(crate) use conditions::{RuleCause, RuleFacts};
-pub(crate) use texts::{ANYTHING_ELSE, TALK_TO_A_PERSON, built_in_text, visitor_lost_text};
+pub(crate) use texts::{
+    ANYTHING_ELSE, BuiltInText, TALK_TO_A_PERSON, built_in_text, visitor_lost_text,
+};
 
+use crate::assistant::AssistantSettings;
 use crate::conversation::AlarmKind;
 use crate::ids::QuestionId;
 use crate::queue::AlarmRule;
@@ -184,11 +187,13 @@ pub struct SiteRules {
     /// Questions that rules can ask.
     #[schemars(length(max = MAX_QUESTIONS))]
     pub questions: Vec<Question>,
+    /// Answers customers from the articles, or hands them over to the team.
+    pub assistant: AssistantSettings,
 }
 
 impl SiteRules {
     pub fn is_empty(&self) -> bool {
-        self.rules.is_empty() && self.questions.is_empty()
+        self.rules.is_empty() && self.questions.is_empty() && !self.assistant.enabled
     }
 
     pub fn enabled_rules(&self) -> impl Iterator<Item = &Rule> {

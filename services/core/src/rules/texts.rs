@@ -7,7 +7,7 @@ use std::sync::Arc;
 const NAME_PLACEHOLDER: &str = "{name}";
 
 /// By language, English first.
-type BuiltInText = [(&'static str, &'static str); 5];
+pub(crate) type BuiltInText = [(&'static str, &'static str); 5];
 
 pub(crate) const TALK_TO_A_PERSON: BuiltInText = [
     ("en", "Talk to a person"),

@@ -34,6 +34,7 @@ pub use row::{DurationDistribution, HandlingTimeByConcurrency, StatisticsRow};
 pub use table::{Dimension, RowKey, StatisticsTable, UnknownDimensionError};
 
 /// The kinds of the activities by which the assistant tells reports what happened.
+pub const ASSISTANT_ASKED: &str = "assistant_asked";
 pub const ASSISTANT_REPLIED: &str = "assistant_replied";
 pub const ASSISTANT_CONFIRMED: &str = "assistant_confirmed";
 pub const ASSISTANT_HANDED_OVER: &str = "assistant_handed_over";

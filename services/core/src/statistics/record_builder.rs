@@ -85,6 +85,7 @@ impl RecordBuilder {
             EventBody::QueueChanged { queue } => self.current_queue = Some(queue.clone()),
             EventBody::AssigneeChanged { assignee } => self.apply_assignee(assignee.clone(), at),
             EventBody::DueTimesChanged { due_times, .. } => self.due_times.clone_from(due_times),
+            EventBody::Message { .. } if event.by.is_assistant() => {}
             EventBody::Message { text, question, .. } => {
                 if let Some(part) = question {
                     self.apply_question_part(part);
@@ -110,9 +111,7 @@ impl RecordBuilder {
                 }
             }
             EventBody::Activity(activity) if activity.kind.starts_with("assistant_") => {
-                if let Some(episode) = self.record.episodes.last_mut() {
-                    episode.assistant_step = Some(activity.kind.clone());
-                }
+                self.apply_assistant_step(&activity.kind, at)
             }
             EventBody::Erased { .. } => self.record.tags.clear(),
             _ => {}
@@ -223,8 +222,8 @@ impl RecordBuilder {
             QueuedReason::Transferred | QueuedReason::AgentLost | QueuedReason::Released => true,
             _ => false,
         };
-        use QueuedReason::{ContactProvided, Reopened, VisitorLeft, Woken};
-        if !matches!(reason, Woken(_) | Reopened | ContactProvided | VisitorLeft) {
+        use QueuedReason::{ContactProvided, QuickReplies, Reopened, VisitorLeft, Woken};
+        if !matches!(reason, Woken(_) | Reopened | ContactProvided | VisitorLeft | QuickReplies) {
             episode.requeues.push((at, queue.clone()));
         }
         if is_repeated_wait {
@@ -320,12 +319,28 @@ impl RecordBuilder {
         }
     }
 
-    fn apply_assignment(&mut self, participant: &Participant, at: Timestamp) {
+    /// The wait for a person begins with the hand-over.
+    fn apply_assistant_step(&mut self, kind: &Arc<str>, at: Timestamp) {
+        self.leave_quick_replies(at);
+        let is_hand_over = &**kind == super::ASSISTANT_HANDED_OVER;
+        self.unanswered_since = self.unanswered_since.and(Some(at));
+        let Some(episode) = self.record.episodes.last_mut() else { return };
+        (episode.assistant_step, episode.is_with_bot) = (Some(kind.clone()), !is_hand_over);
+        if is_hand_over && episode.first_person.is_none() {
+            episode.left_bots_at = Some(at);
+        }
+    }
+
+    fn leave_quick_replies(&mut self, at: Timestamp) {
         if self.is_in_quick_replies
             && let Some(queue) = self.current_queue.clone()
         {
             self.apply_queued_event(&queue, QueuedReason::QuickReplies, at);
         }
+    }
+
+    fn apply_assignment(&mut self, participant: &Participant, at: Timestamp) {
+        self.leave_quick_replies(at);
         self.end_snooze(at);
         self.end_last_offer(RecordedOfferOutcome::Accepted);
         self.apply_assignee(Some(participant.clone()), at);

@@ -25,7 +25,7 @@ struct AssigneeOfResolvedChat {
 impl AssigneeOfResolvedChat {
     fn new(rules: Vec<Rule>) -> Self {
         let clock = TestClock::stopped_at(Timestamp::ZERO);
-        let rules = Arc::new(SiteRules { rules, questions: Vec::new() });
+        let rules = Arc::new(SiteRules { rules, ..SiteRules::default() });
         let owner = Self { roles: FakeRoles::new(clock.clone()), clock, rules: rules.clone() };
         owner.start_and_resolve(1, 10);
         *owner.roles.sessions.rules.lock() = Some(RuleEngine::new(rules, Default::default()));

@@ -21,6 +21,8 @@ pub(crate) enum DeliveryError {
     Encoding(String),
     #[error("cannot read the customer from the database")]
     CustomerUnavailable,
+    #[error("add a webhook for the server of the look-up, because its secret signs the request")]
+    NoWebhookForLookUp,
     #[error(transparent)]
     Url(#[from] WebhookUrlError),
     #[error(transparent)]
@@ -56,9 +58,20 @@ impl WebhookSender {
         webhook: &WebhookConfig,
         WebhookRequest { id, payload }: WebhookRequest,
     ) -> Result<(), DeliveryError> {
-        let request = self.start_request(parse_webhook_url(&webhook.url)?)?;
+        let url = parse_webhook_url(&webhook.url)?;
+        send_request(self.start_signed_request(webhook, url, id, &payload)?).await
+    }
+
+    pub(crate) fn start_signed_request(
+        &self,
+        webhook: &WebhookConfig,
+        url: Url,
+        id: String,
+        payload: &impl serde::Serialize,
+    ) -> Result<RequestBuilder, DeliveryError> {
+        let request = self.start_request(url)?;
         let body =
-            serde_json::to_vec(&payload).map_err(|e| DeliveryError::Encoding(e.to_string()))?;
+            serde_json::to_vec(payload).map_err(|e| DeliveryError::Encoding(e.to_string()))?;
         let now = self.now();
         let unix_seconds = now.as_millis() / 1_000;
         let context = webhook.encryption_context();
@@ -78,7 +91,7 @@ impl WebhookSender {
             let context = webhook.header_encryption_context();
             request = request.header(name, self.database.decrypt_secret(&context, &value.0)?);
         }
-        send_request(request.body(body)).await
+        Ok(request.body(body))
     }
 }
 

@@ -2,13 +2,16 @@
 
 use crate::api::Call;
 use crate::error::DeskError;
-use frontdesk_core::matcher::{ArticleMatch, MIN_OFFER_CONFIDENCE, cut_matched_text};
+use frontdesk_core::assistant::AssistantOutcome;
+use frontdesk_core::matcher::{ArticleMatch, cut_matched_text};
 use frontdesk_core::sorted_questions::Accuracy;
 use frontdesk_proto::v1;
+use frontdesk_rpc::Desk as _;
 
 /// Also returns the precision that the site asks for.
 pub(super) async fn measure_accuracy(call: &Call) -> Result<(Accuracy, u8), DeskError> {
-    let wanted_percent = 95;
+    let site = call.desk.find_site_config(call.site()).await?.ok_or(DeskError::NotFound("site"))?;
+    let wanted_percent = site.rules.assistant.precision;
     Ok((call.assistant.measure_accuracy(call.site(), wanted_percent).await?, wanted_percent))
 }
 
@@ -17,13 +20,8 @@ pub(super) fn describe_matches(
     matches: &[ArticleMatch],
     accuracy: Option<Accuracy>,
 ) -> v1::CustomerQuestion {
-    let reaches = |least: f32| matches.first().is_some_and(|best| best.confidence >= least);
-    let outcome = match accuracy {
-        None => "",
-        Some(accuracy) if accuracy.threshold.is_some_and(reaches) => "answer",
-        Some(_) if reaches(MIN_OFFER_CONFIDENCE) => "offer",
-        Some(_) => "hand_over",
-    };
+    let outcome = accuracy.map(|known| AssistantOutcome::of_matches(matches, known.threshold));
+    let outcome = outcome.map_or("", Into::into);
     let matched_article_ids = matches.iter().map(|found| found.article.to_string()).collect();
     v1::CustomerQuestion {
         text,

@@ -6,6 +6,7 @@ use super::{
 };
 use crate::calls::{CallRoute, CallTarget, role_calls};
 use crate::remote::RemoteDesk;
+use frontdesk_core::articles::Article;
 use frontdesk_core::audit::{AuditAuthor, AuditEntry};
 use frontdesk_core::identity::conversation_link::ConversationLink;
 use frontdesk_core::identity::open_sign_ins::SignInId;
@@ -75,6 +76,10 @@ role_calls! {
 
         /// The newest sorted questions, each with the article that answers it.
         async fn list_test_questions(&site: SiteId) -> Vec<(String, Option<ArticleId>)>
+            => any_desk_route();
+
+        /// Those that exist, in this order. They include drafts and articles for staff.
+        async fn find_articles(&site: SiteId, ids: Vec<ArticleId>) -> Vec<Article>
             => any_desk_route();
 
         /// The answer has no examples if their revision is the known one.

@@ -18,7 +18,7 @@ impl Desk for SlowDesk {
         tokio::time::sleep(Duration::from_millis(500)).await;
         let tag = self.0.lock().ok_or_else(|| ApiError::unavailable("no desk answers"))?;
         let rule = Rule::new("tag", RuleTrigger::Started, vec![RuleAction::Tag(tag.into())]);
-        let rules = Arc::new(SiteRules { rules: vec![rule], questions: vec![] });
+        let rules = Arc::new(SiteRules { rules: vec![rule], ..SiteRules::default() });
         let site = RulesOfSite {
             site: test_visitor(1).site,
             rules,

@@ -75,8 +75,10 @@ pub(super) const REDIS_CONNECTION_SIDE: MetricLabel =
 
 pub(super) const SHARD_ROLE: MetricLabel =
     define_metric_label("shard_role", &["sessions", "queueing", "routing", "courier"]);
-pub(super) const SUBSCRIBER_KIND: MetricLabel =
-    define_metric_label("kind", &["inbox", "search", "mail", "push", "rules", "webhook"]);
+pub(super) const SUBSCRIBER_KIND: MetricLabel = define_metric_label(
+    "kind",
+    &["inbox", "search", "mail", "push", "rules", "webhook", "assistant"],
+);
 pub(super) const PUSH_OUTCOME: MetricLabel =
     define_metric_label("outcome", &["sent", "gone", "failed"]);
 pub(super) const BATCH_OUTCOME: MetricLabel =

@@ -155,9 +155,12 @@ impl Conversation {
     }
 
     /// A robot that does not declare itself can be recognised only by its persistence.
-    pub(super) fn must_not_write_automatically(&self, action: &RuleAction) -> bool {
+    pub(super) fn may_be_with_robot(&self) -> bool {
         let unanswered = self.channel_state.as_ref().map_or(0, |state| state.unanswered_messages);
         unanswered > MAX_UNANSWERED_MESSAGES
-            && matches!(action, RuleAction::Message(_) | RuleAction::Ask(_))
+    }
+
+    pub(super) fn must_not_write_automatically(&self, action: &RuleAction) -> bool {
+        self.may_be_with_robot() && matches!(action, RuleAction::Message(_) | RuleAction::Ask(_))
     }
 }

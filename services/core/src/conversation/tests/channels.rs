@@ -4,7 +4,7 @@ use super::rule_fixture::*;
 use super::*;
 use crate::rules::{Rule, RuleEngine, RuleTrigger};
 
-fn received_mail(id: &str) -> ReceivedMessage {
+pub(super) fn received_mail(id: &str) -> ReceivedMessage {
     ReceivedMessage {
         client_msg_id: id.parse().unwrap(),
         text: "Where is my parcel?".into(),

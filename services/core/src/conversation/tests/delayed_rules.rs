@@ -113,7 +113,7 @@ fn lateness_is_between_an_hour_and_a_day() {
 fn new_enabled_and_shortened_rules_come_into_force_when_applied() {
     let site_rules = |afters: &[(&str, u64)]| {
         let rules = afters.iter().map(|(name, after)| delayed_rule(name, *after, vec![]));
-        SiteRules { rules: rules.collect(), questions: vec![] }
+        SiteRules { rules: rules.collect(), ..SiteRules::default() }
     };
     let mut before = site_rules(&[("same", 9), ("longer", 9), ("shorter", 9), ("enabled", 9)]);
     before.set_in_force_times(&SiteRules::default(), at_secs(1));

@@ -11,6 +11,7 @@ macro_rules! assert_refused {
 mod activities;
 mod alarm_proptests;
 mod alarms;
+mod assistant;
 mod channels;
 mod clock_jumps;
 mod customers;

@@ -20,7 +20,7 @@ fn chat_in_quick_replies() -> ChatWithRules {
     ChatWithRules::start(vec![asking_rule(RuleTrigger::Started, "topic")], None)
 }
 
-fn is_queued(chat: &ChatWithRules) -> bool {
+pub(super) fn is_queued(chat: &ChatWithRules) -> bool {
     let mut queues = SiteQueues::default();
     let weight = PriorityAndWeight { priority_minutes: 0, weight: 1 };
     queues.apply_summary(&chat.conversation.summary(), weight);
@@ -28,7 +28,7 @@ fn is_queued(chat: &ChatWithRules) -> bool {
     queues.queue_position(chat.conversation.id()).is_some()
 }
 
-fn due_actions(chat: &ChatWithRules, secs: u64) -> Vec<DueAction> {
+pub(super) fn due_actions(chat: &ChatWithRules, secs: u64) -> Vec<DueAction> {
     let observed = ObservedConversation::new(&chat.conversation.summary(), at_secs(secs));
     observed.assess_alarms(&NO_ALARMS, |_| true, at_secs(secs)).due_actions
 }

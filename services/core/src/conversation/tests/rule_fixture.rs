@@ -58,7 +58,13 @@ pub(super) fn rules_with_questions(rules: Vec<Rule>) -> Arc<SiteRules> {
         question("score", QuestionKind::Score, vec![]),
         Question { choices: yes_or_no, ..question("offers", QuestionKind::Choice, vec![]) },
     ];
-    Arc::new(SiteRules { rules, questions })
+    Arc::new(SiteRules { rules, questions, ..SiteRules::default() })
+}
+
+pub(super) fn engine_with_assistant(rules: Vec<Rule>) -> RuleEngine {
+    let mut rules = rules_with_questions(rules);
+    Arc::make_mut(&mut rules).assistant.enabled = true;
+    RuleEngine::new(rules, BTreeMap::new())
 }
 
 pub(super) fn site_with_rules(rules: Arc<SiteRules>) -> SiteConfig {
@@ -84,6 +90,7 @@ pub(super) fn macro_command(id: &str, name: &str) -> Command {
 pub(super) fn describe_event(event: &Event) -> String {
     match &event.body {
         EventBody::Message { text, .. } => text.to_string(),
+        EventBody::Activity(activity) => activity.kind.to_string(),
         EventBody::RuleFired(fired) => format!("rule {}", fired.rule),
         EventBody::Queued { queue, reason } => format!("{queue}: {reason:?}"),
         EventBody::MovedToInbox { queue, reason } => format!("inbox {queue}: {reason:?}"),
@@ -107,18 +114,28 @@ impl ChatWithRules {
         Self::start_with_request(rules, StartRequest { first_message, ..start_request() })
     }
 
+    pub(super) fn start_with_assistant(rules: Vec<Rule>, first_message: Option<&str>) -> Self {
+        let first_message = first_message.map(|text| ("first".parse().unwrap(), text.into()));
+        let start = StartRequest { first_message, ..start_request() };
+        Self::start_with_engine(engine_with_assistant(rules), start)
+    }
+
     pub(super) fn start_with_request(rules: Vec<Rule>, start: StartRequest) -> Self {
         let engine = RuleEngine::new(rules_with_questions(rules), BTreeMap::new());
         Self::start_with_engine(engine, start)
     }
 
     pub(super) fn start_with_engine(engine: RuleEngine, start: StartRequest) -> Self {
-        let (id, start) = (ConversationId::from_uuid(Uuid::from_u128(100)), Command::Start(start));
+        Self::start_with_command(engine, &Command::Start(start))
+    }
+
+    pub(super) fn start_with_command(engine: RuleEngine, start: &Command) -> Self {
+        let id = ConversationId::from_uuid(Uuid::from_u128(100));
         let (conversation, applied) = Conversation::start_with_rules(
             id,
             Default::default(),
             &visitor_origin(),
-            &start,
+            start,
             Some(&engine),
             at_secs(100),
         )

@@ -51,6 +51,7 @@ fn likely_step(chat: &ChatWithRules, kind: usize) -> (Origin, Command) {
         0..6 => (visitor_origin(), chat.answer_for_open_question(values[kind], "")),
         6..9 => (visitor_origin(), send_command(&id, ["a", "b a", "2"][kind - 6])),
         9 => (Origin::System, Command::EndQuickReplies),
+        14.. => (Origin::System, super::assistant::assistant_answer(chat)),
         _ => (agent_origin(ANN), macro_command(&id, &format!("r{}", kind - 10))),
     }
 }
@@ -90,7 +91,11 @@ fn check_append(chat: &ChatWithRules, events: &[Event]) -> Result<(), TestCaseEr
     }
     if chat.conversation.is_in_quick_replies() {
         prop_assert_eq!(chat.conversation.phase(), &ConversationPhase::Waiting);
-        prop_assert!(chat.conversation.open_question().is_some(), "the visitor has no way out");
+        let hold = chat.conversation.alarm_tracker.quick_replies;
+        let has_timer = matches!(hold, Some(QuickReplyHold::Until(_)));
+        prop_assert!(has_timer || chat.conversation.open_question().is_some(), "no way out");
+    } else {
+        prop_assert!(!chat.conversation.is_with_assistant(), "the team has the chat as well");
     }
     Ok(())
 }
@@ -102,9 +107,12 @@ proptest! {
     fn rules_fire_once_in_the_append_of_their_cause(
         rules in any_rules(),
         commands in any_command_sequence(),
-        likely_steps in prop::collection::vec(0..14_usize, 120),
+        likely_steps in prop::collection::vec(0..17_usize, 120),
+        has_assistant in any::<bool>(),
     ) {
-        let mut chat = ChatWithRules::start(rules.clone(), (likely_steps[0] < 7).then_some("a"));
+        let start =
+            if has_assistant { ChatWithRules::start_with_assistant } else { ChatWithRules::start };
+        let mut chat = start(rules.clone(), (likely_steps[0] < 7).then_some("a"));
         check_append(&chat, &chat.events)?;
         for ((origin, command, secs), kind) in commands.into_iter().zip(likely_steps) {
             chat.now_secs = 1_000 + secs;

@@ -4,7 +4,7 @@
 //! configuration therefore reaches a conversation when its clocks next change. On a site without
 //! targets a command must cost nothing here.
 
-use crate::conversation::event::{Event, EventBody};
+use crate::conversation::event::{Event, EventBody, ResolvedReason};
 use crate::conversation::snooze::{WakeReason, WakesOn};
 use crate::conversation::state::Conversation;
 use crate::ids::QueueId;
@@ -115,6 +115,9 @@ impl Conversation {
     ) -> Vec<EventBody> {
         let wake_time = self.phase.snooze().and_then(|snooze| snooze.until);
         let woken = wake_time.filter(|at| *at <= now).and(self.event_for_waking(WakeReason::Time));
+        if woken.is_some() && self.is_with_assistant() {
+            return self.events_for_resolve(ResolvedReason::VisitorLost);
+        }
         let missed = self.ticket.unmissed_due_times().filter(|due| due.at <= now);
         let missed = missed.map(|due| EventBody::TargetMissed { target: due.target });
         woken.into_iter().chain(missed).chain(self.events_for_done_bot(now)).collect()

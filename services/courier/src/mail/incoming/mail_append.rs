@@ -5,8 +5,8 @@ use super::receiver::{CALL_DEADLINE, MailReceiver, PersonalMail};
 use super::threads::has_unanswered_starts;
 use crate::mail::MAIL_CHANNEL;
 use frontdesk_core::conversation::{
-    Command, ContactDetails, ConversationSummary, MAX_TEXT_BYTES, MAX_UNANSWERED_MESSAGES,
-    MessageOrigin, ReceivedMessage, StartRequest,
+    CONTINUES_CONVERSATION, Command, ContactDetails, ConversationSummary, MAX_TEXT_BYTES,
+    MAX_UNANSWERED_MESSAGES, MessageOrigin, ReceivedMessage, StartRequest,
 };
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::principal::{Origin, Principal, UserRole};
@@ -54,6 +54,7 @@ impl MailReceiver {
         received.start = existing.is_none().then(|| build_start_request(personal, now));
         if let (Some(start), Some(claimed)) = (&mut received.start, claimed) {
             (start.queue, start.language) = (claimed.queue.clone(), claimed.language.clone());
+            received.origin.data.insert(CONTINUES_CONVERSATION.into(), "true".into());
         }
         received.attachments = files.to_attachments();
         received.origin.may_be_robot = may_be_robot;

@@ -95,9 +95,8 @@ impl Mailer {
 
     /// A link to a page of the gateway. `path` does not begin with a slash.
     pub(super) fn public_link(&self, path: &str) -> Result<String, ApiError> {
-        let dev_url = || self.context.settings.dev_url.as_ref()?.get().map(String::as_str);
-        let url = Some(self.context.settings.public_url.as_str()).filter(|url| !url.is_empty());
-        let url = url.or_else(dev_url).ok_or_else(|| ApiError::unavailable("no public URL yet"))?;
+        let url = self.context.settings.url_for_links();
+        let url = url.ok_or_else(|| ApiError::unavailable("no public URL yet"))?;
         Ok(format!("{}/{path}", url.trim_end_matches('/')))
     }
 

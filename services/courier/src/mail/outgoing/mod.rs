@@ -34,7 +34,7 @@ use std::time::Duration;
 const CALL_DEADLINE: Duration = Duration::from_secs(10);
 
 /// One page, and whether more events follow in the query's direction.
-async fn read_events(
+pub(crate) async fn read_events(
     context: &CourierContext,
     query: EventPageQuery,
 ) -> Result<(Vec<Event>, bool), ApiError> {

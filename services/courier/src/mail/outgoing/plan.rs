@@ -147,7 +147,10 @@ fn unseen_messages<'e>(summary: &ConversationSummary, events: &'e [Event]) -> Ve
 /// A mail is due when the first of its messages is, and contains all messages until then.
 fn collect_messages(mut messages: &[&Event], unread_after: Millis) -> Vec<PlannedMail> {
     // A visitor could otherwise make rules write to any address, without a person noticing.
-    let may_begin = |event: &&Event| is_reply_to_mail(event) || event.by.agent_id().is_some();
+    let may_begin = |event: &&Event| match event.body {
+        EventBody::Message { delivery: Some(_), .. } if event.by.is_assistant() => true,
+        _ => is_reply_to_mail(event) || event.by.agent_id().is_some(),
+    };
     let due_time = |event: &Event| match event.body {
         EventBody::Message { delivery: Some(_), .. } => event.at + REPLY_DELAY,
         _ => event.at + unread_after,
@@ -160,7 +163,7 @@ fn collect_messages(mut messages: &[&Event], unread_after: Millis) -> Vec<Planne
         let (collected, later) = rest.split_at(count);
         let (kind, class) = if collected.iter().any(|event| is_person_of_staff(&event.by)) {
             (MailKind::Answers, MailClass::Answer)
-        } else if collected.iter().any(|event| event.by.agent_id().is_some()) {
+        } else if collected.iter().any(|event| event.by.kind == ParticipantKind::Bot) {
             (MailKind::Answers, MailClass::BotAnswer)
         } else {
             (MailKind::AutoReply, MailClass::AutoReply)

@@ -52,6 +52,9 @@ pub(super) fn check_across_fields(
     problems.for_each("queues", &site.queues, |p, queue, _| queues::check_queue(p, queue, site));
     problems.for_each("webhooks", &site.webhooks, |p, webhook, _| check_webhook(p, webhook));
     problems.within("mail", |problems| check_mail(problems, site, base.taken_addresses));
+    for queue in &site.rules.assistant.queues {
+        check_queue_exists(problems, "assistant.queues", queue, site);
+    }
     check_routes(problems, site);
     check_priorities_and_fields(problems, &site.tickets);
     rules::check_rules_and_questions(problems, site);

@@ -1,0 +1,107 @@
+//! The assistant's settings, and its choice between an answer, an offer and a person.
+//! `conversation/assistant.rs` decides when it may speak.
+
+mod look_up;
+#[cfg(test)]
+mod tests;
+pub(crate) mod texts;
+mod wording;
+
+pub use look_up::{ProvenIdentity, fill_look_up_template};
+pub use wording::{AnswerWording, is_backed_by_source};
+
+use crate::ids::{ArticleId, QueueId};
+use crate::matcher::{ArticleMatch, MIN_OFFER_CONFIDENCE};
+use crate::messages::escape_markdown;
+use crate::site::schema::Format;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+#[schemars(title = "Assistant")]
+pub struct AssistantSettings {
+    /// The assistant replies to new conversations before they reach the team.
+    pub enabled: bool,
+    /// The name that customers see. "Assistant" in their language if absent.
+    #[schemars(transform = Format::DisplayName)]
+    pub name: Option<String>,
+    /// The queues whose conversations it takes. All queues if absent.
+    #[schemars(length(max = 256), extend("uniqueItems" = true))]
+    pub queues: Vec<QueueId>,
+    /// Mails and forms go straight to the team.
+    pub chat_only: bool,
+    /// The share of right answers, in per cent, that the site's sorted questions must show before
+    /// the assistant answers outright. Until then it only offers articles.
+    #[schemars(range(min = 50, max = 99))]
+    pub precision: u8,
+    /// The chat model may use its own words. It can then say things that the team never wrote.
+    pub free_wording: bool,
+}
+
+impl Default for AssistantSettings {
+    fn default() -> Self {
+        Self {
+            enabled: false,
+            name: None,
+            queues: Vec::new(),
+            chat_only: false,
+            precision: 95,
+            free_wording: false,
+        }
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
+pub enum AssistantOutcome {
+    Answer,
+    Offer,
+    HandOver,
+}
+
+impl AssistantOutcome {
+    /// `threshold` is `None` until the site has earned one.
+    pub fn of_matches(matches: &[ArticleMatch], threshold: Option<f32>) -> Self {
+        let reaches = |least: f32| matches.first().is_some_and(|best| best.confidence >= least);
+        match (reaches(MIN_OFFER_CONFIDENCE), threshold.is_some_and(reaches)) {
+            (false, _) => Self::HandOver,
+            (true, false) => Self::Offer,
+            (true, true) => Self::Answer,
+        }
+    }
+}
+
+/// A proposal. The conversation drops it if the assistant's turn has ended.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum AssistantReply {
+    Answer {
+        /// Markdown.
+        text: String,
+        source: CitedArticle,
+        /// A model or a look-up has failed, so the text may not be enough.
+        needs_person: bool,
+    },
+    Offer(Vec<CitedArticle>),
+    /// The customer has only said hello.
+    AskForQuestion,
+    HandOver,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CitedArticle {
+    pub id: ArticleId,
+    pub title: String,
+    pub url: String,
+}
+
+impl CitedArticle {
+    pub(crate) fn markdown_link(&self) -> String {
+        format!("[{}]({})", escape_markdown(&self.title), self.url)
+    }
+}
+
+pub fn is_only_hello(text: &str) -> bool {
+    texts::is_one_of(text, texts::HELLOS)
+}

@@ -1,0 +1,71 @@
+//! Proposes a reply whenever a conversation asks the assistant for one. It must never decide whether
+//! the reply is sent: the conversation does, so a late or repeated proposal is harmless.
+
+mod turn;
+
+use crate::CourierContext;
+use crate::follow::{
+    BatchOutcome, EventBatch, Pace, Subject, Subscriber, SubscriberProfile, SubscriberStart,
+};
+use crate::webhooks::sender::WebhookSender;
+use async_trait::async_trait;
+use frontdesk_core::assistant::AssistantReply;
+use frontdesk_core::conversation::{Command, CommandEnvelope};
+use frontdesk_core::principal::Origin;
+use frontdesk_core::site::SiteConfig;
+use frontdesk_rpc::with_deadline;
+use std::sync::Arc;
+use std::time::Duration;
+use turn::AssistantTurn;
+
+const STEP_DEADLINE: Duration = Duration::from_secs(15);
+
+#[derive(Clone)]
+pub(crate) struct AssistantSubject {
+    pub(crate) context: CourierContext,
+    pub(crate) sender: Arc<WebhookSender>,
+}
+
+impl Subject for AssistantSubject {
+    fn subscribers_of_site(&self, site: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
+        if site.rules.assistant.enabled { vec![Arc::new(self.clone())] } else { Vec::new() }
+    }
+}
+
+#[async_trait]
+impl Subscriber for AssistantSubject {
+    fn profile(&self) -> SubscriberProfile {
+        SubscriberProfile {
+            name: "assistant".into(),
+            kind: "assistant",
+            pace: Pace::Lazy,
+            start: SubscriberStart::WhenAdded,
+            // Most of them wait for a model.
+            max_concurrency: 64,
+        }
+    }
+
+    async fn handle_events(&self, batch: &EventBatch) -> BatchOutcome {
+        let EventBatch { site, summary, .. } = batch;
+        let Some(turn) = summary.alarm_tracker.assistant.as_ref().and_then(|s| s.open_turn) else {
+            return BatchOutcome::done(batch);
+        };
+        let work = AssistantTurn { context: &self.context, sender: &self.sender, site, summary };
+        let reply = with_deadline(STEP_DEADLINE, "assistant", work.compose_reply(turn)).await;
+        let reply = reply.unwrap_or_else(|error| {
+            tracing::warn!(
+                event = "courier.assistant_failed",
+                site = %site.id,
+                %error,
+                "the assistant cannot reply, handing over to the team"
+            );
+            AssistantReply::HandOver
+        });
+        let command = Command::ReplyAsAssistant { turn, reply: Box::new(reply) };
+        let envelope =
+            CommandEnvelope { conversation: summary.id, origin: Origin::System, command };
+        let sent = self.context.sessions.submit_command(envelope);
+        let sent = with_deadline(STEP_DEADLINE, "sessions", sent).await;
+        BatchOutcome::done_or_retried(batch, sent.map(drop))
+    }
+}

@@ -1,0 +1,181 @@
+//! Composes one reply from the matcher, the public articles, a look-up and the chat model.
+
+use crate::CourierContext;
+use crate::mail::outgoing::read_events;
+use crate::webhooks::sender::{DeliveryError, WebhookSender};
+use frontdesk_core::articles::{Article, ArticleText};
+use frontdesk_core::assistant::{
+    AnswerWording, AssistantOutcome, AssistantReply, CitedArticle, ProvenIdentity,
+    fill_look_up_template, is_only_hello,
+};
+use frontdesk_core::conversation::{
+    ConversationSummary, Event, EventBody, MessageOrigin, QuestionPart,
+};
+use frontdesk_core::help::article_url;
+use frontdesk_core::ids::{ArticleId, Seq};
+use frontdesk_core::principal::ParticipantKind;
+use frontdesk_core::site::SiteConfig;
+use frontdesk_core::webhooks::parse_webhook_url;
+use frontdesk_rpc::outbound::{OutboundError, read_answer};
+use frontdesk_rpc::{ApiError, EventPageQuery, with_deadline};
+use serde_json::{Value, json};
+use std::time::Duration;
+use uuid::Uuid;
+
+/// After this time the assistant offers articles, as on a site without a threshold.
+const THRESHOLD_DEADLINE: Duration = Duration::from_secs(2);
+const LOOK_UP_DEADLINE: Duration = Duration::from_secs(3);
+const MAX_LOOK_UP_BYTES: usize = 32 * 1024;
+
+#[derive(Default)]
+struct LatestQuestion<'e> {
+    /// The lines that the customer has last written in a row.
+    text: String,
+    chosen_article: Option<ArticleId>,
+    origin: Option<&'e MessageOrigin>,
+}
+
+impl<'e> LatestQuestion<'e> {
+    fn from_events(events: &'e [Event]) -> Self {
+        let (mut latest, mut has_reply) = (Self::default(), false);
+        for event in events {
+            let EventBody::Message { text, question, origin, .. } = &event.body else { continue };
+            if event.by.kind != ParticipantKind::Visitor {
+                has_reply |= event.by.is_assistant();
+            } else if let Some(QuestionPart::Answer(answer)) = question.as_deref() {
+                latest.chosen_article = answer.choice().and_then(|id| id.parse().ok());
+            } else {
+                let earlier = if std::mem::take(&mut has_reply) { "" } else { &latest.text };
+                let subject = origin.as_ref().and_then(|origin| origin.data.get("subject"));
+                let text = format!("{}\n{text}", subject.map_or(earlier, |subject| subject));
+                latest = Self { text, chosen_article: None, origin: origin.as_deref() };
+            }
+        }
+        latest
+    }
+}
+
+pub(super) struct AssistantTurn<'t> {
+    pub(super) context: &'t CourierContext,
+    pub(super) sender: &'t WebhookSender,
+    pub(super) site: &'t SiteConfig,
+    pub(super) summary: &'t ConversationSummary,
+}
+
+impl AssistantTurn<'_> {
+    pub(super) async fn compose_reply(&self, turn: Seq) -> Result<AssistantReply, ApiError> {
+        let Self { context, site, summary, .. } = *self;
+        let can_mail = site.mail.sends_mail() && summary.mail_address.is_some();
+        if !summary.phase.is_live() && !can_mail {
+            return Ok(AssistantReply::HandOver);
+        }
+        let query = EventPageQuery {
+            conversation: summary.id,
+            principal: None,
+            exclusive_start: turn,
+            limit: 100,
+            backwards: true,
+        };
+        let (events, _) = read_events(context, query).await?;
+        let question = LatestQuestion::from_events(&events);
+        let (outcome, ids) = match question.chosen_article {
+            Some(id) => (AssistantOutcome::Answer, vec![id]),
+            None if is_only_hello(&question.text) => return Ok(AssistantReply::AskForQuestion),
+            None => self.match_question(&question.text).await?,
+        };
+        let articles = context.desk.find_articles(&site.id, ids.clone()).await?;
+        let sources = articles.iter().filter_map(|a| Some((a, a.public_text(&summary.language)?)));
+        let sources: Vec<_> = sources.collect();
+        Ok(match (outcome, sources.first()) {
+            (AssistantOutcome::HandOver, _) | (_, None) => AssistantReply::HandOver,
+            (AssistantOutcome::Answer, Some((best, text))) if Some(&best.id) == ids.first() => {
+                let fitted = self.fit_answer(&question, best, text).await;
+                AssistantReply::Answer {
+                    needs_person: fitted.is_err(),
+                    text: fitted.ok().flatten().unwrap_or_else(|| text.chat_answer().into()),
+                    source: self.cite_article(best, text),
+                }
+            }
+            _ => AssistantReply::Offer(
+                sources.iter().map(|(a, t)| self.cite_article(a, t)).collect(),
+            ),
+        })
+    }
+
+    async fn match_question(
+        &self,
+        text: &str,
+    ) -> Result<(AssistantOutcome, Vec<ArticleId>), ApiError> {
+        let (assistant, site) = (&self.context.assistant, self.site);
+        let matches = assistant.match_questions(&site.id, vec![text.into()]).await?.concat();
+        let accuracy = assistant.measure_accuracy(&site.id, site.rules.assistant.precision);
+        let accuracy = with_deadline(THRESHOLD_DEADLINE, "assistant", accuracy).await;
+        let threshold = accuracy.ok().and_then(|accuracy| accuracy.threshold);
+        let ids = matches.iter().map(|found| found.article).collect();
+        Ok((AssistantOutcome::of_matches(&matches, threshold), ids))
+    }
+
+    fn cite_article(&self, article: &Article, text: &ArticleText) -> CitedArticle {
+        let public_url = self.context.settings.url_for_links().unwrap_or_default();
+        let url = article_url(self.site, public_url, text.language.as_str(), &article.slug);
+        CitedArticle { id: article.id, title: text.title.clone(), url }
+    }
+
+    /// `None` if there is nothing better than the article's short answer.
+    async fn fit_answer(
+        &self,
+        question: &LatestQuestion<'_>,
+        article: &Article,
+        text: &ArticleText,
+    ) -> Result<Option<String>, ApiError> {
+        let has_look_up = !article.look_up_url.is_empty() && !text.look_up_template.is_empty();
+        let identity = ProvenIdentity::of_asker(self.summary, question.origin);
+        if let Some(identity) = identity.filter(|_| has_look_up) {
+            let values = self.look_up_values(article, text, identity).await.map_err(|error| {
+                tracing::warn!(
+                    event = "courier.look_up_failed",
+                    site = %self.site.id,
+                    article = article.slug,
+                    %error,
+                    "a look-up failed, handing over to the team"
+                );
+                ApiError::unavailable(error.to_string())
+            })?;
+            return Ok(fill_look_up_template(&text.look_up_template, &values));
+        }
+        if self.site.models.chat.is_none() {
+            return Ok(None);
+        }
+        let wording = AnswerWording::new(text, self.site.rules.assistant.free_wording);
+        let prompt = wording.prompt(question.text.trim());
+        Ok(wording
+            .read_answer(&self.context.assistant.ask_chat_model(&self.site.id, prompt).await?))
+    }
+
+    /// A webhook signs the request. So an article cannot send identities to a server of its choice.
+    async fn look_up_values(
+        &self,
+        article: &Article,
+        text: &ArticleText,
+        identity: ProvenIdentity<'_>,
+    ) -> Result<Value, DeliveryError> {
+        let url = parse_webhook_url(&article.look_up_url)?;
+        let of_server = self.site.webhooks.iter().filter(|webhook| {
+            parse_webhook_url(&webhook.url).is_ok_and(|own| own.origin() == url.origin())
+        });
+        let webhook = of_server.min_by_key(|webhook| webhook.url != article.look_up_url);
+        let webhook = webhook.ok_or(DeliveryError::NoWebhookForLookUp)?;
+        let body = json!({
+            "type": "look_up",
+            "site": self.site.id,
+            "conversationId": self.summary.id,
+            "article": article.slug,
+            "language": text.language,
+            "customer": identity,
+        });
+        let id = format!("look_up_{}", Uuid::now_v7());
+        let request = self.sender.start_signed_request(webhook, url, id, &body)?;
+        let answer = read_answer(request.timeout(LOOK_UP_DEADLINE), MAX_LOOK_UP_BYTES).await?;
+        Ok(serde_json::from_slice(&answer).map_err(|_| OutboundError::UnusableAnswer)?)
+    }
+}

@@ -1,0 +1,43 @@
+//! Tests that the assistant replies across processes, and that a person is called without it.
+
+use frontdesk_client::Transport;
+use frontdesk_tests::cluster::TestCluster;
+use frontdesk_tests::deadline::wait_until;
+use serde_json::json;
+use std::time::Duration;
+
+const CLUSTER_ARGUMENTS: &str =
+    "--presence 1 --sessions 1 --gateways 1 --queueing 1 --routing 1 --couriers 1 --assistants 1";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn assistant_offers_an_article_and_a_person_is_called_without_a_courier() {
+    let arguments: Vec<&str> = CLUSTER_ARGUMENTS.split(' ').collect();
+    let cluster = TestCluster::start(&arguments).await.allow_fault_warnings();
+    let gateway = cluster.gateway(0);
+    let article = json!({ "texts": [{ "language": "en", "title": "Refunds", "body": "Soon." }] });
+    gateway.supervisor().await.call_json("CreateArticle", json!({ "article": article })).await;
+    gateway.apply_document("assistant: { enabled: true }");
+    let (mut visitor, id) = wait_until("sessions knows of the assistant", || async {
+        let mut visitor = gateway.connect_visitor(Transport::Grpc).await;
+        let chat = visitor.start_conversation("Are there refunds?").await;
+        if !chat.with_assistant {
+            visitor.resolve_conversation(&chat.conversation_id).await;
+        }
+        chat.with_assistant.then_some((visitor, chat.conversation_id))
+    })
+    .await;
+    visitor
+        .wait_for_message("This may answer your question:\n1. Refunds\n2. Talk to a person")
+        .await;
+
+    let courier = cluster.find_process("courier-1");
+    cluster.send_signal("stop", &["courier-1"]);
+    let mut agent = gateway.connect_online_agent(Transport::Grpc, 0).await;
+    visitor.send_message(&id, "1").await;
+    agent.set_timeout(Duration::from_secs(30));
+    visitor.read_frames_until(agent.wait_for_offer(&id)).await;
+    visitor.wait_for_message("I am passing your question on to our team.").await;
+    cluster.send_signal("kill", &["courier-1"]);
+    cluster.wait_for_restart(&courier).await;
+    cluster.stop();
+}
