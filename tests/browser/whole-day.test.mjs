@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { openAdminPage, saveDraft } from "./support/admin.mjs";
+import { switchOnEveryTemplate } from "./support/admin.mjs";
 import { expectMessages, retryUntilPassing } from "./support/browser.mjs";
 import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 import {
@@ -46,15 +46,7 @@ const readMailbox = async () => (await fetch(frontdesk.mailbox)).text();
 
 test("Sam switches every template on, and Alex comes to work", async () => {
   await signIn(sam, frontdesk, "supervisor", "#/settings");
-  const templates = sam.page.locator(".rule-templates button");
-  for (const name of ["Questions", "Rules"]) {
-    await openAdminPage(sam, name);
-    do {
-      await templates.first().click();
-      await openAdminPage(sam, name);
-    } while ((await templates.count()) > 0);
-  }
-  await saveDraft(sam);
+  await switchOnEveryTemplate(sam);
   assert.match(await frontdesk.ctl("config", "get"), /Five common questions.*\(NPS\).*Discount.*Escalate/s);
   // New rules take up to 2 s to reach chats.
   sam.recordsNetworkErrors = false;

@@ -46,3 +46,15 @@ export async function openEntry({ page }, title) {
     await entry.locator("> details > summary").click();
   return entry;
 }
+
+export async function switchOnEveryTemplate(user) {
+  const templates = user.page.locator(".rule-templates button");
+  for (const name of ["Questions", "Rules"]) {
+    await openAdminPage(user, name);
+    do {
+      await templates.first().click();
+      await openAdminPage(user, name);
+    } while ((await templates.count()) > 0);
+  }
+  await saveDraft(user);
+}

@@ -3,6 +3,7 @@
 mod agent_capacity;
 mod alarms;
 mod articles;
+mod assistant;
 mod audit_log;
 mod backup;
 mod bots;

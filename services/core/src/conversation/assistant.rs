@@ -62,9 +62,10 @@ impl Conversation {
         vec![self.assistant_step(if is_late { ASSISTANT_HANDED_OVER } else { ASSISTANT_REPLIED })]
     }
 
-    /// The widget reads these activities. They have no text, so no page shows a line for them.
+    /// Public, because the widget shows whose turn it is.
     fn assistant_step(&self, kind: &str) -> EventBody {
-        let step = Activity::for_staff(self.next_rule_message_id(), kind, &[], "");
+        let step =
+            Activity::for_staff(self.next_rule_message_id(), kind, &[], &kind.replace('_', " "));
         EventBody::Activity(Box::new(Activity { audience: Audience::Public, ..step }))
     }
 

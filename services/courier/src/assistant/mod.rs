@@ -50,6 +50,10 @@ impl Subscriber for AssistantSubject {
         let Some(turn) = summary.alarm_tracker.assistant.as_ref().and_then(|s| s.open_turn) else {
             return BatchOutcome::done(batch);
         };
+        // The batch may lack a model or a secret that is a second old.
+        let latest =
+            with_deadline(STEP_DEADLINE, "desk", self.context.desk.find_site_config(&site.id));
+        let site = &latest.await.ok().flatten().unwrap_or_else(|| site.clone());
         let work = AssistantTurn { context: &self.context, sender: &self.sender, site, summary };
         let reply = with_deadline(STEP_DEADLINE, "assistant", work.compose_reply(turn)).await;
         let reply = reply.unwrap_or_else(|error| {

@@ -85,6 +85,11 @@ export function arrangeThreadLines(lines: ThreadLine[]): ThreadLine[] {
   return insertDayLines(groupMessages(lines));
 }
 
+/** Such an activity gets no line, because the assistant's messages tell the same. */
+export function isAssistantStep({ activity }: ConversationEvent): boolean {
+  return !!activity?.kind?.startsWith("assistant_");
+}
+
 /** The id that the sender gave to a message or note. */
 export function getClientMsgId(event: ConversationEvent): string | undefined {
   return getMessageBody(event)?.clientMsgId;

@@ -1,12 +1,17 @@
 // Shows the messages and the notices between and below them.
 
-import type { Chat } from "@frontdesk/client";
+import type { Chat, Participant } from "@frontdesk/client";
 import { CheckCheckIcon, CheckIcon, CircleAlertIcon, ClockIcon } from "lucide-preact";
 import { AttachmentView } from "../ui/attachment-view";
 import { formatDay, formatTimeOfDay } from "../ui/format";
 import { MessageText } from "../ui/markdown-text";
 import { useScrollToEnd } from "../ui/scroll-to-end";
-import type { DeliveryStatus, MessageLine, ThreadLine } from "../ui/thread-lines";
+import {
+  type DeliveryStatus,
+  isAssistantStep,
+  type MessageLine,
+  type ThreadLine,
+} from "../ui/thread-lines";
 import type { PanelStore } from "./panel-store";
 import { OpenQuestion } from "./questions/open-question";
 import { createVisitorLines, findContactReason } from "./visitor-lines";
@@ -21,7 +26,14 @@ export interface ChatViewProps {
 export function ConversationView({ store, chat }: ChatViewProps) {
   const { texts } = store;
   const { scrollContainer, onScroll } = useScrollToEnd();
-  const { phase, typing, inQuickReplies } = chat.state;
+  const { phase, inQuickReplies, events } = chat.state;
+  const isAssistantsTurn =
+    phase === "waiting" &&
+    inQuickReplies &&
+    events.filter(isAssistantStep).at(-1)?.activity?.kind === "assistant_asked";
+  const typing: Participant | undefined = isAssistantsTurn
+    ? { kind: "PARTICIPANT_KIND_BOT" }
+    : chat.state.typing;
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: people without a mouse scroll it by keys.
     <div ref={scrollContainer} class="message-scroller" onScroll={onScroll} tabIndex={0}>

@@ -23,6 +23,9 @@ const LIST: Section = { id: "", label: t("articles"), View: ArticleList };
 const QuestionsView = lazyComponent(
   async () => (await import("../questions/questions-view")).QuestionsView,
 );
+const AssistantSwitch = lazyComponent(
+  async () => (await import("../settings/assistant/assistant-switch")).AssistantSwitch,
+);
 const SECTIONS: Section[] = [
   LIST,
   ...(["sort", "frequent", "next", "assistant"] as const).map((id) => ({
@@ -40,7 +43,7 @@ export function ArticlesPage() {
 }
 
 function ArticleSections({ name }: { name: string | undefined }) {
-  const { isSupervisor } = useStaffStore();
+  const { isSupervisor, isAdministrator } = useStaffStore();
   const sections = SECTIONS.filter((section) => isSupervisor || !section.needsSupervisor);
   const section = sections.find(({ id }) => id === name) ?? LIST;
   const tabs = sections.map((tab) => ({ ...tab, href: routeHref(["articles", tab.id]) }));
@@ -55,6 +58,7 @@ function ArticleSections({ name }: { name: string | undefined }) {
   return (
     <Page wide title={t("articles")} actions={actions}>
       {tabs.length > 1 && <Tabs label={t("articles")} current={section.id} tabs={tabs} />}
+      {isAdministrator && ["", "assistant"].includes(section.id) && <AssistantSwitch />}
       <section.View />
     </Page>
   );

@@ -139,6 +139,7 @@ function RowBadges({ conversation: row, isCurrent, query }: ConversationRowProps
           <FlagIcon /> {priorityText(store.welcome, minutes)}
         </Badge>
       )}
+      {row.withAssistant && <Badge tone="info">{t("withAssistant")}</Badge>}
       {rating > 0 && <RatingBadge score={rating} />}
       {chat?.role === "guest" && <Badge>{t("guest")}</Badge>}
       {hasLeft && <Badge>{t("hasLeft")}</Badge>}

@@ -36,7 +36,9 @@ export function LiveRow(props: LiveRowProps) {
   const facts = [
     store.queueTitle(state.queue),
     state.language && languageName(state.language),
-    state.inQuickReplies ? t("stateQuickReplies") : t.optional(`phase.${state.phase}`),
+    state.inQuickReplies
+      ? t(state.withAssistant ? "withAssistant" : "stateQuickReplies")
+      : t.optional(`phase.${state.phase}`),
     ...guests.map((guest) => `+ ${guest.name}`),
     ...tags,
   ];

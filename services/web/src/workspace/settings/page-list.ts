@@ -2,6 +2,7 @@
 
 import {
   BanIcon,
+  BotIcon,
   ClockIcon,
   CpuIcon,
   GlobeIcon,
@@ -84,6 +85,11 @@ const GROUPS = {
       "replies",
       SquareSlashIcon,
       async () => (await import("./rules/replies-page")).RepliesPage,
+    ),
+    page(
+      "assistant",
+      BotIcon,
+      async () => (await import("./assistant/assistant-page")).AssistantPage,
     ),
     page("models", CpuIcon, async () => (await import("./models/models-page")).ModelsPage),
   ],

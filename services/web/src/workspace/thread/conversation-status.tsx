@@ -3,6 +3,7 @@
 
 import {
   AlarmClockIcon,
+  BotIcon,
   CircleCheckIcon,
   EyeIcon,
   EyeOffIcon,
@@ -13,6 +14,7 @@ import {
   UsersIcon,
 } from "lucide-preact";
 import type { ComponentType } from "preact";
+import { isAssistantStep } from "../../ui/thread-lines";
 import { AgentAvatar } from "../agents/agent-avatar";
 import { agentName } from "../agents/agent-name";
 import { conversationHref } from "../app/router";
@@ -77,6 +79,8 @@ function describeState({
   if (chat.isTransferring) return [HourglassIcon, t("joinAfterTransfer")];
   if (chat.phase === "CONVERSATION_PHASE_ASSIGNED")
     return [EyeIcon, t("readingAlong", { name }), "join", "pick"];
+  const step = chat.events.findLast((event) => isAssistantStep(event) || event.reopened)?.activity;
+  if (step && step.kind !== "assistant_handed_over") return [BotIcon, t("withAssistant"), "pick"];
   if (chat.isLive) return [HourglassIcon, t("waitsInChat", { name: chat.visitorName }), "pick"];
   return assignee
     ? [UsersIcon, t("assignedTo", { name }), "pick"]

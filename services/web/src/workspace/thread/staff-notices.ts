@@ -7,6 +7,7 @@ import type {
   TransferredEvent,
 } from "@frontdesk/client/staff";
 import { emptyStars, filledStars } from "../../ui/format";
+import { isAssistantStep } from "../../ui/thread-lines";
 import { t } from "./texts";
 
 /** Returns the name under which people know a queue. */
@@ -41,6 +42,7 @@ export function isShownAsNotice(event: ConversationEvent, previous?: Conversatio
     (alarmRaised && !alarmRaised.actions?.length) ||
     // An erasure has emptied it.
     (event.activity && !event.activity.text) ||
+    isAssistantStep(event) ||
     event.started ||
     offered ||
     // The message itself shows it.

@@ -1,0 +1,98 @@
+// From an empty site with every template to an assistant that answers. Each test continues where the
+// previous one ends.
+
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { text as readText } from "node:stream/consumers";
+import { test } from "node:test";
+import { Frontdesk } from "@frontdesk/client";
+import { verifyWebhook } from "@frontdesk/client/webhooks";
+import { switchOnEveryTemplate } from "./support/admin.mjs";
+import { expectAccessible, retryUntilPassing } from "./support/browser.mjs";
+import { frontdesk, setUpFixture } from "./support/fixture.mjs";
+import { signJwt } from "./support/samples.mjs";
+import { acceptOffer, click, openFeature, openWidget, setStatusOnline, signIn } from "./support/user-actions.mjs";
+import { startChat } from "./support/widget-fixture.mjs";
+
+const ANSWER = "We wrap every gift for 3 EUR.";
+
+let sam;
+let ada;
+
+setUpFixture(async (openUsers) => {
+  [sam, ada] = await openUsers(2, { reducedMotion: "reduce" });
+  await signIn(sam, frontdesk, "supervisor", "#/settings");
+  await switchOnEveryTemplate(sam);
+});
+
+const expectInThread = ({ page }, text) => page.getByRole("log").getByText(text).first().waitFor();
+
+test("Sam writes an article and clicks once, and the assistant offers it to Ada", async () => {
+  await openFeature(sam, "Articles");
+  await click(sam, "Switch on");
+  await sam.page.getByText("The assistant is on.").waitFor();
+  await sam.page.getByRole("button", { name: "New article" }).first().click();
+  await sam.page.getByRole("textbox", { name: "Title", exact: true }).fill("Gift wrapping");
+  await sam.page.getByRole("textbox", { name: "Text", exact: true }).fill(`${ANSWER}\n\nThe paper is blue.`);
+  await click(sam, "Publish");
+  await sam.page.waitForURL(/articles\/edit/);
+  // New settings take up to 2 s to reach chats.
+  sam.recordsNetworkErrors = false;
+  await frontdesk.killAndRestart();
+
+  await openWidget(ada, frontdesk.demo);
+  await startChat(ada.page, "Can you wrap it as a gift?");
+  await click(ada.page.locator(".message-scroller"), "Gift wrapping");
+  await expectInThread(ada, ANSWER);
+  await expectAccessible(ada);
+  await ada.page.getByRole("link", { name: "Gift wrapping" }).click();
+  await ada.page.getByText("The paper is blue.").waitFor();
+  await ada.page.locator(".back-button").click();
+  await click(ada, "Yes, thanks");
+  await expectInThread(ada, "Glad I could help.");
+});
+
+test("a question without an article rings Sam", async () => {
+  await setStatusOnline(sam);
+  await click(ada, "New chat");
+  await startChat(ada.page, "Zloty, quickly");
+  await expectInThread(ada, "I am passing your question on to our team.");
+  await acceptOffer(sam, "Zloty, quickly");
+  await expectInThread(ada, "Sam joined");
+  assert.deepEqual([...sam.problems, ...ada.problems], []);
+});
+
+test("a form gets a mail with links", async () => {
+  const form = { kind: "FIRST_MESSAGE_KIND_FORM", customer: { email: "bob@customer.example" }, text: "Gift wrap?" };
+  await frontdesk.callAs("supervisor", "CreateConversation", form);
+  await retryUntilPassing(async () => assert.match(await (await fetch(frontdesk.mailbox)).text(), /\/gift-wrapping/));
+});
+
+test("a look-up runs for a signed-in customer, and not for a typed address", async (t) => {
+  const requests = [];
+  const shop = createServer(async (request, response) => {
+    requests.push({ headers: request.headers, body: await readText(request) });
+    response.writeHead(200, { connection: "close" }).end('{"number": 1042}');
+  });
+  await once(shop.listen(0, "127.0.0.1"), "listening");
+  t.after(() => shop.close());
+  const url = `http://127.0.0.1:${shop.address().port}/orders`;
+  const texts = [{ language: "en", title: "Your order", body: "See your account.", lookUpTemplate: "{number} left." }];
+  await frontdesk.callAs("supervisor", "CreateArticle", { article: { lookUpUrl: url, texts } });
+  const document = `webhooks: [{ name: shop, url: "${url}", only_from_rules: true }]`;
+  await frontdesk.callAs("supervisor", "ApplyConfiguration", { document });
+  const secret = (await frontdesk.ctl("webhooks", "create-secret", "shop")).trim();
+  const email = "ada@customer.example";
+  const jwt = signJwt((await frontdesk.ctl("identity", "create-secret")).trim(), { sub: "4711", email });
+  for (const [identity, answer] of [[undefined, /^See your account/], [() => jwt, /1042 left/]]) {
+    const visitor = new Frontdesk(frontdesk.listen, { siteKey: frontdesk.siteKey, storage: "none", identity });
+    t.after(() => visitor.close());
+    const chat = await visitor.start({ text: "Where is my order?", attributes: { email } });
+    await retryUntilPassing(() => assert.ok(chat.state.question));
+    chat.send("Your order");
+    await retryUntilPassing(() => assert.match(chat.messages[3]?.text, answer));
+  }
+  assert.deepEqual(requests.map(({ body }) => JSON.parse(body).customer), [{ externalId: "4711", email }]);
+  await verifyWebhook(secret, requests[0].headers, requests[0].body);
+});
