@@ -94,5 +94,5 @@ test("a look-up runs for a signed-in customer, and not for a typed address", asy
     await retryUntilPassing(() => assert.match(chat.messages[3]?.text, answer));
   }
   assert.deepEqual(requests.map(({ body }) => JSON.parse(body).customer), [{ externalId: "4711", email }]);
-  await verifyWebhook(secret, requests[0].headers, requests[0].body);
+  assert.ok(await verifyWebhook(secret, requests[0].headers, requests[0].body));
 });

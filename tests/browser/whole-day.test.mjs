@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { switchOnEveryTemplate } from "./support/admin.mjs";
+import { openAdminPage, saveDraft, switchOnEveryTemplate } from "./support/admin.mjs";
 import { expectMessages, retryUntilPassing } from "./support/browser.mjs";
 import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 import {
