@@ -6,7 +6,7 @@ set -uo pipefail
 cd "$(dirname "$0")/.."
 
 usual_suites=(unit server simulation cluster pages chart python browser)
-slow_suites=(seeds faults mail-servers partitions full-disk attacks api on-call recipes examples kube benchmarks)
+slow_suites=(seeds faults mail-servers partitions full-disk attacks api on-call models recipes examples kube benchmarks)
 case "$*" in
   "") suites=("${usual_suites[@]}") ;;
   all) suites=("${usual_suites[@]}" "${slow_suites[@]}") ;;
@@ -83,6 +83,10 @@ run_suite() {
     examples) tests/python/run.sh --junitxml="$report" -k http_example ;;
     browser) browser "$report" "$PWD"/tests/browser/*.test.mjs ;;
     on-call) LOCKED_SECONDS=300 browser "$report" push.test.mjs ;;
+    models)
+      export -f nextest && reports=$reports tests/models/with-models.sh bash -c 'nextest "$@"' - \
+        "$report" --run-ignored only -E 'test(/^real_model_tests::/)'
+      ;;
     recipes) browser "$report" framework-recipes.mjs wordpress-recipe.mjs ;;
     benchmarks)
       CONVERSATIONS=1000 cargo test --locked --workspace --bench journal --bench matching \

@@ -15,6 +15,7 @@ for suite in "$@"; do
     # The handbook has an example in PHP.
     server) needs+=(faketime=faketime php=php-cli) ;;
     browser) needs+=(chromium=chromium firefox-esr=firefox-esr pebble=pebble) ;;
+    models) needs+=(curl=curl) ;;
     on-call) needs+=(firefox-esr=firefox-esr) ;;
     mail-servers) needs+=(/usr/lib/postfix/sbin/master=postfix /usr/lib/dovecot/imap=dovecot-imapd) ;;
     examples) needs+=(go=golang-go javac=default-jdk-headless) ;;

@@ -4,6 +4,8 @@
 mod accuracy;
 pub mod matcher;
 pub mod models;
+#[cfg(test)]
+mod real_model_tests;
 mod service;
 mod site_matchers;
 
