@@ -76,7 +76,7 @@ export function useArticleEdit(loaded: Article, reload: () => void) {
         ? store.call("UpdateArticle", { articleId, article: sent })
         : store.call("CreateArticle", { requestId, article: sent }));
       const isEditedAgain = articleId && latest.current && latest.current !== unsaved;
-      setUnsaved(isEditedAgain ? { ...latest.current, version: version + 1 } : undefined);
+      setUnsaved(isEditedAgain ? { ...latest.current, version: answer.version ?? 0 } : undefined);
       setSaved(answer);
       setStatus({});
       store.showToast(t(text.draft && !draft ? "published" : "saved"));

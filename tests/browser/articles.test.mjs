@@ -1,0 +1,65 @@
+// A supervisor writes, translates and restores an article. An agent only reads it.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { expectEventually, expectGoodPage, expectOnlyRefusal } from "./support/browser.mjs";
+import { frontdesk, setUpFixture } from "./support/fixture.mjs";
+import { PICTURE } from "./support/samples.mjs";
+import { click, signIn } from "./support/user-actions.mjs";
+
+let sam;
+let agent;
+
+setUpFixture(async (openUsers) => {
+  [sam, agent] = await openUsers(2, { reducedMotion: "reduce" });
+  await signIn(sam, frontdesk, "supervisor", "#/articles");
+});
+
+const findField = (name) => sam.page.getByRole("textbox", { name, exact: true });
+const findLink = (name) => sam.page.getByRole("link", { name, exact: true });
+
+test("an unsaved article with a picture outlasts a reload, and is published", async () => {
+  await click(sam, "New article");
+  await findField("Title").fill("Refunds");
+  await findField("Text").fill("In 5 days.");
+  const picture = { name: "box.png", mimeType: "image/png", buffer: PICTURE };
+  await sam.page.locator("[type=file]").setInputFiles(picture);
+  const readWidth = () => sam.page.locator(".article-body img").evaluate((img) => img.naturalWidth);
+  await expectEventually(readWidth, 1);
+  sam.page.once("dialog", (dialog) => dialog.accept());
+  await sam.page.reload();
+  await click(sam, "Publish");
+  await findLink("English").waitFor();
+  await expectEventually(readWidth, 1);
+});
+
+test("a translation goes out of date when its original changes", async () => {
+  await click(sam, "Add translation");
+  await sam.page.getByRole("option", { name: "German" }).click();
+  await findField("Title").fill("Rückerstattung");
+  await click(sam, "Publish");
+  await findLink("German").waitFor();
+  await findLink("English").click();
+  await sam.page.locator("h1", { hasText: "Refunds" }).waitFor();
+  await findField("Text").fill("In 3 days.");
+  await click(sam, "Save");
+  await findLink("German · out of date").click();
+  await expectGoodPage(sam, "article-translation");
+});
+
+test("an earlier version is restored, after a warning about a colleague's change", async () => {
+  await click(sam, "More actions");
+  await sam.page.getByRole("menuitem", { name: "Versions" }).click();
+  await sam.page.getByRole("option", { name: "Version 1" }).click();
+  const [article] = (await frontdesk.callAs("supervisor", "ListArticles", {})).articles;
+  await frontdesk.callAs("supervisor", "UpdateArticle", { articleId: article.articleId, article });
+  await click(sam, "Save");
+  const warning = sam.page.getByText("has saved a newer version");
+  await warning.waitFor();
+  expectOnlyRefusal(sam, 409);
+  await click(sam, "Save");
+  await warning.waitFor({ state: "detached" });
+  await signIn(agent, frontdesk, "agent", `#/articles/edit/${article.articleId}`);
+  await agent.page.getByText("In 5 days.").waitFor();
+  assert.equal(await agent.page.locator("textarea").count(), 0);
+});
