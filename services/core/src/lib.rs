@@ -10,6 +10,7 @@ pub mod cluster;
 pub mod conversation;
 pub mod customers;
 pub mod files;
+pub mod help;
 pub mod identity;
 pub mod ids;
 pub mod inbox;

@@ -18,6 +18,7 @@ mod copilot;
 mod customers;
 mod error;
 mod expiring_cache;
+mod help;
 mod identity_secrets;
 mod images;
 mod import;
@@ -102,6 +103,7 @@ const FEATURES: &[fn(&mut api::Handlers)] = &[
     conversations::add_handlers,
     copilot::add_handlers,
     customers::api::add_handlers,
+    help::add_handlers,
     images::api::add_handlers,
     import::add_handlers,
     inbox::add_handlers,

@@ -11,6 +11,7 @@ use crate::validate;
 use async_trait::async_trait;
 use frontdesk_core::articles::Article;
 use frontdesk_core::audit::{AuditAuthor, AuditEntry};
+use frontdesk_core::help::{HelpContent, HelpQuery};
 use frontdesk_core::identity::conversation_link::ConversationLink;
 use frontdesk_core::identity::open_sign_ins::SignInId;
 use frontdesk_core::identity::password_link::{LinkPurpose, LinkTokenHash};
@@ -134,6 +135,25 @@ impl Desk for DeskService {
     ) -> Result<Option<String>, ApiError> {
         let record = self.store.find_customer(site, visitor).await.map_err(DeskError::from)?;
         Ok(record.map(|record| record.display_name().into()))
+    }
+
+    async fn read_help(
+        &self,
+        site: &SiteId,
+        query: HelpQuery,
+        language_tag: String,
+    ) -> Result<HelpContent, ApiError> {
+        Ok(self.read_library(site, move |all| all.answer_visitor(&query, &language_tag)).await?)
+    }
+
+    async fn count_help_outcome(
+        &self,
+        site: &SiteId,
+        outcome: v1::HelpOutcome,
+        subject: String,
+        now: Timestamp,
+    ) -> Result<(), ApiError> {
+        Ok(self.store_help_outcome(site, outcome, subject, now).await?)
     }
 
     async fn find_image(&self, key: ImageKey) -> Result<Option<Vec<u8>>, ApiError> {

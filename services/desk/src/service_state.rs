@@ -6,6 +6,7 @@ use crate::articles::ArticleCache;
 use crate::configuration::DocumentWorker;
 use crate::error::DeskError;
 use crate::expiring_cache::ExpiringCache;
+use crate::help::LibraryCache;
 use crate::settings::DeskSettings;
 use crate::setup::SetupSettings;
 use crate::sign_in::known_networks::KnownNetworks;
@@ -31,6 +32,7 @@ pub struct DeskService {
     pub(crate) password_checker: PasswordChecker,
     pub(crate) document_worker: DocumentWorker,
     pub(crate) articles: ArticleCache,
+    pub(crate) libraries: LibraryCache,
     pub(crate) sites_by_id: ExpiringCache<SiteId, Arc<SiteConfig>>,
     pub(crate) sites_by_widget_key: ExpiringCache<String, Arc<SiteConfig>>,
     pub(crate) accounts_by_id: ExpiringCache<(SiteId, AgentId), Arc<AgentAccount>>,
@@ -57,6 +59,7 @@ impl DeskService {
             password_checker: PasswordChecker::new(settings).await?,
             document_worker: DocumentWorker::default(),
             articles: ArticleCache::default(),
+            libraries: LibraryCache::default(),
             sites_by_id: ExpiringCache::new(keep_for),
             sites_by_widget_key: ExpiringCache::new(keep_for),
             accounts_by_id: ExpiringCache::new(keep_for),

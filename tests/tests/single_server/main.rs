@@ -16,6 +16,7 @@ mod customers;
 mod file_transfers;
 mod files_and_pages;
 mod follow_ups;
+mod help_centre;
 mod http_fallback;
 mod import;
 mod incoming_mail;

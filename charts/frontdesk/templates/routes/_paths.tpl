@@ -10,6 +10,8 @@ demo shop is not unless it is asked for.
 - { type: Prefix, path: /auth }
 - { type: Prefix, path: /widget }
 - { type: Prefix, path: /portal }
+- { type: Prefix, path: /help }
+- { type: Prefix, path: /docs }
 - { type: Prefix, path: /assets }
 - { type: Prefix, path: /icons }
 - { type: Exact, path: /manifest.webmanifest }
@@ -34,6 +36,7 @@ demo shop is not unless it is asked for.
 - frontdesk.v1.ConversationService
 - frontdesk.v1.CopilotService
 - frontdesk.v1.CustomerService
+- frontdesk.v1.HelpService
 - frontdesk.v1.IdentitySecretService
 - frontdesk.v1.ImageService
 - frontdesk.v1.ImportService

@@ -39,6 +39,10 @@ pub enum Resource {
     VisitorTokens,
     /// Reports that an invitation was shown or clicked, or led to a chat.
     InvitationCounts,
+    /// Pages and searches of a help centre or the handbook, also in the widget. A sitemap counts 20.
+    HelpRequests,
+    /// Answers to "Did this help?", and reports of searches without a result.
+    HelpOutcomes,
     /// Requests for a transcript or for a new password by mail.
     MailRequests,
     /// Started and reopened chats.
@@ -119,11 +123,11 @@ impl Resource {
             | Self::SignedInConnections
             | Self::PasswordChecks => Counting::Held,
             Self::NewSockets | Self::HttpRequests | Self::NewConnections => rate(1, 5),
-            Self::ProviderSignInSteps => rate(1, 10),
+            Self::ProviderSignInSteps | Self::HelpRequests => rate(1, 10),
             Self::Requests | Self::BusyTime => rate(1, 2),
             Self::VisitorTokens | Self::ChatStarts | Self::SignInAttempts => rate(60, 1),
             Self::InvitationCounts => rate(60, 1),
-            Self::MailRequests => rate(3_600, 1),
+            Self::MailRequests | Self::HelpOutcomes => rate(3_600, 1),
             Self::MessageBytes | Self::HourlyChatStarts => rate(3_600, 1),
             Self::MessageBurstBytes => rate(1, 8),
             Self::HistoryBytes => rate(1, 10),
@@ -183,6 +187,8 @@ pub const LIMITS: &[Limit] = &[
     limit("network_visitor_tokens_per_minute", Resource::VisitorTokens, Network, 120),
     limit("site_visitor_tokens_per_minute", Resource::VisitorTokens, Site, 12_000),
     limit("network_invitation_counts_per_minute", Resource::InvitationCounts, Network, 60),
+    limit("network_help_requests_per_second", Resource::HelpRequests, Network, 20),
+    limit("network_help_outcomes_per_hour", Resource::HelpOutcomes, Network, 60),
     limit("network_mail_requests_per_hour", Resource::MailRequests, Network, 20),
     limit("person_chat_starts_per_minute", Resource::ChatStarts, Person, 10),
     limit("network_chat_starts_per_minute", Resource::ChatStarts, Network, 30),

@@ -18,3 +18,4 @@ pub use excerpt::{Excerpt, ExcerptFinder, ExcerptPart};
 pub use query::{IndexQuery, MAX_FILTER_BYTES, MatchFrequency, SearchFilter, SearchedState};
 pub use term::{Term, hash_bytes};
 pub use tokenizer::is_unspaced;
+pub(crate) use tokenizer::searched_words;

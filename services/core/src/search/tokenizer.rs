@@ -70,7 +70,7 @@ pub(super) fn for_each_indexed_word(
 }
 
 /// The words that a text must contain to match this search. They may repeat.
-pub(super) fn searched_words(text: &str) -> Vec<String> {
+pub(crate) fn searched_words(text: &str) -> Vec<String> {
     let (folded, mut words) = (fold_text(text), Vec::new());
     for chunk in split_chunks(&folded) {
         if is_address(chunk) {

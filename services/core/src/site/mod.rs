@@ -15,6 +15,7 @@ pub mod widget_home;
 
 pub use queue::QueueConfig;
 
+use crate::help::HelpCentreSettings;
 use crate::identity::open_sign_ins::OpenSignIns;
 use crate::identity::page_origins::OriginRule;
 use crate::identity::sign_in_settings::{IdentitySettings, SignInSettings};
@@ -90,6 +91,8 @@ pub struct SiteConfig {
     pub default_queue: QueueId,
     /// The look and the texts of the widget.
     pub widget: WidgetSettings,
+    /// The pages that show the public articles. They take the colour and the logo of the widget.
+    pub help_centre: HelpCentreSettings,
     /// The sender of mails, the incoming addresses and the templates.
     pub mail: Arc<MailSettings>,
     /// Opening hours to which queues, routes and rules can refer.
@@ -141,6 +144,7 @@ impl Default for SiteConfig {
             origins: Vec::new(),
             default_queue: queue.id.clone(),
             widget: WidgetSettings::default(),
+            help_centre: HelpCentreSettings::default(),
             mail: Arc::default(),
             calendars: BTreeMap::new(),
             routes: Vec::new(),

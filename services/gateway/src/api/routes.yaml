@@ -255,3 +255,12 @@ paths:
     get: {summary: The demo shop, responses: *page}
   /demo/{path}:
     get: *page_file
+  /help/:
+    get: {summary: Leads to the help centre of this domain's site, responses: {"307": {description: Its address.}}}
+  /help/{path}:
+    get: {summary: "A help centre: `SITE/LANGUAGE/SLUG` or `SITE/sitemap.xml`", responses: *page}
+    post: {summary: Counts whether an article has helped, responses: {"303": {description: Back to the article.}}}
+  /docs/:
+    get: {summary: The handbook, responses: *page}
+  /docs/{path}:
+    get: *page_file

@@ -10,7 +10,7 @@ use frontdesk_rpc::ApiError;
 use std::sync::Arc;
 
 /// Pages load resources only from the gateway and connect only to it.
-const PAGE_CSP: &str = "default-src 'none'; script-src 'self'; style-src 'self'; \
+pub(super) const PAGE_CSP: &str = "default-src 'none'; script-src 'self'; style-src 'self'; \
     img-src 'self' blob: data:; font-src 'self'; media-src 'self' blob: data:; \
     connect-src 'self'; frame-src 'self'; manifest-src 'self'; worker-src 'self'; \
     base-uri 'none'; form-action 'none'; object-src 'none'";

@@ -1,7 +1,8 @@
-//! The room that serves the built pages, pictures, files and transcripts.
+//! The room that serves the built pages, help centres, pictures, files and transcripts.
 
 pub(crate) mod built_pages;
 pub(crate) mod files;
+pub(crate) mod help;
 pub(crate) mod images;
 pub(crate) mod mailbox;
 pub(crate) mod mailbox_page;
@@ -53,6 +54,9 @@ pub(crate) fn routes(shared: Arc<PagesState>) -> RouteList {
         .add_get_route("/v1/sites/{site}/agents/{agent}/picture", images::serve_agent_picture)
         .add_get_route("/v1/unsubscribe/{site}/{token}", unsubscribe::serve_unsubscribe_question)
         .add_post_route("/v1/unsubscribe/{site}/{token}", unsubscribe::serve_unsubscribe)
+        .add_get_route("/help/", help::serve_help_page)
+        .add_get_route("/help/{*path}", help::serve_help_page)
+        .add_post_route("/help/{*path}", help::serve_help_vote)
         .add_get_route("/mailbox/", mailbox::serve_mailbox)
         .add_post_route("/mailbox/", mailbox::serve_mailbox_form);
     RouteList::untraced()
@@ -64,6 +68,8 @@ pub(crate) fn routes(shared: Arc<PagesState>) -> RouteList {
         .add_get_route("/widget/{*path}", serve_web_file)
         .add_get_route("/portal/", serve_web_file)
         .add_get_route("/portal/{*path}", serve_web_file)
+        .add_get_route("/docs/", help::handbook::serve_handbook_page)
+        .add_get_route("/docs/{*path}", help::handbook::serve_handbook_page)
         .add_get_route("/demo/config.json", built_pages::serve_demo_config)
         .add_get_route("/demo/", built_pages::serve_demo_file)
         .add_get_route("/demo/{*path}", built_pages::serve_demo_file)

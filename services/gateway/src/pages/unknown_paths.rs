@@ -13,7 +13,7 @@ use base64::engine::general_purpose::STANDARD;
 use frontdesk_rpc::ApiError;
 use ring::digest::{SHA256, digest};
 
-const PAGE_FOLDERS: [&str; 3] = ["demo", "mailbox", "portal"];
+const PAGE_FOLDERS: [&str; 5] = ["demo", "docs", "help", "mailbox", "portal"];
 
 const PAGE_STYLE: &str = ":root{color-scheme:light dark}\
     body{font:1rem/1.6 system-ui,sans-serif;max-width:30rem;margin:20vh auto;padding:0 1.5rem}";
@@ -32,7 +32,9 @@ pub(crate) async fn show_page_if_not_found(request: Request, next: Next) -> Resp
     let page_depth = accepts_html(request.headers())
         .then(|| request.uri().path().matches('/').count().saturating_sub(1));
     let response = next.run(request).await;
-    match page_depth {
+    // A help centre has its own page for this.
+    let is_page = response.headers().contains_key(header::CONTENT_SECURITY_POLICY);
+    match page_depth.filter(|_| !is_page) {
         Some(depth) if response.status() == StatusCode::NOT_FOUND => not_found_page(depth),
         _ => response,
     }

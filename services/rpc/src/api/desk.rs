@@ -8,6 +8,7 @@ use crate::calls::{CallRoute, CallTarget, role_calls};
 use crate::remote::RemoteDesk;
 use frontdesk_core::articles::Article;
 use frontdesk_core::audit::{AuditAuthor, AuditEntry};
+use frontdesk_core::help::{HelpContent, HelpQuery};
 use frontdesk_core::identity::conversation_link::ConversationLink;
 use frontdesk_core::identity::open_sign_ins::SignInId;
 use frontdesk_core::identity::password_link::LinkTokenHash;
@@ -134,6 +135,16 @@ role_calls! {
         /// if the job has no model.
         async fn reserve_model_call(&site: SiteId, job: ModelJob, now: Timestamp) -> ModelAccess
             => any_desk_route();
+
+        async fn read_help(&site: SiteId, query: HelpQuery, language_tag: String) -> HelpContent
+            => any_desk_route();
+
+        async fn count_help_outcome(
+            &site: SiteId,
+            outcome: v1::HelpOutcome,
+            subject: String,
+            now: Timestamp,
+        ) -> () => any_desk_route();
 
         async fn find_image(key: ImageKey) -> Option<Vec<u8>> => any_desk_route();
 

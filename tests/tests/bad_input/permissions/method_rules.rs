@@ -11,7 +11,7 @@ const WRITE_CONVERSATIONS: &str = "CreateConversation CreateMessage CreateNote U
     PickConversation AssignConversation UnassignConversation SnoozeConversation \
     ResolveConversation ReopenConversation BatchUpdateConversations CreateView UpdateView DeleteView";
 const WRITE_ARTICLES: &str = "ListArticles GetArticle CreateArticle UpdateArticle \
-    ListArticleVersions PreviewArticle UploadImage";
+    SearchArticles ListArticleVersions PreviewArticle UploadImage";
 const COPILOT: &str = "GetCopilot SuggestReply SummarizeText TranslateText";
 const READ_CUSTOMERS: &str = "GetCustomer ListCustomers";
 const WRITE_CUSTOMERS: &str = "CreateCustomer UpdateCustomer MergeCustomer";
@@ -30,7 +30,7 @@ fn few_methods_are_open_to_strangers_and_visitors() {
     assert_only(
         "IssueVisitorToken IssueVisitorChallenge SignIn CountInvitation OpenConversationLink \
          RequestPasswordReset ReadPasswordLink UsePasswordLink SetUpSite DescribeWidgetHome \
-         CheckUnseenConversation",
+         CheckUnseenConversation SearchHelp ReadHelpArticle CountHelpOutcome",
         |method| method.rules.callers() == Callers::Anybody,
     );
 }

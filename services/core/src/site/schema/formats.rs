@@ -33,6 +33,7 @@ pub enum Format {
     Color,
     Date,
     DisplayName,
+    Domain,
     Duration,
     DurationOrNever,
     FileExtension,
@@ -81,6 +82,11 @@ impl Format {
             Self::AccountEmail => return normalize_email(text).map(Some),
             Self::DisplayName => return normalize_name(text).map(Some),
             Self::Color => return check_color(text).map(|()| Some(text.to_ascii_lowercase())),
+            Self::Domain => {
+                let domain = url::Host::parse(text).map(|host| host.to_string()).ok();
+                let domain = domain.filter(|domain| check_characters(domain, ".-").is_ok());
+                return Ok(Some(domain.ok_or("is not a domain such as help.shop.example")?));
+            }
             Self::FileExtension => {
                 return check_characters(text, "").map(|()| Some(text.to_ascii_lowercase()));
             }
@@ -140,6 +146,7 @@ impl Format {
     pub fn example(self) -> Option<Value> {
         Some(match self {
             Self::Color => json!("#7a1fa2"),
+            Self::Domain => json!("help.shop.example"),
             Self::MailAddress => json!("support@shop.example"),
             Self::Minutes => json!("5m"),
             Self::Origin => json!("https://shop.example"),

@@ -6,6 +6,7 @@ mod auth;
 mod conversation_changes;
 mod conversation_links;
 mod conversations;
+mod help;
 mod identity_secrets;
 mod passwords;
 mod routing;
@@ -46,6 +47,7 @@ impl Handlers {
         conversation_changes::add_handlers(&mut handlers);
         conversation_links::add_handlers(&mut handlers);
         conversations::add_handlers(&mut handlers);
+        help::add_handlers(&mut handlers);
         identity_secrets::add_handlers(&mut handlers);
         passwords::add_handlers(&mut handlers);
         routing::add_handlers(&mut handlers);

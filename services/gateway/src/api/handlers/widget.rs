@@ -8,6 +8,7 @@ use crate::deps::{CALL_DEADLINE, GatewayDeps, with_deadline};
 use crate::identity::auth::find_widget_site_checking_origin;
 use crate::identity::customers::admit_customer;
 use frontdesk_core::conversation::page_input::PageInputCorrector;
+use frontdesk_core::help::{HelpContent, HelpQuery};
 use frontdesk_core::ids::{QueueId, SiteId, VisitorId};
 use frontdesk_core::presence::{AgentStatus, AgentView};
 use frontdesk_core::queue::routes::{VisitContext, choose_route};
@@ -44,6 +45,7 @@ pub(in crate::api) struct SiteTeam {
     agents: CachedAnswer<Vec<Arc<AgentView>>>,
     people: CachedAnswer<Vec<AgentAccount>>,
     reply_times: CachedAnswer<HashMap<QueueId, Millis>>,
+    help: CachedAnswer<HelpContent>,
 }
 
 #[derive(Default)]
@@ -76,7 +78,7 @@ impl<T> CachedAnswer<T> {
 
 impl SiteTeam {
     async fn refresh_team(&mut self, deps: &GatewayDeps, site: &SiteId) {
-        let Self { agents, people, reply_times } = self;
+        let Self { agents, people, reply_times, help } = self;
         agents.refresh_after(MAX_TEAM_AGE, deps.presence.list_agents(Some(site))).await;
         let ranked = async {
             deps.desk.list_site_accounts(site).await.map(|all| rank_team(all, &agents.value))
@@ -84,6 +86,8 @@ impl SiteTeam {
         people.refresh_after(MAX_TEAM_AGE, ranked).await;
         let measured = deps.statistics.read_usual_reply_times(site);
         reply_times.refresh_after(MAX_REPLY_TIMES_AGE, measured).await;
+        let languages = deps.desk.read_help(site, HelpQuery::Languages, String::new());
+        help.refresh_after(MAX_TEAM_AGE, languages).await;
     }
 
     fn list_faces(&self, queue: &QueueId) -> Vec<v1::WidgetTeamMember> {
@@ -139,6 +143,7 @@ async fn describe_widget_home(
         opens_at,
         usual_reply_time: reply_time.filter(|_| !site.widget.hide_reply_time).map(millis_to_proto),
         quick_replies,
+        has_articles: !team.help.value.languages.is_empty(),
     })
 }
 

@@ -1,0 +1,61 @@
+//! Tests what visitors and the staff find in a library.
+
+use super::*;
+use crate::ids::ArticleId;
+use std::sync::Arc;
+
+fn article(slug: &str, titles: &[(&str, &str)]) -> Arc<Article> {
+    let texts = titles.iter().map(|(tag, title)| ArticleText::new(tag.parse().unwrap(), title, ""));
+    let article = Article::new(ArticleId::from_uuid(uuid::Uuid::nil()), slug, texts.collect());
+    Arc::new(Article { pages: vec!["/cart".into()], ..article })
+}
+
+fn list_slugs(library: &ArticleLibrary, query: &HelpQuery) -> Vec<String> {
+    library.answer_visitor(query, "en-GB").links().map(|link| link.slug.clone()).collect()
+}
+
+#[test]
+fn search_finds_other_forms_and_languages_and_drops_common_words() {
+    let mut articles =
+        Vec::from_iter((0..9).map(|n| article(&n.to_string(), &[("en", "The shop")])));
+    let titles =
+        [("en", "Refunds: money back"), ("de", "Rückerstattungen"), ("zh", "如何申请退款")];
+    articles.push(article("refunds", &titles));
+    let mut library = ArticleLibrary::default();
+    library.replace_articles(&articles);
+    let search = |text: &str| list_slugs(&library, &HelpQuery::Search(text.into()));
+    for text in ["退款", "退", "RUCKERSTATTUNG", "is the money back?", "refunded yet", "mo"] {
+        assert_eq!(search(text), ["refunds"], "{text}");
+    }
+    assert_eq!(
+        ["the shop", "the zebra", "mo zebra", "?"].map(|text| search(text).len()),
+        [9, 0, 0, 0]
+    );
+}
+
+#[test]
+fn visitors_lose_an_article_that_becomes_a_draft_or_for_staff() {
+    let mut articles = ["draft", "open", "staff"].map(|slug| article(slug, &[("en", "Refunds")]));
+    let mut library = ArticleLibrary::default();
+    library.replace_articles(&articles);
+    // Enough changes to make the library build its index again.
+    for _ in 0..6 {
+        Arc::make_mut(&mut articles[0]).texts[0].draft = true;
+        Arc::make_mut(&mut articles[2]).staff_only = true;
+        library.replace_articles(&articles);
+        for query in [
+            HelpQuery::Overview,
+            HelpQuery::Category { name: String::new(), page: 0 },
+            HelpQuery::Search("refund".into()),
+            HelpQuery::ForPage("https://shop.example/cart".into()),
+            HelpQuery::Article("open".into()),
+            HelpQuery::Sitemap,
+        ] {
+            assert_eq!(list_slugs(&library, &query), ["open"], "{query:?}");
+        }
+        assert_eq!(library.answer_visitor(&HelpQuery::Article("staff".into()), "en").article, None);
+        assert_eq!(library.search_for_staff("refund", "en"), [&*articles[1], &*articles[2]]);
+    }
+    library.replace_articles(&articles[1..]);
+    assert_eq!(list_slugs(&library, &HelpQuery::Search("refund".into())), ["open"]);
+}

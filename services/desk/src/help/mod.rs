@@ -1,0 +1,100 @@
+//! Searches and lists the articles of a site. This takes at most one thread for each site, and
+//! never one that carries chats.
+
+use crate::api::{Call, Handlers};
+use crate::error::DeskError;
+use crate::questions::HelpSignal;
+use crate::service::DeskService;
+use frontdesk_core::articles::Article;
+use frontdesk_core::help::{ArticleLibrary, ArticleLink, article_url};
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::time::Timestamp;
+use frontdesk_proto::v1::{self, HelpOutcome};
+use frontdesk_rpc::{ApiError, Desk as _, SiteConfig};
+use std::collections::HashMap;
+use std::sync::Arc;
+
+/// Each library comes with the revision of its articles.
+pub(crate) type LibraryCache =
+    parking_lot::Mutex<HashMap<SiteId, Arc<tokio::sync::Mutex<(u64, ArticleLibrary)>>>>;
+
+pub(crate) fn add_handlers(handlers: &mut Handlers) {
+    handlers.add(search_articles);
+}
+
+impl DeskService {
+    pub(crate) async fn read_library<T: Send + 'static>(
+        &self,
+        site: &SiteId,
+        read: impl FnOnce(&ArticleLibrary) -> T + Send + 'static,
+    ) -> Result<T, DeskError> {
+        let latest = self.load_site_articles(site).await?;
+        let entry = self.libraries.lock().entry(site.clone()).or_default().clone();
+        let mut cached = entry.lock_owned().await;
+        let answer = tokio::task::spawn_blocking(move || {
+            let (revision, library) = &mut *cached;
+            if *revision != latest.revision {
+                library.replace_articles(&latest.articles);
+                *revision = latest.revision;
+            }
+            read(library)
+        });
+        answer.await.map_err(|error| DeskError::Internal(error.to_string()))
+    }
+
+    pub(crate) async fn store_help_outcome(
+        &self,
+        site: &SiteId,
+        outcome: HelpOutcome,
+        subject: String,
+        now: Timestamp,
+    ) -> Result<(), DeskError> {
+        let find_id = |slug: String| async move {
+            let id = self.read_library(site, move |all| Some(all.find_public_article(&slug)?.id));
+            id.await?.ok_or(DeskError::NotFound("article"))
+        };
+        let signal = match outcome {
+            HelpOutcome::Helped => HelpSignal::Helped(find_id(subject).await?),
+            HelpOutcome::DidNotHelp => HelpSignal::DidNotHelp(find_id(subject).await?),
+            HelpOutcome::WroteAnyway => HelpSignal::WroteAnyway(find_id(subject).await?),
+            HelpOutcome::FoundNothing => HelpSignal::FoundNothing(subject),
+            HelpOutcome::Unspecified => {
+                return Err(ApiError::invalid_field("outcome", "is missing").into());
+            }
+        };
+        Ok(self.store.count_help_signal(site, signal, now).await?)
+    }
+}
+
+async fn search_articles(
+    call: Call,
+    request: v1::SearchArticlesRequest,
+) -> Result<v1::SearchArticlesResponse, DeskError> {
+    let site = call.desk.find_site_config(call.site()).await?.ok_or(DeskError::NotFound("site"))?;
+    let v1::SearchArticlesRequest { query, language, page_size } = request;
+    let limit = if page_size == 0 { 10 } else { page_size.min(50) as usize };
+    let hits = call.desk.read_library(call.site(), move |library| {
+        let found = library.search_for_staff(&query, &language).into_iter();
+        found.filter_map(|article| describe_hit(&site, article, &language)).take(limit).collect()
+    });
+    Ok(v1::SearchArticlesResponse { hits: hits.await? })
+}
+
+fn describe_hit(site: &SiteConfig, article: &Article, tag: &str) -> Option<v1::ArticleHit> {
+    let text = article.published_text(tag)?;
+    let ArticleLink { slug, language, title, excerpt } = ArticleLink::with_excerpt(article, text);
+    Some(v1::ArticleHit {
+        article_id: article.id.to_string(),
+        url: if article.staff_only {
+            String::new()
+        } else {
+            article_url(site, "", &language, &slug)
+        },
+        slug,
+        title,
+        language: language.to_string(),
+        excerpt,
+        staff_only: article.staff_only,
+        answer: text.chat_answer().into(),
+    })
+}

@@ -1,0 +1,54 @@
+//! Frontdesk's own handbook at `/docs/`. It is part of the built pages, so it needs no other role.
+
+use super::layout::{HelpPage, read_built_json};
+use super::{HelpParameters, split_path};
+use crate::admission::http_error::HttpError;
+use crate::admission::peer_address::PeerAddress;
+use crate::pages::PagesState;
+use crate::pages::built_pages::serve_web_file;
+use axum::Extension;
+use axum::extract::{Query, State};
+use axum::http::{HeaderMap, Uri};
+use axum::response::Response;
+use frontdesk_core::articles::{Article, ArticleText};
+use frontdesk_core::help::ArticleLibrary;
+use frontdesk_core::ids::ArticleId;
+use frontdesk_core::limits::Resource;
+use frontdesk_core::site::language::Language;
+use frontdesk_rpc::ApiError;
+use std::sync::{Arc, LazyLock};
+
+const MAX_PATH_PARTS: usize = 4;
+
+static HANDBOOK: LazyLock<ArticleLibrary> = LazyLock::new(|| {
+    let pages: Vec<[String; 4]> = read_built_json("docs/pages.json");
+    let articles = pages.into_iter().filter_map(|[slug, category, title, body]| {
+        let text = ArticleText::new(Language::from_tag("en")?, &title, &body);
+        let id = ArticleId::from_uuid(uuid::Uuid::nil());
+        Some(Arc::new(Article::new(id, &slug, vec![ArticleText { category, ..text }])))
+    });
+    let mut library = ArticleLibrary::default();
+    library.replace_articles(&Vec::from_iter(articles));
+    library
+});
+
+pub(crate) async fn serve_handbook_page(
+    State(shared): State<Arc<PagesState>>,
+    Extension(peer): Extension<PeerAddress>,
+    Query(parameters): Query<HelpParameters>,
+    uri: Uri,
+    headers: HeaderMap,
+) -> Result<Response, HttpError> {
+    let path = split_path(&uri);
+    if path.starts_with(&["pictures"]) || path.len() > MAX_PATH_PARTS {
+        return Ok(serve_web_file(uri.clone(), headers).await);
+    }
+    shared.limiter.spend(Resource::HelpRequests, &peer.anonymous_requester(), 1)?;
+    let (query, root) = (parameters.choose_query(&path.join("/")), "../".repeat(path.len()));
+    let page = tokio::task::spawn_blocking(move || {
+        let (content, home) = (HANDBOOK.answer_visitor(&query, "en"), &format!("{root}docs/"));
+        let (site, language) = (None, "en");
+        HelpPage { site, root: &root, home, language, parameters, query, content }.build_response()
+    });
+    Ok(page.await.map_err(|error| ApiError::Internal(error.to_string()))?)
+}

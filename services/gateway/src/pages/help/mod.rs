@@ -1,0 +1,206 @@
+//! The help centre of each site, at `/help/SITE/LANGUAGE/SLUG`. It works without scripts. Its links
+//! are relative, because a proxy may serve the gateway below a path.
+
+pub(crate) mod handbook;
+mod layout;
+
+use crate::admission::http_error::HttpError;
+use crate::admission::peer_address::PeerAddress;
+use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::pages::PagesState;
+use axum::Extension;
+use axum::extract::{Query, State};
+use axum::http::{HeaderMap, HeaderName, Uri, header};
+use axum::response::{IntoResponse, Redirect, Response};
+use frontdesk_core::help::{HelpContent, HelpQuery, article_url};
+use frontdesk_core::identity::page_origins::PageOrigin;
+use frontdesk_core::ids::SiteId;
+use frontdesk_core::limits::Resource;
+use frontdesk_core::site::language::Language;
+use frontdesk_proto::v1::HelpOutcome;
+use frontdesk_rpc::{ApiError, SiteConfig};
+use layout::HelpPage;
+use maud::html;
+use serde::Deserialize;
+use std::sync::Arc;
+
+/// The limit of the sitemap protocol.
+const MAX_SITEMAP_URLS: usize = 50_000;
+const REQUESTS_PER_SITEMAP: u64 = 20;
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct HelpParameters {
+    q: String,
+    /// The search is unfinished, so it is not counted.
+    typing: bool,
+    category: Option<String>,
+    page: u16,
+    /// The visitor's answer to "Did this help?".
+    helped: Option<bool>,
+}
+
+impl HelpParameters {
+    fn choose_query(&self, slug: &str) -> HelpQuery {
+        match (slug, self.q.trim(), &self.category) {
+            ("", "", None) => HelpQuery::Overview,
+            ("", "", Some(name)) => HelpQuery::Category { name: name.clone(), page: self.page },
+            ("", text, _) => HelpQuery::Search(text.into()),
+            _ => HelpQuery::Article(slug.into()),
+        }
+    }
+}
+
+/// Asks the desk for one visitor, within the budgets of their network.
+pub(crate) struct HelpVisit<'s> {
+    pub(crate) shared: &'s PagesState,
+    pub(crate) peer: PeerAddress,
+    pub(crate) site: Arc<SiteConfig>,
+}
+
+impl<'s> HelpVisit<'s> {
+    async fn to_named_site(
+        shared: &'s PagesState,
+        peer: PeerAddress,
+        name: &str,
+    ) -> Result<Self, ApiError> {
+        let id: SiteId = name.parse().map_err(|_| no_such_page())?;
+        Ok(Self { shared, peer, site: shared.deps.find_site(&id).await?.ok_or_else(no_such_page)? })
+    }
+
+    pub(crate) async fn read_help(
+        &self,
+        query: HelpQuery,
+        tag: &str,
+    ) -> Result<HelpContent, ApiError> {
+        self.shared.limiter.spend(Resource::HelpRequests, &self.peer.anonymous_requester(), 1)?;
+        let call = self.shared.deps.desk.read_help(&self.site.id, query, tag.into());
+        with_deadline(CALL_DEADLINE, "desk", call).await
+    }
+
+    pub(crate) async fn count_outcome(
+        &self,
+        outcome: HelpOutcome,
+        subject: &str,
+    ) -> Result<(), ApiError> {
+        let Self { shared, peer, site } = self;
+        shared.limiter.spend(Resource::HelpOutcomes, &peer.anonymous_requester(), 1)?;
+        let call =
+            shared.deps.desk.count_help_outcome(&site.id, outcome, subject.into(), shared.now());
+        with_deadline(CALL_DEADLINE, "desk", call).await
+    }
+
+    /// Other sites cannot make their visitors count. A lost count does not cost a visitor the page.
+    async fn count_from_page(&self, outcome: HelpOutcome, subject: &str, headers: &HeaderMap) {
+        if headers.get("sec-fetch-site").is_none_or(|sender| sender != "cross-site")
+            && let Err(error) = self.count_outcome(outcome, subject).await
+        {
+            tracing::debug!(%error, "failed to count an outcome, showing the page anyway");
+        }
+    }
+
+    async fn choose_language(&self, headers: &HeaderMap) -> Result<String, ApiError> {
+        let offered = self.read_help(HelpQuery::Languages, "").await?.languages;
+        let tags = header_text(headers, header::ACCEPT_LANGUAGE).split([',', ';', ' ']);
+        let mut wanted = tags.filter_map(Language::from_tag).chain(offered.first().cloned());
+        let chosen = wanted.find(|language| offered.is_empty() || offered.contains(language));
+        Ok(chosen.as_ref().map_or("en", Language::as_str).into())
+    }
+
+    async fn build_sitemap(&self, host: &str) -> Result<Response, ApiError> {
+        let requester = self.peer.anonymous_requester();
+        self.shared.limiter.spend(Resource::HelpRequests, &requester, REQUESTS_PER_SITEMAP)?;
+        let is_local = PageOrigin::from_header(&format!("http://{host}")).is_loopback();
+        let origin = format!("{}://{host}", if is_local { "http" } else { "https" });
+        let mut urls = Vec::new();
+        for language in self.read_help(HelpQuery::Languages, "").await?.languages {
+            let content = self.read_help(HelpQuery::Sitemap, language.as_str()).await?;
+            let slugs = [""].into_iter().chain(content.links().map(|link| link.slug.as_str()));
+            let slugs = slugs.take(MAX_SITEMAP_URLS - urls.len());
+            urls.extend(slugs.map(|slug| article_url(&self.site, &origin, &language, slug)));
+        }
+        let sitemap = html! {
+            urlset xmlns="http://www.sitemaps.org/schemas/sitemap/0.9" {
+                @for address in urls { url { loc { (address) } } }
+            }
+        };
+        Ok(([(header::CONTENT_TYPE, "application/xml")], sitemap.into_string()).into_response())
+    }
+}
+
+pub(crate) async fn serve_help_page(
+    State(shared): State<Arc<PagesState>>,
+    Extension(peer): Extension<PeerAddress>,
+    Query(parameters): Query<HelpParameters>,
+    uri: Uri,
+    headers: HeaderMap,
+) -> Result<Response, HttpError> {
+    let (path, host) = (split_path(&uri), header_text(&headers, header::HOST));
+    let search = uri.query().map(|query| format!("?{query}")).unwrap_or_default();
+    let redirect =
+        |target: String| Redirect::temporary(&format!("./{target}{search}")).into_response();
+    let (name, rest) = path.split_first().ok_or_else(no_such_page)?;
+    if let ["" | "sitemap.xml"] = path[..] {
+        shared.limiter.spend(Resource::HelpRequests, &peer.anonymous_requester(), 1)?;
+        return Ok(redirect(format!("{}/{name}", find_site_of_host(&shared, host).await?)));
+    }
+    let visit = HelpVisit::to_named_site(&shared, peer, name).await?;
+    let is_language = |tag: &str| tag.parse::<Language>().is_ok();
+    Ok(match *rest {
+        [] => redirect(format!("{name}/")),
+        [""] => redirect(format!("{}/", visit.choose_language(&headers).await?)),
+        ["sitemap.xml"] => visit.build_sitemap(host).await?,
+        [language] if is_language(language) => redirect(format!("{language}/")),
+        [language, slug] if is_language(language) => {
+            let query = parameters.choose_query(slug);
+            let content = visit.read_help(query.clone(), language).await?;
+            if matches!(query, HelpQuery::Search(_))
+                && content.sections.is_empty()
+                && !parameters.typing
+            {
+                visit.count_from_page(HelpOutcome::FoundNothing, &parameters.q, &headers).await;
+            }
+            let (site, root, home) = (Some(&*visit.site), "../../../", "./");
+            HelpPage { site, root, home, language, parameters, query, content }.build_response()
+        }
+        _ => return Err(no_such_page().into()),
+    })
+}
+
+pub(crate) async fn serve_help_vote(
+    State(shared): State<Arc<PagesState>>,
+    Extension(peer): Extension<PeerAddress>,
+    Query(parameters): Query<HelpParameters>,
+    uri: Uri,
+    headers: HeaderMap,
+) -> Result<Redirect, HttpError> {
+    let [name, _, slug] = split_path(&uri)[..] else { return Err(no_such_page().into()) };
+    let helped = parameters.helped.ok_or_else(no_such_page)?;
+    let outcome = if helped { HelpOutcome::Helped } else { HelpOutcome::DidNotHelp };
+    let visit = HelpVisit::to_named_site(&shared, peer, name).await?;
+    visit.count_from_page(outcome, slug, &headers).await;
+    Ok(Redirect::to(&format!("?helped={helped}#help.vote")))
+}
+
+/// The only site, or else the only one with this domain.
+async fn find_site_of_host(shared: &PagesState, host: &str) -> Result<SiteId, ApiError> {
+    let mut sites =
+        with_deadline(CALL_DEADLINE, "desk", shared.deps.desk.list_site_configs()).await?;
+    if sites.len() > 1 {
+        sites.retain(|site| site.help_centre.domain.as_deref() == host.split(':').next());
+    }
+    if let [site] = &sites[..] { Ok(site.id.clone()) } else { Err(no_such_page()) }
+}
+
+/// The parts after the first folder.
+fn split_path(uri: &Uri) -> Vec<&str> {
+    uri.path().split('/').skip(2).collect()
+}
+
+fn header_text(headers: &HeaderMap, name: HeaderName) -> &str {
+    headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default()
+}
+
+fn no_such_page() -> ApiError {
+    ApiError::NotFound("this page".into())
+}
