@@ -6,7 +6,7 @@ use serde_json::json;
 #[tokio::test(flavor = "multi_thread")]
 async fn strangers_reach_only_public_articles() {
     let server = TestServer::start().await;
-    let (staff, http) = (server.administrator().await, server.http_client());
+    let (staff, http) = (server.supervisor().await, server.http_client());
     server.apply_document("help_centre: { domain: Help.Shop.example }");
     for slug in ["open", "secret-staff", "secret-draft"] {
         let text = json!({

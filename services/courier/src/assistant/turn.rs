@@ -11,6 +11,7 @@ use frontdesk_core::assistant::{
 use frontdesk_core::conversation::{
     ConversationSummary, Event, EventBody, MessageOrigin, QuestionPart,
 };
+use frontdesk_core::help::article_url;
 use frontdesk_core::ids::{ArticleId, Seq};
 use frontdesk_core::principal::ParticipantKind;
 use frontdesk_core::site::SiteConfig;
@@ -116,7 +117,7 @@ impl AssistantTurn<'_> {
 
     fn cite_article(&self, article: &Article, text: &ArticleText) -> CitedArticle {
         let public_url = self.context.settings.url_for_links().unwrap_or_default();
-        let url = format!("{public_url}/help/{}/{}", text.language.as_str(), article.slug);
+        let url = article_url(self.site, public_url, &text.language, &article.slug);
         CitedArticle { id: article.id, title: text.title.clone(), url }
     }
 

@@ -152,7 +152,7 @@ impl HelpPage<'_> {
                     }
                 }
                 form role="search" action=(self.home) {
-                    @if self.query == HelpQuery::Overview { h1 { (self.text("helpGreeting")) } }
+                    @if self.query == HelpQuery::Overview { h1 { (self.text("yourMessage")) } }
                     input type="search" name="q" value=(self.parameters.q) maxlength="200"
                         autocomplete="off" aria-label=(label) placeholder=(label);
                 }
@@ -229,7 +229,7 @@ impl HelpPage<'_> {
                     // The dot keeps this id apart from those of headings.
                     form.vote id="help.vote" method="post" {
                         @if self.parameters.helped.is_some() {
-                            p { (self.text("helpThanks")) }
+                            p { (self.text("ratingThanks")) }
                         } @else {
                             p { (self.text("helpQuestion")) }
                             button formaction="?helped=true" { (self.text("helpYes")) }
