@@ -7,7 +7,6 @@ mod question_sets;
 use frontdesk_assistant::matcher::Matcher;
 use frontdesk_assistant::models::request_embeddings;
 use frontdesk_core::articles::ArticleText;
-use frontdesk_core::articles::ArticleText;
 use frontdesk_core::assistant::AnswerWording;
 use frontdesk_core::help::ArticleIndex;
 use frontdesk_core::models::ModelAccess;

@@ -246,6 +246,7 @@ export class StaffChat {
     if (!this.isOpen) return undefined;
     let waitingSince: number | undefined;
     for (const event of this.events) {
+      if (event.activity?.kind === "assistant_handed_over") waitingSince = Date.parse(event.at);
       if (!event.message) continue;
       if (isVisitorMessage(event)) waitingSince ??= Date.parse(event.at);
       else if (isStaffMember(event.by)) waitingSince = undefined;
