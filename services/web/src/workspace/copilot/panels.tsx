@@ -95,7 +95,12 @@ export function Summary(props: CopilotProps & { upToSeq?: number }) {
   const lastSeq = messages.findLast(isVisitorMessage)?.seq ?? 0;
   const extract = [
     [t("askedFirst"), first],
-    [t("lastAnswer"), messages.findLast(({ by, seq }) => isStaffMember(by) && seq < lastSeq)],
+    [
+      t("lastAnswer"),
+      messages.findLast(
+        ({ by, seq, message }) => isStaffMember(by) && !message?.ask && seq < lastSeq,
+      ),
+    ],
     [t("wroteLast"), later.at(-1)],
   ] as const;
   return (
