@@ -2,9 +2,11 @@
 
 use super::sample_week::{DAY_SECONDS, call_desk};
 use super::{SingleServer, SingleServerError};
+use crate::operator_identity::current_operator;
 use frontdesk_core::ids::SiteId;
 use frontdesk_proto::protobuf_time::ProtoTimestamp;
-use frontdesk_proto::v1;
+use frontdesk_proto::v1::{self, HelpOutcome};
+use frontdesk_rpc::Desk as _;
 use serde_json::json;
 
 /// The slug of the article, or the answer of a person; the outcome; the days ago; the question.
@@ -50,6 +52,26 @@ pub(super) async fn import_sample_questions(
             v1::SortQuestionRequest { conversation_id, article_id, undo: false },
         )
         .await?;
+    }
+    count_sample_readers(server, site).await
+}
+
+async fn count_sample_readers(
+    server: &SingleServer,
+    site: &SiteId,
+) -> Result<(), SingleServerError> {
+    let now = current_operator().at;
+    for (outcome, subject, times) in [
+        (HelpOutcome::FoundNothing, "decaf", 4),
+        (HelpOutcome::FoundNothing, "matcha", 2),
+        (HelpOutcome::Helped, "returns", 5),
+        (HelpOutcome::DidNotHelp, "returns", 1),
+        (HelpOutcome::DidNotHelp, "missing-parcel", 2),
+        (HelpOutcome::WroteAnyway, "missing-parcel", 3),
+    ] {
+        for _ in 0..times {
+            server.roles.desk.count_help_outcome(site, outcome, subject.into(), now).await?;
+        }
     }
     Ok(())
 }
