@@ -13,6 +13,7 @@ COPY proto/buf.yaml proto/
 COPY proto/google proto/google
 COPY proto/frontdesk proto/frontdesk
 COPY proto/clients/typescript proto/clients/typescript
+COPY services/docs services/docs
 COPY services/web services/web
 RUN npm run build
 

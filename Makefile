@@ -11,7 +11,7 @@ CENTRIFUGO := target/tools/centrifugo-v$(CENTRIFUGO_VERSION)/centrifugo
 NATS_SERVER := target/tools/nats-server-v$(NATS_VERSION)/nats-server
 PAGES := node_modules/.pages
 PAGE_SOURCES := $(shell find $(WEB)/src $(WEB)/public $(WEB)/scripts $(CLIENT)/src $(CLIENT)/scripts \
-	proto/frontdesk/v1 -name generated -prune -o -type f -print 2>/dev/null) \
+	services/docs proto/frontdesk/v1 -name generated -prune -o -type f -print 2>/dev/null) \
 	$(wildcard $(WEB)/*.json $(CLIENT)/*.json $(CLIENT)/*.yaml)
 
 .PHONY: help run build pages pictures deny verify fix test test-all kube-test fuzz soak shift attack bad-day bench microbench click-bench assistant-bench rivals rivals-needs clean

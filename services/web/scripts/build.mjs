@@ -3,6 +3,7 @@
 //   widget/app.js, widget/texts/*.js  modules that the loader imports
 //   widget/invitations.js             a module for sites that have invitations
 //   widget/markdown.js                a module that the app imports for the first Markdown
+//   widget/help-*, docs/              the parts of the help centre and of the handbook
 //   index.html, assets/               the workspace
 //   portal/, demo/                    further pages with hashed assets
 //   *.gz                              a compressed copy of each text file
@@ -13,6 +14,7 @@ import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
 import { build } from "vite";
 import { checkSizes } from "./check-sizes.mjs";
+import { writeHandbook, writeHelpTexts } from "./help-files.mjs";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 const target = "es2022";
@@ -35,7 +37,13 @@ function buildScript(name, entry, format) {
       target: [target, "safari15.4", "chrome100", "firefox100"],
       outDir: "dist/widget",
       emptyOutDir: false,
-      lib: { entry, formats: [format], name: "frontdeskScript", fileName: () => `${name}.js` },
+      lib: {
+        entry,
+        formats: [format],
+        name: "frontdeskScript",
+        fileName: () => `${name}.js`,
+        cssFileName: name,
+      },
       // Vite keeps the white space of a module, because it expects another build to follow.
       rolldownOptions: {
         output: { minify: true, paths: { marked: "./markdown.js" } },
@@ -89,7 +97,10 @@ await buildScript("loader", "src/widget/loader/main.ts", "iife");
 await buildScript("app", "src/widget/app.tsx", "es");
 await buildScript("invitations", "src/widget/invitations/inviter.ts", "es");
 await buildScript("markdown", fileURLToPath(import.meta.resolve("marked")), "es");
+await buildScript("help-page", "src/help/help-page.ts", "iife");
 await buildTexts();
+writeHelpTexts(root);
+writeHandbook(root);
 const workspace = await buildPage("workspace", "", WORKSPACE_CHUNKS);
 await buildPage("portal");
 await buildPage("demo");

@@ -1,6 +1,7 @@
 // The widget's app. It renders the panel into the loader's shadow root.
 
 import { render } from "preact";
+import articleStyles from "../ui/article-body.css?inline";
 import baseStyles from "../ui/base.css?inline";
 import emojiStyles from "../ui/emoji-picker.css?inline";
 import { hideInputMethodKeys } from "../ui/input-method";
@@ -10,6 +11,7 @@ import { ChatAnnouncer } from "./chat-announcer";
 import { ChatPanel } from "./chat-panel";
 import styles from "./chat-panel.css?inline";
 import formStyles from "./forms.css?inline";
+import helpStyles from "./help/help.css?inline";
 import homeStyles from "./home/home.css?inline";
 import bubbleStyles from "./invitations/invitation-bubble.css?inline";
 import type { WidgetApp, WidgetHost } from "./loader-contract";
@@ -27,6 +29,8 @@ const STYLE_SHEETS = [
   questionStyles,
   bubbleStyles,
   homeStyles,
+  articleStyles,
+  helpStyles,
 ];
 
 export function mountApp(host: WidgetHost): WidgetApp {
@@ -39,6 +43,7 @@ export function mountApp(host: WidgetHost): WidgetApp {
   const update = () => {
     if (host.isOpen && !wasOpen) findUnseenChat();
     if (!host.isOpen && wasOpen) store.returnToOpenChat();
+    if (!host.isOpen) store.shownArticle = undefined;
     wasOpen = host.isOpen;
     store.followInvitation();
     store.markSeenEventsRead();

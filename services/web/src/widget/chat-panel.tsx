@@ -6,6 +6,8 @@ import { ChatEndedView } from "./chat-ended";
 import { ContactForm } from "./contact-form";
 import { type ChatViewProps, ConversationView } from "./conversation-view";
 import { useFullScreenLayout } from "./full-screen-layout";
+import { findArticleName } from "./help/article-html";
+import { ArticleReader } from "./help/article-reader";
 import { HomeScreen } from "./home/home-screen";
 import { type PanelDialog, PanelHeader } from "./panel-header";
 import type { PanelStore } from "./panel-store";
@@ -19,7 +21,7 @@ import type { WidgetTexts } from "./widget-texts";
 const FOCUSABLE_SELECTOR = "button:not([disabled]), input, textarea, a[href], [tabindex='0']";
 
 export function ChatPanel({ store }: { store: PanelStore }) {
-  const { shownChat: chat, texts } = store;
+  const { shownChat: chat, shownArticle, texts } = store;
   const { portal } = store.host;
   const [dialog, setDialog] = useState<PanelDialog>();
   const panel = useRef<HTMLElement>(null);
@@ -36,13 +38,21 @@ export function ChatPanel({ store }: { store: PanelStore }) {
     if ((isFirstRender.current || isLost) && isModal)
       (panel.current?.querySelector<HTMLElement>("[data-autofocus]") ?? panel.current)?.focus();
     isFirstRender.current = false;
-  }, [chat, chat?.state.phase === "resolved", chat?.state.contact, dialog, store.awaitsStoredChat]);
+  }, [
+    chat,
+    chat?.state.phase === "resolved",
+    chat?.state.contact,
+    dialog,
+    store.awaitsStoredChat,
+    shownArticle,
+  ]);
 
   const onKeyDown = (event: KeyboardEvent) => {
     // The page must not handle these keys as its own shortcuts.
     event.stopPropagation();
     if (event.key === "Escape") {
-      if (dialog) setDialog(undefined);
+      if (shownArticle) store.showArticle();
+      else if (dialog) setDialog(undefined);
       else store.host.close();
     } else if (event.key === "Tab" && panel.current && isModal && !portal)
       trapFocusInPanel(panel.current, event);
@@ -57,6 +67,7 @@ export function ChatPanel({ store }: { store: PanelStore }) {
       aria-label={texts.chatTitle}
       tabIndex={-1}
       onKeyDown={onKeyDown}
+      onClick={(event) => portal || followArticleLink(store, event)}
     >
       <PanelHeader store={store} showDialog={setDialog} />
       {chat && <TicketStatus store={store} chat={chat} />}
@@ -104,8 +115,21 @@ export function ChatPanel({ store }: { store: PanelStore }) {
           }}
         />
       )}
+      {shownArticle && <ArticleReader key={shownArticle.slug} store={store} name={shownArticle} />}
     </section>
   );
+}
+
+/** A link to an article or to one of its headings stays in the panel, whoever has written it. */
+function followArticleLink(store: PanelStore, event: MouseEvent): void {
+  const link = (event.target as Element).closest("a");
+  const address = link?.getAttribute("href") ?? "";
+  const name = findArticleName(address, store.desk.state.welcome?.site);
+  if (!link || event.ctrlKey || event.metaKey || !(name || address[0] === "#")) return;
+  event.preventDefault();
+  const root = link.getRootNode() as ShadowRoot;
+  if (name) store.showArticle(name);
+  else root.getElementById(decodeURI(address.slice(1)))?.scrollIntoView();
 }
 
 function ChatView({ store, chat }: ChatViewProps) {

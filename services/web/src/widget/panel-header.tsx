@@ -24,7 +24,7 @@ export function PanelHeader({ store, showDialog }: MenuProps) {
   return (
     <div class="panel-header" part="header">
       {portal && <h1 class="visually-hidden">{portal.siteTitle || texts.chatTitle}</h1>}
-      {chat && !portal && !store.isChatLive && (
+      {chat && !portal && !store.isChatLive && !store.shownArticle && (
         <button
           type="button"
           class="icon-button back-button"
@@ -52,7 +52,7 @@ export function PanelHeader({ store, showDialog }: MenuProps) {
           <p class="online-status">{isBot ? texts.botLabel : texts.agentOnline}</p>
         )}
       </div>
-      {chat && !store.desk.state.stopReason && (
+      {chat && !store.desk.state.stopReason && !store.shownArticle && (
         <ChatMenu store={store} chat={chat} showDialog={showDialog} />
       )}
       {!portal && (

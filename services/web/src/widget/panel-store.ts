@@ -11,11 +11,14 @@ import {
   Refused,
   type UploadOptions,
 } from "@frontdesk/client";
+import { methods } from "@frontdesk/client/api";
 import { ConnectionWarning } from "../ui/connection-warning";
 import { ObservableStore } from "../ui/observable-store";
 import type { MessageLine } from "../ui/thread-lines";
 import { UploadList } from "../ui/uploads";
+import { type ArticleName, findArticleName } from "./help/article-html";
 import type { AcceptedInvitation, WidgetHost } from "./loader-contract";
+import { postAnonymously } from "./post-anonymously";
 import { SiteStorage } from "./site-storage";
 import en from "./texts/en.json";
 import { isVisitorBlocked } from "./use-delivery";
@@ -44,6 +47,9 @@ export class PanelStore extends ObservableStore {
   /** The open conversation that the visitor has left to read an earlier one. */
   #leftChatId: string | undefined;
   #dismissedAnswer = "";
+  /** The article that the visitor has last read without a chat. */
+  #readSlug: string | undefined;
+  shownArticle: ArticleName | undefined;
   chat: Chat | undefined;
   /** Stays true after the visitor has lost the chat, for example by an erasure. */
   hadChat = false;
@@ -159,6 +165,21 @@ export class PanelStore extends ObservableStore {
     this.notifyChange();
   }
 
+  /** Without a name, it closes the article. */
+  showArticle(name?: ArticleName): void {
+    this.shownArticle = name;
+    if (name && !this.shownChat) this.#readSlug = name.slug;
+    this.notifyChange();
+  }
+
+  countHelp(
+    name: "HELPED" | "DID_NOT_HELP" | "WROTE_ANYWAY" | "FOUND_NOTHING",
+    subject = "",
+  ): void {
+    const outcome = `HELP_OUTCOME_${name}` as const;
+    if (subject) void postAnonymously(this.host, methods.CountHelpOutcome, { outcome, subject });
+  }
+
   openChat(id: string): void {
     if (this.chat && this.chat.state.phase !== "resolved") this.#leftChatId = this.chat.id;
     this.#isAtHome = false;
@@ -222,6 +243,9 @@ export class PanelStore extends ObservableStore {
         consentVersion,
       });
       this.host.emit("start", { conversationId: chat.id });
+      const onPage = findArticleName(this.visit.page, this.desk.state.welcome?.site);
+      this.countHelp("WROTE_ANYWAY", this.#readSlug ?? onPage?.slug);
+      this.#readSlug = undefined;
     } catch (error) {
       const { chat, consent, connection } = this.desk.state;
       // The visitor has given the chat up or logged out, or the panel shows why the client stopped.
@@ -261,8 +285,8 @@ export class PanelStore extends ObservableStore {
     const lastSeq = chat?.state.events.at(-1)?.seq ?? 0;
     if (!chat || lastSeq <= chat.state.readSeq) return;
     const lastEvent = `${chat.id} ${lastSeq}`;
-    if (this.host.isOpen && this.shownChat && document.visibilityState === "visible")
-      this.#storage.write("seen", lastEvent);
+    const isShown = this.host.isOpen && this.shownChat && !this.shownArticle;
+    if (isShown && document.visibilityState === "visible") this.#storage.write("seen", lastEvent);
     else if (this.#storage.read("seen") !== lastEvent) return;
     chat.markRead();
   }

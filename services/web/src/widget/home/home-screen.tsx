@@ -6,6 +6,7 @@ import type { WidgetHome } from "@frontdesk/client/api";
 import { ChevronRightIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { formatDay, formatTimeOfDay, initials } from "../../ui/format";
+import { HelpCard } from "../help/help-card";
 import type { PanelStore } from "../panel-store";
 import { Picture } from "../picture";
 import { SiteMessage } from "../questions/open-question";
@@ -35,6 +36,7 @@ export function HomeScreen({ store }: { store: PanelStore }) {
       {home && <TeamCard store={store} home={home} />}
       {host.invitation && <SiteMessage text={host.invitation.text} />}
       {chats[0] && <EarlierChatsCard store={store} chats={chats} />}
+      {home?.hasArticles && <HelpCard store={store} />}
       {home?.quickReplies?.[0] && (
         <div class="home-card" part="card">
           <h4>{texts.commonQuestions}</h4>

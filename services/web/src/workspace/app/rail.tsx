@@ -1,6 +1,6 @@
 // The links to the features, with the number of things that wait. On telephones it is a bottom bar.
 
-import { KeyboardIcon, SearchIcon } from "lucide-preact";
+import { CircleHelpIcon, KeyboardIcon, SearchIcon } from "lucide-preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { AgentStatusMenu } from "../agents/agent-status-menu";
 import { FrontdeskLogo } from "../frontdesk-logo";
@@ -52,6 +52,7 @@ export function Rail() {
       <div class="rail-tools">
         <RailTool id="palette" keys="mod+k" Icon={SearchIcon} Dialog={CommandPalette} />
         <RailTool id="shortcuts" keys="?" Icon={KeyboardIcon} Dialog={ShortcutSheet} />
+        <HandbookButton />
       </div>
       <AgentStatusMenu />
     </nav>
@@ -96,6 +97,20 @@ function RailLink({ feature, kind = "open", count = 0 }: RailCount & { feature: 
         </span>
       )}
     </a>
+  );
+}
+
+function HandbookButton() {
+  const [title, Icon, run] = [t("handbook"), CircleHelpIcon, () => void open("docs/")];
+  useCommands([{ id: "handbook", title, group: t("workspace"), Icon, run }]);
+  return (
+    <IconButton
+      class="rail-item"
+      label={title}
+      Icon={Icon}
+      data-tooltip-side="right"
+      onClick={run}
+    />
   );
 }
 

@@ -24,7 +24,9 @@ export function ArticleActions(edit: ArticleEdit) {
     edit.setUnsaved();
     navigate(routeHref(["articles"]));
   };
+  const show = () => open(`help/${store.site}/${text.language}/${stored.slug}`);
   const items = [
+    !text.draft && !stored.staffOnly && { label: t("showInHelpCentre"), run: show },
     { label: t("versions"), run: () => setDialog("versions") },
     !text.draft && { label: t("unpublish"), run: () => save(true) },
     text !== texts[0] && { label: t("removeTranslation"), run: removeText },

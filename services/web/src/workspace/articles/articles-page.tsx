@@ -1,7 +1,7 @@
 // The page Articles: its tabs at `#/articles/NAME`, and the editor at `new` and `edit/ID`.
 
 import "./articles.css";
-import { PlusIcon } from "lucide-preact";
+import { ExternalLinkIcon, PlusIcon } from "lucide-preact";
 import type { ComponentType } from "preact";
 import { useCommands } from "../app/commands";
 import { lazyComponent } from "../app/lazy";
@@ -43,7 +43,7 @@ export function ArticlesPage() {
 }
 
 function ArticleSections({ name }: { name: string | undefined }) {
-  const { isSupervisor, isAdministrator } = useStaffStore();
+  const { isSupervisor, isAdministrator, site } = useStaffStore();
   const sections = SECTIONS.filter((section) => isSupervisor || !section.needsSupervisor);
   const section = sections.find(({ id }) => id === name) ?? LIST;
   const tabs = sections.map((tab) => ({ ...tab, href: routeHref(["articles", tab.id]) }));
@@ -51,9 +51,14 @@ function ArticleSections({ name }: { name: string | undefined }) {
   usePageTitle(section.label);
   useCommands([{ id: "new-article", title: t("new"), group: t("articles"), Icon: PlusIcon, run }]);
   const actions = (
-    <Button class="primary" onClick={run}>
-      <PlusIcon /> {t("new")}
-    </Button>
+    <>
+      <a class="button" href={`help/${site}/`} target="_blank" rel="noopener">
+        <ExternalLinkIcon /> {t("helpCentre")}
+      </a>
+      <Button class="primary" onClick={run}>
+        <PlusIcon /> {t("new")}
+      </Button>
+    </>
   );
   return (
     <Page wide title={t("articles")} actions={actions}>

@@ -100,6 +100,7 @@ const SECTIONS: Record<string, string[]> = {
   general: [
     "title",
     "languages",
+    "help_centre",
     "require_second_factor",
     "limit_agents_to_own_queues",
     "away_after_missed",

@@ -15,6 +15,9 @@ export function GeneralPage() {
         <Setting path={["limit_agents_to_own_queues"]} />
         <Setting path={["away_after_missed"]} />
       </Card>
+      <Card title={t("field.help_centre")}>
+        <Setting path={["help_centre", "domain"]} />
+      </Card>
       <Card title={t("spam")}>
         <Setting path={["proof_of_work_bits"]} />
       </Card>
