@@ -86,6 +86,18 @@ test("a customer's page, with its menu", async () => {
   await checkPage(sam, "customer", ".customer-history a");
 });
 
+test("the help centre, the handbook, and an article in the widget", async () => {
+  for (const path of ["docs/assistant/help-centre", "help/demo/de/refunds", "help/?q=order", "help/"]) {
+    await visitor.page.goto(`${frontdesk.listen}/${path}`);
+    await checkPage(visitor, path.replace(/\W/g, "-"), "h1");
+  }
+  await openWidget(visitor, frontdesk.demo);
+  await visitor.page.locator(".help-card input").fill("refund");
+  await visitor.page.locator(".help-card button", { hasText: "refund" }).first().click();
+  await checkPage(visitor, "widget-article", ".article-body");
+  await click(visitor, "Minimise chat");
+});
+
 test("a live chat, from the widget's home screen to the rating", async (t) => {
   const check = (user, name, selector) => t.test(name, () => checkPage(user, name, selector));
   await setStatusOnline(sam);

@@ -124,7 +124,7 @@ export function ChatPanel({ store }: { store: PanelStore }) {
 function followArticleLink(store: PanelStore, event: MouseEvent): void {
   const link = (event.target as Element).closest("a");
   const address = link?.getAttribute("href") ?? "";
-  const name = findArticleName(address, store.desk.state.welcome?.site);
+  const name = findArticleName(address, store.homeSite ?? store.desk.state.welcome?.site);
   if (!link || event.ctrlKey || event.metaKey || !(name || address[0] === "#")) return;
   event.preventDefault();
   const root = link.getRootNode() as ShadowRoot;

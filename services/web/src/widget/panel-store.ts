@@ -49,6 +49,8 @@ export class PanelStore extends ObservableStore {
   #dismissedAnswer = "";
   /** The article that the visitor has last read without a chat. */
   #readSlug: string | undefined;
+  /** The site's id, which the home screen may learn before the connection does. */
+  homeSite: string | undefined;
   shownArticle: ArticleName | undefined;
   chat: Chat | undefined;
   /** Stays true after the visitor has lost the chat, for example by an erasure. */

@@ -19,6 +19,7 @@ export function useWidgetHome(store: PanelStore): WidgetHome | undefined {
     let isCurrent = true;
     const load = async () => {
       const loaded = await postAnonymously(host, methods.DescribeWidgetHome, request);
+      store.homeSite ??= loaded?.site;
       if (loaded && isCurrent) setHome(loaded);
     };
     void load();

@@ -52,9 +52,9 @@ function ArticleSections({ name }: { name: string | undefined }) {
   useCommands([{ id: "new-article", title: t("new"), group: t("articles"), Icon: PlusIcon, run }]);
   const actions = (
     <>
-      <a class="button" href={`help/${site}/`} target="_blank" rel="noopener">
+      <Button onClick={() => open(`help/${site}/`)}>
         <ExternalLinkIcon /> {t("helpCentre")}
-      </a>
+      </Button>
       <Button class="primary" onClick={run}>
         <PlusIcon /> {t("new")}
       </Button>

@@ -1,0 +1,81 @@
+// Visitors find and read the sample articles: in the help centre, without scripts, and in the widget.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { expectEventually } from "./support/browser.mjs";
+import { frontdesk, setUpFixture } from "./support/fixture.mjs";
+import { startShop } from "./support/shop.mjs";
+import { openPanel, startChat } from "./support/widget-fixture.mjs";
+
+let visitor;
+let scriptless;
+let tea;
+
+setUpFixture(
+  async (openUsers) => {
+    [visitor] = await openUsers(1);
+    [scriptless] = await openUsers(1, { javaScriptEnabled: false, locale: "de-AT" });
+    const body = "Use **hot & fresh** water, or get [a refund](refunds). <img src=x onerror=alert(1)>";
+    const article = { slug: "tea", pages: ["/page-*"], texts: [{ language: "en", title: "Brewing oolong", body }] };
+    tea = (await frontdesk.callAs("supervisor", "CreateArticle", { article })).articleId;
+  },
+  { sample: true },
+);
+
+const expectCounted = (kind, subject) =>
+  expectEventually(async () => (await frontdesk.callAs("supervisor", "GetHelpSignals", {}))[kind]?.[subject], 1);
+
+test("search as you type finds the refunds in three languages", async () => {
+  const { page, problems } = visitor;
+  await page.goto(`${frontdesk.listen}/help`);
+  for (const text of ["退款", "Rückerstattung", "money back"]) {
+    await page.getByRole("searchbox").fill(text);
+    await page.waitForURL((url) => url.searchParams.get("q") === text);
+    assert.equal(await page.locator(".results a").first().getAttribute("href"), "./refunds", text);
+  }
+  await page.getByRole("searchbox").fill("zeppelin");
+  await expectCounted("foundNothing", "zeppelin");
+  await page.getByRole("button", { name: "Write to us" }).click();
+  await page.locator(".help-card").waitFor();
+  assert.deepEqual(problems, []);
+});
+
+test("a visitor without scripts searches, reads and votes", async () => {
+  const { page } = scriptless;
+  await page.goto(`${frontdesk.listen}/help/`);
+  await page.getByRole("searchbox").fill("oolong");
+  await Promise.all([page.waitForURL(/q=oolong/), page.keyboard.press("Enter")]);
+  await page.getByRole("link", { name: "Brewing oolong" }).click();
+  await page.getByRole("button", { name: "Ja" }).click();
+  await page.getByText("Danke für Ihre Bewertung").waitFor();
+  await expectCounted("helped", tea);
+});
+
+test("the widget shows the articles of its page, also with Trusted Types", async (t) => {
+  const [{ page }, shop] = [visitor, await startShop(frontdesk)];
+  t.after(() => shop.stop());
+  await page.goto(shop.addPage({ headers: { "Content-Security-Policy": "require-trusted-types-for 'script'" } }));
+  await openPanel(page);
+  await page.getByRole("button", { name: "Brewing oolong" }).click();
+  assert.equal(await page.locator(".article-body strong").textContent(), "hot & fresh");
+  assert.equal(await page.locator(".article-body img").count(), 0);
+  await page.getByRole("link", { name: "a refund" }).click();
+  await page.getByRole("heading", { name: /refund/i }).first().waitFor();
+  await page.keyboard.press("Escape");
+  await page.getByRole("searchbox").fill("oolo");
+  await page.getByRole("button", { name: /Brewing oolong.*hot/ }).click();
+  await page.getByRole("button", { name: "No", exact: true }).click();
+  await page.getByRole("button", { name: "Back", exact: true }).click();
+  await startChat(page, "How hot?");
+  await expectCounted("didNotHelp", tea);
+  await expectCounted("wroteAnyway", tea);
+});
+
+test("the handbook can be searched, and its pages link to each other", async () => {
+  const { page } = visitor;
+  await page.goto(`${frontdesk.listen}/docs/operate/kubernetes/install`);
+  await page.getByRole("searchbox").fill("sitemap");
+  await page.getByRole("link", { name: "Publish a help centre" }).click();
+  await page.locator(".article-body").getByRole("link", { name: "a proxy" }).click();
+  await page.getByRole("heading", { name: "Run Frontdesk behind a proxy" }).waitFor();
+});
