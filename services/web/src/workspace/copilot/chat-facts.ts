@@ -55,7 +55,7 @@ export function findHandOver(chat: StaffChat, agentId: string | undefined): numb
   const last = chat.events.findLast(
     (one) => isHandOver(one) || (one.message && one.by?.id === agentId),
   );
-  if (!last || last.message || !chat.isOwn) return undefined;
+  if (!last || last.message || !chat.canReply || chat.isResolved) return undefined;
   const earlier = chat.events.filter(({ message, seq }) => message && seq < last.seq);
   return earlier.length >= MIN_SUMMARIZED_MESSAGES ? last.seq : undefined;
 }

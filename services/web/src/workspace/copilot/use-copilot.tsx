@@ -37,7 +37,7 @@ export function useCopilot(props: ChatProps, insert: CopilotProps["insert"]) {
   const { store, chat } = props;
   const [shown, show] = useState<keyof typeof PARTS>();
   const [closedHandOver, closeHandOver] = useState<number>();
-  const handOver = useMemo(() => findHandOver(chat, store.me.id), [chat.events.length, chat.isOwn]);
+  const handOver = useMemo(() => findHandOver(chat, store.me.id), [chat.events.length, chat.phase]);
   const [language, offered] = [translatedLanguage(chat), foreignLanguage(chat.language)];
   const needsModel = shown === "summary" || shown === "translate" || handOver || offered;
   const { data, isLoading } = useQuery("GetCopilot", needsModel ? {} : undefined);
