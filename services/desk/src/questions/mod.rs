@@ -56,7 +56,7 @@ async fn read_first_question(
     };
     let events =
         events.into_iter().flat_map(|followed| event_from_proto(followed.event, Seq::ZERO));
-    let own_events = events.filter(|event| event.by.id == summary.visitor.id);
+    let own_events = events.filter(|event| event.by.kind == summary.visitor.kind);
     let texts = own_events.filter_map(|event| match &event.body {
         EventBody::Message { text, question: None, .. } => Some(cut_matched_text(text).to_owned()),
         _ => None,
