@@ -1,5 +1,5 @@
-//! Decides for whom a look-up may run, and puts its result into the team's template. A claimed
-//! identity must never get here.
+//! Finds the proven identity for a look-up, and puts its result into the team's template.
+//! A claimed identity must never pass.
 
 use crate::conversation::{ConversationSummary, MessageOrigin, SenderCheck};
 use crate::messages::escape_markdown;
