@@ -7,6 +7,9 @@ use frontdesk_core::sorted_questions::{Accuracy, TestedQuestion};
 use frontdesk_rpc::ApiError;
 use frontdesk_telemetry::tasks;
 use std::sync::Arc;
+use tokio::time::{Duration, Instant};
+
+const RETRY_AFTER_MODEL_FAILURE: Duration = Duration::from_secs(5 * 60);
 
 #[derive(Default)]
 pub(crate) struct MatcherTest {
@@ -14,6 +17,7 @@ pub(crate) struct MatcherTest {
     /// The address and the name of the model for embeddings.
     model: Option<(String, String)>,
     questions: Vec<TestedQuestion>,
+    retry_at: Option<Instant>,
 }
 
 pub(crate) async fn measure_accuracy(
@@ -26,15 +30,19 @@ pub(crate) async fn measure_accuracy(
     let revision = Some(desk.load_matcher_examples(&site, test.revision).await?.revision);
     let model = desk.find_site_config(&site).await?.and_then(|c| c.models.embeddings.clone());
     let model = model.map(|endpoint| (endpoint.url, endpoint.model));
-    if (revision, &model) == (test.revision, &test.model) {
+    if (revision, &model) == (test.revision, &test.model)
+        && test.retry_at.is_none_or(|at| Instant::now() < at)
+    {
         return Ok(Accuracy::of_questions(&test.questions, wanted_percent));
     }
     let (texts, articles): (_, Vec<_>) = desk.list_test_questions(&site).await?.into_iter().unzip();
     // A customer does not wait for the test, so it goes on when its caller gives up.
     let testing = tasks::spawn("assistant.accuracy", async move {
         let matches = matchers.match_held_out_questions(&site, texts).await?;
-        *test =
-            MatcherTest { revision, model, questions: articles.into_iter().zip(matches).collect() };
+        let has_failed = model.is_some() && matches.iter().flatten().any(|m| !m.uses_embeddings);
+        let retry_at = has_failed.then(|| Instant::now() + RETRY_AFTER_MODEL_FAILURE);
+        let questions = articles.into_iter().zip(matches).collect();
+        *test = MatcherTest { revision, model, questions, retry_at };
         Ok(Accuracy::of_questions(&test.questions, wanted_percent))
     });
     testing.await.map_err(task_failure)?

@@ -17,6 +17,8 @@ pub struct ArticleMatch {
     pub article: ArticleId,
     /// From 0 to 1. The same value means different precision on different sites.
     pub confidence: f32,
+    /// Confidences with and without embeddings cannot be compared.
+    pub uses_embeddings: bool,
 }
 
 /// The texts by which a site's published public articles are found, in all languages.

@@ -14,8 +14,8 @@ pub type TestedQuestion = (Option<ArticleId>, Vec<ArticleMatch>);
 /// `AssistantAccuracy` in the schema explains the numbers.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
 pub struct Accuracy {
-    /// The assistant answers outright from this confidence on. `None`: it only offers.
-    pub threshold: Option<f32>,
+    /// The weakest match that the assistant answers outright. `None`: it only offers.
+    pub threshold: Option<ArticleMatch>,
     pub tested: u32,
     pub answerable: u32,
     pub offered_right: u32,
@@ -34,12 +34,12 @@ impl Accuracy {
             accuracy.answerable += u32::from(article.is_some());
             if let Some(best) = matches.first().filter(|m| m.confidence >= MIN_OFFER_CONFIDENCE) {
                 accuracy.offered_right += u32::from(matches.iter().any(is_right));
-                answers.push((best.confidence, is_right(best)));
+                answers.push((*best, is_right(best)));
             }
         }
-        answers.sort_by(|a, b| b.0.total_cmp(&a.0));
+        answers.sort_by(|a, b| b.0.confidence.total_cmp(&a.0.confidence));
         let (mut answered, mut answered_right) = (0, 0);
-        for equals in answers.chunk_by(|a, b| a.0.total_cmp(&b.0).is_eq()) {
+        for equals in answers.chunk_by(|a, b| a.0.confidence <= b.0.confidence) {
             answered += equals.len() as u32;
             answered_right += equals.iter().filter(|answer| answer.1).count() as u32;
             let is_precise = answered_right * 100 >= (answered + 1) * u32::from(wanted_percent);
@@ -60,16 +60,22 @@ pub fn has_three_words(text: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::assistant::AssistantOutcome::{self, Answer};
 
     /// The most confident answer comes first. `+` is right, and `-` has no article.
     fn count_answered(verdicts: &str, wanted_percent: u8) -> u32 {
         let article = ArticleId::from_uuid(uuid::Uuid::nil());
         let questions = verdicts.chars().enumerate().map(|(place, verdict)| {
             let confidence = 1.0 - place as f32 / 100.0;
-            ((verdict == '+').then_some(article), vec![ArticleMatch { article, confidence }])
+            let best = ArticleMatch { article, confidence, uses_embeddings: true };
+            ((verdict == '+').then_some(article), vec![best])
         });
         let accuracy = Accuracy::of_questions(&Vec::from_iter(questions), wanted_percent);
-        assert_eq!(accuracy.threshold.is_some(), accuracy.answered > 0);
+        for uses_embeddings in [true, false] {
+            let best = [ArticleMatch { article, confidence: 1.0, uses_embeddings }];
+            let answers = AssistantOutcome::of_matches(&best, accuracy.threshold) == Answer;
+            assert_eq!(answers, uses_embeddings && accuracy.answered > 0);
+        }
         accuracy.answered
     }
 

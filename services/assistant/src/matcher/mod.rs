@@ -105,7 +105,8 @@ impl Matcher {
             let likeness =
                 parts.iter().map(|(by, vector, share)| share * by.likeness(class, vector));
             let confidence = probability * likeness.sum::<f32>().min(1.0).powf(power);
-            (confidence > 0.0).then_some(ArticleMatch { article: self.articles[class], confidence })
+            let (article, uses_embeddings) = (self.articles[class], embedding.is_some());
+            (confidence > 0.0).then_some(ArticleMatch { article, confidence, uses_embeddings })
         };
         let mut matches: Vec<_> =
             classes.into_iter().take(MAX_MATCHES).filter_map(to_match).collect();

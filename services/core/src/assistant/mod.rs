@@ -62,7 +62,11 @@ pub enum AssistantOutcome {
 
 impl AssistantOutcome {
     /// `threshold` is `None` until the site has earned one.
-    pub fn of_matches(matches: &[ArticleMatch], threshold: Option<f32>) -> Self {
+    pub fn of_matches(matches: &[ArticleMatch], threshold: Option<ArticleMatch>) -> Self {
+        let is_comparable = |least: &ArticleMatch| {
+            matches.iter().all(|m| m.uses_embeddings == least.uses_embeddings)
+        };
+        let threshold = threshold.filter(is_comparable).map(|least| least.confidence);
         let reaches = |least: f32| matches.first().is_some_and(|best| best.confidence >= least);
         match (reaches(MIN_OFFER_CONFIDENCE), threshold.is_some_and(reaches)) {
             (false, _) => Self::HandOver,
