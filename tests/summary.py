@@ -1,19 +1,20 @@
-"""Prints the times of the stages of tests/run.sh, the slowest tests, and "N passed, N failed" as the
-last line. The counts come from the JUnit files that all test runners write."""
+"""Prints the times of the stages of tests/run.sh, the slowest tests, the failures, and
+"N passed, N failed" as the last line. The counts come from the JUnit files that all test runners write."""
 
 import sys
 from pathlib import Path
 from xml.etree import ElementTree
 
 SLOWEST_TEST_COUNT = 15
+MAX_REASON_LENGTH = 800
 
 
 def read_test_cases(report):
-    """Name, seconds and failure (true or false) of each test that ran."""
+    """Name, seconds and the reason of its failure (or None) of each test that ran."""
     for case in ElementTree.parse(report).iter("testcase") if report.exists() else []:
         if case.find("skipped") is None:
-            has_failed = case.find("failure") is not None or case.find("error") is not None
-            yield case.get("name"), float(case.get("time", 0)), has_failed
+            reasons = (one.text or one.get("message", "") for one in case if one.tag in ("failure", "error"))
+            yield case.get("name"), float(case.get("time", 0)), next(reasons, None)
 
 
 def main(folder):
@@ -22,7 +23,7 @@ def main(folder):
     for line in (folder / "stages").read_text().splitlines():
         stage, started, ended, exit_code = line.split()
         cases = list(read_test_cases(folder / f"{stage}.xml"))
-        stage_failed = sum(has_failed for _, _, has_failed in cases)
+        stage_failed = sum(reason is not None for _, _, reason in cases)
         stage_passed = len(cases) - stage_failed
         # A stage that fails without a failed test counts as one failure.
         stage_failed = stage_failed or int(exit_code != "0")
@@ -32,6 +33,9 @@ def main(folder):
     print("\nslowest tests")
     for name, seconds, _ in sorted(all_cases, key=lambda case: -case[1])[:SLOWEST_TEST_COUNT]:
         print(f"{seconds:>6.0f} s  {name}")
+    for name, _, reason in all_cases:
+        if reason is not None:
+            print(f"\nfailed: {name}\n{reason.strip()[:MAX_REASON_LENGTH]}")
     print(f"\n{passed} passed, {failed} failed")
     return failed > 0
 

@@ -57,11 +57,11 @@ export class FollowedChats {
     return chat;
   }
 
-  /** Applies the state in an answer, unless newer events have overtaken it, and follows from there. */
+  /** Applies the state in an answer, and follows from there. */
   follow(state: ConversationState): void {
     const chat = this.#getOrCreate(state.conversationId);
     this.#renewDoubtfulSubscription(chat);
-    if ((state.headSeq ?? Infinity) >= lastSeq(chat)) chat.applyConversationState(state);
+    chat.applyConversationState(state);
     this.#subscribe(chat, state.headSeq);
     this.#store.notifyChange();
   }
@@ -158,8 +158,7 @@ export class FollowedChats {
   }
 
   handleReplay(id: string): void {
-    const chat = this.get(id);
-    if (chat) chat.events = [];
+    this.get(id)?.forgetEvents();
   }
 
   // ---- Subscriptions ------------------------------------------------------

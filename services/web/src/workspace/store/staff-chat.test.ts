@@ -78,6 +78,31 @@ describe("events that the server's state already includes", () => {
   });
 });
 
+describe("a state that arrives late", () => {
+  const unassigned = {
+    conversationId: "c",
+    phase: "CONVERSATION_PHASE_INBOX",
+    headSeq: 1,
+  } as const;
+
+  it("does not undo a newer state, unless the server has lost that one", () => {
+    const chat = createChat(alex);
+    chat.applyConversationState({ ...unassigned, assignee: alex, headSeq: 2 });
+    chat.applyConversationState(unassigned);
+    expect(chat.isOwn).toBe(true);
+    chat.forgetEvents();
+    chat.applyConversationState(unassigned);
+    expect(chat.isOwn).toBe(false);
+  });
+
+  it("does not undo a newer event", () => {
+    const chat = createChat(alex);
+    applyEvents(chat, { movedToInbox: {} }, { resolved: {} });
+    chat.applyConversationState({ ...unassigned, language: "de" });
+    expect(chat).toMatchObject({ isResolved: true, language: "de" });
+  });
+});
+
 describe("alarms", () => {
   it("are shown once each, and a reply removes the unanswered alarm", () => {
     const chat = createChat(alex);

@@ -279,9 +279,14 @@ export class StaffChat {
     this.visitorLeftAt = leftAt === undefined ? undefined : parseTimestampMs(leftAt, 0);
   }
 
+  /** States come over HTTP and over the live connection, so a state or an event may overtake one. */
   applyConversationState(state: ConversationState): void {
-    this.#serverStateSeq = Math.max(this.#serverStateSeq, state.headSeq ?? 0);
+    const { headSeq = this.#serverStateSeq } = state;
     this.isInaccessible = false;
+    this.visitorReadSeq = Math.max(this.visitorReadSeq, state.visitorReadSeq ?? 0);
+    this.ownReadSeq = Math.max(this.ownReadSeq, state.agentReadSeq ?? 0);
+    if (headSeq < this.#serverStateSeq) return;
+    this.#serverStateSeq = headSeq;
     this.isErased = state.erased ?? false;
     this.phase = state.phase;
     this.queue = state.queue ?? "";
@@ -298,8 +303,13 @@ export class StaffChat {
     this.consent = state.consent;
     this.ticket.applyConversationState(state);
     this.startedAt = parseTimestampMs(state.startedAt, this.startedAt);
-    this.visitorReadSeq = Math.max(this.visitorReadSeq, state.visitorReadSeq ?? 0);
-    this.ownReadSeq = Math.max(this.ownReadSeq, state.agentReadSeq ?? 0);
+    for (const event of this.events) if (!this.stateIncludes(event)) this.#applyStateChange(event);
+  }
+
+  /** The server has lost the last events, and sends the conversation again. */
+  forgetEvents(): void {
+    this.events = [];
+    this.#serverStateSeq = 0;
   }
 
   applyReadReceipt(push: ReadReceiptPush): void {
