@@ -188,7 +188,6 @@ describe("the workspace", () => {
     ["#/live", sam, "page"],
   ])("renders any server messages at %s", async (hash, person, pageClass) => {
     vi.stubGlobal("reportError", vi.fn());
-    vi.stubGlobal("requestAnimationFrame", (paint: () => void) => setTimeout(paint));
     vi.stubGlobal("cancelAnimationFrame", (frame: number) => clearTimeout(frame));
     vi.stubGlobal("matchMedia", () => Object.assign(new EventTarget(), { matches: true }));
     vi.stubGlobal(

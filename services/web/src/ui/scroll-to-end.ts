@@ -20,7 +20,8 @@ export function useScrollToEnd(): ScrollToEndControls {
   const scrollToEnd = () => {
     if (followsEnd.current && view.current) view.current.scrollTop = view.current.scrollHeight;
   };
-  useLayoutEffect(scrollToEnd);
+  // Other effects still change the page, which the browser would then lay out twice.
+  useLayoutEffect(() => queueMicrotask(scrollToEnd));
   useEffect(() => {
     if (!view.current) return;
     const observer = new ResizeObserver(scrollToEnd);

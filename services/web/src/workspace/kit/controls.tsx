@@ -2,11 +2,13 @@
 
 import { SearchIcon } from "lucide-preact";
 import type { ComponentChildren, ComponentProps, ComponentType, Ref } from "preact";
-import { useId } from "preact/hooks";
+import { useId, useMemo } from "preact/hooks";
 
 type IconButtonProps = ComponentProps<"button"> & { label: string; Icon: ComponentType };
 
 export function IconButton({ label, Icon, title, ...props }: IconButtonProps) {
+  // Icons are the dearest part of drawing a toolbar again.
+  const icon = useMemo(() => <Icon />, [Icon]);
   return (
     <button
       type="button"
@@ -15,7 +17,7 @@ export function IconButton({ label, Icon, title, ...props }: IconButtonProps) {
       data-tooltip={title ?? label}
       {...props}
     >
-      <Icon />
+      {icon}
     </button>
   );
 }

@@ -19,6 +19,7 @@ export function installFakeBrowser(): FakeChatServer {
   vi.useFakeTimers();
   const server = new FakeChatServer();
   const eventTarget = { addEventListener: () => {}, removeEventListener: () => {} };
+  vi.stubGlobal("requestAnimationFrame", (paint: () => void) => setTimeout(paint));
   vi.stubGlobal("document", {
     ...eventTarget,
     visibilityState: "visible",

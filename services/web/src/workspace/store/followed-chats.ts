@@ -26,6 +26,7 @@ export class FollowedChats {
   readonly #heldChats: StaffChat[] = [];
   /** Own conversations that are not followed yet. */
   #backlog: Pick<ConversationState, "conversationId" | "headSeq">[] = [];
+  #awaitsPaint = false;
   selected: StaffChat | undefined;
 
   constructor(store: StaffStore) {
@@ -71,7 +72,7 @@ export class FollowedChats {
     const chat = this.open(id);
     this.#renewDoubtfulSubscription(chat);
     this.#heldChats.push(chat);
-    this.#store.notifyChange();
+    this.#notifyAfterPaint();
     return () => void this.#heldChats.splice(this.#heldChats.indexOf(chat), 1);
   }
 
@@ -83,7 +84,7 @@ export class FollowedChats {
     return () => {
       release();
       if (this.selected === chat) this.selected = undefined;
-      this.#store.notifyChange();
+      this.#notifyAfterPaint();
     };
   }
 
@@ -93,7 +94,17 @@ export class FollowedChats {
     chat.ownReadSeq = lastSeq(chat);
     this.#store.client.markRead(chat.id, chat.ownReadSeq);
     shareReadMark(chat);
-    this.#store.notifyChange();
+    this.#notifyAfterPaint();
+  }
+
+  /** A conversation that has just opened does not wait for the whole page to render again. */
+  #notifyAfterPaint(): void {
+    if (this.#awaitsPaint) return;
+    this.#awaitsPaint = true;
+    requestAnimationFrame(() => {
+      this.#awaitsPaint = false;
+      setTimeout(() => this.#store.notifyChange());
+    });
   }
 
   // ---- Messages from the server -------------------------------------------
