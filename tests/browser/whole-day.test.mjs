@@ -98,6 +98,9 @@ test("a mail gets no menu, is snoozed, and wakes with the reply", async () => {
   await page.getByLabel("Subject").fill("Coat");
   await page.getByLabel("Text").fill("Do you have the blue coat?");
   await click(mailbox, "Send");
+  await page.getByText("has received your mail").waitFor();
+  // An empty mailbox reloads itself after 5 s, which would interrupt the next `goto`.
+  await page.goto("about:blank");
   await pickConversation(kim, "Do you have the blue coat?");
   await sendAgentMessage(kim, "In which size?");
   await retryUntilPassing(async () => assert.match(await readMailbox(), /In which size/));

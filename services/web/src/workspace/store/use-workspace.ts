@@ -49,7 +49,13 @@ export function useChat(id: string | undefined, state?: ConversationState): Staf
 /** The colleagues and queues. The known ones show at once, while they are loaded again. */
 export function useTeam(): Team | undefined {
   const store = useWorkspace();
-  useEffect(() => void store.reloadTeam(MAX_TEAM_AGE_MS), [store, store.welcome]);
+  useEffect(() => {
+    const reload = () => void store.reloadTeam(MAX_TEAM_AGE_MS);
+    reload();
+    // A list that was too young to load again may lack a colleague who has just come online.
+    const timer = setTimeout(reload, MAX_TEAM_AGE_MS);
+    return () => clearTimeout(timer);
+  }, [store, store.welcome]);
   return store.team;
 }
 
