@@ -26,7 +26,10 @@ export function findPushObstacle(): string | undefined {
 export async function choosePush(store: StaffStore, choice: PushChoice): Promise<void> {
   try {
     if (choice) {
-      if ((await Notification.requestPermission()) !== "granted") return;
+      const permission = await Notification.requestPermission();
+      // The menu explains a refusal, but not a question that the browser has hidden or closed.
+      if (permission === "default") store.showToast(t("blocked"));
+      if (permission !== "granted") return;
       await subscribeDevice(store);
       if (choice === "onCall") await setOnCall(store, true);
     } else {
