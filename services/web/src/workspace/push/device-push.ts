@@ -57,7 +57,11 @@ export async function restorePush(store: StaffStore): Promise<void> {
   try {
     await subscribeDevice(store);
   } catch (error) {
-    if (!(error instanceof HttpError)) store.showToast(t("unreachable"));
+    // The server keeps the earlier subscription, and the next connection tries again.
+    if (error instanceof HttpError) return;
+    store.showToast(t("unreachable"));
+    if (error instanceof DOMException && readPushChoice(store) === "onCall")
+      await setOnCall(store, false);
     return;
   }
   const { onCall, status } = store.agentState;
