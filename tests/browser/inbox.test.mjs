@@ -9,6 +9,7 @@ import { DESKTOP, findChatRow, PHONE, setUpWorkspaceFixture } from "./support/wo
 
 const fixture = setUpWorkspaceFixture(`
 queues: [{ name: general, offer_timeout: 5m }, { name: billing, title: Invoices }]
+priorities: [{ name: urgent, title: Urgent, minutes: 60 }]
 mail: { sender_address: support@demo.example }
 rules: [{ name: welcome, on: started, do: [{ message: { en: "We will be right with you." } }] }]
 `);
@@ -117,6 +118,12 @@ test("a filter has an address, and becomes a view that follows a colleague's cha
   await click(page, "Update the view");
   await findView("Money 2").waitFor();
   await click(page, "Edit the view");
+  await page.getByRole("menuitem", { name: "Rename the view" }).click();
+  await page.getByLabel("Name of the view").fill("Money matters");
+  await press("Enter");
+  await page.locator("dialog").waitFor({ state: "detached" });
+  await findView("Money matters 2").waitFor();
+  await click(page, "Edit the view");
   await page.getByRole("menuitem", { name: "Delete the view" }).click();
   await click(page, "Delete the view");
   await findView("Money").waitFor({ state: "detached" });
@@ -184,6 +191,40 @@ test("the browser's language holds until the agent chooses another", async (t) =
   await page.getByRole("link", { name: "Nicht zugewiesen" }).click();
   await findChatRow(page, "Kim0").click();
   await page.getByRole("log").getByText(/^(Heute|Gestern)$/).first().waitFor();
+});
+
+test("a shared view reaches a colleague, and ticked rows get a priority, a queue and a snooze", async (t) => {
+  const [conversationId] = await receiveForms(["Lou"], "billing");
+  const { page } = await fixture.openWorkspace(t, "supervisor");
+  await page.goto(`${fixture.frontdesk.workspace}#/inbox/unassigned?channel=form&order=LIST_ORDER_UNSPECIFIED`);
+  await click(page, "Save as a view");
+  await page.getByLabel("Name of the view").fill("Forms");
+  await page.getByText("Share with the whole team").click();
+  await click(page, "Save");
+  await page.getByRole("button", { name: "Edit the view" }).waitFor();
+  await page.getByLabel("Select Lou").click();
+  const read = await fixture.frontdesk.createConversationReader(conversationId);
+  for (const [action, option, member, value] of [
+    ["Set the priority", "Urgent", "extraPriorityMinutes", 60],
+    ["Move to a queue", "general", "queue", "general"],
+    ["Snooze", "1 hour", "phase", "CONVERSATION_PHASE_SNOOZED"],
+  ]) {
+    await page.locator(".bulk-panel").getByRole("button", { name: action }).click();
+    await page.getByRole("option", { name: option }).click();
+    await expectEventually(async () => (await read())[member], value);
+  }
+  await findView("Forms").waitFor();
+});
+
+test("a colleague's new name for a customer shows with the next list", async () => {
+  const { frontdesk, agent } = fixture;
+  const [conversationId] = await receiveForms(["Max"]);
+  await agent.page.goto(`${frontdesk.workspace}#/inbox/all/${conversationId}?order=LIST_ORDER_UNSPECIFIED`);
+  await agent.page.locator(".customer-record").getByText("Max@customer.example").waitFor();
+  const { conversation } = await frontdesk.callAs("supervisor", "GetConversation", { conversationId });
+  await frontdesk.callAs("supervisor", "UpdateCustomer", { customerId: conversation.visitor.id, name: "Max Born" });
+  await receiveForms(["Ned"]);
+  await agent.page.locator(".customer-column").getByRole("link", { name: "Max Born" }).waitFor();
 });
 
 test("the inbox had no error", () => assert.deepEqual(fixture.agent.problems, []));

@@ -60,6 +60,7 @@ test("a snoozed chat frees its slot, and comes back when the customer answers", 
 
   await showView(page, "Mine");
   await findChatRow(page, "Ada").click();
+  await page.getByRole("log").getByText("Where is my parcel?").waitFor();
   await page.keyboard.press("Alt+s");
   await page.getByRole("dialog", { name: "Snooze" }).waitFor();
   await expectAccessible(agent);
@@ -94,6 +95,23 @@ test("a chat that is snoozed until tomorrow survives a reload, and can be woken"
   await showView(page, "Mine");
   await findChatRow(page, "Cleo").click();
   await expectNotice(page, "Woken by the team");
+});
+
+test("the column shows the due time, and saves a priority, a field and a tag", async (t) => {
+  const { page } = fixture.agent;
+  await fixture.startAcceptedChat(t, "Cora", "The lid is missing");
+  const column = page.locator(".customer-column", { hasText: "Cora" });
+  await column.locator("[data-tooltip] > .badge", { hasText: /\d/ }).waitFor();
+  await column.getByLabel("Priority").selectOption("Urgent");
+  await column.getByLabel("Cause").selectOption("Billing");
+  await click(column, "Add a tag");
+  await page.locator("[role=combobox]:focus").fill("lid");
+  await page.getByRole("option", { name: "lid" }).click();
+  const read = await fixture.frontdesk.createConversationReader(page.url().split("/").at(-1));
+  await expectEventually(async () => {
+    const conversation = await read();
+    return [conversation.extraPriorityMinutes, conversation.fields?.cause, conversation.tags];
+  }, [240, "Billing", ["lid"]]);
 });
 
 test("resolving asks for the required field", async (t) => {

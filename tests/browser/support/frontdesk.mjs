@@ -53,6 +53,11 @@ export async function startFrontdesk({ settings, listen = "127.0.0.1:0", extraAg
       const { token } = await callApi({ baseUrl }, "SignIn", loginOf(role));
       return callApi({ baseUrl, token }, method, request);
     },
+    /** Returns a function that reads the conversation's state. It signs in once, so a test can poll. */
+    async createConversationReader(conversationId) {
+      const { token } = await callApi({ baseUrl }, "SignIn", loginOf("supervisor"));
+      return async () => (await callApi({ baseUrl, token }, "GetConversation", { conversationId })).conversation;
+    },
     /** All log lines so far. */
     log,
     async killAndRestart() {

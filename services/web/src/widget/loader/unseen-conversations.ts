@@ -12,15 +12,19 @@ const CHECK_INTERVAL_MS = 60_000;
 /** Ends when the shop or the server gives no answer about a customer. Returns a way to stop it. */
 export function watchUnseenConversations(host: WidgetHost, onFound: () => void): () => void {
   let isStopped = false;
+  let identityToken: string | undefined;
+  const askServer = () =>
+    identityToken && postAnonymously(host, methods.CheckUnseenConversation, { identityToken });
   const check = async () => {
     if (isStopped) return;
     if (!host.isOpen && !document.hidden && navigator.onLine) {
-      const source = host.customerJwtSource;
-      const identityToken = typeof source === "function" ? await source().catch(() => "") : source;
-      if (!identityToken) return;
-      const answer = await postAnonymously(host, methods.CheckUnseenConversation, {
-        identityToken,
-      });
+      let answer = await askServer();
+      // The shop is asked again only when its last JWT no longer works.
+      if (!answer && !isStopped) {
+        const source = host.customerJwtSource;
+        identityToken = typeof source === "function" ? await source().catch(() => "") : source;
+        answer = await askServer();
+      }
       if (!answer || isStopped) return;
       if (answer.exists) onFound();
     }

@@ -4,7 +4,7 @@ import { HttpError } from "@frontdesk/client/api";
 import { useEffect, useState } from "preact/hooks";
 import { useStore } from "../../ui/observable-store";
 import type { StaffStore } from "../store/staff-store";
-import { useWorkspace } from "../store/use-workspace";
+import { useStaffStore, useWorkspace } from "../store/use-workspace";
 import { customerCache } from "./customer-name";
 
 /** The audit log records each read, so the parts of one page share a call. */
@@ -19,10 +19,7 @@ export function useCustomer(id: string | undefined, toldAt = "") {
   const [failure, setFailure] = useState<{ id: string; error: unknown }>();
   const reload = () => {
     if (!id) return;
-    const read =
-      runningReads.get(id) ?? readCustomer(store, id).finally(() => runningReads.delete(id));
-    runningReads.set(id, read);
-    read.then(
+    shareRead(store, id).then(
       () => setFailure(undefined),
       (error) => setFailure({ id, error }),
     );
@@ -35,6 +32,22 @@ export function useCustomer(id: string | undefined, toldAt = "") {
   }, [id, toldAt]);
   const error = failure?.id === id ? failure?.error : undefined;
   return { customer: useStore(customerCache).get(id), error, isMissing: isMissing(error), reload };
+}
+
+/** No frame announces a colleague's edit. Another name in a list shows that the record is old. */
+export function useRenameCheck({ id = "", name }: { id?: string; name?: string } = {}): void {
+  const store = useStaffStore();
+  useEffect(() => {
+    const cached = customerCache.get(id);
+    if (name && cached && cached.displayName !== name) shareRead(store, id).catch(() => {});
+  }, [id, name]);
+}
+
+function shareRead(store: StaffStore, id: string): Promise<void> {
+  const read =
+    runningReads.get(id) ?? readCustomer(store, id).finally(() => runningReads.delete(id));
+  runningReads.set(id, read);
+  return read;
 }
 
 async function readCustomer(store: StaffStore, customerId: string): Promise<void> {

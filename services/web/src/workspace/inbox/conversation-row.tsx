@@ -15,6 +15,7 @@ import { useMemo } from "preact/hooks";
 import { AgentAvatar } from "../agents/agent-avatar";
 import { agentName } from "../agents/agent-name";
 import { useCustomerName } from "../customers/customer-name";
+import { useRenameCheck } from "../customers/use-customer";
 import { Avatar, Badge, RatingBadge } from "../kit";
 import { useStaffStore } from "../store/use-workspace";
 import { alarmName } from "../thread/staff-notices";
@@ -61,6 +62,7 @@ export function ConversationRow(props: ConversationRowProps) {
 function RowContent(props: ConversationRowProps) {
   const { conversation: row, href, isCurrent, query, children } = props;
   const store = useStaffStore();
+  useRenameCheck(row.visitor);
   const name = useCustomerName(row.visitor, row.visitor?.name || row.mailAddress);
   const chat = store.chats.get(row.conversationId);
   const isTyping =

@@ -6,7 +6,7 @@ const view: ListQuery = { queue: "sales", tags: ["vip"], order: "LIST_ORDER_DUE"
 describe("the address of a list", () => {
   it("overrides the view, without what the server would refuse", () => {
     const address = new URLSearchParams(
-      "ratings=0&ratings=2&tags=*&state=LISTED_STATE_RESOLVED&x=1",
+      "ratings=0&ratings=2&tags=*&state=LISTED_STATE_RESOLVED&x=1&ratings=x&startedFrom=x",
     );
     expect(applyAddress(view, address)).toEqual({
       queue: "sales",

@@ -33,12 +33,18 @@ const valuesOf = (query: ListQuery, name: ConditionName) => [query[name] || []].
 export function applyAddress(view: ListQuery, address: URLSearchParams): ListQuery {
   const entries = NAMES.flatMap((name) => {
     const given = address.has(name) ? address.getAll(name) : valuesOf(view, name);
-    const values = given.filter((value) => value && value !== ANY_VALUE);
+    const values = given.filter((value) => value !== ANY_VALUE && isReadable(name, value));
     return values.length > 0 ? [[name, parseValues(name, values)]] : [];
   });
   const query: ListQuery = Object.fromEntries(entries);
   if (!canBeSorted(query)) delete query.order;
   return query;
+}
+
+function isReadable(name: ConditionName, value: string): boolean {
+  if (name === "ratings") return /^\d+$/.test(value);
+  if (name === "startedFrom" || name === "startedBefore") return !Number.isNaN(Date.parse(value));
+  return value !== "";
 }
 
 function parseValues(name: ConditionName, values: string[]): unknown {

@@ -50,11 +50,11 @@ export class StoredDrafts {
     chat.mentionedColleagues = draft.mentioned ?? [];
   }
 
-  /** Removes the stored draft if the chat has none. */
+  /** Removes the stored draft if the chat has none, or is erased. */
   saveDraft(chat: StaffChat): void {
     // Reads the list again, because another tab may have changed it.
     const drafts = this.#readDrafts().filter(({ conversationId }) => conversationId !== chat.id);
-    if (chat.draft) {
+    if (chat.draft && !chat.isErased) {
       drafts.push({
         conversationId: chat.id,
         text: chat.draft,

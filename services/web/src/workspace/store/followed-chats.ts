@@ -125,6 +125,7 @@ export class FollowedChats {
   handleState(state: ConversationState): void {
     const chat = this.#getOrCreate(state.conversationId);
     chat.applyConversationState(state);
+    this.#removeStoredDataIfErased(chat);
     // Only this state is sure to have it; those in lists are not.
     chat.setVisitorLeftAt(state.visitorLeftAt);
     this.markSelectedRead();
@@ -136,6 +137,7 @@ export class FollowedChats {
     const chat = this.#getOrCreate(event.conversationId);
     const isNew = event.seq > chat.ownReadSeq && isVisitorMessage(event);
     chat.applyEvent(event);
+    this.#removeStoredDataIfErased(chat);
     // The server does not tell the agent's other devices what the agent has read.
     if (event.message && event.by?.id === store.me.id && this.selected !== chat)
       chat.ownReadSeq = Math.max(chat.ownReadSeq, event.seq);
@@ -170,6 +172,13 @@ export class FollowedChats {
 
   handleReplay(id: string): void {
     this.get(id)?.forgetEvents();
+  }
+
+  /** The draft stays on the screen, so that the agent can still copy it. */
+  #removeStoredDataIfErased(chat: StaffChat): void {
+    if (!chat.isErased) return;
+    this.#store.drafts.saveDraft(chat);
+    this.#store.offerList.forgetMissedChat(chat.id);
   }
 
   // ---- Subscriptions ------------------------------------------------------

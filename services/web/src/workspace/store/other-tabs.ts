@@ -18,8 +18,8 @@ export function applyChangeOfOtherTab(store: StaffStore, change: StorageEvent): 
     if (chat && Number(seq) > chat.ownReadSeq) chat.ownReadSeq = Number(seq);
   } else if (change.key?.includes(":drafts:")) {
     for (const chat of store.chats.all) {
-      // A draft that the storage had no room for stays.
-      if (change.oldValue?.includes(chat.id)) chat.draft = "";
+      // A draft that the storage had no room for stays, and so does that of an erased chat.
+      if (change.oldValue?.includes(chat.id) && !chat.isErased) chat.draft = "";
       store.drafts.restoreDraft(chat);
     }
   } else store.staffRequestList.removeDismissedRequests();

@@ -1,6 +1,7 @@
 import type { ConversationState, Participant } from "@frontdesk/client/staff";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { type FakeChatServer, runPendingPromises } from "../../fuzz/client-test-helpers";
+import { resolveConversation } from "../thread/actions/conversation-changes";
 import {
   ada,
   alex,
@@ -34,6 +35,29 @@ async function createStore(
 
 beforeEach(() => {
   server = installFakeBrowser();
+});
+
+it("does not keep Resolve for the next connection", async () => {
+  const store = await createStore(alex, [OWN_CHAT]);
+  const props = { store, chat: store.chats.open("c1") };
+  expect(await resolveConversation(props)).toBe(true);
+  server.lastSocket.closeByServer(4000);
+  await runPendingPromises();
+  expect(store.toast?.text).toContain("Not connected");
+  expect(await resolveConversation(props)).toBe(false);
+  await vi.advanceTimersByTimeAsync(2_000);
+  await connectAsParticipant(server, alex);
+  expect(server.lastSocket.hasFrame("resolve")).toBe(false);
+});
+
+it("keeps the draft of an erased conversation only on the screen", async () => {
+  const store = await createStore(alex, [OWN_CHAT]);
+  const chat = store.chats.open("c1");
+  chat.draft = "Dear Ada";
+  store.drafts.saveDraft(chat);
+  store.chats.handleState({ ...OWN_CHAT, erased: true });
+  expect(chat.draft).toBe("Dear Ada");
+  expect((await createStore()).chats.open("c1").draft).toBe("");
 });
 
 describe("loading the agent's chats", () => {

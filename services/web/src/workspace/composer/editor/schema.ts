@@ -11,6 +11,11 @@ export function parseLink(address: string): { href: string } | false {
   return href !== undefined && { href };
 }
 
+/** Markdown numbers an item with at most nine digits, and without a sign. */
+function parseListStart(start: string): { order: number } {
+  return { order: /^\d{1,8}$/.test(start) ? Number(start) : 1 };
+}
+
 export const schema = new Schema({
   nodes: {
     doc: { content: "block+" },
@@ -36,7 +41,14 @@ export const schema = new Schema({
       toDOM: () => ["pre", 0],
     },
     bulletList: { ...bulletList, group: "block", content: "listItem+" },
-    orderedList: { ...orderedList, group: "block", content: "listItem+" },
+    orderedList: {
+      ...orderedList,
+      group: "block",
+      content: "listItem+",
+      parseDOM: [
+        { tag: "ol", getAttrs: (list) => parseListStart(list.getAttribute("start") ?? "") },
+      ],
+    },
     listItem: { ...listItem, content: "paragraph block*" },
     text: {},
   },

@@ -2,8 +2,8 @@
 // it could not.
 
 import {
+  ConnectionLostError,
   type ConversationState,
-  createRandomId,
   isMessageRequest,
   Refused,
 } from "@frontdesk/client/staff";
@@ -63,15 +63,24 @@ export function assignConversation(
   );
 }
 
-/** A conversation must not leave the screen with a reply that the customer will never get. */
+/**
+ * A conversation must not leave the screen with a reply that the customer will never get, nor after
+ * a gap in the connection, in which the customer may have written.
+ */
 async function waitForOwnMessages({ store, chat }: ChatProps): Promise<boolean> {
+  const { welcome } = store;
   const { outbox } = store.client;
   const messages = outbox
     .getConversationEntries(chat.id)
     .filter((one) => isMessageRequest(one.request));
   const last = messages.findLast(({ status }) => status !== "failed");
   // Adding a known entry only waits for it.
-  if (last) await outbox.addEntry(last.id, chat.id, last.request).catch(() => {});
+  if (last && store.isConnected)
+    await outbox.addEntry(last.id, chat.id, last.request).catch(() => {});
+  if (!store.isConnected || store.welcome !== welcome) {
+    store.showToast(requestErrorText(new ConnectionLostError()));
+    return false;
+  }
   const hasFailed = messages.some(({ status }) => status === "failed");
   if (hasFailed) store.showToast(t("hasUnsentMessage"));
   return !hasFailed;
@@ -83,14 +92,13 @@ function offerUndo(props: ChatProps, text: string): void {
   props.store.showToast(text, { label: t("undo"), run });
 }
 
-/** Does not wait for the server: the outbox repeats the request, and reports a refusal. */
+/** Does not wait for the server. It is never repeated: later it could hide an unseen message. */
 export async function resolveConversation(props: ChatProps): Promise<boolean> {
   const { store, chat } = props;
   if (!(await waitForOwnMessages(props))) return false;
-  store.client
-    .addToOutbox(createRandomId(), chat.id, { resolve: { conversationId: chat.id } })
-    .then(() => offerUndo(props, t("resolvedWith", { name: chat.visitorName })))
-    .catch(() => {});
+  void store.actions
+    .sendOrShowError({ resolve: { conversationId: chat.id } })
+    .then((reply) => reply && offerUndo(props, t("resolvedWith", { name: chat.visitorName })));
   return true;
 }
 
