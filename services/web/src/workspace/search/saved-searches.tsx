@@ -1,4 +1,4 @@
-// Searches that an agent has saved under a name. The browser keeps them until the agent signs out.
+// Searches that an agent has saved under a name. The browser keeps them for each account.
 
 import { decodeString, listDecoder, messageDecoder } from "@frontdesk/client/decode";
 import { BookmarkIcon, Trash2Icon } from "lucide-preact";
@@ -19,7 +19,7 @@ interface SavedSearchesProps {
 }
 
 export function SavedSearches({ filter, onChange }: SavedSearchesProps) {
-  const key = useStaffStore().savedSearchesKey;
+  const key = `frontdesk:saved-searches:${useStaffStore().me.id}`;
   const [searches, setSearches] = useState(
     () => readStoredJson("localStorage", key, decodeSearches) ?? [],
   );

@@ -26,7 +26,6 @@ import {
   type Team,
   type Welcome,
 } from "@frontdesk/client/staff";
-import { removeStoredKey } from "../../ui/browser-storage";
 import { ConnectionWarning } from "../../ui/connection-warning";
 import { ObservableStore } from "../../ui/observable-store";
 import { OwnAgentStatus } from "../agents/own-agent-status";
@@ -156,10 +155,6 @@ export class StaffStore extends ObservableStore {
     return this.client.state.connection === "online";
   }
 
-  get savedSearchesKey(): string {
-    return `frontdesk:saved-searches:${this.me.id}`;
-  }
-
   serverTimeMs(): number {
     return this.client.serverTimeMs();
   }
@@ -284,7 +279,7 @@ export class StaffStore extends ObservableStore {
     return change().finally(() => this.ended.aborted || this.client.connect());
   }
 
-  /** Signs all tabs out, and deletes the drafts and the saved searches. */
+  /** Signs all tabs out, and deletes the drafts. */
   async signOut(): Promise<void> {
     await Promise.race([
       Promise.allSettled([...this.beforeSignOut].map((task) => task())),
@@ -292,7 +287,6 @@ export class StaffStore extends ObservableStore {
     ]);
     this.session.signOut();
     this.drafts.removeAllDrafts();
-    removeStoredKey("localStorage", this.savedSearchesKey);
   }
 
   /** Call this when the sign-in has ended. Drafts and unsent messages stay for the next one. */
