@@ -26,6 +26,7 @@ export class FollowedChats {
   readonly #heldChats: StaffChat[] = [];
   /** Own conversations that are not followed yet. */
   #backlog: Pick<ConversationState, "conversationId" | "headSeq">[] = [];
+  #awaitsPaint = false;
   selected: StaffChat | undefined;
 
   constructor(store: StaffStore) {
@@ -57,11 +58,11 @@ export class FollowedChats {
     return chat;
   }
 
-  /** Applies the state in an answer, unless newer events have overtaken it, and follows from there. */
+  /** Applies the state in an answer, and follows from there. */
   follow(state: ConversationState): void {
     const chat = this.#getOrCreate(state.conversationId);
     this.#renewDoubtfulSubscription(chat);
-    if ((state.headSeq ?? Infinity) >= lastSeq(chat)) chat.applyConversationState(state);
+    chat.applyConversationState(state);
     this.#subscribe(chat, state.headSeq);
     this.#store.notifyChange();
   }
@@ -71,7 +72,7 @@ export class FollowedChats {
     const chat = this.open(id);
     this.#renewDoubtfulSubscription(chat);
     this.#heldChats.push(chat);
-    this.#store.notifyChange();
+    this.#notifyAfterPaint();
     return () => void this.#heldChats.splice(this.#heldChats.indexOf(chat), 1);
   }
 
@@ -83,7 +84,7 @@ export class FollowedChats {
     return () => {
       release();
       if (this.selected === chat) this.selected = undefined;
-      this.#store.notifyChange();
+      this.#notifyAfterPaint();
     };
   }
 
@@ -93,7 +94,17 @@ export class FollowedChats {
     chat.ownReadSeq = lastSeq(chat);
     this.#store.client.markRead(chat.id, chat.ownReadSeq);
     shareReadMark(chat);
-    this.#store.notifyChange();
+    this.#notifyAfterPaint();
+  }
+
+  /** A conversation that has just opened does not wait for the whole page to render again. */
+  #notifyAfterPaint(): void {
+    if (this.#awaitsPaint) return;
+    this.#awaitsPaint = true;
+    requestAnimationFrame(() => {
+      this.#awaitsPaint = false;
+      setTimeout(() => this.#store.notifyChange());
+    });
   }
 
   // ---- Messages from the server -------------------------------------------
@@ -114,6 +125,7 @@ export class FollowedChats {
   handleState(state: ConversationState): void {
     const chat = this.#getOrCreate(state.conversationId);
     chat.applyConversationState(state);
+    this.#removeStoredDataIfErased(chat);
     // Only this state is sure to have it; those in lists are not.
     chat.setVisitorLeftAt(state.visitorLeftAt);
     this.markSelectedRead();
@@ -125,6 +137,7 @@ export class FollowedChats {
     const chat = this.#getOrCreate(event.conversationId);
     const isNew = event.seq > chat.ownReadSeq && isVisitorMessage(event);
     chat.applyEvent(event);
+    this.#removeStoredDataIfErased(chat);
     // The server does not tell the agent's other devices what the agent has read.
     if (event.message && event.by?.id === store.me.id && this.selected !== chat)
       chat.ownReadSeq = Math.max(chat.ownReadSeq, event.seq);
@@ -158,8 +171,14 @@ export class FollowedChats {
   }
 
   handleReplay(id: string): void {
-    const chat = this.get(id);
-    if (chat) chat.events = [];
+    this.get(id)?.forgetEvents();
+  }
+
+  /** The draft stays on the screen, so that the agent can still copy it. */
+  #removeStoredDataIfErased(chat: StaffChat): void {
+    if (!chat.isErased) return;
+    this.#store.drafts.saveDraft(chat);
+    this.#store.offerList.forgetMissedChat(chat.id);
   }
 
   // ---- Subscriptions ------------------------------------------------------
