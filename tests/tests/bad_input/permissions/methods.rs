@@ -65,12 +65,12 @@ async fn error_over_grpc(
 
 /// Any other change could be a way to the role of an administrator.
 #[test]
-fn supervisors_change_nothing_but_blocks_and_messages() {
+fn supervisors_change_content_and_blocks_but_no_settings() {
     let own = all_methods().iter().filter(|m| m.rules.callers() == Callers::Supervisors);
     let mut names: Vec<_> = own.filter(|m| m.verb != "GET").map(|m| m.descriptor.name()).collect();
     let only_calculate = ["PlanStaffing", "ReplayChats", "TryAssistant"];
     names.retain(|name| !name.starts_with("Explain") && !only_calculate.contains(name));
-    assert_eq!(names, ["LiftVisitorBlock", "RemoveMessage", "SortQuestion"]);
+    assert_eq!(names, ["DeleteArticle", "LiftVisitorBlock", "RemoveMessage", "SortQuestion"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

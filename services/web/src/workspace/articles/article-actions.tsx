@@ -19,6 +19,10 @@ export function ArticleActions(edit: ArticleEdit) {
   const close = () => setDialog(undefined);
   const saveAsItIs = () => save(text.draft ?? false);
   const removeText = () => edit.change({ texts: texts.filter((other) => other !== text) });
+  const discard = () => {
+    edit.setUnsaved();
+    store.showToast(t("discarded"), { label: t("undo"), run: () => edit.setUnsaved(unsaved) });
+  };
   const remove = async () => {
     await store.call("DeleteArticle", { articleId: stored.articleId ?? "" });
     edit.setUnsaved();
@@ -44,7 +48,7 @@ export function ArticleActions(edit: ArticleEdit) {
   return (
     <div class="actions grow">
       {unsaved && (
-        <Button class="ghost" onClick={() => edit.setUnsaved()}>
+        <Button class="ghost" onClick={discard}>
           {t("discard")}
         </Button>
       )}

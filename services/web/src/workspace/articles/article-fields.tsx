@@ -25,7 +25,7 @@ function bind(value = "", set: (value: string) => void) {
 const bindLines = (lines: string[] | undefined, set: (lines: string[]) => void) =>
   bind(lines?.join("\n"), (value) => set(value.split("\n")));
 
-export function ArticleFields({ article, text, change, changeText }: ArticleEdit) {
+export function ArticleFields({ stored, article, text, change, changeText }: ArticleEdit) {
   const { isAdministrator } = useStaffStore();
   const others = useQuery("ListArticles", {}).data?.articles?.flatMap((one) => one.texts ?? []);
   const sameLanguage = others?.filter((one) => one.category && one.language === text.language);
@@ -60,7 +60,7 @@ export function ArticleFields({ article, text, change, changeText }: ArticleEdit
         <Labeled label={t("shortAnswer")} help={t("shortAnswerHelp")}>
           <textarea rows={3} {...own("shortAnswer")} />
         </Labeled>
-        <FoldingSection id="article-look-up" title={t("lookUp")} closed={!article.lookUpUrl}>
+        <FoldingSection id="article-look-up" title={t("lookUp")} closed={!stored.lookUpUrl}>
           <Labeled label={t("lookUpUrl")} help={t("lookUpUrlHelp")}>
             <input type="url" disabled={!isAdministrator} {...shared("lookUpUrl")} />
           </Labeled>
