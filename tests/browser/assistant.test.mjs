@@ -48,7 +48,7 @@ test("Sam writes an article and clicks once, and the assistant offers it to Ada"
   await expectAccessible(ada);
   await ada.page.getByRole("link", { name: "Gift wrapping" }).click();
   await ada.page.getByText("The paper is blue.").waitFor();
-  await ada.page.locator(".back-button").click();
+  await click(ada, "Back");
   await click(ada, "Yes, thanks");
   await expectInThread(ada, "Glad I could help.");
 });
@@ -95,4 +95,19 @@ test("a look-up runs for a signed-in customer, and not for a typed address", asy
   }
   assert.deepEqual(requests.map(({ body }) => JSON.parse(body).customer), [{ externalId: "4711", email }]);
   assert.ok(await verifyWebhook(secret, requests[0].headers, requests[0].body));
+});
+
+test("out of hours the assistant still replies, and the hand-over follows the opening hours", async (t) => {
+  const day = ["wed", "thu", "fri", "sat", "sun", "mon", "tue"][new Date().getUTCDay()];
+  await frontdesk.applyAndRestart(`
+assistant: { enabled: true }
+calendars: [{ name: office, zone: UTC, week: { ${day}: ["12:00-13:00"] } }]
+queues: [{ name: general, hours: office }]
+`);
+  const visitor = new Frontdesk(frontdesk.listen, { siteKey: frontdesk.siteKey, storage: "none" });
+  t.after(() => visitor.close());
+  const chat = await visitor.start({ text: "Gift wrap?" });
+  await retryUntilPassing(() => assert.ok(chat.state.question));
+  chat.answer("person");
+  await retryUntilPassing(() => assert.equal(chat.state.contactRequest?.reason, "UNSERVED_REASON_OUT_OF_HOURS"));
 });

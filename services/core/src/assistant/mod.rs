@@ -10,12 +10,15 @@ mod wording;
 pub use look_up::{ProvenIdentity, fill_look_up_template};
 pub use wording::{AnswerWording, is_backed_by_source};
 
+use crate::articles::{Article, ArticleText};
 use crate::ids::{ArticleId, QueueId};
-use crate::matcher::{ArticleMatch, MIN_OFFER_CONFIDENCE};
+use crate::matcher::{ArticleMatch, MIN_OFFER_CONFIDENCE, cut_matched_text};
 use crate::messages::escape_markdown;
 use crate::site::schema::Format;
+use crate::text::fold_words;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
@@ -108,4 +111,21 @@ impl CitedArticle {
 
 pub fn is_only_hello(text: &str) -> bool {
     texts::is_one_of(text, texts::HELLOS)
+}
+
+/// The conversation's language, unless the question is much more like another translation. A page
+/// tells only its own language, and most mails tell none.
+pub fn choose_answer_language<'a>(article: &'a Article, question: &str, own: &'a str) -> &'a str {
+    // A short word, or two Chinese characters.
+    const RUN_BYTES: usize = 5;
+    let question = fold_words(cut_matched_text(question));
+    let likeness = |text: &ArticleText| {
+        let words = [text.title.as_str(), text.chat_answer(), &text.examples.join(" ")].join(" ");
+        let words = fold_words(&words);
+        let runs: BTreeSet<_> = words.as_bytes().windows(RUN_BYTES).collect();
+        question.as_bytes().windows(RUN_BYTES).filter(|run| runs.contains(run)).count()
+    };
+    let needed = 2 * article.public_text(own).map_or(0, likeness) + 2;
+    let best = article.public_texts().map(|text| (likeness(text), text.language.as_str())).max();
+    best.filter(|(runs, _)| *runs >= needed).map_or(own, |(_, language)| language)
 }

@@ -1,7 +1,6 @@
 //! Tests what a model or a look-up can make the assistant say.
 
 use super::*;
-use crate::articles::ArticleText;
 use serde_json::json;
 
 fn refund_wording(is_free: bool) -> AnswerWording {
@@ -50,4 +49,13 @@ fn look_up_fills_every_gap_with_plain_text_or_gives_nothing() {
     let fill = |template| fill_look_up_template(template, &values);
     assert_eq!(fill("**{order.number}** is {state}.").unwrap(), r"**7** is \[\{state}\]\(x\).");
     assert_eq!(["{date}", "{order}", "{absent}"].map(fill), [None, None, None]);
+}
+
+#[test]
+fn answer_has_the_language_of_the_question() {
+    let texts = [("en", "Money back by PayPal"), ("de", "Geld zurück per PayPal"), ("zh", "退款")];
+    let texts = texts.map(|(tag, title)| ArticleText::new(tag.parse().unwrap(), title, ""));
+    let article = Article::new(ArticleId::from_uuid(uuid::Uuid::nil()), "refunds", texts.into());
+    let choose = |question| choose_answer_language(&article, question, "en-GB");
+    assert_eq!(["Mein Geld zurück!", "怎么退款", "PayPal?"].map(choose), ["de", "zh", "en-GB"]);
 }

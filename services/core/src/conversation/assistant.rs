@@ -222,7 +222,8 @@ impl RuleReaction<'_> {
     fn reply_in_chat(&mut self, reply: &AssistantReply) {
         match reply {
             AssistantReply::Answer { text, source, needs_person } => {
-                self.write_answer(text, source);
+                let text = format!("{text}\n\n{}", source.markdown_link());
+                self.write_as_assistant(text.into(), None);
                 if *needs_person {
                     return self.hand_over_to_team(true);
                 }
@@ -245,11 +246,13 @@ impl RuleReaction<'_> {
     fn reply_by_mail(&mut self, reply: &AssistantReply) {
         match reply {
             AssistantReply::Answer { text, source, needs_person } => {
-                self.write_answer(text, source);
+                let end = if *needs_person { texts::HANDING_OVER } else { texts::REPLY_FOR_PERSON };
+                let text =
+                    format!("{text}\n\n{}\n\n{}", source.markdown_link(), self.built_in(&end));
+                self.write_as_assistant(text.into(), None);
                 if *needs_person {
-                    return self.hand_over_to_team(true);
+                    return self.hand_over_to_team(false);
                 }
-                self.write_as_assistant(self.built_in(&texts::REPLY_FOR_PERSON), None);
                 let until = Some(self.now + MAIL_SILENCE);
                 self.append_as_system(self.conversation.events_for_snooze(WakesOn::Reply, until));
             }
@@ -288,10 +291,6 @@ impl RuleReaction<'_> {
             before_queue: true,
         };
         self.write_as_assistant(ask.plain_text(), Some(QuestionPart::Ask(ask)));
-    }
-
-    fn write_answer(&mut self, text: &str, source: &CitedArticle) {
-        self.write_as_assistant(format!("{text}\n\n{}", source.markdown_link()).into(), None);
     }
 
     fn write_as_assistant(&mut self, text: Arc<str>, part: Option<QuestionPart>) {

@@ -6,7 +6,7 @@ use crate::webhooks::sender::{DeliveryError, WebhookSender};
 use frontdesk_core::articles::{Article, ArticleText};
 use frontdesk_core::assistant::{
     AnswerWording, AssistantOutcome, AssistantReply, CitedArticle, ProvenIdentity,
-    fill_look_up_template, is_only_hello,
+    choose_answer_language, fill_look_up_template, is_only_hello,
 };
 use frontdesk_core::conversation::{
     ConversationSummary, Event, EventBody, MessageOrigin, QuestionPart,
@@ -84,7 +84,10 @@ impl AssistantTurn<'_> {
             None => self.match_question(&question.text).await?,
         };
         let articles = context.desk.find_articles(&site.id, ids.clone()).await?;
-        let sources = articles.iter().filter_map(|a| Some((a, a.public_text(&summary.language)?)));
+        let language = articles
+            .first()
+            .map_or("", |best| choose_answer_language(best, &question.text, &summary.language));
+        let sources = articles.iter().filter_map(|a| Some((a, a.public_text(language)?)));
         let sources: Vec<_> = sources.collect();
         Ok(match (outcome, sources.first()) {
             (AssistantOutcome::HandOver, _) | (_, None) => AssistantReply::HandOver,
