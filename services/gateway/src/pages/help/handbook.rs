@@ -40,7 +40,7 @@ pub(crate) async fn serve_handbook_page(
     headers: HeaderMap,
 ) -> Result<Response, HttpError> {
     let path = split_path(&uri);
-    if path.starts_with(&["pictures"]) || path.len() > MAX_PATH_PARTS {
+    if uri.path().contains('.') || path.len() > MAX_PATH_PARTS {
         return Ok(serve_web_file(uri.clone(), headers).await);
     }
     shared.limiter.spend(Resource::HelpRequests, &peer.anonymous_requester(), 1)?;
