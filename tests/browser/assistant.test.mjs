@@ -12,7 +12,7 @@ import { switchOnEveryTemplate } from "./support/admin.mjs";
 import { expectAccessible, retryUntilPassing } from "./support/browser.mjs";
 import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 import { signJwt } from "./support/samples.mjs";
-import { acceptOffer, click, openFeature, openWidget, setStatusOnline, signIn } from "./support/user-actions.mjs";
+import { acceptOffer, chooseInAccountMenu, click, openFeature, openWidget, setStatusOnline, signIn } from "./support/user-actions.mjs";
 import { startChat } from "./support/widget-fixture.mjs";
 
 const ANSWER = "We wrap every gift for 3 EUR.";
@@ -98,6 +98,9 @@ test("a look-up runs for a signed-in customer, and not for a typed address", asy
 });
 
 test("out of hours the assistant still replies, and the hand-over follows the opening hours", async (t) => {
+  // An agent who is online gets chats at any hour.
+  await chooseInAccountMenu(sam, "Away");
+  await sam.page.locator(".status-button", { hasText: "Away" }).waitFor();
   const day = ["wed", "thu", "fri", "sat", "sun", "mon", "tue"][new Date().getUTCDay()];
   await frontdesk.applyAndRestart(`
 assistant: { enabled: true }
