@@ -2,7 +2,7 @@
 
 use crate::api::Call;
 use crate::error::DeskError;
-use frontdesk_core::assistant::AssistantOutcome;
+use frontdesk_core::assistant::{AssistantOutcome, choose_answer_language};
 use frontdesk_core::matcher::{ArticleMatch, cut_matched_text};
 use frontdesk_core::sorted_questions::Accuracy;
 use frontdesk_proto::v1;
@@ -57,7 +57,8 @@ pub(super) async fn try_assistant(
     let mut question = describe_matches(text, &matches, Some(measure_accuracy(&call).await?.0));
     if let Some(best) = matches.first().filter(|_| question.outcome != "hand_over")
         && let Some(article) = call.desk.store.find_article(site, best.article).await?
-        && let Some(source) = article.public_text(&request.language)
+        && let Some(source) =
+            article.public_text(choose_answer_language(&article, &request.text, &request.language))
     {
         question.answer = source.chat_answer().into();
     }
