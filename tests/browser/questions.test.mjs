@@ -1,15 +1,21 @@
 // Tests that a supervisor sorts a sample question by keyboard, and that the assistant learns it.
 
+import assert from "node:assert/strict";
 import { test } from "node:test";
 import { expectEventually } from "./support/browser.mjs";
 import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 import { click, signIn } from "./support/user-actions.mjs";
+
+const DECAF = "Do you sell decaf coffee?";
 
 let sam;
 setUpFixture(async (openUsers) => ([sam] = await openUsers(1)), { sample: true });
 
 test("one key sorts a question, and the assistant learns from it", async () => {
   const { page } = sam;
+  const list = async () => (await frontdesk.callAs("supervisor", "ListQuestions", {})).questions ?? [];
+  const findDecaf = async () => (await list()).find(({ text }) => text === DECAF);
+  await expectEventually(async () => (await findDecaf())?.sorted, true);
   await signIn(sam, frontdesk, "supervisor", "#/articles/sort");
   const readQuestion = () => page.locator(".sorted-question").innerText();
   const question = await readQuestion();
@@ -25,4 +31,8 @@ test("one key sorts a question, and the assistant learns from it", async () => {
   await page.getByLabel("Question", { exact: true }).fill(question);
   await click(sam, "Ask");
   await page.locator(".question-outcome", { hasText: "warranty" }).waitFor();
+
+  const texts = [{ language: "en", title: DECAF, body: "Yes." }];
+  await frontdesk.callAs("supervisor", "CreateArticle", { article: { texts } });
+  assert.ok(!(await findDecaf()).sorted, "a new article brings its questions back");
 });

@@ -85,7 +85,9 @@ async fn list_questions(
     let (site, assistant) = (call.site(), &call.assistant);
     let sorted = call.desk.store.list_sorted_questions(site, store::MAX_EXAMPLES).await?;
     let choices: HashMap<_, _> =
-        sorted.iter().map(|q| (q.text.to_lowercase(), q.article)).collect();
+        sorted.iter().map(|q| (q.text.to_lowercase(), (q.article, q.at))).collect();
+    let articles = call.desk.load_site_articles(site).await?;
+    let changes: HashMap<_, _> = articles.articles.iter().map(|a| (a.id, a.updated_at)).collect();
     let (asked, weight) = match request.sorted {
         true => (sorted.into_iter().take(MAX_MATCHED_QUESTIONS).collect(), 1),
         false => read_recent_questions(&call).await?,
@@ -100,8 +102,12 @@ async fn list_questions(
     };
     let questions =
         asked.into_iter().zip(matches).zip(groups).map(|((question, matches), group)| {
-            let choice = choices.get(&question.text.to_lowercase()).copied();
             let probable = matches.first().filter(|best| best.confidence >= PROBABLE_CONFIDENCE);
+            // "No article" needs a second look once the team has written a likely one.
+            let written_at = probable.and_then(|best| changes.get(&best.article));
+            let choice = choices.get(&question.text.to_lowercase()).and_then(|(article, at)| {
+                (request.sorted || article.is_some() || written_at <= Some(at)).then_some(*article)
+            });
             let article = choice.unwrap_or(probable.map(|best| best.article));
             v1::CustomerQuestion {
                 conversation_id: question.conversation.to_string(),
