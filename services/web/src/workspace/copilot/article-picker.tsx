@@ -5,7 +5,7 @@ import { useState } from "preact/hooks";
 import { routeHref } from "../app/router";
 import { Dialog, LoadFailure, OptionList } from "../kit";
 import { useQuery } from "../store/use-workspace";
-import { draftLanguage } from "./chat-facts";
+import { draftLanguage, foreignLanguage } from "./chat-facts";
 import { t } from "./texts";
 import type { CopilotProps } from "./use-copilot";
 
@@ -13,11 +13,11 @@ export function ArticlePicker({ chat, insert, close }: CopilotProps) {
   const [query, onSearch] = useState("");
   const search = useQuery("SearchArticles", { query, language: draftLanguage(chat) });
   const hits = search.data?.hits ?? [];
-  const options = hits.map(({ articleId = "", title = "", staffOnly }) => ({
+  const options = hits.map(({ articleId = "", title = "", staffOnly, language, slug }) => ({
     value: articleId,
     label: title,
     leading: staffOnly ? <LockIcon /> : <BookOpenIcon />,
-    hint: staffOnly && t("staffOnly"),
+    hint: staffOnly ? t("staffOnly") : foreignLanguage(language) && slug,
   }));
   const onPick = (id: string) => {
     const {

@@ -51,6 +51,10 @@ export function useCopilot(props: ChatProps, insert: CopilotProps["insert"]) {
     run: () => show(id),
   }));
   useCommands(tools);
+  const close = () => {
+    show(undefined);
+    closeHandOver(handOver);
+  };
   const Part = shown && PARTS[shown];
   const isOffered = shared.hasModel && offered && chat.chosenLanguage === undefined;
   const items = tools.map((tool) => ({
@@ -69,9 +73,9 @@ export function useCopilot(props: ChatProps, insert: CopilotProps["insert"]) {
     menu: <Menu label={t("help")} Icon={SparklesIcon} placement="top-start" items={items} />,
     panels: (
       <>
-        {!isLoading && Part && <Part {...shared} close={() => show(undefined)} />}
+        {!isLoading && Part && <Part {...shared} close={close} />}
         {!isLoading && !Part && handOver && handOver !== closedHandOver && (
-          <Summary {...shared} upToSeq={handOver} close={() => closeHandOver(handOver)} />
+          <Summary {...shared} upToSeq={handOver} close={close} />
         )}
         {(language || isOffered) && (
           <Button
