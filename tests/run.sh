@@ -43,8 +43,9 @@ declare -A filters=(
   [partitions]='binary(cluster) & test(/^network_partitions::/)'
   [full-disk]='binary(bad_input) & test(/^full_disk::/)'
   [attacks]='binary(attack)'
+  [models]='test(/^real_model_tests::/)'
 )
-filters[unit]="not package(frontdesk-tests) - ${filters[seeds]}"
+filters[unit]="not package(frontdesk-tests) - ${filters[seeds]} - ${filters[models]}"
 join_filters() { for name in "$@"; do printf '(%s) | ' "${filters[$name]}"; done && echo 'none()'; }
 # These two take what is left, so that no test belongs to no suite.
 filters[cluster]="binary(cluster) - ($(join_filters "${!filters[@]}"))"
@@ -85,7 +86,7 @@ run_suite() {
     on-call) LOCKED_SECONDS=300 browser "$report" push.test.mjs ;;
     models)
       export -f nextest && reports=$reports tests/models/with-models.sh bash -c 'nextest "$@"' - \
-        "$report" --run-ignored only -E 'test(/^real_model_tests::/)'
+        "$report" -E "${filters[models]}"
       ;;
     recipes) browser "$report" framework-recipes.mjs wordpress-recipe.mjs ;;
     benchmarks)

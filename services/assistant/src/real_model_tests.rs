@@ -27,7 +27,6 @@ fn start_assistant() -> AssistantService {
 }
 
 #[tokio::test]
-#[ignore = "needs llama-server"]
 async fn embeddings_find_english_articles_from_other_languages() {
     let questions = ["我要退款", "Wann kommt die Sendung?", "J'ai oublié mon mot de passe"];
     let mut questions = questions.map(String::from).to_vec();
@@ -43,7 +42,6 @@ async fn embeddings_find_english_articles_from_other_languages() {
 }
 
 #[tokio::test]
-#[ignore = "needs llama-server"]
 async fn chat_model_chooses_only_sentences_of_the_article() {
     let body = "A refund takes five days. Gift cards are excluded. We pay to the same account.";
     let wording =
