@@ -120,7 +120,7 @@ export function ChatPanel({ store }: { store: PanelStore }) {
   );
 }
 
-/** A link to an article or to one of its headings stays in the panel, whoever has written it. */
+/** A link to an article or to one of its headings stays in the panel, also from a message. */
 function followArticleLink(store: PanelStore, event: MouseEvent): void {
   const link = (event.target as Element).closest("a");
   const address = link?.getAttribute("href") ?? "";

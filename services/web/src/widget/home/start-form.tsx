@@ -31,7 +31,7 @@ export function StartForm({ store, showCards }: StartFormProps) {
   const form = useRef<HTMLFormElement>(null);
   const hasAskedForName = typedName !== undefined;
   useLayoutEffect(() => {
-    if (hasAskedForName) form.current?.querySelector("input")?.focus();
+    if (hasAskedForName) form.current?.querySelector<HTMLElement>(".composer input")?.focus();
   }, [hasAskedForName]);
 
   const name = customerName || (typedName ?? store.host.startDetails.name ?? "");
