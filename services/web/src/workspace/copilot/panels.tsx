@@ -7,7 +7,7 @@ import { useState } from "preact/hooks";
 import { MessageText } from "../../ui/markdown-text";
 import { Button, IconButton, LoadFailure, Loading } from "../kit";
 import { TEXTS_LANGUAGE } from "../page-language";
-import { isVisitorMessage } from "../store/staff-chat";
+import { isStaffMember, isVisitorMessage } from "../store/staff-chat";
 import { useQuery } from "../store/use-workspace";
 import { cutText, draftLanguage, isQuestion, listOpenQuestions } from "./chat-facts";
 import { ModelProblem, useModelAnswer } from "./model-answer";
