@@ -83,7 +83,7 @@ fn expect_text_value(value: &Value) -> &str {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn operators_move_shards_clients_and_voters_under_load() {
-    let arguments = ["--extra-agents", EXTRA_AGENT_COUNT, "--couriers", "1", "--assistants", "1"];
+    let arguments = ["--extra-agents", EXTRA_AGENT_COUNT, "--couriers", "1"];
     let cluster = TestCluster::start(&arguments).await.allow_fault_warnings();
     let load = LoadTest::start_scenario(
         cluster.ready_json(),
