@@ -62,6 +62,8 @@ test("the widget shows the articles of its page, also with Trusted Types", async
   await page.getByRole("link", { name: "a refund" }).click();
   await page.getByRole("heading", { name: /refund/i }).first().waitFor();
   await page.keyboard.press("Escape");
+  await page.getByRole("button", { name: "Add your name" }).click();
+  await page.locator(".composer input:focus").waitFor();
   await page.getByRole("searchbox").fill("oolo");
   await page.getByRole("button", { name: /Brewing oolong.*hot/ }).click();
   await page.getByRole("button", { name: "No", exact: true }).click();
@@ -69,6 +71,10 @@ test("the widget shows the articles of its page, also with Trusted Types", async
   await startChat(page, "How hot?");
   await expectCounted("didNotHelp", tea);
   await expectCounted("wroteAnyway", tea);
+  await page.locator(".composer textarea").fill(`${frontdesk.listen}/help/demo/en/tea`);
+  await page.keyboard.press("Enter");
+  await page.locator(".message-bubble a", { hasText: "/tea" }).click();
+  await page.getByRole("heading", { name: "Brewing oolong" }).waitFor();
 });
 
 test("the handbook can be searched, and its pages link to each other", async () => {
