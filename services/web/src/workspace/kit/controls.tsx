@@ -2,7 +2,7 @@
 
 import { SearchIcon } from "lucide-preact";
 import type { ComponentChildren, ComponentProps, ComponentType, Ref } from "preact";
-import { useId, useMemo } from "preact/hooks";
+import { useEffect, useId, useMemo, useRef } from "preact/hooks";
 
 type IconButtonProps = ComponentProps<"button"> & { label: string; Icon: ComponentType };
 
@@ -132,8 +132,13 @@ interface TabsProps {
 
 /** Tabs are links, so that each has an address. */
 export function Tabs({ label, current, tabs }: TabsProps) {
+  const bar = useRef<HTMLElement>(null);
+  useEffect(() => {
+    const tab = bar.current?.querySelector("[aria-current]");
+    tab?.scrollIntoView({ block: "nearest", inline: "center" });
+  }, [current]);
   return (
-    <nav class="tabs" aria-label={label}>
+    <nav class="tabs" ref={bar} aria-label={label}>
       {tabs.map((tab) => (
         <a key={tab.id} href={tab.href} aria-current={tab.id === current ? "page" : undefined}>
           {tab.label} {tab.count !== undefined && <span class="count">{tab.count}</span>}

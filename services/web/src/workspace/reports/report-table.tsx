@@ -86,7 +86,8 @@ function GroupTable({ dimension, groups }: GroupTableProps) {
           {groups.slice(0, rowCount).map(({ label, filter, row }) => (
             <tr key={filter}>
               <th scope="row">{label}</th>
-              {Object.entries(FIGURES).map(([name, { unit, list, read }]) => {
+              {FIGURE_NAMES.map((name) => {
+                const { unit, list, read } = FIGURES[name];
                 const isEmpty = read(row) === (unit === "count" ? 0 : undefined);
                 return (
                   <td key={name} class="numeric">
