@@ -1,17 +1,22 @@
 """Prints the times of the stages of tests/run.sh, the slowest tests, the failures, and
 "N passed, N failed" as the last line. The counts come from the JUnit files that all test runners write."""
 
+import re
 import sys
 from pathlib import Path
 from xml.etree import ElementTree
 
 SLOWEST_TEST_COUNT = 15
 MAX_REASON_LENGTH = 800
+# Node writes colour codes into its reports, which XML forbids.
+CONTROL_CHARACTERS = re.compile(rb"\x1b\[[\d;]*m|[\x00-\x08\x0b-\x1f]")
 
 
 def read_test_cases(report):
     """Name, seconds and the reason of its failure (or None) of each test that ran."""
-    for case in ElementTree.parse(report).iter("testcase") if report.exists() else []:
+    if not report.exists():
+        return
+    for case in ElementTree.fromstring(CONTROL_CHARACTERS.sub(b"", report.read_bytes())).iter("testcase"):
         if case.find("skipped") is None:
             reasons = (one.text or one.get("message", "") for one in case if one.tag in ("failure", "error"))
             yield case.get("name"), float(case.get("time", 0)), next(reasons, None)

@@ -101,9 +101,10 @@ test("a visitor gives a code, an address, a number and a text, and corrects mist
 });
 
 test("the agent sees typed text and emoji, and the site's survey replaces the five stars", async (t) => {
+  // The home screen already loads the picture, and the browser keeps it for five minutes.
+  await fixture.frontdesk.callAs("agent", "ChangeOwnProfile", { name: "Alex", picture: PIXEL });
   const visitor = await visitWithOpenPanel(t, 'data-queue="plain"', { timezoneId: "Asia/Kolkata" });
   const { page } = visitor;
-  await fixture.frontdesk.callAs("agent", "ChangeOwnProfile", { name: "Alex", picture: PIXEL });
   await fixture.startAcceptedChat(page, "Survey me");
   await page.locator(".panel-header img.avatar").waitFor();
   await fixture.agent.page.getByText("India Standard Time").first().waitFor({ state: "attached" });

@@ -51,16 +51,20 @@ async fn forward_traffic(
 ) -> io::Result<()> {
     let mut server = TcpStream::connect(server).await?;
     let (mut request_buffer, mut answer_buffer) = ([0; 8 * 1024], [0; 8 * 1024]);
+    // A request takes the flag, because the end of an earlier answer may still be on its way:
+    // PostgreSQL sends an error at once, and `ReadyForQuery` after it.
+    let mut drops_answer = false;
     loop {
         tokio::select! {
             read = client.read(&mut request_buffer) => match read? {
                 0 => return Ok(()),
-                count => server.write_all(&request_buffer[..count]).await?,
+                count => {
+                    drops_answer |= drop_flag.swap(false, Ordering::SeqCst);
+                    server.write_all(&request_buffer[..count]).await?;
+                }
             },
             read = server.read(&mut answer_buffer) => match read? {
-                count @ 1.. if !drop_flag.swap(false, Ordering::SeqCst) => {
-                    client.write_all(&answer_buffer[..count]).await?;
-                }
+                count @ 1.. if !drops_answer => client.write_all(&answer_buffer[..count]).await?,
                 _ => return Ok(()),
             },
         }
