@@ -16,6 +16,8 @@ async fn folder_becomes_articles_with_pictures_and_translations() {
     write("refunds.md", b"# Refunds\n\nIn 5 days.");
     write("de/refunds.md", b"---\ntitle: Geld\nweight: 3\n---\n[Alt](../old.md#a) ![](../box.png)");
     assert!(apply().unwrap_err().contains("old.md: "));
+    write("old.md", b"---\nAudiance: staff\n---\nSecret");
+    assert!(apply().unwrap_err().contains("did you mean"));
     write("old.md", b"---\naudience: staff\n---\nSecret");
     assert!(apply().unwrap().contains("+ refunds"));
     write("refunds.md", b"# Refunds\n\nIn 3 days.");

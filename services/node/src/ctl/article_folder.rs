@@ -26,6 +26,19 @@ struct FrontMatter {
     unknown: BTreeMap<String, serde::de::IgnoredAny>,
 }
 
+impl FrontMatter {
+    /// Other tools' keys are harmless, but a slip in one of these two would publish a hidden text.
+    fn refuse_mistyped_keys(&self) -> Result<(), String> {
+        for (known, slips) in [("audience", 2), ("draft", 1)] {
+            let is_near = |key: &&String| strsim::osa_distance(&key.to_lowercase(), known) <= slips;
+            if let Some(key) = self.unknown.keys().find(is_near) {
+                return Err(format!("unknown key {key:?}; did you mean {known:?}?"));
+            }
+        }
+        Ok(())
+    }
+}
+
 #[derive(PartialEq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum FileAudience {
@@ -64,13 +77,14 @@ impl ArticleFolder {
     fn add_file(&mut self, path: &Path, language: &str) -> Result<(), Box<dyn Error>> {
         let content = std::fs::read_to_string(path)?.replace("\r\n", "\n");
         let content = content.trim_start_matches(['\u{feff}', '\n']);
-        let (front, mut body) = match content.strip_prefix("---") {
+        let (front, mut body): (FrontMatter, _) = match content.strip_prefix("---") {
             Some(rest) => {
                 let (yaml, body) = rest.split_once("\n---").ok_or("the front matter has no end")?;
                 (serde_saphyr::from_str(yaml)?, body)
             }
             None => (FrontMatter::default(), content),
         };
+        front.refuse_mistyped_keys()?;
         let slug = file_slug(path);
         let mut title = front.title.as_deref().unwrap_or(&slug);
         if let (None, Some(heading)) = (&front.title, body.trim_start().strip_prefix("# ")) {
