@@ -17,7 +17,8 @@ use sha2::{Digest as _, Sha256};
 
 /// Unused images stay for a while, so that an earlier version can be restored with its logo.
 const UNUSED_IMAGE_LIFETIME: Millis = Millis::from_mins(30 * 24 * 60);
-const MAX_UNUSED_IMAGES: usize = 32;
+/// The pictures of an article, in all its languages, are unused until it is saved.
+const MAX_UNUSED_IMAGES: usize = 200;
 
 impl DeskService {
     pub(crate) async fn store_uploaded_image(
@@ -107,10 +108,10 @@ mod tests {
     async fn sweep_keeps_the_logo_and_the_latest_uploads() {
         let (desk, _temp) = start_demo_desk().await;
         let site = demo_site_id();
-        let logo = desk.store_uploaded_image(&site, png(100)).await.unwrap();
+        let logo = desk.store_uploaded_image(&site, png(1_000)).await.unwrap();
         let text = format!("queues: [{{ name: a }}]\nwidget: {{ logo: '{logo}' }}");
         assert_eq!(apply_document(&desk, &text, false).await.problems, []);
-        for n in 1..40 {
+        for n in 1..210 {
             desk.store_uploaded_image(&site, png(n)).await.unwrap();
         }
         let count = async || desk.store.list_uploaded_images(&site).await.unwrap().len();
