@@ -15,7 +15,8 @@ async fn assistant_offers_an_article_and_a_person_is_called_without_a_courier() 
     let cluster = TestCluster::start(&arguments).await.allow_fault_warnings();
     let gateway = cluster.gateway(0);
     let article = json!({ "texts": [{ "language": "en", "title": "Refunds", "body": "Soon." }] });
-    gateway.supervisor().await.call_json("CreateArticle", json!({ "article": article })).await;
+    let staff = gateway.supervisor().await;
+    let article = staff.call_json("CreateArticle", json!({ "article": article })).await;
     gateway.apply_document("assistant: { enabled: true }");
     let (mut visitor, id) = wait_until("sessions knows of the assistant", || async {
         let mut visitor = gateway.connect_visitor(Transport::Grpc).await;
@@ -29,6 +30,12 @@ async fn assistant_offers_an_article_and_a_person_is_called_without_a_courier() 
     visitor
         .wait_for_message("This may answer your question:\n1. Refunds\n2. Talk to a person")
         .await;
+    let suggestion = staff.call_json("SuggestReply", json!({ "questions": ["Refunds?"] })).await;
+    assert_eq!(suggestion["sources"][0]["answer"], "Soon.");
+    let trial = staff.call_json("TryAssistant", json!({ "text": "Refunds?" })).await;
+    assert_eq!(trial["outcome"], "offer");
+    let found = gateway.http_client().get("/help/demo/en/?q=refund").await.expect_ok().body_text();
+    assert!(found.contains("Soon."), "{found}");
 
     let courier = cluster.find_process("courier-1");
     cluster.send_signal("stop", &["courier-1"]);
@@ -39,5 +46,12 @@ async fn assistant_offers_an_article_and_a_person_is_called_without_a_courier() 
     visitor.wait_for_message("I am passing your question on to our team.").await;
     cluster.send_signal("kill", &["courier-1"]);
     cluster.wait_for_restart(&courier).await;
+    staff
+        .call_json(
+            "SortQuestion",
+            json!({ "conversationId": id, "articleId": article["articleId"] }),
+        )
+        .await;
+    assert_eq!(staff.call_json("GetAssistantAccuracy", json!({})).await["answerable"], 1);
     cluster.stop();
 }
