@@ -2,7 +2,7 @@
 //! reach a log or an error.
 
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::models::{ChatPrompt, ModelAccess, ModelJob};
+use frontdesk_core::models::{ChatPrompt, ModelAccess, ModelCaller, ModelJob};
 use frontdesk_rpc::outbound::OutboundError::{self, UnusableAnswer};
 use frontdesk_rpc::outbound::{OutboundClient, read_answer};
 use frontdesk_rpc::{ApiError, Clock as _, Desk, SystemClock};
@@ -30,15 +30,23 @@ impl Models {
     }
 
     pub async fn chat(&self, site: &SiteId, prompt: &ChatPrompt) -> Result<String, ApiError> {
-        let access = self.desk.reserve_model_call(site, ModelJob::Chat, SystemClock.now()).await?;
+        let access = self
+            .desk
+            .reserve_model_call(site, ModelJob::Chat, prompt.caller, SystemClock.now())
+            .await?;
         request_chat(&self.client, &access, prompt).await.map_err(|error| log_failure(site, &error))
     }
 
     /// One vector of length 1 for each text.
-    pub async fn embed(&self, site: &SiteId, texts: &[String]) -> Result<Vec<Vec<f32>>, ApiError> {
+    pub async fn embed(
+        &self,
+        site: &SiteId,
+        caller: ModelCaller,
+        texts: &[String],
+    ) -> Result<Vec<Vec<f32>>, ApiError> {
         let (job, mut vectors) = (ModelJob::Embeddings, Vec::new());
         for texts in texts.chunks(TEXTS_IN_A_REQUEST) {
-            let access = self.desk.reserve_model_call(site, job, SystemClock.now()).await?;
+            let access = self.desk.reserve_model_call(site, job, caller, SystemClock.now()).await?;
             let answer = request_embeddings(&self.client, &access, texts).await;
             vectors.extend(answer.map_err(|error| log_failure(site, &error))?);
         }
@@ -49,7 +57,9 @@ impl Models {
         let prompt = ChatPrompt::new("Answer with one word.", "Hello");
         match job {
             ModelJob::Chat => self.chat(site, &prompt).await.map(drop),
-            ModelJob::Embeddings => self.embed(site, &[prompt.input]).await.map(drop),
+            ModelJob::Embeddings => {
+                self.embed(site, prompt.caller, &[prompt.input]).await.map(drop)
+            }
         }
     }
 }

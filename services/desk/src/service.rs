@@ -19,7 +19,7 @@ use frontdesk_core::identity::sign_in_settings::{ApiKeyRevocations, IdentitySecr
 use frontdesk_core::ids::VisitorId;
 use frontdesk_core::ids::{AgentId, ArticleId, AttachmentId, ConversationId, SiteId};
 use frontdesk_core::matcher::MatcherExamples;
-use frontdesk_core::models::{ModelAccess, ModelJob};
+use frontdesk_core::models::{ModelAccess, ModelCaller, ModelJob};
 use frontdesk_core::push::{PushRecipients, PushSubscription};
 use frontdesk_core::site::images::ImageKey;
 use frontdesk_core::time::Timestamp;
@@ -390,9 +390,10 @@ impl Desk for DeskService {
         &self,
         site: &SiteId,
         job: ModelJob,
+        caller: ModelCaller,
         now: Timestamp,
     ) -> Result<ModelAccess, ApiError> {
-        Ok(crate::models::reserve_call(self, site, job, now).await?)
+        Ok(crate::models::reserve_call(self, site, job, caller, now).await?)
     }
 
     async fn list_test_questions(

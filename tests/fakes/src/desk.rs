@@ -7,7 +7,7 @@ use frontdesk_core::identity::open_sign_ins::SignInId;
 use frontdesk_core::identity::sign_in_settings::ApiKeyRevocations;
 use frontdesk_core::ids::{AgentId, AttachmentId, ConversationId, SiteId};
 use frontdesk_core::matcher::MatcherExamples;
-use frontdesk_core::models::{ModelAccess, ModelJob};
+use frontdesk_core::models::{ModelAccess, ModelCaller, ModelJob};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{
     AgentAccount, ApiError, ApiKeyWithAccount, AttachmentFilter, AttachmentRecord, AttachmentState,
@@ -96,6 +96,7 @@ impl Desk for FakeDesk {
         &self,
         _: &SiteId,
         job: ModelJob,
+        _: ModelCaller,
         _: Timestamp,
     ) -> Result<ModelAccess, ApiError> {
         let endpoint = self.site.lock().config.models.endpoint_mut(job).clone().unwrap();

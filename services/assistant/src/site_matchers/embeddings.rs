@@ -4,7 +4,7 @@
 use super::SiteMatchers;
 use crate::matcher::{EmbeddingClassifier, Matcher};
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::models::ModelEndpoint;
+use frontdesk_core::models::{ModelCaller, ModelEndpoint};
 use frontdesk_telemetry::tasks;
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
@@ -111,7 +111,7 @@ impl SiteMatchers {
         texts.retain(|text| !text.is_empty() && !known.contains_key(*text));
         let missing: Vec<String> = texts.into_iter().cloned().collect();
         for texts in missing.chunks(TEXTS_IN_A_STEP) {
-            let vectors = self.models.embed(site, texts).await.ok()?;
+            let vectors = self.models.embed(site, ModelCaller::Assistant, texts).await.ok()?;
             known.extend(texts.iter().cloned().zip(vectors.into_iter().map(Arc::from)));
         }
         Some(())

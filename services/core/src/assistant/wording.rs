@@ -3,7 +3,7 @@
 
 use crate::articles::{ArticleText, article_plain_text};
 use crate::messages::escape_markdown;
-use crate::models::ChatPrompt;
+use crate::models::{ChatPrompt, ModelCaller};
 use crate::text::{cut_to_bytes, fold_words};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -60,6 +60,7 @@ impl AnswerWording {
         let question = cut_to_bytes(question, MAX_QUESTION_BYTES);
         let input = json!({ "article": article, "question": question });
         ChatPrompt {
+            caller: ModelCaller::Assistant,
             timeout_ms: MODEL_TIMEOUT_MS,
             json_schema: Some(schema.to_string()),
             ..ChatPrompt::new(format!("{INPUT_DESCRIPTION} {task}"), input.to_string())

@@ -3,6 +3,9 @@
 
 use serde::{Deserialize, Serialize};
 
+/// The reason of an `InvalidState`. The pages recognise the word "budget".
+pub const BUDGET_USED_UP: &str = "today's budget of model calls is used up";
+
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ModelSettings {
     pub chat: Option<ModelEndpoint>,
@@ -18,6 +21,14 @@ impl Default for ModelSettings {
 }
 
 impl ModelSettings {
+    /// Visitors cannot use up the last quarter.
+    pub fn daily_calls_for(&self, caller: ModelCaller) -> u32 {
+        match caller {
+            ModelCaller::Staff => self.daily_calls,
+            ModelCaller::Assistant => self.daily_calls - self.daily_calls / 4,
+        }
+    }
+
     pub fn endpoint_mut(&mut self, job: ModelJob) -> &mut Option<ModelEndpoint> {
         match job {
             ModelJob::Chat => &mut self.chat,
@@ -30,6 +41,13 @@ impl ModelSettings {
 pub enum ModelJob {
     Chat,
     Embeddings,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ModelCaller {
+    Staff,
+    /// Everything that a visitor can cause, including the matcher's embeddings.
+    Assistant,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,6 +69,7 @@ pub struct ModelAccess {
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChatPrompt {
+    pub caller: ModelCaller,
     /// Frontdesk's own words. The texts of customers and articles belong in `input`.
     pub instructions: String,
     pub input: String,
@@ -63,6 +82,7 @@ pub struct ChatPrompt {
 impl ChatPrompt {
     pub fn new(instructions: impl Into<String>, input: impl Into<String>) -> Self {
         let (instructions, input) = (instructions.into(), input.into());
-        Self { instructions, input, max_tokens: 500, timeout_ms: 12_000, json_schema: None }
+        let caller = ModelCaller::Staff;
+        Self { caller, instructions, input, max_tokens: 500, timeout_ms: 12_000, json_schema: None }
     }
 }

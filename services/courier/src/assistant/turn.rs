@@ -13,6 +13,7 @@ use frontdesk_core::conversation::{
 };
 use frontdesk_core::help::article_url;
 use frontdesk_core::ids::{ArticleId, Seq};
+use frontdesk_core::models::BUDGET_USED_UP;
 use frontdesk_core::principal::ParticipantKind;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_core::webhooks::parse_webhook_url;
@@ -151,8 +152,11 @@ impl AssistantTurn<'_> {
         }
         let wording = AnswerWording::new(text, self.site.rules.assistant.free_wording);
         let prompt = wording.prompt(question.text.trim());
-        Ok(wording
-            .read_answer(&self.context.assistant.ask_chat_model(&self.site.id, prompt).await?))
+        match self.context.assistant.ask_chat_model(&self.site.id, prompt).await {
+            // Otherwise one visitor could send all later customers of the day to the team.
+            Err(ApiError::InvalidState(reason)) if reason.contains(BUDGET_USED_UP) => Ok(None),
+            output => Ok(wording.read_answer(&output?)),
+        }
     }
 
     /// A webhook signs the request. So an article cannot send identities to a server of its choice.

@@ -4,7 +4,9 @@ use crate::api::{Call, Handlers};
 use crate::store::DeskStore;
 use crate::{DeskError, DeskService};
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::models::{ModelAccess, ModelEndpoint, ModelJob, ModelSettings};
+use frontdesk_core::models::{
+    BUDGET_USED_UP, ModelAccess, ModelCaller, ModelEndpoint, ModelJob, ModelSettings,
+};
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::webhooks::parse_webhook_url;
 use frontdesk_proto::v1;
@@ -29,11 +31,11 @@ pub(crate) async fn read_settings(
     Ok(desk.find_site_config(site).await?.ok_or(DeskError::NotFound("site"))?.models.clone())
 }
 
-/// The pages recognise the word "budget" in the refusal.
 pub(crate) async fn reserve_call(
     desk: &DeskService,
     site: &SiteId,
     job: ModelJob,
+    caller: ModelCaller,
     now: Timestamp,
 ) -> Result<ModelAccess, DeskError> {
     let refuse = |reason: &str| DeskError::from(ApiError::InvalidState(reason.into()));
@@ -42,8 +44,9 @@ pub(crate) async fn reserve_call(
         settings.endpoint_mut(job).take().ok_or_else(|| refuse("no model is set"))?;
     let key = encrypted_key.map(|key| desk.store.decrypt_secret(&key_context(site, &url), &key));
     let key = key.transpose().map_err(|_| refuse("cannot read the model's key: enter it again"))?;
-    if !desk.store.count_model_call(site, now.as_millis() / DAY_MS, settings.daily_calls).await? {
-        return Err(refuse("today's budget of model calls is used up"));
+    let budget = settings.daily_calls_for(caller);
+    if !desk.store.count_model_call(site, now.as_millis() / DAY_MS, budget).await? {
+        return Err(refuse(BUDGET_USED_UP));
     }
     Ok(ModelAccess {
         url,
@@ -147,6 +150,7 @@ mod tests {
     use super::*;
     use crate::store::TestStore;
     use crate::test_api::TestApi;
+    use frontdesk_core::models::ModelCaller::{Assistant, Staff};
     use frontdesk_store::conformance::desk::{add_sites, site_id};
 
     frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; budget_lasts_for_a_site_and_a_day);
@@ -161,12 +165,27 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn visitors_leave_a_quarter_of_the_budget_to_the_staff() {
+        let (api, site) = (TestApi::start().await, site_id("demo"));
+        let (job, url, model) = ("chat".into(), "https://a/v1".into(), "small".into());
+        api.call(v1::SetModelRequest { job, url, model, api_key: String::new() }).await.unwrap();
+        api.call(v1::SetModelBudgetRequest { daily_calls: 4 }).await.unwrap();
+        for (caller, allowed) in [(Assistant, 3), (Staff, 1)] {
+            for made in 0..5 {
+                let call = reserve_call(&api.desk, &site, ModelJob::Chat, caller, Timestamp::ZERO);
+                assert_eq!(call.await.is_ok(), made < allowed, "{caller:?}");
+            }
+        }
+    }
+
+    #[tokio::test]
     async fn key_stays_only_with_its_address() {
         let (api, site) = (TestApi::start().await, site_id("demo"));
         for (host, key, sent) in [("a", "secret", "secret"), ("a", "", "secret"), ("b", "", "")] {
             let (job, url, model) = ("chat".into(), format!("https://{host}/v1"), "small".into());
             api.call(v1::SetModelRequest { job, url, model, api_key: key.into() }).await.unwrap();
-            let access = reserve_call(&api.desk, &site, ModelJob::Chat, Timestamp::ZERO).await;
+            let access =
+                reserve_call(&api.desk, &site, ModelJob::Chat, Staff, Timestamp::ZERO).await;
             assert_eq!(access.unwrap().api_key, sent);
         }
     }

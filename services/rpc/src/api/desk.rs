@@ -17,7 +17,7 @@ use frontdesk_core::ids::{
     AgentId, ArticleId, AttachmentId, CalendarId, ConversationId, SiteId, VisitorId,
 };
 use frontdesk_core::matcher::MatcherExamples;
-use frontdesk_core::models::{ModelAccess, ModelJob};
+use frontdesk_core::models::{ModelAccess, ModelCaller, ModelJob};
 use frontdesk_core::presence::NodeRole;
 use frontdesk_core::push::{PushRecipients, PushSubscription};
 use frontdesk_core::rules::SiteRules;
@@ -133,8 +133,12 @@ role_calls! {
 
         /// Counts one call against the site's daily budget. `InvalidState` if that is used up, or
         /// if the job has no model.
-        async fn reserve_model_call(&site: SiteId, job: ModelJob, now: Timestamp) -> ModelAccess
-            => any_desk_route();
+        async fn reserve_model_call(
+            &site: SiteId,
+            job: ModelJob,
+            caller: ModelCaller,
+            now: Timestamp,
+        ) -> ModelAccess => any_desk_route();
 
         async fn read_help(&site: SiteId, query: HelpQuery, language_tag: String) -> HelpContent
             => any_desk_route();
