@@ -9,7 +9,8 @@ async fn draft_has_only_facts_of_public_articles() {
     let server =
         ServerOptions::default().expect_log_event("assistant.model_failed").start_server().await;
     let (owner, endpoint) = (server.supervisor().await, ScriptedModel::start().await);
-    for (slug, body) in [("public", "A refund takes 5 days."), ("staff", "Secret: 500 EUR.")] {
+    let public = "A refund takes 5 days.\n\n<!-- Secret -->";
+    for (slug, body) in [("public", public), ("staff", "Secret: 500 EUR.")] {
         let examples = ["Where is my refund?"];
         let texts =
             [json!({ "language": "en", "title": "Refunds", "body": body, "examples": examples })];

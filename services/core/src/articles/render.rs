@@ -8,9 +8,14 @@ use url::Url;
 /// These HTML tags disappear, and their content stays. Others show as text, such as `<your name>`.
 const DROPPED_TAGS: &str = "a b blockquote br center code dd details div dl dt em figure h1 h2 h3 \
     h4 hr i li ol p pre small span strong sub summary sup table tbody td th thead tr u ul wbr";
+const MAX_TABLE_CELLS: usize = 100_000;
 
 fn parse_markdown(markdown: &str) -> Parser<'_> {
-    let mut options = Options::ENABLE_TABLES | Options::ENABLE_STRIKETHROUGH;
+    let mut options = Options::ENABLE_STRIKETHROUGH;
+    // The parser fills up short rows, so 100 KB of tables could have millions of cells.
+    let lines = || markdown.split(['\n', '\r']);
+    let columns = lines().map(|line| line.matches('|').count()).max().unwrap_or(0);
+    options.set(Options::ENABLE_TABLES, columns * lines().count() <= MAX_TABLE_CELLS);
     // This option would also swallow the end of a heading such as `GET /orders/{id}`.
     options.set(Options::ENABLE_HEADING_ATTRIBUTES, markdown.contains("{#"));
     Parser::new_ext(markdown, options)
@@ -40,16 +45,17 @@ pub fn render_article(markdown: &str, resolve: impl Fn(&str) -> String) -> Strin
     html.replace("<pre>", "<pre tabindex=\"0\">").replace("<table>", "<table tabindex=\"0\">")
 }
 
-/// The words without markup and addresses. Each block is a line.
+/// The words without markup, addresses and struck-out parts. Each block is a line.
 pub fn article_plain_text(markdown: &str) -> String {
-    let mut text = String::new();
+    let (mut text, mut struck_depth) = (String::new(), 0);
     for event in parse_without_html(markdown) {
         match event {
+            Event::Start(Tag::Strikethrough) => struck_depth += 1,
+            Event::End(TagEnd::Strikethrough) => struck_depth -= 1,
+            _ if struck_depth > 0 => {}
             Event::Text(part) | Event::Code(part) => text.push_str(&part),
             Event::SoftBreak | Event::End(TagEnd::TableCell) => text.push(' '),
-            Event::End(
-                TagEnd::Emphasis | TagEnd::Strong | TagEnd::Strikethrough | TagEnd::Link,
-            ) => {}
+            Event::End(TagEnd::Emphasis | TagEnd::Strong | TagEnd::Link) => {}
             Event::End(_) | Event::Start(Tag::List(_)) | Event::HardBreak
                 if !text.ends_with('\n') =>
             {
@@ -104,7 +110,7 @@ fn parse_without_html(markdown: &str) -> impl Iterator<Item = Event<'_>> {
 }
 
 /// Also drops comments. The result is text, so a mistake here cannot let HTML through.
-fn drop_known_tags(mut html: &str) -> String {
+pub fn drop_known_tags(mut html: &str) -> String {
     let mut text = String::new();
     while let Some((before, tag)) = html.split_once('<') {
         text.push_str(before);

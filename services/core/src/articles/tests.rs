@@ -30,6 +30,16 @@ fn body_gives_an_answer_and_plain_text() {
     let text = &refunds().texts[0];
     assert_eq!(text.chat_answer(), "We **pay**.");
     assert_eq!(article_plain_text(&text.body), "Money\nA coin\nWe pay.\na\nb");
+    assert_eq!(article_plain_text("In 5 days. ~~It is **free**.~~"), "In 5 days.");
+}
+
+#[test]
+fn short_table_cannot_become_a_huge_page() {
+    let render = |size| {
+        let table = ["|a", "|-", "a\n"].map(|part| part.repeat(size)).join("\n");
+        render_article(&table, str::to_owned)
+    };
+    assert!(render(20).starts_with("<table") && render(500).len() < 10_000);
 }
 
 #[test]

@@ -36,6 +36,9 @@ fn free_wording_needs_the_numbers_and_links_of_the_source() {
         ("You get 14.14 EUR.", false),
         ("退款５００元", false),
         ("See [shop.example/returns](https://evil.example).", false),
+        ("See shöp.example/returns", false),
+        (r"See [this](https:\/\/evil&period;example)", false),
+        ("See [this](https:evil。example)", false),
         ("Write to refunds@shop.example", false),
     ] {
         let read = refund_wording(true).read_answer(&json!({ "answer": answer }).to_string());

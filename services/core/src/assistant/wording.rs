@@ -1,7 +1,7 @@
 //! Lets a chat model fit an article to a question. Unless the site allows free wording, only the
 //! numbers of sentences are read from the model's output, and none of its words.
 
-use crate::articles::{ArticleText, article_plain_text};
+use crate::articles::{ArticleText, article_plain_text, find_addresses};
 use crate::messages::escape_markdown;
 use crate::models::{ChatPrompt, ModelCaller};
 use crate::text::{cut_to_bytes, fold_words};
@@ -104,14 +104,18 @@ fn split_sentences(line: &str) -> Vec<String> {
 
 /// Whether each number and each address in `text` stands in `source`. Wrong words still pass.
 pub fn is_backed_by_source(text: &str, source: &str) -> bool {
-    find_numbers_and_links(text).is_subset(&find_numbers_and_links(source))
+    // Markdown can hide an address behind escapes and entities.
+    find_addresses(text).iter().all(|address| source.contains(address.as_str()))
+        && find_numbers_and_links(text).is_subset(&find_numbers_and_links(source))
 }
 
 fn find_numbers_and_links(text: &str) -> BTreeSet<String> {
-    let text = fold_words(text);
-    let numbers = text.split(|c: char| !c.is_numeric() && !".,".contains(c));
+    let folded = fold_words(text);
+    let numbers = folded.split(|c: char| !c.is_numeric() && !".,".contains(c));
     let numbers = numbers.map(|number| number.trim_matches(['.', ',']).replace(',', "."));
-    let words = text.split(|c: char| c.is_whitespace() || "()[]<>\",。".contains(c));
+    // Folding would make `shöp.example` equal to `shop.example`.
+    let text = text.to_lowercase().replace('．', ".");
+    let words = text.split(|c: char| c.is_whitespace() || "()[]<>\",。，（）".contains(c));
     let words = words.map(|word| word.trim_matches(|c: char| !c.is_alphanumeric()));
     let is_domain_part = |part: &str| part.chars().take_while(|c| c.is_alphabetic()).count() > 1;
     let is_link = |word: &&str| word.contains("://") || word.split('.').skip(1).any(is_domain_part);

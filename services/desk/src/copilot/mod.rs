@@ -4,7 +4,7 @@
 use crate::api::{Call, Handlers};
 use crate::error::DeskError;
 use crate::models::read_settings;
-use frontdesk_core::articles::ArticleText;
+use frontdesk_core::articles::{ArticleText, drop_known_tags};
 use frontdesk_core::assistant::is_backed_by_source;
 use frontdesk_core::ids::ArticleId;
 use frontdesk_core::matcher::MIN_OFFER_CONFIDENCE;
@@ -78,8 +78,9 @@ async fn suggest_reply(
     }
     let (mut sources, mut articles) = (Vec::new(), Vec::new());
     for (id, text) in find_sources(&call, &request).await? {
-        let (answer, body) =
-            (text.chat_answer().to_owned(), cut_to_bytes(&text.body, MAX_SOURCE_BYTES));
+        // Comments are hidden from customers, so a draft must not repeat them.
+        let body = drop_known_tags(&text.body);
+        let (answer, body) = (text.chat_answer().to_owned(), cut_to_bytes(&body, MAX_SOURCE_BYTES));
         articles.push(format!("{}\n{}\n{body}", text.title, text.short_answer));
         sources.push(v1::ReplySource { article_id: id.to_string(), title: text.title, answer });
     }
