@@ -9,6 +9,7 @@ use frontdesk_core::models::{ChatPrompt, ModelJob};
 use frontdesk_core::sorted_questions::Accuracy;
 use frontdesk_rpc::outbound::OutboundClient;
 use frontdesk_rpc::{ApiError, Assistant, Desk};
+use frontdesk_telemetry::tasks;
 use std::sync::Arc;
 
 pub struct AssistantService {
@@ -19,7 +20,10 @@ pub struct AssistantService {
 impl AssistantService {
     pub fn new(desk: Arc<dyn Desk>, outbound: OutboundClient) -> Self {
         let models = Models::new(desk.clone(), outbound);
-        Self { matchers: Arc::new(SiteMatchers::new(desk, models.clone())), models }
+        let matchers = Arc::new(SiteMatchers::new(desk, models.clone()));
+        let refreshing = SiteMatchers::refresh_until_dropped(Arc::downgrade(&matchers));
+        tasks::spawn("assistant.refresh_matchers", refreshing);
+        Self { matchers, models }
     }
 }
 

@@ -11,6 +11,8 @@ pub const MIN_OFFER_CONFIDENCE: f32 = 0.05;
 /// The most questions in one call.
 pub const MAX_MATCHED_QUESTIONS: usize = 500;
 const MAX_SITE_EXAMPLES: usize = 30_000;
+/// A matcher takes about 64 times as much memory.
+const MAX_SITE_EXAMPLE_BYTES: usize = 4 << 20;
 
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct ArticleMatch {
@@ -42,6 +44,7 @@ pub fn collect_examples(
 ) -> Vec<(ArticleId, String)> {
     let texts = || articles.iter().flat_map(|a| a.public_texts().map(|text| (a.id, text)));
     let public: BTreeSet<_> = texts().map(|(id, _)| id).collect();
+    let mut bytes = 0;
     texts()
         .map(|(id, text)| (id, text.title.clone()))
         .chain(sorted_questions.into_iter().filter(|(id, _)| public.contains(id)))
@@ -50,6 +53,10 @@ pub fn collect_examples(
         .map(|(id, text)| (id, cut_matched_text(&text).to_owned()))
         .filter(|(_, text)| !text.is_empty())
         .take(MAX_SITE_EXAMPLES)
+        .take_while(|(_, text)| {
+            bytes += text.len();
+            bytes <= MAX_SITE_EXAMPLE_BYTES
+        })
         .collect()
 }
 

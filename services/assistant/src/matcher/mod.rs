@@ -33,6 +33,7 @@ pub struct Matcher {
     examples_by_class: Vec<Vec<String>>,
     vocabulary: Vocabulary,
     letters: Classifier,
+    pub(crate) estimated_bytes: usize,
 }
 
 /// Belongs to the matcher that has fitted it.
@@ -54,7 +55,10 @@ impl Matcher {
             .unzip();
         let vectors = map_examples(&examples_by_class, |text| vocabulary.weigh_text(text));
         let letters = Classifier::fit(vectors, vocabulary.feature_count());
-        Self { articles, examples_by_class, vocabulary, letters }
+        // Each letter begins three runs. Each run has a value and a weight, in lists with spare room.
+        let text_bytes: usize = examples.iter().map(|(_, text)| text.len()).sum();
+        let estimated_bytes = 64 * text_bytes + 100 * vocabulary.feature_count();
+        Self { articles, examples_by_class, vocabulary, letters, estimated_bytes }
     }
 
     pub fn examples(&self) -> impl Iterator<Item = (ArticleId, &String)> {

@@ -15,8 +15,9 @@ use tokio::time::{Instant, timeout};
 const WAIT_FOR_A_CALL: Duration = Duration::from_secs(3);
 const WAIT_FOR_EACH_QUESTION: Duration = Duration::from_millis(60);
 const PAUSE_AFTER_FAILURE: Duration = Duration::from_secs(30);
-/// A site with more examples uses letters alone. With 1,536 dimensions, these take about 200 MB.
+/// A site with more examples or bytes uses letters alone. The limits meet at about 1,600 dimensions.
 const MAX_EMBEDDED_EXAMPLES: usize = 10_000;
+const MAX_EMBEDDING_BYTES: usize = 256 << 20;
 /// A failure loses only this many fetched embeddings.
 const TEXTS_IN_A_STEP: usize = 64;
 
@@ -28,6 +29,25 @@ pub(super) struct EmbeddingCache {
     examples: Arc<EmbeddingsByText>,
     fitted: Option<(Arc<Matcher>, Arc<EmbeddingClassifier>)>,
     failed_at: Option<Instant>,
+}
+
+impl EmbeddingCache {
+    pub(super) fn keep_only_examples_of(&mut self, matcher: &Arc<Matcher>) {
+        self.fitted.take_if(|(owner, _)| !Arc::ptr_eq(owner, matcher));
+        if self.fitted.is_none() && !self.examples.is_empty() {
+            let texts: BTreeSet<_> = matcher.examples().map(|(_, text)| text).collect();
+            Arc::make_mut(&mut self.examples).retain(|text, _| texts.contains(text));
+        }
+    }
+
+    pub(super) fn estimate_bytes(&self) -> usize {
+        estimate_embedding_bytes(&self.examples)
+    }
+}
+
+/// Includes the classifier's copy of each number.
+fn estimate_embedding_bytes(embeddings: &EmbeddingsByText) -> usize {
+    16 * embeddings.len() * embeddings.values().next().map_or(0, |vector| vector.len())
 }
 
 pub(super) struct EmbeddedQuestions {
@@ -82,13 +102,12 @@ impl SiteMatchers {
         cache: &mut EmbeddingCache,
         matcher: Arc<Matcher>,
     ) -> Option<Arc<EmbeddingClassifier>> {
-        cache.fitted.take_if(|(owner, _)| !Arc::ptr_eq(owner, &matcher));
+        cache.keep_only_examples_of(&matcher);
         if let Some((_, classifier)) = &cache.fitted {
             return Some(classifier.clone());
         }
         let texts: BTreeSet<_> = matcher.examples().map(|(_, text)| text).collect();
         let known = Arc::make_mut(&mut cache.examples);
-        known.retain(|text, _| texts.contains(text));
         if cache.failed_at.is_some_and(|at| at.elapsed() < PAUSE_AFTER_FAILURE) {
             return None;
         }
@@ -111,6 +130,9 @@ impl SiteMatchers {
         texts.retain(|text| !text.is_empty() && !known.contains_key(*text));
         let missing: Vec<String> = texts.into_iter().cloned().collect();
         for texts in missing.chunks(TEXTS_IN_A_STEP) {
+            if estimate_embedding_bytes(known) > MAX_EMBEDDING_BYTES {
+                return None;
+            }
             let vectors = self.models.embed(site, ModelCaller::Assistant, texts).await.ok()?;
             known.extend(texts.iter().cloned().zip(vectors.into_iter().map(Arc::from)));
         }

@@ -16,11 +16,14 @@ use frontdesk_core::text::fold_words;
 use frontdesk_rpc::{ApiError, Desk};
 use hashlink::LruCache;
 use std::collections::HashSet;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
+use std::time::Duration;
 use tokio::sync::Mutex;
 use tokio::task::{JoinError, spawn_blocking};
 
 const MAX_CACHED_SITES: usize = 32;
+const MAX_CACHED_BYTES: usize = 400 << 20;
+const REFRESH_INTERVAL: Duration = Duration::from_secs(60);
 /// Held-out questions are matched in this many groups. Each learns from the others.
 const FOLDS: u64 = 5;
 
@@ -31,6 +34,15 @@ pub(crate) struct CachedSite {
     matcher: Arc<Mutex<Option<RevisionAndMatcher>>>,
     embeddings: Arc<Mutex<EmbeddingCache>>,
     pub(crate) test: Arc<Mutex<MatcherTest>>,
+}
+
+impl CachedSite {
+    /// A part that is locked just now counts at the next check.
+    fn estimate_bytes(&self) -> usize {
+        let fitted = self.matcher.try_lock().ok().and_then(|fitted| fitted.as_ref().cloned());
+        let embeddings = self.embeddings.try_lock().map_or(0, |cache| cache.estimate_bytes());
+        embeddings + fitted.map_or(0, |(_, matcher)| matcher.estimated_bytes)
+    }
 }
 
 pub(crate) struct SiteMatchers {
@@ -85,6 +97,37 @@ impl SiteMatchers {
         cached
     }
 
+    /// Makes erased questions leave the memory, also while a site gets no new ones.
+    pub(crate) async fn refresh_until_dropped(matchers: Weak<Self>) {
+        loop {
+            tokio::time::sleep(REFRESH_INTERVAL).await;
+            let Some(matchers) = matchers.upgrade() else { return };
+            matchers.refresh_sites().await;
+        }
+    }
+
+    async fn refresh_sites(&self) {
+        let sites: Vec<(SiteId, CachedSite)> =
+            self.sites.lock().iter().map(|(id, cached)| (id.clone(), cached.clone())).collect();
+        for (site, cached) in sites {
+            // The next round tries again.
+            let Ok(matcher) = self.current_matcher(&site, &cached).await else { continue };
+            let Ok(mut embeddings) = cached.embeddings.try_lock() else { continue };
+            embeddings.keep_only_examples_of(&matcher);
+        }
+        self.shrink_cache(MAX_CACHED_BYTES);
+    }
+
+    /// The site that has asked last always stays.
+    fn shrink_cache(&self, max_bytes: usize) {
+        let mut sites = self.sites.lock();
+        while sites.len() > 1
+            && sites.iter().map(|(_, cached)| cached.estimate_bytes()).sum::<usize>() > max_bytes
+        {
+            sites.remove_lru();
+        }
+    }
+
     async fn prepare_batch(
         self: &Arc<Self>,
         site: &SiteId,
@@ -97,6 +140,7 @@ impl SiteMatchers {
         let cached = self.cached_site(site);
         let matcher = self.current_matcher(site, &cached).await?;
         let embedded = self.embed_questions(site, cached.embeddings, &matcher, &questions).await;
+        self.shrink_cache(MAX_CACHED_BYTES);
         Ok(QuestionBatch { matcher, questions, embedded })
     }
 

@@ -86,3 +86,26 @@ async fn held_out_question_does_not_find_itself() {
     let matches = shop.matchers.match_held_out_questions(&demo_site(), questions).await.unwrap();
     assert_eq!((matches[0].len(), matches[1][0].article), (0, article(2)));
 }
+
+#[tokio::test]
+async fn erased_examples_leave_the_memory_without_a_question() {
+    let shop = MatchedShop::start().await;
+    shop.use_model("words");
+    shop.best_article("my money").await;
+    shop.change_examples(Vec::clear);
+    let cached = shop.matchers.cached_site(&demo_site());
+    assert_ne!(cached.estimate_bytes(), 0);
+    shop.matchers.refresh_sites().await;
+    assert_eq!(cached.estimate_bytes(), 0);
+}
+
+#[tokio::test]
+async fn full_cache_keeps_the_site_that_asked_last() {
+    let (shop, other) = (MatchedShop::start().await, "other".parse::<SiteId>().unwrap());
+    shop.matchers.match_questions(&other, Vec::new()).await.unwrap();
+    shop.best_article("my money").await;
+    assert_eq!(shop.matchers.sites.lock().len(), 2);
+    shop.matchers.shrink_cache(1);
+    let sites = shop.matchers.sites.lock();
+    assert!(sites.contains_key(&demo_site()) && !sites.contains_key(&other));
+}
