@@ -31,6 +31,8 @@ test("without a model, an agent answers from an article and makes a new one", as
 
   await reply.getByRole("link", { name: "Make an article of this answer" }).click();
   await expectEventually(() => page.getByLabel("Title", { exact: true }).inputValue(), "Where is my money now?");
+  await page.getByText("Remove personal details").waitFor();
+  assert.equal(await page.getByLabel("Example questions").inputValue(), "");
   await page.goBack();
 });
 

@@ -1,4 +1,4 @@
-// The editor of an article. A new one takes `title`, `body`, `example` and `language` from the
+// The editor of an article. A new one takes `title`, `body` and `language` from the
 // address. An agent can only read a public article.
 
 import "../../ui/article-body.css";
@@ -37,7 +37,6 @@ export function ArticleEditorPage({ id }: { id: string | undefined }) {
     language: query.get("language")?.split("-")[0] || TEXTS_LANGUAGE,
     title: query.get("title") ?? "",
     body: query.get("body") ?? "",
-    examples: query.getAll("example"),
     draft: true,
   };
   const loaded = id ? answer.data : { texts: [text] };
@@ -68,6 +67,9 @@ function ArticleEditor({ loaded, reload }: { loaded: Article; reload(): void }) 
           <ProblemText>{t("conflict", { name: stored.authorName ?? "" })}</ProblemText>
         )}
       </div>
+      {!stored.articleId && stored.texts?.[0]?.title && (
+        <Notice tone="warning">{t("customerWords")}</Notice>
+      )}
       {text.outOfDate && (
         <Notice tone="warning" action={mayEdit && confirm}>
           {t("outOfDateHelp")}

@@ -23,7 +23,7 @@ export function MakeArticleLink({
       class="icon-button small message-action"
       aria-label={t("makeArticle")}
       data-tooltip={t("makeArticle")}
-      href={routeHref(["articles", "new"], { title, example: title, body: text, language })}
+      href={routeHref(["articles", "new"], { title, body: text, language })}
     >
       <BookPlusIcon />
     </a>
