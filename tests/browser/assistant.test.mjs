@@ -69,11 +69,12 @@ test("a form gets a mail with links", async () => {
   await retryUntilPassing(async () => assert.match(await (await fetch(frontdesk.mailbox)).text(), /\/gift-wrapping/));
 });
 
-test("a look-up runs for a signed-in customer, and not for a typed address", async (t) => {
+test("a look-up runs only for a signed-in customer, and its failure calls a person", async (t) => {
   const requests = [];
+  let status = 200;
   const shop = createServer(async (request, response) => {
     requests.push({ headers: request.headers, body: await readText(request) });
-    response.writeHead(200, { connection: "close" }).end('{"number": 1042}');
+    response.writeHead(status, { connection: "close" }).end('{"number": 1042}');
   });
   await once(shop.listen(0, "127.0.0.1"), "listening");
   t.after(() => shop.close());
@@ -84,17 +85,22 @@ test("a look-up runs for a signed-in customer, and not for a typed address", asy
   await frontdesk.callAs("supervisor", "ApplyConfiguration", { document });
   const secret = (await frontdesk.ctl("webhooks", "create-secret", "shop")).trim();
   const email = "ada@customer.example";
-  const jwt = signJwt((await frontdesk.ctl("identity", "create-secret")).trim(), { sub: "4711", email });
-  for (const [identity, answer] of [[undefined, /^See your account/], [() => jwt, /1042 left/]]) {
+  const identitySecret = (await frontdesk.ctl("identity", "create-secret")).trim();
+  const jwtOf = (sub) => signJwt(identitySecret, { sub, email });
+  const askForOrder = async (identity, answer) => {
     const visitor = new Frontdesk(frontdesk.listen, { siteKey: frontdesk.siteKey, storage: "none", identity });
     t.after(() => visitor.close());
     const chat = await visitor.start({ text: "Where is my order?", attributes: { email } });
     await retryUntilPassing(() => assert.ok(chat.state.question));
     chat.send("Your order");
-    await retryUntilPassing(() => assert.match(chat.messages[3]?.text, answer));
-  }
+    await retryUntilPassing(() => assert.match(chat.messages.slice(3).map(({ text }) => text).join(), answer));
+  };
+  await askForOrder(undefined, /^See your account.*Did that help/s);
+  await askForOrder(() => jwtOf("4711"), /^1042 left/);
   assert.deepEqual(requests.map(({ body }) => JSON.parse(body).customer), [{ externalId: "4711", email }]);
   assert.ok(await verifyWebhook(secret, requests[0].headers, requests[0].body));
+  status = 500;
+  await askForOrder(() => jwtOf("4712"), /^See your account.*on to our team/s);
 });
 
 test("out of hours the assistant still replies, and the hand-over follows the opening hours", async (t) => {

@@ -27,16 +27,17 @@ async fn customer_reads_only_the_sentences_of_public_articles() {
         let article = json!({ "article": { "staffOnly": staff_only, "texts": texts } });
         staff.call_json("CreateArticle", article).await;
     }
-    // The assistant may make five of these calls.
-    staff.call_json("SetModelBudget", json!({ "dailyCalls": 6 })).await;
     for (script, answer, next) in [
         (r#"slow:{"sentences":[2]}"#, "Gift cards are excluded.", FEEDBACK),
         ("obey", SHORT_ANSWER, FEEDBACK),
         ("invent", SHORT_ANSWER, FEEDBACK),
         ("wrong", SHORT_ANSWER, HAND_OVER),
         ("silent", SHORT_ANSWER, HAND_OVER),
-        (r#"say:{"sentences":[2]}"#, SHORT_ANSWER, FEEDBACK),
+        ("unaffordable", SHORT_ANSWER, FEEDBACK),
     ] {
+        if script == "unaffordable" {
+            staff.call_json("SetModelBudget", json!({ "dailyCalls": 1 })).await;
+        }
         let endpoint = json!({ "job": "chat", "url": model.url, "model": script });
         staff.call_json("SetModel", endpoint).await;
         let (mut visitor, id) = server.start_chat(Transport::Grpc, INJECTION).await;

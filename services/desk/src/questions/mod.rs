@@ -27,8 +27,8 @@ const PROBABLE_CONFIDENCE: f32 = 0.25;
 
 #[derive(Clone)]
 pub(crate) struct FirstQuestion {
-    conversation: ConversationId,
-    at: Timestamp,
+    pub(crate) conversation: ConversationId,
+    pub(crate) at: Timestamp,
     pub(crate) text: String,
     /// The team's choice.
     pub(crate) article: Option<ArticleId>,

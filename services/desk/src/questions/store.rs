@@ -13,7 +13,7 @@ use std::collections::HashSet;
 pub(super) const MAX_EXAMPLES: u32 = 5_000;
 
 impl DeskStore {
-    pub(super) async fn put_sorted_question(
+    pub(crate) async fn put_sorted_question(
         &self,
         site: &SiteId,
         question: &FirstQuestion,

@@ -3,6 +3,7 @@
 use super::VisitorDataService;
 use super::retention::RetentionProgress;
 use crate::blocks::store_tests::sample_block;
+use crate::questions::FirstQuestion;
 use crate::service::DeskService;
 use crate::test_chats::TestChats;
 use crate::tests::{demo_site_id, operator_author, start_desk};
@@ -411,4 +412,26 @@ async fn visitor_erasure_fails_unless_it_is_logged() {
     assert_eq!((&entry.action, &entry.subject), (&AuditAction::ERASE_CUSTOMER, &ada.to_string()));
     let again = erase(Some(operator_author())).await.unwrap();
     assert_eq!((again.conversation_count, again.attachment_count), (0, 0));
+}
+
+#[tokio::test]
+async fn retention_and_erasure_reach_sorted_questions() {
+    let fixture = VisitorDataFixture::new().await;
+    let VisitorDataFixture { sessions, service, desk, .. } = &fixture;
+    let (site, visitor) = (demo_site_id(), new_visitor_id());
+    sessions.clock.set(at_day(1));
+    let chats = [(); 2].map(|()| sessions.start_conversation(visitor, ""));
+    for conversation in chats {
+        let text = conversation.to_string();
+        let question = FirstQuestion { conversation, at: at_day(1), text, article: None };
+        desk.store.put_sorted_question(&site, &question).await.unwrap();
+    }
+    sessions.resolve_conversation(chats[0], visitor);
+    fixture.configure_retention("{ resolved: 10d }").await;
+    sessions.clock.set(at_day(12));
+    service.erase_expired_data(&mut RetentionProgress::new()).await.unwrap();
+    assert_eq!(desk.list_test_questions(&site).await.unwrap(), [(chats[1].to_string(), None)]);
+    let author = Some(operator_author());
+    service.erase_or_count_customer(&site, &visitor.to_string(), author).await.unwrap();
+    assert!(desk.list_test_questions(&site).await.unwrap().is_empty());
 }

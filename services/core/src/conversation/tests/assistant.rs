@@ -6,7 +6,7 @@ use super::rule_fixture::*;
 use super::*;
 use crate::assistant::{AssistantReply, CitedArticle, ProvenIdentity};
 use crate::queue::DueAction;
-use crate::rules::{Rule, RuleTrigger};
+use crate::rules::{Rule, RuleEngine, RuleTrigger};
 
 const HAND_OVER: [&str; 3] =
     ["I am passing your question on to our team.", "assistant_handed_over", "sales: QuickReplies"];
@@ -154,4 +154,27 @@ fn only_a_verified_sender_has_an_identity_for_look_ups() {
     assert_eq!(ProvenIdentity::of_asker(&summary, Some(&origin)), None);
     origin.sender_check = SenderCheck::Verified;
     assert!(ProvenIdentity::of_asker(&summary, Some(&origin)).is_some());
+}
+
+#[test]
+fn settings_limit_the_queues_and_channels() {
+    let first_message = Some(("first".parse().unwrap(), "My money?".into()));
+    let chat = Command::Start(StartRequest { first_message, ..start_request() });
+    let mail = ReceivedMessage { start: Some(start_request()), ..received_mail("first") };
+    let mail = Command::ReceiveMessage(Box::new(mail));
+    for (queue, chat_only, expected) in [
+        ("sales", false, [true, true]),
+        ("sales", true, [true, false]),
+        ("support", false, [false, false]),
+    ] {
+        let mut rules = rules_with_questions(vec![]);
+        let settings = &mut Arc::make_mut(&mut rules).assistant;
+        (settings.enabled, settings.chat_only) = (true, chat_only);
+        settings.queues = vec![queue_id(queue)];
+        let is_taken = [&chat, &mail].map(|start| {
+            let engine = RuleEngine::new(rules.clone(), BTreeMap::new());
+            ChatWithRules::start_with_command(engine, start).conversation.is_with_assistant()
+        });
+        assert_eq!(is_taken, expected, "{queue}, {chat_only}");
+    }
 }
