@@ -139,8 +139,7 @@ impl ArticleText {
         if !self.short_answer.is_empty() {
             return &self.short_answer;
         }
-        let paragraph = render::first_paragraph(&self.body);
-        paragraph.filter(|text| text.len() <= checks::MAX_ANSWER_BYTES).unwrap_or(&self.title)
+        render::first_paragraph(&self.body, checks::MAX_ANSWER_BYTES).unwrap_or(&self.title)
     }
 
     fn wording(&self) -> [&str; 4] {

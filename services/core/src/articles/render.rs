@@ -83,11 +83,25 @@ pub fn slugify(text: &str) -> String {
     slug
 }
 
-pub(super) fn first_paragraph(markdown: &str) -> Option<&str> {
-    let events = parse_markdown(markdown).into_offset_iter();
-    let paragraphs = events.filter(|(event, _)| *event == Event::Start(Tag::Paragraph));
-    let mut texts = paragraphs.map(|(_, range)| markdown[range].trim());
-    texts.find(|text| !text.starts_with("![") && !text.contains("<!--"))
+/// A paragraph that ends with a colon includes the list that it announces, if both fit.
+pub(super) fn first_paragraph(markdown: &str, max_bytes: usize) -> Option<&str> {
+    let mut events = parse_markdown(markdown).into_offset_iter();
+    let (_, range) = events.find(|(event, range)| {
+        let is_prose = |text: &str| !text.trim().starts_with("![") && !text.contains("<!--");
+        *event == Event::Start(Tag::Paragraph) && is_prose(&markdown[range.clone()])
+    })?;
+    let text = markdown[range.clone()].trim();
+    let mut rest = events.skip_while(|(event, _)| *event != Event::End(TagEnd::Paragraph));
+    if text.ends_with([':', '：'])
+        && let Some((Event::Start(Tag::List(_)), list)) = rest.nth(1)
+        && let Some(both) = markdown.get(range.start..list.end)
+        && both.len() <= max_bytes
+        && !both.contains("<!--")
+        && !both.contains("![")
+    {
+        return Some(both.trim());
+    }
+    (text.len() <= max_bytes).then_some(text)
 }
 
 fn parse_without_html(markdown: &str) -> impl Iterator<Item = Event<'_>> {

@@ -26,6 +26,16 @@ fn patterns_match_the_path_or_the_address() {
 }
 
 #[test]
+fn answer_includes_the_list_that_it_announces() {
+    for (body, answer) in [
+        ("Pay by:\n\n- card\n- cash\n\nThanks.", "Pay by:\n\n- card\n- cash"),
+        ("Pay by:\n\n- card <!-- secret -->", "Pay by:"),
+    ] {
+        assert_eq!(ArticleText::new("en".parse().unwrap(), "Pay", body).chat_answer(), answer);
+    }
+}
+
+#[test]
 fn body_gives_an_answer_and_plain_text() {
     let text = &refunds().texts[0];
     assert_eq!(text.chat_answer(), "We **pay**.");

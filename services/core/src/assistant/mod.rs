@@ -8,6 +8,7 @@ pub(crate) mod texts;
 mod wording;
 
 pub use look_up::{ProvenIdentity, fill_look_up_template};
+pub use texts::asks_for_person;
 pub use wording::{AnswerWording, is_backed_by_source};
 
 use crate::articles::{Article, ArticleText};

@@ -10,6 +10,15 @@ fn refund_wording(is_free: bool) -> AnswerWording {
 }
 
 #[test]
+fn wish_for_a_person_counts_inside_a_sentence() {
+    for text in ["Agent!", "I want to talk to a human", "Parler à un conseiller", "请帮我转人工"]
+    {
+        assert!(asks_for_person(text), "{text}");
+    }
+    assert!(!asks_for_person("Can I collect it in person?"));
+}
+
+#[test]
 fn model_only_chooses_whole_sentences_in_their_order() {
     let read = |output| refund_wording(false).read_answer(output);
     let chosen = read(r#"```json {"sentences": [4, 1, 4], "answer": "Approved"} ```"#);

@@ -72,10 +72,23 @@ pub(super) const HELLOS: &str = "hi hithere hey hello goodmorning hallo gutentag
     buenosdias bonjour salut 你好 您好 在吗";
 pub(crate) const THANKS: &str = "yes thanks yesthanks thankyou ja danke jadanke vielendank si \
     gracias oui merci 有 谢谢";
-pub(crate) const CALLS_FOR_PERSON: &str = "no agent human person talktoaperson nein mensch \
-    mitarbeiter agente persona non conseiller 没有 人工 转人工 人工客服";
+const CALLS_FOR_PERSON: &str = "no agent human person nein mensch \
+    mitarbeiter agente persona non conseiller 没有 人工";
+/// These also count inside a sentence. A mistake only brings a person sooner.
+const WISHES_FOR_PERSON: &str = "talkto speakto talkwith speakwith ahuman realperson liveagent \
+    menschensprechen mitarbeitersprechen jemandemsprechen hablarcon parlera 转人工 人工客服";
+
+pub fn asks_for_person(text: &str) -> bool {
+    let letters = fold_letters(text);
+    is_one_of(text, CALLS_FOR_PERSON)
+        || WISHES_FOR_PERSON.split(' ').any(|wish| letters.contains(wish))
+}
 
 pub(crate) fn is_one_of(text: &str, phrases: &str) -> bool {
-    let letters = fold_words(text).replace(|c: char| !c.is_alphanumeric(), "");
+    let letters = fold_letters(text);
     phrases.split(' ').any(|phrase| phrase == letters)
+}
+
+fn fold_letters(text: &str) -> String {
+    fold_words(text).replace(|c: char| !c.is_alphanumeric(), "")
 }

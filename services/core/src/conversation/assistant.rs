@@ -212,7 +212,7 @@ impl RuleReaction<'_> {
         };
         suits_channel
             && attachments.is_empty()
-            && !texts::is_one_of(text, texts::CALLS_FOR_PERSON)
+            && !texts::asks_for_person(text)
             && (settings.queues.is_empty() || settings.queues.contains(&conversation.queue))
             && conversation.involved_staff().guests().is_empty()
             && conversation.alarm_tracker.answered_at.is_none()
