@@ -89,6 +89,8 @@ impl<'a> DevAnnouncement<'a> {
             "  Workspace      {}   (start here; sign in as the administrator)",
             self.workspace
         );
+        println!("  Help centre    {}/help/{}/", self.listen, self.site);
+        println!("  Handbook       {}/docs/", self.listen);
         if let Some(mailbox) = &self.mailbox {
             println!("  Mailbox        {mailbox}   (mails end here)");
         }

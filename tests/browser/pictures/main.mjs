@@ -29,8 +29,6 @@ const callAsSam = (method, request) => frontdesk.callAs("supervisor", method, re
 const browser = await launchBrowser();
 try {
   await frontdesk.ctl("apply", "-f", QUESTIONS);
-  const document = "queues: [{ name: general, title: Support }, { name: sales, title: Sales }]";
-  await callAsSam("ApplyConfiguration", { document });
   await saveAppIcons(await browser.newPage());
   const sam = await openScreen(SCREEN);
   const visitor = await openScreen({ width: 380, height: 640 });

@@ -11,7 +11,8 @@ use frontdesk_proto::api_methods::api_methods;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::method::UnaryRequest;
 use frontdesk_proto::v1::{
-    CreateArticleRequest, ImportConversationsRequest, ImportedConversation, UpdateCustomerRequest,
+    ApplyConfigurationRequest, CreateArticleRequest, ImportConversationsRequest,
+    ImportedConversation, UpdateCustomerRequest,
 };
 use frontdesk_rpc::{ApiError, ForwardedCall};
 
@@ -23,6 +24,9 @@ pub(super) async fn import_sample_week(
     server: &SingleServer,
     site: &SiteId,
 ) -> Result<(), SingleServerError> {
+    let document = "queues: [{ name: general, title: Support }, { name: sales, title: Sales }]";
+    let titles = ApplyConfigurationRequest { document: document.into(), ..Default::default() };
+    call_desk(server, site, titles).await?;
     let mut articles = Vec::new();
     for line in include_str!("sample_articles.jsonl").lines() {
         let article = Some(serde_json::from_str(line)?);
