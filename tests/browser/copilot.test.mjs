@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { expectAccessible, expectEventually } from "./support/browser.mjs";
 import { startScriptedModel } from "./support/scripted-model.mjs";
-import { click, setStatusOnline } from "./support/user-actions.mjs";
+import { click, setStatusOnline, startAcceptedChat } from "./support/user-actions.mjs";
 import { expectAccessibleAtAllSizes, findComposer, setUpWorkspaceFixture } from "./support/workspace-fixture.mjs";
 
 const fixture = setUpWorkspaceFixture("queues: [{ name: general, offer_timeout: 5m }]");
@@ -53,12 +53,22 @@ test("both sides are translated, and the agent's original stays with its reply",
 
   const { page } = fixture.agent;
   const [log, dialog] = [page.getByRole("log"), page.getByRole("dialog")];
-  const chat = await fixture.startAcceptedChat(t, "Jana", "Wo ist mein Paket?", { language: "de" });
+  // The shop's page is English.
+  const jana = await fixture.openPage(t, { locale: "de-DE" });
+  await startAcceptedChat(jana, fixture.agent, fixture.frontdesk, "Jana", "Wo ist mein Paket?");
   await click(page, "Translate from German");
   await log.getByText("Where is my parcel?").waitFor();
   await page.keyboard.press("Alt+u");
   await page.getByText("The customer misses a parcel.").waitFor();
   await expectAccessibleAtAllSizes(fixture.agent, "copilot-translation");
+  const scroller = page.locator(".message-scroller");
+  await scroller.evaluate((view) => {
+    // The end moves before the event of the last scrolling arrives.
+    view.querySelector("[role=log]").style.paddingTop = "900px";
+    view.dispatchEvent(new Event("scroll"));
+  });
+  const isAtEnd = (view) => view.scrollHeight - view.scrollTop - view.clientHeight < 2;
+  await expectEventually(() => scroller.evaluate(isAtEnd), true);
 
   await findComposer(page).fill("The model fails.");
   await page.keyboard.press("Enter");
@@ -69,13 +79,15 @@ test("both sides are translated, and the agent's original stays with its reply",
   await dialog.getByText("A number or a link differs").waitFor();
   await expectAccessible(fixture.agent);
   await dialog.getByRole("textbox").fill("Es kommt in 2 Tagen.");
+  // The reload comes before the server has the reply.
+  await page.evaluate(() => (WebSocket.prototype.send = () => {}));
   await click(dialog, "Send translation");
-  await log.getByText("It arrives in 2 days.").waitFor();
   await page.reload();
+  await log.getByText("It arrives in 2 days.").waitFor();
   await click(log, "Show what was sent");
   await log.getByText("Es kommt in 2 Tagen.").waitFor();
 
-  const conversationId = chat.id;
+  const [conversationId] = /[0-9a-f-]{36}/.exec(page.url());
   const readEvents = async () => (await call("ListEvents", { conversationId })).events;
   const messages = (await readEvents()).filter(({ message }) => message);
   assert.deepEqual(messages.map(({ message }) => message.text), ["Wo ist mein Paket?", "Es kommt in 2 Tagen."]);

@@ -49,7 +49,8 @@ function rewriteLinks(file, markdown) {
   return markdown.replace(codeOrLink, (whole, label, target, anchor = "") => {
     if (!target) return whole;
     const path = posix.join("services/docs", posix.dirname(file), target);
-    if (!path.startsWith("services/docs/")) return `${label} (\`${path}\` in the source code)`;
+    if (!/^services\/docs\/(pictures\/|.*\.md$)/.test(path))
+      return `${label} (\`${path}\` in the source code)`;
     return `[${label}](${target.replace(/\.md$/, "")}${anchor})`;
   });
 }

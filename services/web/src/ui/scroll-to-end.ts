@@ -14,11 +14,19 @@ interface ScrollToEndControls {
   stopFollowingEnd(): void;
 }
 
+const measureView = (view: Element) => ({
+  top: view.scrollTop,
+  area: view.clientWidth * view.clientHeight,
+});
+
 export function useScrollToEnd(): ScrollToEndControls {
   const view = useRef<HTMLDivElement>(null);
   const followsEnd = useRef(true);
+  const last = useRef({ top: 0, area: 0 });
   const scrollToEnd = () => {
-    if (followsEnd.current && view.current) view.current.scrollTop = view.current.scrollHeight;
+    if (!followsEnd.current || !view.current) return;
+    view.current.scrollTop = view.current.scrollHeight;
+    last.current = measureView(view.current);
   };
   // Other effects still change the page, which the browser would then lay out twice.
   useLayoutEffect(() => queueMicrotask(scrollToEnd));
@@ -35,7 +43,12 @@ export function useScrollToEnd(): ScrollToEndControls {
       const { current } = view;
       if (!current) return;
       const distanceToEndPx = current.scrollHeight - current.scrollTop - current.clientHeight;
-      followsEnd.current = distanceToEndPx < NEAR_END_PX;
+      const now = measureView(current);
+      // Our own scrolling and a new size also cause this event, after the end may have moved again.
+      if (distanceToEndPx < NEAR_END_PX) followsEnd.current = true;
+      else if (now.top < last.current.top && now.area === last.current.area)
+        followsEnd.current = false;
+      last.current = now;
     },
     stopFollowingEnd() {
       followsEnd.current = false;

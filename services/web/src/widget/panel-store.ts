@@ -233,9 +233,13 @@ export class PanelStore extends ObservableStore {
     this.startRefusal = undefined;
     const consentVersion = this.desk.state.consent?.version;
     if (text) this.setDraft("");
+    // The chat has the page's language. Agents translate from that of the browser.
+    const browserLanguage = globalThis.navigator?.language || this.language;
+    const isForeign = browserLanguage.split("-")[0] !== this.language.split("-")[0];
     try {
       const chat = await this.desk.start({
         ...this.visit,
+        attributes: { ...(isForeign && { browserLanguage }), ...this.visit.attributes },
         text,
         quickReply,
         name: name.trim(),

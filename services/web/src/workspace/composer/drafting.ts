@@ -1,15 +1,11 @@
 // Changes and sends the draft of a conversation. A text leaves the draft only for the outbox, and
 // can come back from there.
 
-import type { OutboxEntry, OutboxRequest } from "@frontdesk/client/staff";
-import { originalNoteId } from "../copilot/chat-facts";
+import type { OutboxEntry } from "@frontdesk/client/staff";
 import { takeDraft } from "../store/chat-drafts";
 import type { ChatProps } from "../store/chat-props";
 import type { ComposerMode } from "../store/staff-chat";
 import { assignConversation, reopenConversation } from "../thread/actions/conversation-changes";
-
-/** The agent's own words for each translated reply in the outbox. */
-const originals = new Map<string, { text: string; language: string }>();
 
 function saveDraft({ store, chat }: ChatProps): void {
   store.drafts.saveDraft(chat);
@@ -33,43 +29,33 @@ function prepareReply(props: ChatProps): Promise<boolean> | undefined {
   return props.chat.needsPickToReply ? assignConversation(props, props.store.me.id) : undefined;
 }
 
-/** The original follows as a note only once its translation is stored. */
-async function deliver({ store, chat }: ChatProps, id: string, request: OutboxRequest) {
-  const seq = await store.client.addToOutbox(id, chat.id, request).catch(() => 0);
-  const original = originals.get(id);
-  if (!seq || !original) return;
-  originals.delete(id);
-  const clientMsgId = originalNoteId(seq, original.language);
-  const addNote = { conversationId: chat.id, clientMsgId, text: original.text };
-  void store.client.addToOutbox(clientMsgId, chat.id, { addNote });
-}
-
 export async function sendDraft(
   props: ChatProps,
   translation?: { text: string; language: string },
 ): Promise<void> {
-  const { chat } = props;
+  const { store, chat } = props;
   if (!chat.canSendDraft) return;
   const prepared = chat.activeMode === "reply" && prepareReply(props);
   // A second Enter may have sent the draft meanwhile.
   if (prepared && !((await prepared) && chat.canSendDraft)) return;
   const { id, request } = takeDraft(chat);
   if (translation && "send" in request) {
-    originals.set(id, { ...translation, text: request.send.text ?? "" });
+    const { text = "" } = request.send;
+    store.originals.keepOriginal({ ...translation, id, conversationId: chat.id, text });
     request.send.text = translation.text;
   }
-  void deliver(props, id, request);
+  void store.originals.sendWithOriginal(id, chat.id, request);
   saveDraft(props);
 }
 
 export async function sendAgain(props: ChatProps, { id, request }: OutboxEntry): Promise<void> {
   if ("send" in request && (await prepareReply(props)) === false) return;
-  void deliver(props, id, request);
+  void props.store.originals.sendWithOriginal(id, props.chat.id, request);
 }
 
 /** Moves the text of a refused reply into the empty composer. */
 export function editAgain(props: ChatProps, entry: OutboxEntry, text: string): void {
   props.chat.chosenMode = "reply";
-  changeDraft(props, originals.get(entry.id)?.text ?? text);
+  changeDraft(props, props.store.originals.takeOriginal(entry.id)?.text ?? text);
   props.store.client.outbox.removeEntry(entry.id);
 }

@@ -25,6 +25,15 @@ export const listOriginals = (chat: StaffChat) =>
 /** Empty if it is the reader's own language. */
 export const foreignLanguage = (tag = "") => (tag.split("-")[0] === TEXTS_LANGUAGE ? "" : tag);
 
+/** Empty unless the customer's browser has another language than the widget. */
+export function readBrowserLanguage({ attributes }: StaffChat): string {
+  const [tag] = /^[a-z]{2,3}(-[A-Z]{2})?\b/.exec(attributes.browserLanguage ?? "") ?? [];
+  return tag ? new Intl.Locale(tag).minimize().baseName : "";
+}
+
+export const offeredLanguage = (chat: StaffChat) =>
+  foreignLanguage(readBrowserLanguage(chat)) || foreignLanguage(chat.language);
+
 /** The customer's language while both sides are translated, and otherwise empty. */
 export const translatedLanguage = (chat: StaffChat) =>
   chat.chosenLanguage ?? foreignLanguage(listOriginals(chat).at(-1)?.language);

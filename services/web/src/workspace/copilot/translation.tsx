@@ -11,7 +11,13 @@ import { Button, Dialog, Labeled, Loading, OptionList } from "../kit";
 import { languageName, TEXTS_LANGUAGE } from "../page-language";
 import { listOtherLanguages, VISITOR_LANGUAGES } from "../settings/kit/languages";
 import type { ChatProps } from "../store/chat-props";
-import { foreignLanguage, isQuestion, listOriginals, translatedLanguage } from "./chat-facts";
+import {
+  foreignLanguage,
+  isQuestion,
+  listOriginals,
+  offeredLanguage,
+  translatedLanguage,
+} from "./chat-facts";
 import { ModelProblem, useModelAnswer } from "./model-answer";
 import { t } from "./texts";
 import { type CopilotProps, chooseLanguage } from "./use-copilot";
@@ -29,7 +35,12 @@ export function LanguageDialog(props: CopilotProps) {
         {store.isAdministrator && <a href={routeHref(["settings", "models"])}>{t("setUpModel")}</a>}
       </Dialog>
     );
-  const tags = new Set([chat.language, ...VISITOR_LANGUAGES, "zh-Hant", ...listOtherLanguages()]);
+  const tags = new Set([
+    offeredLanguage(chat),
+    ...VISITOR_LANGUAGES,
+    "zh-Hant",
+    ...listOtherLanguages(),
+  ]);
   const options = [...tags]
     .filter(foreignLanguage)
     .map((tag) => ({ value: tag, label: languageName(tag) }));

@@ -8,7 +8,7 @@ import { Button, Menu } from "../kit";
 import { languageName } from "../page-language";
 import type { ChatProps } from "../store/chat-props";
 import { useQuery } from "../store/use-workspace";
-import { findHandOver, foreignLanguage, translatedLanguage } from "./chat-facts";
+import { findHandOver, offeredLanguage, translatedLanguage } from "./chat-facts";
 import { t } from "./texts";
 import "./copilot.css";
 
@@ -38,7 +38,7 @@ export function useCopilot(props: ChatProps, insert: CopilotProps["insert"]) {
   const [shown, show] = useState<keyof typeof PARTS>();
   const [closedHandOver, closeHandOver] = useState<number>();
   const handOver = useMemo(() => findHandOver(chat, store.me.id), [chat.events.length, chat.phase]);
-  const [language, offered] = [translatedLanguage(chat), foreignLanguage(chat.language)];
+  const [language, offered] = [translatedLanguage(chat), offeredLanguage(chat)];
   const needsModel = shown === "summary" || shown === "translate" || handOver || offered;
   const { data, isLoading } = useQuery("GetCopilot", needsModel ? {} : undefined);
   const shared = { ...props, insert, hasModel: data?.hasChatModel ?? false };

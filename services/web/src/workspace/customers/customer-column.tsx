@@ -6,6 +6,7 @@ import { ArrowUpRightIcon } from "lucide-preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { useCurrentTime } from "../../ui/observable-store";
 import { routeHref } from "../app/router";
+import { readBrowserLanguage } from "../copilot/chat-facts";
 import { Avatar, FoldingSection, LoadFailure, Loading } from "../kit";
 import { languageName, PAGE_LANGUAGE } from "../page-language";
 import type { StaffChat } from "../store/staff-chat";
@@ -109,12 +110,13 @@ function VisitSection({ chat }: { chat: StaffChat }) {
   const now = useCurrentTime(20_000);
   const localTime = useMemo(() => localTimeText(chat.timeZone, now), [chat.timeZone, now]);
   const signed = chat.customer?.attributes ?? {};
-  const { email, subject, ...attributes } = chat.attributes;
+  const { email, subject, browserLanguage: _, ...attributes } = chat.attributes;
+  const languages = [chat.language, readBrowserLanguage(chat)].filter(Boolean);
   const rows: [string, string | undefined][] = [
     [t("subject"), subject],
     [t("email"), chat.contactDetails?.email || email],
     [t("phone"), chat.contactDetails?.phone],
-    [t("language"), languageName(chat.language)],
+    [t("language"), languages.map(languageName).join(" · ")],
     [t("localTime"), localTime],
     [t("page"), chat.startPageUrl],
     [t("consent"), chat.consent && consentText(chat.consent, now)],

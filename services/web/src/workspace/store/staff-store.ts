@@ -37,6 +37,7 @@ import { t } from "../texts";
 import { StoredDrafts } from "./chat-drafts";
 import { FollowedChats } from "./followed-chats";
 import { applyChangeOfOtherTab } from "./other-tabs";
+import { ReplyOriginals } from "./reply-originals";
 import { requestErrorText } from "./request-error-texts";
 import { serialTask } from "./serial-task";
 import { getRequestKind, StaffActions } from "./staff-actions";
@@ -81,6 +82,7 @@ export class StaffStore extends ObservableStore {
   readonly client: ChatClient;
   readonly fileTransfer: FileTransfer;
   readonly drafts: StoredDrafts;
+  readonly originals: ReplyOriginals;
   readonly #frameListeners = new Set<(frame: ServerFrame) => void>();
   #connectionToken: string | undefined;
   #toastTimer: ReturnType<typeof setTimeout> | undefined;
@@ -134,6 +136,7 @@ export class StaffStore extends ObservableStore {
     document.addEventListener("visibilitychange", () => this.#refreshIfVisible(), { signal });
     window.addEventListener("storage", (event) => applyChangeOfOtherTab(this, event), { signal });
     this.client.outbox.restoreEntries();
+    this.originals = new ReplyOriginals(this.client, site, id);
     this.client.connect();
     void this.reloadViews();
   }

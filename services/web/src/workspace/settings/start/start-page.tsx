@@ -4,6 +4,7 @@ import "./start.css";
 import type { SetupStatus } from "@frontdesk/client/api";
 import { CheckIcon, ChevronDownIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
+import { routeHref } from "../../app/router";
 import { useStaffStore } from "../../store/use-workspace";
 import { Badge, Card, LoadFailure, Loading, Page } from "../kit";
 import { settingsHref } from "../routing";
@@ -29,6 +30,15 @@ export function StartPage() {
         actions={
           <a class="secondary" href={settingsHref("widget")}>
             {t("lookAction")}
+          </a>
+        }
+      />
+      <Card
+        title={t("articlesTitle")}
+        description={t("articlesText")}
+        actions={
+          <a class="secondary" href={routeHref(["articles"])}>
+            {t("articlesAction")}
           </a>
         }
       />
