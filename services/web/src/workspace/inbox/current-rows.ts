@@ -7,6 +7,8 @@ import type { ListQuery } from "./list-query";
 
 /** As long as the server's preview. */
 const MAX_PREVIEW_LENGTH = 200;
+/** As on the server, a click on "Talk to a person" must not hide the question. */
+const CLICKED_ANSWER = /CHOICE|STARS|SCORE/;
 
 export function applyFollowedChat(
   row: ConversationState,
@@ -28,12 +30,15 @@ export function applyFollowedChat(
 
 function describeEvents(row: ConversationState, chat: StaffChat): Partial<ConversationState> {
   const last = chat.events.findLast(isVisitorMessage);
-  const words = last?.message?.text || last?.message?.attachments?.[0]?.name;
+  const written = chat.events.findLast(
+    (event) => isVisitorMessage(event) && !CLICKED_ANSWER.test(event.message?.answer?.kind ?? ""),
+  );
+  const words = written?.message?.text || written?.message?.attachments?.[0]?.name;
   const { waitingSince } = chat;
   const readSeq = Math.max(chat.ownReadSeq, row.agentReadSeq ?? 0);
   const isUnchanged = chat.events.at(-1)?.seq === row.headSeq;
   return {
-    lastCustomerMessage: last ? words?.slice(0, MAX_PREVIEW_LENGTH) : row.lastCustomerMessage,
+    lastCustomerMessage: written ? words?.slice(0, MAX_PREVIEW_LENGTH) : row.lastCustomerMessage,
     unread: waitingSince !== undefined && (last?.seq ?? 0) > readSeq,
     ...(!isUnchanged && {
       lastEventAt: new Date(chat.lastEventAt).toJSON(),
