@@ -42,6 +42,7 @@ test("Sam writes an article and clicks once, and the assistant offers it to Ada"
   await frontdesk.killAndRestart();
 
   await openWidget(ada, frontdesk.demo);
+  await ada.page.getByText("Our assistant answers common questions").waitFor();
   await startChat(ada.page, "Can you wrap it as a gift?");
   await click(ada.page.locator(".message-scroller"), "Gift wrapping");
   await expectInThread(ada, ANSWER);

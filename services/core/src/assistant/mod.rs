@@ -43,6 +43,12 @@ pub struct AssistantSettings {
     pub free_wording: bool,
 }
 
+impl AssistantSettings {
+    pub fn serves_queue(&self, queue: &QueueId) -> bool {
+        self.enabled && (self.queues.is_empty() || self.queues.contains(queue))
+    }
+}
+
 impl Default for AssistantSettings {
     fn default() -> Self {
         Self {

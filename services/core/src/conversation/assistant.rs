@@ -213,7 +213,7 @@ impl RuleReaction<'_> {
         suits_channel
             && attachments.is_empty()
             && !texts::asks_for_person(text)
-            && (settings.queues.is_empty() || settings.queues.contains(&conversation.queue))
+            && settings.serves_queue(&conversation.queue)
             && conversation.involved_staff().guests().is_empty()
             && conversation.alarm_tracker.answered_at.is_none()
             && conversation.alarm_tracker.assistant.as_ref().is_none_or(|s| s.turns < MAX_TURNS)

@@ -86,6 +86,7 @@ it("promises a reply time only while the team is there", () => {
   const say = (change: object) => availabilityTexts({ ...home, ...change }, en, "en", 0).join(" ");
   expect(say({})).toBe("We are online Usual reply time: 2 minutes");
   expect(say({ usualReplyTime: "7000s" })).toContain("2 hours");
+  expect(say({ hasAgentsOnline: false, hasAssistant: true })).toContain(en.assistantReady);
   expect(say({ hasAgentsOnline: false })).toBe(`${en.contactNobodyOnline} ${en.leaveMessage}`);
   expect(say({ closed: true, opensAt: "1970-01-05T12:00:00Z" })).toMatch(/not here.*back \w+day/);
 });

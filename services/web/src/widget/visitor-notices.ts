@@ -114,8 +114,10 @@ export function availabilityTexts(
   const opensAt = parseTimestampMs(home.opensAt, -1);
   const when = opensAt > now && formatFutureTime(opensAt, language, now);
   const later = when ? fillPlaceholders(texts.openingTime, { when }) : texts.leaveMessage;
-  if (home.closed) return [texts.contactOutOfHours, later];
-  if (!home.hasAgentsOnline) return [texts.contactNobodyOnline, later];
+  if (home.closed || !home.hasAgentsOnline) {
+    const absence = home.closed ? texts.contactOutOfHours : texts.contactNobodyOnline;
+    return [home.hasAssistant ? texts.assistantReady : absence, later];
+  }
   if (!home.usualReplyTime) return [texts.teamOnline, ""];
   const minutes = Math.ceil(parseDurationMs(home.usualReplyTime, 0) / 60_000) || 1;
   const [count, unit] = minutes < 60 ? [minutes, "minute"] : [Math.round(minutes / 60), "hour"];

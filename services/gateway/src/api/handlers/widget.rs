@@ -144,6 +144,7 @@ async fn describe_widget_home(
         usual_reply_time: reply_time.filter(|_| !site.widget.hide_reply_time).map(millis_to_proto),
         quick_replies,
         has_articles: !team.help.value.languages.is_empty(),
+        has_assistant: site.rules.assistant.serves_queue(&first_queue.id),
     })
 }
 
