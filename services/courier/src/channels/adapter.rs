@@ -1,0 +1,194 @@
+//! The interface between the engine and a messenger. An adapter only translates: it keeps no state,
+//! and reaches its platform only through `Platform`.
+
+use super::items::{ChannelItem, IncomingFile, OutgoingPart};
+use super::platform::{Platform, PlatformAnswer, PlatformRequest};
+use async_trait::async_trait;
+use frontdesk_core::channels::ChannelLimits;
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_proto::v1::ChannelTemplate;
+use frontdesk_rpc::{HookAnswer, HookRequest};
+use std::collections::BTreeMap;
+
+pub(crate) type PlatformResult<T> = Result<T, PlatformError>;
+
+#[async_trait]
+pub(crate) trait Adapter: Send + Sync {
+    fn profile(&self) -> AdapterProfile;
+
+    fn limits(&self, channel: &ChannelSetup) -> ChannelLimits;
+
+    /// Checks the signature first. An item that cannot be read must not spoil the others.
+    fn receive(&self, channel: &ChannelSetup, request: &HookRequest) -> Result<Hook, HookRefusal>;
+
+    /// Returns the platform's id of the part, which may be empty.
+    async fn send(&self, platform: &Platform, part: &OutgoingPart) -> PlatformResult<String>;
+
+    /// `Platform::call` applies it to every answer.
+    fn classify(&self, answer: &PlatformAnswer) -> PlatformResult<()> {
+        answer.classify_by_status(&answer.text())
+    }
+
+    /// Tries the secrets, and registers the channel's address if the platform has a call for that.
+    /// Returns the name of the account. Also runs by timer, so it must be safe to repeat.
+    async fn connect(&self, platform: &Platform) -> PlatformResult<String>;
+
+    async fn fetch_file(
+        &self,
+        platform: &Platform,
+        file: &IncomingFile,
+    ) -> PlatformResult<PlatformAnswer> {
+        platform.download(PlatformRequest::get(&file.reference)).await
+    }
+
+    /// Called for a new conversation whose first message names nobody.
+    async fn fetch_name(&self, _platform: &Platform, _sender: &str) -> PlatformResult<String> {
+        Ok(String::new())
+    }
+
+    /// `platform.token` is the previous token. It is empty after a change of the secrets.
+    async fn renew_token(&self, _platform: &Platform) -> PlatformResult<Option<PlatformToken>> {
+        Ok(None)
+    }
+
+    /// The pause between two pulls. `None` if the channel does not pull.
+    fn pull_pause(&self, _channel: &ChannelSetup) -> Option<Millis> {
+        None
+    }
+
+    /// `cursor` is empty at first. `hint` is that of a `ChannelItem::Pull`, or empty.
+    async fn pull(&self, _platform: &Platform, _cursor: &str, _hint: &str) -> PlatformResult<Pull> {
+        Ok(Pull::default())
+    }
+
+    /// Answers a `ChannelItem::Acknowledge`. A failure is ignored.
+    async fn acknowledge(&self, _platform: &Platform, _id: &str) -> PlatformResult<()> {
+        Ok(())
+    }
+
+    async fn list_templates(&self, _platform: &Platform) -> PlatformResult<Vec<ChannelTemplate>> {
+        Ok(Vec::new())
+    }
+}
+
+/// The settings page, `ctl channels kinds` and the reference are made from it.
+pub(crate) struct AdapterProfile {
+    pub(crate) kind: &'static str,
+    pub(crate) title: &'static str,
+    /// Name, type, and one sentence for the administrator.
+    pub(crate) settings: &'static [(&'static str, SettingType, &'static str)],
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
+pub(crate) enum SettingType {
+    Required,
+    /// With its default, which may be empty.
+    Optional(&'static str),
+    /// Off by default.
+    Switch,
+    /// Required. No answer of the API has it.
+    Secret,
+    OptionalSecret,
+    /// A secret that administrators can read, to paste it at the platform. It is 32 random
+    /// hexadecimal digits unless they set it.
+    Generated,
+}
+
+/// A channel at one moment. It has no `Debug`, because it contains secrets.
+#[derive(Clone, Default)]
+pub(crate) struct ChannelSetup {
+    /// Settings and secrets, with their defaults.
+    pub(crate) values: BTreeMap<String, String>,
+    /// The public address of the channel, without a query.
+    pub(crate) url: String,
+    /// A BCP 47 tag, or empty.
+    pub(crate) language: String,
+    /// By the opening hours of the channel's queue.
+    pub(crate) is_open: bool,
+    pub(crate) created_at: Timestamp,
+    pub(crate) now: Timestamp,
+}
+
+impl ChannelSetup {
+    pub(crate) fn setting(&self, name: &str) -> &str {
+        self.values.get(name).map_or("", String::as_str)
+    }
+
+    pub(crate) fn is_on(&self, switch: &str) -> bool {
+        self.setting(switch) == "true"
+    }
+}
+
+/// The content of a platform's request. The answer leaves after the items are stored.
+#[derive(Debug, Default)]
+pub(crate) struct Hook {
+    pub(crate) items: Vec<ChannelItem>,
+    pub(crate) answer: HookAnswer,
+}
+
+impl Hook {
+    pub(crate) fn of_items(items: Vec<ChannelItem>) -> Self {
+        Self { items, ..Self::default() }
+    }
+
+    pub(crate) fn with_answer(self, media_type: &str, body: impl Into<Vec<u8>>) -> Self {
+        let (media_type, body) = (media_type.into(), body.into());
+        Self { answer: HookAnswer { media_type, body, file_name: None }, ..self }
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum HookRefusal {
+    /// Status 403.
+    BadSignature,
+    /// Status 400.
+    Malformed,
+}
+
+/// Each has the platform's own words. The engine removes secrets from them.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum PlatformError {
+    /// With the pause that the platform has asked for.
+    #[error("{0}")]
+    Later(String, Option<Millis>),
+    /// The engine renews the token and tries once more. Then the channel is broken.
+    #[error("{0}")]
+    RenewToken(String),
+    /// The window is closed, or the allowance is used up. Final.
+    #[error("{0}")]
+    WindowClosed(String),
+    /// Final for this message or file.
+    #[error("{0}")]
+    Never(String),
+    /// Raises the alarm. Messages wait for the repair.
+    #[error("{0}")]
+    Broken(String),
+}
+
+pub(crate) struct PlatformToken {
+    pub(crate) value: String,
+    /// Shorter than the token's life. The engine then renews it, also while the channel is idle.
+    pub(crate) renew_after: Millis,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Pull {
+    pub(crate) items: Vec<ChannelItem>,
+    /// Stored after the items.
+    pub(crate) cursor: String,
+    pub(crate) has_more: bool,
+}
+
+/// The time of the comparison reveals nothing about the secret.
+pub(crate) fn is_same_secret(given: impl AsRef<[u8]>, expected: impl AsRef<[u8]>) -> bool {
+    use ring::hmac::{HMAC_SHA256, Key, sign, verify};
+    let (key, expected) = (Key::new(HMAC_SHA256, b""), expected.as_ref());
+    !expected.is_empty() && verify(&key, given.as_ref(), sign(&key, expected).as_ref()).is_ok()
+}
+
+/// A string or a number as text, and anything else as the empty text.
+pub(crate) fn json_text(value: &serde_json::Value) -> String {
+    let number = || value.as_number().map(ToString::to_string);
+    value.as_str().map(str::to_owned).or_else(number).unwrap_or_default()
+}

@@ -1,0 +1,124 @@
+//! The things that come from a platform and go to it, in the same form for every messenger.
+
+use bytes::Bytes;
+use frontdesk_core::time::{Millis, Timestamp};
+use serde::{Deserialize, Serialize};
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum ChannelItem {
+    Message(IncomingMessage),
+    /// A message of the company; `sender` is the customer who got it. The engine drops its own.
+    Echo(IncomingMessage),
+    Receipt { customer: String, of: ReceiptTarget, state: ReceiptState },
+    /// The message with the platform's `id` was taken back.
+    Removal { customer: String, id: String },
+    /// The platform has given a customer another id.
+    Alias { old: String, new: String },
+    /// The platform has something for `Adapter::pull`.
+    Pull { hint: String },
+    /// The platform waits for `Adapter::acknowledge`, such as after a press of a button.
+    Acknowledge { id: String },
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
+#[serde(default)]
+pub(crate) struct IncomingMessage {
+    /// The platform's id of the customer. Answers go to exactly this address.
+    pub(crate) sender: String,
+    /// Unique for this sender. An edit needs another id than its original.
+    pub(crate) id: String,
+    /// By the platform's clock. The reply window begins then.
+    pub(crate) sent_at: Option<Timestamp>,
+    pub(crate) name: String,
+    pub(crate) phone: String,
+    pub(crate) language: String,
+    /// Plain text. For a button it is the label, if the platform tells it.
+    pub(crate) text: String,
+    /// The `data` of the pressed button.
+    pub(crate) button: String,
+    pub(crate) files: Vec<IncomingFile>,
+}
+
+/// The text for a message of a kind that an adapter cannot read.
+pub(crate) fn unsupported_text(kind: &str) -> String {
+    format!("[Unsupported message: {kind}]")
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct IncomingFile {
+    /// For `Adapter::fetch_file`. It may be stored, so it must not contain a secret of the channel.
+    #[serde(alias = "url")]
+    pub(crate) reference: String,
+    /// If it is empty, the answer's headers or the file's bytes give a name.
+    pub(crate) name: String,
+    /// In bytes; 0 if unknown.
+    pub(crate) size: u64,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum ReceiptTarget {
+    /// The result of `Adapter::send`.
+    PlatformId(String),
+    /// `OutgoingPart::id`.
+    PartId(String),
+    /// All messages that were sent until then.
+    Until(Timestamp),
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum ReceiptState {
+    Sent,
+    Delivered,
+    Read,
+    /// With the platform's words.
+    Failed(String),
+}
+
+/// One call's worth of a message. It keeps the adapter's limits.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct OutgoingPart {
+    /// 32 hexadecimal digits, the same in each attempt.
+    pub(crate) id: String,
+    pub(crate) recipient: String,
+    pub(crate) content: PartContent,
+    /// Not by a rule, a bot or the assistant.
+    pub(crate) is_by_person: bool,
+    pub(crate) since_customer_wrote: Millis,
+    /// The platform's id of the customer's last message.
+    pub(crate) reply_to: String,
+    /// Counts the parts for `reply_to` from 1. With an allowance, both are the same in each attempt.
+    pub(crate) reply_number: u32,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum PartContent {
+    /// Without Markdown.
+    Text(String),
+    Buttons { text: String, buttons: Vec<Button> },
+    File(OutgoingFile),
+    Template { name: String, language: String, parameters: Vec<TemplateParameter> },
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub(crate) struct Button {
+    pub(crate) label: String,
+    /// At most 24 digits and `_`.
+    pub(crate) data: String,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct OutgoingFile {
+    pub(crate) name: String,
+    pub(crate) media_type: String,
+    pub(crate) bytes: Bytes,
+    /// Public and signed.
+    pub(crate) url: String,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct TemplateParameter {
+    /// The text between `{{` and `}}`. Numbered parameters come in the order of their numbers.
+    pub(crate) name: String,
+    pub(crate) value: String,
+}
