@@ -4,7 +4,7 @@
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::models::{ChatPrompt, ModelAccess, ModelJob};
 use frontdesk_rpc::outbound::OutboundError::{self, UnusableAnswer};
-use frontdesk_rpc::outbound::{OutboundClient, read_answer};
+use frontdesk_rpc::outbound::{OutboundClient, read_answer, request_transcription};
 use frontdesk_rpc::{ApiError, Clock as _, Desk, SystemClock};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -16,6 +16,9 @@ const EMBEDDINGS_TIMEOUT: Duration = Duration::from_secs(25);
 /// 64 vectors of 4,096 numbers, with 32 bytes for each number.
 const MAX_EMBEDDINGS_BYTES: usize = 8 << 20;
 const MAX_CHAT_BYTES: usize = 256 << 10;
+/// Announces 64,000 bytes of sound: two seconds of one channel, with 16 bits at 16 kHz.
+const WAV_HEADER: &[u8] = b"RIFF\x24\xfa\0\0WAVEfmt \x10\0\0\0\x01\0\x01\0\x80\x3e\0\0\0\x7d\0\0\
+    \x02\0\x10\0data\0\xfa\0\0";
 
 /// A model's failure is `InvalidState`, so that no caller spends the budget on repetitions.
 #[derive(Clone)]
@@ -50,6 +53,14 @@ impl Models {
         match job {
             ModelJob::Chat => self.chat(site, &prompt).await.map(drop),
             ModelJob::Embeddings => self.embed(site, &[prompt.input]).await.map(drop),
+            ModelJob::Speech => {
+                let access = self.desk.reserve_model_call(site, job, SystemClock.now()).await?;
+                let silence = [WAV_HEADER, &[0; 64_000]].concat();
+                let timeout = Duration::from_secs(25);
+                let call =
+                    request_transcription(&self.client, &access, "audio/wav", &silence, timeout);
+                call.await.map(drop).map_err(|error| log_failure(site, &error))
+            }
         }
     }
 }
@@ -66,11 +77,8 @@ fn build_request(
     mut body: Value,
 ) -> Result<reqwest::RequestBuilder, OutboundError> {
     body["model"] = json!(access.model);
-    let url =
-        format!("{}/{path}", access.url).parse().map_err(|_| OutboundError::RefusedAddress)?;
-    let request = client.start_request(reqwest::Method::POST, url)?;
-    let request = request.header("content-type", "application/json").body(body.to_string());
-    Ok(if access.api_key.is_empty() { request } else { request.bearer_auth(&access.api_key) })
+    let request = client.start_model_request(access, path)?;
+    Ok(request.header("content-type", "application/json").body(body.to_string()))
 }
 
 /// Refuses an answer that is empty or was cut off.

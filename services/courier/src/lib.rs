@@ -19,6 +19,7 @@ mod search;
 mod service;
 mod settings;
 mod store;
+mod voice;
 mod webhooks;
 
 pub(crate) use context::CourierContext;

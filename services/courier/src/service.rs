@@ -10,6 +10,7 @@ use crate::mail::outgoing::OutgoingMailService;
 use crate::push::PushSubject;
 use crate::reports::ReportSumRenewal;
 use crate::search::SearchService;
+use crate::voice::VoiceSubject;
 use crate::webhooks::WebhookService;
 use crate::{CourierContext, CourierDeps, CourierSettings, CourierStartError};
 use frontdesk_rpc::{CourierCalls, ShardHost};
@@ -42,6 +43,7 @@ pub fn start_courier(
         webhooks.clone(),
         Arc::new(PushSubject { context: context.clone(), sender: webhooks.sender.clone() }),
         Arc::new(AssistantSubject { context: context.clone(), sender: webhooks.sender.clone() }),
+        Arc::new(VoiceSubject { context: context.clone(), client: webhooks.sender.client.clone() }),
         search.clone(),
         Arc::new(ReportSumRenewal(context.clone())),
         Arc::new(InboxSubject(context.clone())),

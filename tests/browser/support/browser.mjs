@@ -24,6 +24,7 @@ export function launchBrowser() {
       "--disable-background-networking",
       "--disable-component-update",
       "--disable-sync",
+      "--use-fake-device-for-media-stream",
       // Pages of other sites are also served by this machine.
       "--host-resolver-rules=MAP *.example 127.0.0.1",
     ],

@@ -43,20 +43,21 @@ export async function startFrontdesk({ settings, listen = "127.0.0.1:0", extraAg
     const env = { ...envWithoutSettings(), FRONTDESK_PASSWORD: password };
     return (await promisify(execFile)(process.env.FRONTDESK_BIN, args, { env })).stdout;
   };
+  /** Returns a function that calls the API in this role. It signs in once, so a test can poll. */
+  const createCaller = async (role) => {
+    const { token } = await callApi({ baseUrl }, "SignIn", loginOf(role));
+    return (method, request) => callApi({ baseUrl, token }, method, request);
+  };
   return {
     ...running.ready,
     data,
     ctl,
     loginOf,
-    /** Signs in with the account of this role, and calls a method of the API. */
-    async callAs(role, method, request) {
-      const { token } = await callApi({ baseUrl }, "SignIn", loginOf(role));
-      return callApi({ baseUrl, token }, method, request);
-    },
-    /** Returns a function that reads the conversation's state. It signs in once, so a test can poll. */
+    createCaller,
+    callAs: async (role, method, request) => (await createCaller(role))(method, request),
     async createConversationReader(conversationId) {
-      const { token } = await callApi({ baseUrl }, "SignIn", loginOf("supervisor"));
-      return async () => (await callApi({ baseUrl, token }, "GetConversation", { conversationId })).conversation;
+      const call = await createCaller("supervisor");
+      return async () => (await call("GetConversation", { conversationId })).conversation;
     },
     /** All log lines so far. */
     log,

@@ -1,15 +1,22 @@
-// An OpenAI-compatible chat endpoint. It knows the answers for some inputs, and fails for all others.
+// An OpenAI-compatible endpoint. It knows the answers for some inputs, and fails for all others.
 
 import { once } from "node:events";
 import { createServer } from "node:http";
-import { json } from "node:stream/consumers";
+import { buffer, json } from "node:stream/consumers";
+
+/** The input of a recording is the model's name and the file's name. */
+async function readInput(request) {
+  if (!request.url.endsWith("/audio/transcriptions")) return (await json(request)).messages[1].content;
+  const form = await new Response(await buffer(request), { headers: request.headers }).formData();
+  return `${form.get("model")} ${form.get("file").name}`;
+}
 
 /** Returns its address. */
 export async function startScriptedModel(t, answers) {
   const server = createServer(async (request, response) => {
-    const content = answers[(await json(request)).messages[1].content];
+    const content = answers[await readInput(request)];
     response.writeHead(content ? 200 : 500, { connection: "close" });
-    response.end(JSON.stringify({ choices: [{ message: { content } }] }));
+    response.end(JSON.stringify({ text: content, choices: [{ message: { content } }] }));
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   t.after(() => server.close());

@@ -24,6 +24,7 @@ export function dropRemovedContent(events: ConversationEvent[], event: Conversat
     const marker = { ...old };
     for (const kind of ["message", "note", "whisper"] as const)
       if (old[kind]) marker[kind] = { clientMsgId: old[kind].clientMsgId ?? "" };
+    if (old.activity) marker.activity = { ...old.activity, data: {}, text: "" };
     if (old.rated) marker.rated = { ...old.rated, comment: "" };
     if (old.contactProvided) marker.contactProvided = { ...old.contactProvided, text: "" };
     events[index] = marker;

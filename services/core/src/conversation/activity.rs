@@ -1,11 +1,16 @@
 //! Things that happened and change no state. The conversation stores an activity without looking at
 //! its kind, so a new kind needs no code here.
 
-use crate::ids::{ClientMsgId, ConversationId};
+use crate::ids::{AttachmentId, ClientMsgId, ConversationId, Seq};
 use crate::principal::Audience;
+use crate::text::cut_to_bytes;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
+
+const TRANSCRIPTION: &str = "transcription";
+/// About eight minutes of speech.
+const MAX_TRANSCRIPTION_BYTES: usize = 8_000;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Activity {
@@ -31,6 +36,23 @@ impl Activity {
     /// the id, which outlasts an erasure.
     pub fn linked_conversation(&self) -> Option<ConversationId> {
         self.id.as_str().strip_prefix("link:")?.parse().ok()
+    }
+
+    /// The words in a recording of this message. They are empty if the speech model gave none.
+    pub fn for_transcription(message: Seq, file: AttachmentId, words: &str) -> Self {
+        let id = format!("of:{}:{file}", message.get()).parse().expect("it has at most 60 bytes");
+        let (file, words) = (file.to_string(), cut_to_bytes(words, MAX_TRANSCRIPTION_BYTES));
+        let data = [("attachment_id", file.as_str()), ("words", words)];
+        Self::for_staff(id, TRANSCRIPTION, &data, &format!("Voice message: {words}"))
+    }
+
+    pub fn spoken_words(&self) -> Option<&str> {
+        (&*self.kind == TRANSCRIPTION).then(|| self.value("words"))
+    }
+
+    /// An activity with the id `of:SEQ:…` has content of that message, and is removed with it.
+    pub fn source_message(&self) -> Option<Seq> {
+        self.id.as_str().strip_prefix("of:")?.split_once(':')?.0.parse().ok().map(Seq::new)
     }
 
     /// Empty if the key is absent.

@@ -222,6 +222,7 @@ impl Conversation {
             Command::Import(history) => {
                 history.check_is_repetition(self.ticket.import.as_deref()).map(|()| vec![])?
             }
+            Command::RecordActivity(activity) if self.has_removed_source_of(activity) => vec![],
             Command::RecordActivity(activity) => vec![EventBody::Activity(activity.clone())],
             Command::HandleUnserved { queue, reason: unserved_reason, action, opens_at } => {
                 self.events_for_unserved_conversation(queue, *unserved_reason, action, *opens_at)

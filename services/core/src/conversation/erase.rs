@@ -4,6 +4,7 @@
 //! visitor except ids. Each event keeps its `seq`, its audience and the id of its author, so that
 //! readers can continue after their last event.
 
+use super::activity::Activity;
 use super::command::CommandError;
 use super::command_rules::offer_ended_event;
 use super::event::{ContactDetails, ErasedReason, Event, EventBody, OfferOutcome, ResolvedReason};
@@ -68,6 +69,10 @@ impl Conversation {
             return Err(CommandError::InvalidState("too many removals; remove the conversation"));
         }
         Ok(vec![EventBody::MessageRemoved { seq, audience }])
+    }
+
+    pub(super) fn has_removed_source_of(&self, activity: &Activity) -> bool {
+        activity.source_message().is_some_and(|seq| self.ticket.removals.removed.contains(&seq))
     }
 
     /// Must be called before the event sets the preview.

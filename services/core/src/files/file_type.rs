@@ -67,8 +67,26 @@ impl FileTypeDetector {
             [b'%', b'P', b'D', b'F', ..] => "application/pdf",
             [b'P', b'K', 3, 4, ..] if !self.is_office_document() => "application/zip",
             _ if self.is_harmless_text() => "text/plain",
-            _ => DOWNLOAD_MEDIA_TYPE,
+            _ => self.audio_type().unwrap_or(DOWNLOAD_MEDIA_TYPE),
         }
+    }
+
+    /// Ogg, WebM and MP4 also hold films, so the names of their tracks decide.
+    fn audio_type(&self) -> Option<&'static str> {
+        let has = |name: &[u8]| self.head.windows(name.len()).any(|bytes| bytes == name);
+        let is_film =
+            [&b"theora"[..], b"V_VP", b"V_AV1", b"V_MPEG", b"\0vide"].into_iter().any(has);
+        Some(match self.head.as_slice() {
+            _ if is_film => return None,
+            [b'O', b'g', b'g', b'S', ..] => "audio/ogg",
+            [0x1a, 0x45, 0xdf, 0xa3, ..] if has(b"A_OPUS") => "audio/webm",
+            [_, _, _, _, b'f', b't', b'y', b'p', ..] if has(b"M4A ") || has(b"soun") => "audio/mp4",
+            [b'I', b'D', b'3', ..] | [0xff, 0xe3 | 0xf3 | 0xfb, ..] => "audio/mpeg",
+            [0xff, 0xf1 | 0xf9, ..] => "audio/aac",
+            [b'R', b'I', b'F', b'F', _, _, _, _, b'W', b'A', b'V', b'E', ..] => "audio/wav",
+            [b'#', b'!', b'A', b'M', b'R', ..] => "audio/amr",
+            _ => return None,
+        })
     }
 
     fn is_office_document(&self) -> bool {
@@ -116,6 +134,13 @@ mod tests {
             ("grüße 你好\n".as_bytes(), Some("text/plain")),
             (b"PK\x03\x04..........................[Content_Types].xml", None),
             (b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1", None),
+            (b"OggS\0\x02OpusHead", Some("audio/ogg")),
+            (b"\x1a\x45\xdf\xa3\x86A_OPUS", Some("audio/webm")),
+            (b"\x1a\x45\xdf\xa3\x86A_OPUS\x85V_VP8", None),
+            (b"\0\0\0\x1cftypiso5hdlr\0soun", Some("audio/mp4")),
+            (b"\0\0\0\x1cftypheic", None),
+            (b"ID3\x04\0", Some("audio/mpeg")),
+            (b"#!AMR\n\x3c", Some("audio/amr")),
             (b"MZ\x90\0", None),
             (b"\x7fELF\x02\x01\x01", None),
             (b"\xff\xfe\xfd", None),

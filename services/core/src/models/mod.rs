@@ -7,13 +7,14 @@ use serde::{Deserialize, Serialize};
 pub struct ModelSettings {
     pub chat: Option<ModelEndpoint>,
     pub embeddings: Option<ModelEndpoint>,
-    /// Requests to both models together, from midnight in UTC.
+    pub speech: Option<ModelEndpoint>,
+    /// Requests to all models together, from midnight in UTC.
     pub daily_calls: u32,
 }
 
 impl Default for ModelSettings {
     fn default() -> Self {
-        Self { chat: None, embeddings: None, daily_calls: 2_000 }
+        Self { chat: None, embeddings: None, speech: None, daily_calls: 2_000 }
     }
 }
 
@@ -22,6 +23,7 @@ impl ModelSettings {
         match job {
             ModelJob::Chat => &mut self.chat,
             ModelJob::Embeddings => &mut self.embeddings,
+            ModelJob::Speech => &mut self.speech,
         }
     }
 }
@@ -30,6 +32,7 @@ impl ModelSettings {
 pub enum ModelJob {
     Chat,
     Embeddings,
+    Speech,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -81,6 +81,7 @@ pub fn searchable_text(body: &EventBody) -> Option<&str> {
         | EventBody::Transferred { note: text, .. }
         | EventBody::Rated { comment: text, .. } => Some(text),
         EventBody::ContactProvided(contact) => Some(&contact.text),
+        EventBody::Activity(activity) => activity.spoken_words(),
         _ => None,
     }
 }

@@ -184,7 +184,7 @@ impl SiteConfig {
 
     /// Whether the courier must be notified of every event, not only of changed summaries.
     pub fn has_prompt_subscribers(&self) -> bool {
-        !self.webhooks.is_empty() || self.push_key.is_some()
+        !self.webhooks.is_empty() || self.push_key.is_some() || self.models.speech.is_some()
     }
 
     pub fn find_queue(&self, id: &QueueId) -> Option<&QueueConfig> {

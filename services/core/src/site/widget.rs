@@ -47,6 +47,8 @@ pub struct WidgetSettings {
     pub hide_team: bool,
     /// The home screen does not say how soon the team usually replies.
     pub hide_reply_time: bool,
+    /// The widget has no button to record a voice message.
+    pub hide_microphone: bool,
     /// Agents see what a visitor types before it is sent. Mention this in your privacy notice.
     pub show_typing_text: bool,
 }

@@ -60,6 +60,7 @@ fn parse_job(name: &str) -> Result<ModelJob, DeskError> {
     match name {
         "chat" => Ok(ModelJob::Chat),
         "embeddings" => Ok(ModelJob::Embeddings),
+        "speech" => Ok(ModelJob::Speech),
         _ => Err(DeskError::NotFound("job")),
     }
 }
@@ -76,6 +77,7 @@ async fn get_models(call: Call, _: v1::GetModelsRequest) -> Result<v1::SiteModel
     Ok(v1::SiteModels {
         chat: settings.chat.map(describe),
         embeddings: settings.embeddings.map(describe),
+        speech: settings.speech.map(describe),
         daily_calls: settings.daily_calls,
         calls_today: store.fetch_optional(select, Row::read).await?.unwrap_or(0),
     })

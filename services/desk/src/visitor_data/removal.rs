@@ -4,10 +4,11 @@
 use super::VisitorDataService;
 use crate::api::{Call, Handlers};
 use crate::error::DeskError;
-use frontdesk_core::conversation::{Command, ConversationSummary, ErasedReason};
+use frontdesk_core::conversation::{Command, ConversationSummary, ErasedReason, EventBody};
 use frontdesk_core::ids::{AttachmentId, ConversationId, Seq, SiteId};
 use frontdesk_core::principal::{Audience, Origin};
 use frontdesk_core::site::privacy::PendingErasure;
+use frontdesk_proto::convert::event_from_proto;
 use frontdesk_proto::v1::{self, event::Body};
 use frontdesk_rpc::{ApiError, CommandEnvelope};
 use frontdesk_store::desk::{Row, as_json};
@@ -43,13 +44,6 @@ async fn remove_message(
     call.audit(id, json!({ "seq": request.seq })).await?;
     let seq = Seq::new(request.seq);
     call.visitor_data.remove_message(call.site(), id, seq).await?;
-    // The workspace keeps the original of a translated reply as a note that follows it.
-    let prefix = format!("original:{}:", request.seq);
-    for event in call.sessions.scan_event_page(id, Audience::Internal, seq).await?.events {
-        if matches!(event.body, Some(Body::Note(note)) if note.client_msg_id.starts_with(&prefix)) {
-            call.visitor_data.remove_message(call.site(), id, Seq::new(event.seq)).await?;
-        }
-    }
     Ok(v1::RemoveMessageResponse {})
 }
 
@@ -123,13 +117,43 @@ impl VisitorDataService {
         Ok(result?)
     }
 
+    async fn erase_event(
+        &self,
+        conversation: ConversationId,
+        seq: Seq,
+        audience: Audience,
+    ) -> Result<(), ApiError> {
+        let (origin, command) = (Origin::System, Command::RemoveMessage { seq, audience });
+        self.sessions.submit_command(CommandEnvelope { conversation, origin, command }).await?;
+        self.sessions.erase_removed_message(conversation, seq).await
+    }
+
+    /// These are the note with the original of a translated reply, and the message's activities.
+    async fn erase_later_copies(&self, id: ConversationId, seq: Seq) -> Result<(), ApiError> {
+        let (prefix, mut next_page) = (format!("original:{}:", seq.get()), Some(seq));
+        while let Some(after) = next_page {
+            let page = self.sessions.scan_event_page(id, Audience::Internal, after).await?;
+            for event in page.events.into_iter().flat_map(|e| event_from_proto(e, Seq::ZERO)) {
+                let is_copy = match &event.body {
+                    EventBody::Note { client_msg_id: id, .. } => id.as_str().starts_with(&prefix),
+                    EventBody::Activity(activity) => activity.source_message() == Some(seq),
+                    _ => false,
+                };
+                if is_copy {
+                    self.erase_event(id, event.seq, event.body.audience()).await?;
+                }
+            }
+            next_page = page.next_page;
+        }
+        Ok(())
+    }
+
     async fn run_removal_steps(&self, removal: &PendingRemoval) -> Result<(), ApiError> {
         let PendingRemoval { conversation, audience, .. } = *removal;
         for seq in [removal.seq].into_iter().chain(removal.copy_seq) {
-            let (origin, command) = (Origin::System, Command::RemoveMessage { seq, audience });
-            self.sessions.submit_command(CommandEnvelope { conversation, origin, command }).await?;
-            self.sessions.erase_removed_message(conversation, seq).await?;
+            self.erase_event(conversation, seq, audience).await?;
         }
+        self.erase_later_copies(conversation, removal.seq).await?;
         let erased = self.desk.store.erase_sorted_question(&removal.site, conversation).await;
         erased.map_err(DeskError::from)?;
         let deleted = self.delete_files_and_records(&removal.site, removal.files.clone()).await;

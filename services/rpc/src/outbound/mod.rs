@@ -2,9 +2,13 @@
 //! redirect, and connects only to public addresses and to the networks that the operator allows.
 
 mod name_lookups;
+mod speech;
+
+pub use speech::request_transcription;
 
 use crate::NetworkRange;
 use crate::tls::outbound_client_config;
+use frontdesk_core::models::ModelAccess;
 use frontdesk_core::webhooks::{MAX_WEBHOOK_CONCURRENCY, is_public_address};
 use name_lookups::NameLookups;
 use reqwest::dns::{Addrs, Name, Resolve, Resolving};
@@ -125,6 +129,17 @@ impl OutboundClient {
             return Err(OutboundError::RefusedAddress);
         }
         Ok(self.client.request(method, url))
+    }
+
+    pub fn start_model_request(
+        &self,
+        access: &ModelAccess,
+        path: &str,
+    ) -> Result<RequestBuilder, OutboundError> {
+        let url =
+            format!("{}/{path}", access.url).parse().or(Err(OutboundError::RefusedAddress))?;
+        let request = self.start_request(Method::POST, url)?;
+        Ok(if access.api_key.is_empty() { request } else { request.bearer_auth(&access.api_key) })
     }
 }
 

@@ -1,5 +1,5 @@
-// An attachment in a message: a picture or a file to download. Both are downloaded with a token; a
-// picture is then shown from memory.
+// An attachment in a message: a picture, a recording or a file to download. All are downloaded with
+// a token; pictures and recordings are then shown from memory.
 
 import type { Attachment } from "@frontdesk/client";
 import { DownloadIcon, FileIcon } from "lucide-preact";
@@ -11,10 +11,6 @@ import { saveBlob } from "./save-blob";
 const PICTURE_TYPES = new Set(["image/png", "image/jpeg", "image/gif", "image/webp"]);
 /** A small file can claim gigabytes of pixels. These take 256 MB, and fit the photo of a phone. */
 const MAX_SHOWN_PIXELS = 64_000_000;
-
-function isPictureAttachment(attachment: Attachment): boolean {
-  return PICTURE_TYPES.has(attachment.mediaType ?? "");
-}
 
 interface AttachmentViewProps {
   attachment: Attachment;
@@ -30,6 +26,8 @@ export function AttachmentView(props: AttachmentViewProps) {
   const { attachment, language, label, downloadFile, enlargePicture } = props;
   const [failed, setFailed] = useState(false);
   const name = attachment.name || "file";
+  const type = attachment.mediaType ?? "";
+  const isAudio = type.startsWith("audio/") && new Audio().canPlayType(type) !== "";
   const size = formatFileSize(attachment.size ?? 0, language);
   const download = () => {
     downloadFile(attachment.id)
@@ -38,10 +36,11 @@ export function AttachmentView(props: AttachmentViewProps) {
   };
   return (
     <div class="attachment">
-      {isPictureAttachment(attachment) && (
-        <AttachmentPicture
+      {(isAudio || PICTURE_TYPES.has(type)) && (
+        <AttachmentMedia
           id={attachment.id}
           name={name}
+          isAudio={isAudio}
           downloadFile={downloadFile}
           onClick={enlargePicture ?? download}
         />
@@ -62,14 +61,15 @@ export function AttachmentView(props: AttachmentViewProps) {
   );
 }
 
-interface AttachmentPictureProps {
+interface AttachmentMediaProps {
   id: string;
   name: string;
+  isAudio: boolean;
   downloadFile(attachmentId: string): Promise<Blob>;
   onClick(url: string): void;
 }
 
-function AttachmentPicture({ id, name, downloadFile, onClick }: AttachmentPictureProps) {
+function AttachmentMedia({ id, name, isAudio, downloadFile, onClick }: AttachmentMediaProps) {
   const [url, setUrl] = useState<string>();
   useEffect(() => {
     let objectUrl: string | undefined;
@@ -78,6 +78,7 @@ function AttachmentPicture({ id, name, downloadFile, onClick }: AttachmentPictur
       .then((blob) => {
         if (unmounted) return;
         objectUrl = URL.createObjectURL(blob);
+        if (isAudio) return setUrl(objectUrl);
         // A browser decodes no pixels of a picture that is not on the page.
         const probe = new Image();
         probe.onload = () => probe.width * probe.height <= MAX_SHOWN_PIXELS && setUrl(objectUrl);
@@ -91,6 +92,9 @@ function AttachmentPicture({ id, name, downloadFile, onClick }: AttachmentPictur
     };
   }, [id, downloadFile]);
   if (!url) return null;
+  if (isAudio)
+    // biome-ignore lint/a11y/useMediaCaption: a transcription stands below it, if the site makes them
+    return <audio controls src={url} aria-label={name} onError={() => setUrl(undefined)} />;
   return (
     <button type="button" class="attachment-picture" onClick={() => onClick(url)}>
       <img src={url} alt={name} onError={() => setUrl(undefined)} />

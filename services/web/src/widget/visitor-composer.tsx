@@ -1,18 +1,21 @@
 // The visitor's text field. Enter sends and Shift+Enter inserts a line break. Files can be chosen,
 // pasted or dropped.
 
-import { SendHorizontalIcon } from "lucide-preact";
-import { useRef, useState } from "preact/hooks";
+import { MicIcon, SendHorizontalIcon } from "lucide-preact";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { IconButton } from "../ui/buttons";
 import { EmojiPicker } from "../ui/emoji-picker";
 import { FilePicker, UploadListView, type UploadTexts } from "../ui/file-upload";
 import { countExcessCharacters } from "../ui/text-limit";
 import type { ChatViewProps } from "./conversation-view";
 import { directionOfField, excessText, FieldError } from "./form-field";
 import type { PanelStore } from "./panel-store";
+import { canRecord, type RecordingEnd, VoiceRecorder } from "./voice-recorder";
 import { fillPlaceholders } from "./widget-texts";
 
 export function VisitorComposer({ store, chat }: ChatViewProps) {
   const [dropping, setDropping] = useState(false);
+  const [voice, setVoice] = useState<"recording" | RecordingEnd>();
   const field = useRef<HTMLTextAreaElement>(null);
   const { uploads, texts, draft } = store;
   const error = excessText(store, countExcessCharacters(draft, store.desk.state.maxTextBytes));
@@ -20,11 +23,20 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
   const hasContent = draft.trim() !== "" || uploads.uploadedAttachments.length > 0;
   const canSend = hasContent && !uploads.isUploading && !error;
 
+  const isRecording = voice === "recording" && store.host.isOpen;
+  useLayoutEffect(() => {
+    if (!voice || isRecording || uploads.isUploading) return;
+    field.current?.focus();
+    if (voice === "send" && canSend) store.sendDraft();
+    if (voice !== "refused") setVoice(undefined);
+  }, [voice, isRecording, uploads.isUploading]);
+
   const send = (event: Event) => {
     event.preventDefault();
     if (canSend) store.sendDraft();
   };
   const handleInput = (text: string) => {
+    setVoice(undefined);
     store.setDraft(text);
     chat.setTyping(text.trim() !== "", sharesTyping ? text : "");
   };
@@ -55,6 +67,7 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
       }}
     >
       <UploadListView uploads={uploads} texts={createUploadTexts(store)} />
+      {isRecording && <VoiceRecorder store={store} onEnd={setVoice} />}
       <div class="row">
         <FilePicker label={texts.attachFile} addFiles={addFiles} />
         <EmojiPicker label={texts.addEmoji} insert={insertAtCaret} />
@@ -76,6 +89,9 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
           }}
           onPaste={(event) => addFiles(event.clipboardData?.files)}
         />
+        {!hasContent && canRecord(store) && (
+          <IconButton Icon={MicIcon} label={texts.recordVoice} onClick={() => setVoice("recording")} />
+        )}
         <button
           type="submit"
           class="send-button"
@@ -87,7 +103,7 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
           <SendHorizontalIcon />
         </button>
       </div>
-      <FieldError text={error} />
+      <FieldError text={voice === "refused" ? texts.microphoneRefused : error} />
       {sharesTyping && (
         <p id="typing-notice" class="typing-notice">
           {texts.typingIsVisible}

@@ -35,6 +35,15 @@ pub(crate) struct LatestMessages {
 impl LatestMessages {
     pub(crate) fn remember_if_message(&mut self, event: &Event) {
         match (&event.body, event.by.kind) {
+            (EventBody::Activity(activity), _) => {
+                if let (Some(words), Some(last)) = (activity.spoken_words(), &mut self.of_customer)
+                    && activity.source_message() == Some(last.seq)
+                    && last.text.is_empty()
+                {
+                    last.text = truncate_preview(&words.into());
+                }
+                return;
+            }
             (_, ParticipantKind::System) => return,
             (EventBody::Message { text, question, .. }, ParticipantKind::Visitor)
                 if !question.as_deref().is_some_and(QuestionPart::is_clicked_answer) =>

@@ -22,6 +22,17 @@ fn visitor_records_no_activity_and_an_erasure_empties_it() {
 }
 
 #[test]
+fn late_transcription_of_a_removed_message_is_dropped() {
+    let mut conversation = conversation_with_ann();
+    let seq = conversation.summary().head_seq;
+    let removal = Command::RemoveMessage { seq, audience: crate::principal::Audience::Public };
+    conversation.try_command(&Origin::System, &removal, 120).unwrap();
+    let file = crate::ids::AttachmentId::from_uuid(uuid::Uuid::nil());
+    let late = record_command(Activity::for_transcription(seq, file, "secret"));
+    assert!(conversation.try_command(&Origin::System, &late, 121).unwrap().events.is_empty());
+}
+
+#[test]
 fn transcript_requests_are_checked_repeatable_and_limited() {
     let (mut conversation, mut requests) = (conversation_with_ann(), Vec::new());
     let mut request = |email: &str| {

@@ -1,22 +1,19 @@
-// A file in a message. A click on a picture shows it at full size.
+// A file in a message. A click on a picture shows it at full size, and a recording has its words.
 
 import type { Attachment } from "@frontdesk/client/staff";
 import { useState } from "preact/hooks";
 import { AttachmentView } from "../../ui/attachment-view";
 import { Dialog } from "../kit";
 import { PAGE_LANGUAGE } from "../page-language";
-import type { StaffStore } from "../store/staff-store";
+import type { ChatProps } from "../store/chat-props";
 import { t } from "./texts";
 
-export function StaffAttachment({
-  store,
-  attachment,
-}: {
-  store: StaffStore;
-  attachment: Attachment;
-}) {
+export function StaffAttachment({ store, chat, attachment }: ChatProps & { attachment: Attachment }) {
   const [enlargedUrl, setEnlargedUrl] = useState<string>();
   const name = attachment.name ?? "";
+  const transcription = chat.events.find(
+    ({ activity }) => activity?.kind === "transcription" && activity.data?.attachment_id === attachment.id,
+  )?.activity?.data;
   return (
     <>
       <AttachmentView
@@ -26,6 +23,12 @@ export function StaffAttachment({
         downloadFile={store.downloadFile}
         enlargePicture={setEnlargedUrl}
       />
+      {transcription && (
+        <p class="transcription">
+          <span class="message-kind-label">{t(transcription.words ? "transcription" : "noTranscription")}</span>
+          <bdi>{transcription.words}</bdi>
+        </p>
+      )}
       {enlargedUrl && (
         <Dialog title={name} layout="picture-dialog" close={() => setEnlargedUrl(undefined)}>
           <img src={enlargedUrl} alt={name} />

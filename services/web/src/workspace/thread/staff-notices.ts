@@ -46,6 +46,7 @@ export function isShownAsNotice(event: ConversationEvent, previous?: Conversatio
     event.started ||
     offered ||
     // The message itself shows it.
+    event.activity?.kind === "transcription" ||
     (event.activity?.data?.content === "answers" && event.activity.data.state === "sent") ||
     event.dueTimesChanged ||
     released?.reason === "RELEASED_REASON_TRANSFERRED" ||

@@ -36,7 +36,7 @@ interface ThreadMessageProps extends ChatProps {
 }
 
 export function ThreadMessage(props: ThreadMessageProps) {
-  const { store, chat, line } = props;
+  const { chat, line } = props;
   const origin = line.event?.message?.origin;
   const content = line.erased ? <em>{t("erased")}</em> : <MessageContent line={line} />;
   return (
@@ -64,7 +64,7 @@ export function ThreadMessage(props: ThreadMessageProps) {
             content
           )}
           {line.attachments.map((attachment) => (
-            <StaffAttachment key={attachment.id} store={store} attachment={attachment} />
+            <StaffAttachment key={attachment.id} {...props} attachment={attachment} />
           ))}
           {origin?.sender && <OriginWarnings origin={origin} />}
         </div>

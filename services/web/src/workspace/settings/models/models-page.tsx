@@ -17,6 +17,8 @@ import {
 } from "../kit";
 import { t } from "./texts";
 
+type ModelJob = "chat" | "embeddings" | "speech";
+
 interface ModelsProps {
   models: ApiResponse<"GetModels">;
   reload(): void;
@@ -39,12 +41,13 @@ export function ModelsPage() {
       {query.isLoading ? <Loading /> : <LoadFailure {...query} />}
       {props && <ModelCard job="chat" {...props} />}
       {props && <ModelCard job="embeddings" {...props} />}
+      {props && <ModelCard job="speech" {...props} />}
       {props && <BudgetCard {...props} />}
     </Page>
   );
 }
 
-function ModelCard({ job, models, reload }: ModelsProps & { job: "chat" | "embeddings" }) {
+function ModelCard({ job, models, reload }: ModelsProps & { job: ModelJob }) {
   const [store, saved] = [useStaffStore(), models[job]];
   const [form, setForm] = useState({ url: saved?.url, model: saved?.model, apiKey: "" });
   const [test, setTest] = useState<"running" | "passed" | Error>();

@@ -24,6 +24,7 @@ export function WidgetPage() {
         <Card title={t("privacy")}>
           <Setting path={["widget", "hide_team"]} />
           <Setting path={["widget", "hide_reply_time"]} />
+          <Setting path={["widget", "hide_microphone"]} />
           <Setting path={["widget", "show_typing_text"]} />
         </Card>
       </div>

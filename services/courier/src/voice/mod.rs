@@ -1,0 +1,113 @@
+//! Writes down the voice messages of customers, on every channel. The recording stays playable
+//! whatever the speech model does, and its words must never reach a log.
+
+use crate::CourierContext;
+use crate::follow::{
+    BatchOutcome, EventBatch, Pace, Subject, Subscriber, SubscriberProfile, SubscriberStart,
+};
+use crate::mail::record_activity;
+use async_trait::async_trait;
+use frontdesk_core::conversation::{Activity, Attachment, Event, EventBody};
+use frontdesk_core::ids::Seq;
+use frontdesk_core::models::ModelJob;
+use frontdesk_core::principal::ParticipantKind;
+use frontdesk_core::site::SiteConfig;
+use frontdesk_rpc::outbound::{OutboundClient, OutboundError, request_transcription};
+use frontdesk_rpc::{ApiError, with_deadline};
+use futures::TryStreamExt as _;
+use std::sync::Arc;
+use std::time::Duration;
+
+const DEADLINE: Duration = Duration::from_secs(90);
+/// Each one spends a call of the site's budget.
+const MAX_RETRIES: u32 = 3;
+/// Hosted services take no more.
+const MAX_RECORDING_BYTES: u32 = 25_000_000;
+
+#[derive(Clone)]
+pub(crate) struct VoiceSubject {
+    pub(crate) context: CourierContext,
+    pub(crate) client: OutboundClient,
+}
+
+impl Subject for VoiceSubject {
+    fn subscribers_of_site(&self, site: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
+        if site.models.speech.is_some() { vec![Arc::new(self.clone())] } else { Vec::new() }
+    }
+}
+
+#[async_trait]
+impl Subscriber for VoiceSubject {
+    fn profile(&self) -> SubscriberProfile {
+        SubscriberProfile {
+            name: "voice".into(),
+            kind: "voice",
+            pace: Pace::Prompt,
+            start: SubscriberStart::WhenAdded,
+            // Each one may hold a recording in memory.
+            max_concurrency: 4,
+        }
+    }
+
+    async fn handle_events(&self, batch: &EventBatch) -> BatchOutcome {
+        for event in batch.events.iter().filter(|e| e.by.kind == ParticipantKind::Visitor) {
+            if let failure @ Err(_) = self.transcribe_message(batch, event).await {
+                let cursor = Seq::new(event.seq.get() - 1);
+                return BatchOutcome { cursor, ..BatchOutcome::done_or_retried(batch, failure) };
+            }
+        }
+        BatchOutcome::done(batch)
+    }
+}
+
+impl VoiceSubject {
+    async fn transcribe_message(&self, batch: &EventBatch, event: &Event) -> Result<(), ApiError> {
+        let EventBody::Message { attachments, .. } = &event.body else { return Ok(()) };
+        for file in attachments.iter().filter(|file| file.media_type.starts_with("audio/")) {
+            let call = with_deadline(DEADLINE, "speech model", self.transcribe_file(batch, file));
+            let words = match call.await {
+                Ok(words) => words,
+                Err(error) if error.is_retryable() && batch.attempts < MAX_RETRIES => {
+                    return Err(error);
+                }
+                Err(error) => {
+                    tracing::warn!(
+                        event = "courier.transcription_failed",
+                        site = %batch.site.id,
+                        %error,
+                        "failed to transcribe a voice message, leaving it without text"
+                    );
+                    String::new()
+                }
+            };
+            let activity = Activity::for_transcription(event.seq, file.id, &words);
+            record_activity(&self.context, event.conversation, activity).await?;
+        }
+        Ok(())
+    }
+
+    async fn transcribe_file(
+        &self,
+        batch: &EventBatch,
+        file: &Attachment,
+    ) -> Result<String, ApiError> {
+        let (context, site) = (&self.context, &batch.site.id);
+        let body = context.files.open_file(site, file.id).await.map_err(temporary_failure)?;
+        let Some(body) = body.filter(|_| file.size <= MAX_RECORDING_BYTES) else {
+            return Ok(String::new());
+        };
+        let bytes = body.chunks.map_ok(Vec::from).try_concat().await.map_err(temporary_failure)?;
+        let access = context.desk.reserve_model_call(site, ModelJob::Speech, batch.now).await?;
+        match request_transcription(&self.client, &access, &file.media_type, &bytes, DEADLINE).await
+        {
+            Err(error @ (OutboundError::Status(..429) | OutboundError::UnusableAnswer)) => {
+                Err(ApiError::InvalidState(error.to_string()))
+            }
+            other => other.map_err(temporary_failure),
+        }
+    }
+}
+
+fn temporary_failure(error: impl ToString) -> ApiError {
+    ApiError::unavailable(error.to_string())
+}
