@@ -1,12 +1,12 @@
 //! The status of a mail, as an activity for the staff.
 
 use super::MAIL_CHANNEL;
-use frontdesk_core::conversation::{Activity, Event, EventBody};
+use frontdesk_core::channels::{DELIVERY_ACTIVITY, clean_reason, delivery_activity};
+use frontdesk_core::conversation::{Activity, Event};
 use frontdesk_core::ids::{ClientMsgId, Seq};
 use strum::{Display, EnumString, IntoStaticStr};
 
-const ACTIVITY_KIND: &str = "delivery";
-const MAX_REASON_BYTES: usize = 500;
+pub(super) use frontdesk_core::channels::DeliveryState as MailState;
 
 /// The names appear in activities, Message-IDs and metrics.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Display, EnumString, IntoStaticStr)]
@@ -20,21 +20,6 @@ pub(crate) enum MailKind {
     /// Messages of rules to a visitor who has written by mail.
     AutoReply,
     Incoming,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Display, IntoStaticStr)]
-#[strum(serialize_all = "snake_case")]
-pub(super) enum MailState {
-    /// The SMTP server has accepted the mail.
-    Sent,
-    /// Not delivered yet. Frontdesk tries again.
-    Delayed,
-    /// Not sent. Frontdesk does not try again.
-    Failed,
-    /// The mail was sent and has come back.
-    Bounced,
-    /// An incoming mail did not become a message.
-    Refused,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, IntoStaticStr)]
@@ -82,11 +67,8 @@ impl MailStatus {
         Self { id: mail, ..status }
     }
 
-    /// Makes one short line of `reason`, which may come from a hostile server.
     pub(super) fn with_problem(self, problem: MailProblem, reason: &str) -> Self {
-        let mut reason = reason.trim().replace(char::is_control, " ");
-        reason.truncate(reason.floor_char_boundary(MAX_REASON_BYTES));
-        Self { problem: Some(problem), reason, ..self }
+        Self { problem: Some(problem), reason: clean_reason(reason), ..self }
     }
 
     pub(super) fn to_activity(&self) -> Activity {
@@ -100,15 +82,13 @@ impl MailStatus {
             ("reason", &self.reason),
         ];
         let text = format!("mail {} {}", self.state, self.reason);
-        Activity::for_staff(self.id.clone(), ACTIVITY_KIND, &data, text.trim_end())
+        Activity::for_staff(self.id.clone(), DELIVERY_ACTIVITY, &data, text.trim_end())
     }
 }
 
 /// `None` unless the event is the status of a mail.
 pub(super) fn mail_status_activity(event: &Event) -> Option<&Activity> {
-    let EventBody::Activity(activity) = &event.body else { return None };
-    let is_status = &*activity.kind == ACTIVITY_KIND && activity.value("channel") == MAIL_CHANNEL;
-    is_status.then_some(activity)
+    delivery_activity(event, MAIL_CHANNEL)
 }
 
 /// The kind and the `seq` of the mail that the event shows as sent or as given up.

@@ -62,7 +62,7 @@ impl MailReceiver {
         link: &Link<'_>,
         conversation: ConversationId,
     ) -> Result<(), ApiError> {
-        let Some(linked) = self.find_summary(conversation).await? else { return Ok(()) };
+        let Some(linked) = self.context.find_summary(conversation).await? else { return Ok(()) };
         let (context, claimed) = (&self.context, link.claimed);
         record_activity(context, claimed.id, link_activity("continued_in", &linked)).await?;
         record_activity(context, linked.id, link_activity("continued_from", claimed)).await?;

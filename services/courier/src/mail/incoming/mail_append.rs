@@ -3,18 +3,16 @@
 use super::parsed_mail::MailOmission;
 use super::receiver::{CALL_DEADLINE, MailReceiver, PersonalMail};
 use super::threads::has_unanswered_starts;
+use crate::channels::conversations::{Arrival, visitor_origin};
+use crate::channels::files::FileIntake;
 use crate::mail::MAIL_CHANNEL;
 use frontdesk_core::conversation::{
     CONTINUES_CONVERSATION, Command, ContactDetails, ConversationSummary, MAX_TEXT_BYTES,
     MAX_UNANSWERED_MESSAGES, MessageOrigin, ReceivedMessage, StartRequest,
 };
-use frontdesk_core::ids::ConversationId;
-use frontdesk_core::principal::{Origin, Principal, UserRole};
-use frontdesk_core::queue::routes::{VisitContext, choose_route};
-use frontdesk_core::site::AttachmentState;
+use frontdesk_core::ids::{ConversationId, VisitorId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{ApiError, CommandEnvelope, ConversationFilter, MailReceipt, with_deadline};
-use std::collections::BTreeMap;
+use frontdesk_rpc::{ApiError, ConversationFilter, MailReceipt, with_deadline};
 use std::sync::Arc;
 
 impl MailReceiver {
@@ -38,17 +36,14 @@ impl MailReceiver {
         conversation: ConversationId,
         claimed: Option<&ConversationSummary>,
     ) -> Result<MailReceipt, ApiError> {
-        let (existing, now) = (self.find_summary(conversation).await?, self.context.clock.now());
+        let (existing, now) =
+            (self.context.find_summary(conversation).await?, self.context.clock.now());
         let may_be_robot = existing.is_none()
             && has_unanswered_starts(&self.list_latest_conversations(personal).await?, now);
-        let visitor = Principal {
-            site: personal.site.id.clone(),
-            role: UserRole::Visitor,
-            id: existing.as_ref().map_or(personal.sender.visitor.as_uuid(), |s| s.visitor.id),
-            name: personal.mail.sender_name.as_str().into(),
-            is_bot: false,
-        };
-        let files = self.store_mail_files(personal, conversation).await?;
+        let PersonalMail { site, mail, file_need: need, .. } = *personal;
+        let (visitor, budgets) = (personal.sender.visitor, self.choose_budgets(mail));
+        let intake = FileIntake { site, visitor, conversation, budgets, need };
+        let files = intake.store_files(&self.context, &mail.files).await?;
         let is_reply = existing.is_some() || claimed.is_some();
         let mut received = build_received_message(personal, is_reply, files.has_refused_files);
         received.start = existing.is_none().then(|| build_start_request(personal, now));
@@ -59,26 +54,15 @@ impl MailReceiver {
         received.attachments = files.to_attachments();
         received.origin.may_be_robot = may_be_robot;
 
-        self.mark_files(&files, AttachmentState::Uploaded, AttachmentState::Sending).await?;
+        let author = existing.as_ref().map_or(visitor, |s| VisitorId::from_uuid(s.visitor.id));
+        let origin = visitor_origin(&site.id, author, &mail.sender_name);
         let command = Command::ReceiveMessage(Box::new(received));
-        let envelope = CommandEnvelope { conversation, origin: Origin::Client(visitor), command };
-        let call = self.context.sessions.submit_command(envelope);
-        let (receipt, file_state) = match with_deadline(CALL_DEADLINE, "sessions", call).await {
-            Ok(_) if existing.is_some() => {
-                (MailReceipt::Continued(conversation), AttachmentState::Sent)
-            }
-            Ok(_) => (MailReceipt::Started(conversation), AttachmentState::Sent),
-            Err(error) if error.is_retryable() => return Err(error),
-            Err(ApiError::NotFound(_)) => {
-                return Err(ApiError::unavailable("the visitor has signed in meanwhile"));
-            }
-            // The sweep removes the files.
-            Err(error) => (MailReceipt::Refused(error.to_string()), AttachmentState::Uploaded),
-        };
-        if let Err(error) = self.mark_files(&files, AttachmentState::Sending, file_state).await {
-            tracing::debug!(%conversation, %error, "failed to change a file's state, leaving it");
+        match self.context.append_message(conversation, origin, command, &files).await {
+            Ok(()) if existing.is_some() => Ok(MailReceipt::Continued(conversation)),
+            Ok(()) => Ok(MailReceipt::Started(conversation)),
+            Err(error) if error.is_retryable() => Err(error),
+            Err(error) => Ok(MailReceipt::Refused(error.to_string())),
         }
-        Ok(receipt)
     }
 }
 
@@ -116,35 +100,12 @@ fn build_received_message(
     }
 }
 
-/// The queue of the address comes first, then the site's routes.
 fn build_start_request(personal: &PersonalMail<'_>, now: Timestamp) -> StartRequest {
     let PersonalMail { site, mail, .. } = *personal;
     let address = mail.recipients.iter().find_map(|to| site.mail.find_incoming_address(to));
-    let address_queue = address.and_then(|address| address.queue.as_ref());
+    let queue = address.and_then(|address| address.queue.as_ref());
     let text = &mail.whole_text[..mail.whole_text.floor_char_boundary(MAX_TEXT_BYTES)];
-    let visit = VisitContext {
-        page: "",
-        language: &mail.language,
-        attributes: &BTreeMap::new(),
-        text: &format!("{}\n{text}", mail.subject),
-        channel: MAIL_CHANNEL,
-        now,
-        calendars: &site.calendars,
-    };
-    let route = choose_route(&site.routes, &visit).route.filter(|_| address_queue.is_none());
-    let queue = address_queue.or(route.map(|route| &route.queue)).unwrap_or(&site.default_queue);
-    let minutes = route.map_or(0, |route| route.priority_minutes);
-    StartRequest {
-        queue: queue.clone(),
-        attributes: BTreeMap::new(),
-        page: Arc::from(""),
-        language: mail.language.as_str().into(),
-        channel: Some(MAIL_CHANNEL.into()),
-        time_zone: None,
-        extra_priority_minutes: i32::try_from(minutes).unwrap_or(i32::MAX),
-        consent_version: None,
-        first_message: None,
-        customer: None,
-        invitation: None,
-    }
+    let text = &format!("{}\n{text}", mail.subject);
+    Arrival { channel: MAIL_CHANNEL, queue, language: &mail.language, text, now }
+        .to_start_request(site)
 }

@@ -2,17 +2,11 @@
 //! from their conversations.
 
 use super::parsed_mail::ParsedMail;
+use crate::channels::conversations::hashed_message_id;
 use frontdesk_core::conversation::SenderCheck;
 use frontdesk_core::customers::{derive_visitor_id, mail_visitor_id};
 use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::mail::MailAddress;
-use sha2::{Digest as _, Sha256};
-
-fn hash_fields(fields: &[&[u8]]) -> [u8; 16] {
-    let mut hash = [0; 16];
-    hash.copy_from_slice(&Sha256::digest(fields.join(&b'\n'))[..16]);
-    hash
-}
 
 /// A forged mail neither joins the history of the address's owner nor uses their budgets.
 pub(super) fn sender_visitor_id(
@@ -28,18 +22,13 @@ pub(super) fn sender_visitor_id(
 
 /// Includes the sender, so that nobody can suppress a mail by using its Message-ID first.
 pub(super) fn mail_id_of_sender(from: &str, message_id: &[u8]) -> ClientMsgId {
-    id_from_fields(&[from.as_bytes(), message_id])
+    hashed_message_id("mail", &[from.as_bytes(), message_id])
 }
 
 /// The key of the conversation in which this sender continues another. It equals the id of no mail,
 /// because `link` is no address.
 pub(super) fn link_id_of_sender(from: &str, claimed: ConversationId) -> ClientMsgId {
-    id_from_fields(&[b"link", from.as_bytes(), claimed.as_bytes()])
-}
-
-fn id_from_fields(fields: &[&[u8]]) -> ClientMsgId {
-    let hash = u128::from_be_bytes(hash_fields(fields));
-    format!("mail:{hash:032x}").parse().expect("a word and 32 digits are a valid id")
+    hashed_message_id("mail", &[b"link", from.as_bytes(), claimed.as_bytes()])
 }
 
 impl ParsedMail {

@@ -4,10 +4,10 @@
 
 use super::imap_account::ImapAccount;
 use super::imap_connection::{ImapConnection, ImapError, ListedMail};
-use super::mail_files::FileNeed;
 use super::postponed_mails::{postpone_mail, rewind_to_postponed_mails};
 use super::receiver::{MailReceiver, ReceiveError};
 use super::store::PostponedMail;
+use crate::channels::files::FileNeed;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::mail::incoming::{
     MAIL_BEGINNING_BYTES, MAX_MAIL_BYTES, MailboxCursor, reconnect_delay,

@@ -9,8 +9,6 @@ mod imap_connection;
 mod link_tests;
 mod linked_conversations;
 mod mail_append;
-mod mail_budgets;
-mod mail_files;
 mod mail_headers;
 mod mail_identity;
 mod mailbox_reader;
@@ -30,6 +28,7 @@ mod threads;
 
 pub use parsed_mail::fuzz_incoming_mail;
 
+use crate::channels::files::FileNeed;
 use crate::follow::Subject;
 use crate::{CourierContext, CourierSettings, CourierStartError};
 use async_trait::async_trait;
@@ -37,7 +36,6 @@ use frontdesk_core::ids::SiteId;
 use frontdesk_rpc::{ApiError, IncomingMail, MailReceipt, RawMail};
 use imap_account::ImapAccount;
 use imap_connection::ImapConnection;
-use mail_files::FileNeed;
 use mailbox_reader::{MailboxReader, report_mailbox_away_time};
 use receiver::{MailReceiver, ReceiveError};
 use std::time::Duration;

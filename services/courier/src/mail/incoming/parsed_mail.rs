@@ -6,11 +6,11 @@ use super::html_text::html_to_text;
 use super::mail_headers::MailHeaders;
 use super::mime_parts::{LeafParts, MAX_READ_TEXT_BYTES, MimePart};
 use super::quoted_text::{clean_mail_line, clean_mail_text, cut_quoted_history};
+use crate::channels::files::NewFile;
 use crate::mail::is_reply_marker_line;
 use bytes::Bytes;
 use frontdesk_core::conversation::{MAX_ATTACHMENTS, MAX_NAME_CHARS};
 use frontdesk_core::files::file_name::clean_file_name;
-use frontdesk_core::files::file_type::FileTypeDetector;
 use frontdesk_core::mail::MailAddress;
 use frontdesk_core::site::language::Language;
 use frontdesk_rpc::RawMail;
@@ -22,12 +22,6 @@ const MAX_SUBJECT_BYTES: usize = 500;
 const MAX_MESSAGE_ID_BYTES: usize = 250;
 const MAX_RECIPIENTS: usize = 100;
 const MAX_REFERENCES: usize = 100;
-
-pub(super) struct MailFile {
-    pub(super) name: String,
-    pub(super) media_type: &'static str,
-    pub(super) content: Bytes,
-}
 
 /// Why a message has less than its mail.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
@@ -61,7 +55,7 @@ pub(super) struct ParsedMail {
     pub(super) whole_text: String,
     /// Without quoted history and signature.
     pub(super) reply_text: String,
-    pub(super) files: Vec<MailFile>,
+    pub(super) files: Vec<NewFile>,
     pub(super) omissions: BTreeSet<MailOmission>,
     /// The reason in a permanent bounce.
     pub(super) delivery_failure: Option<String>,
@@ -163,11 +157,8 @@ impl ParsedMail {
             return;
         }
         let content = Bytes::from(part.decode_bytes().into_owned());
-        let mut detector = FileTypeDetector::default();
-        content.chunks(64 * 1024).for_each(|chunk| detector.examine_chunk(chunk));
-        let name = clean_file_name(part.file_name().unwrap_or(&default_name));
         if !content.is_empty() {
-            self.files.push(MailFile { name, media_type: detector.media_type(), content });
+            self.files.push(NewFile::examine(part.file_name().unwrap_or(&default_name), content));
         }
     }
 

@@ -4,8 +4,6 @@
 //! After an error, the same mail may be received again. A refusal is a receipt and is final.
 
 use super::automatic_mail::MailAuthor;
-use super::mail_budgets::MailBudgets;
-use super::mail_files::FileNeed;
 use super::mail_identity::sender_visitor_id;
 use super::parsed_mail::{ParsedMail, parse_mail};
 use super::sender_check::check_sender;
@@ -13,6 +11,8 @@ use super::store::IncomingMailRecord;
 use super::thread_search::FoundThread;
 use super::threads::MailSender;
 use crate::CourierContext;
+use crate::channels::budgets::ChannelBudgets;
+use crate::channels::files::FileNeed;
 use crate::context::store_error_to_api_error;
 use crate::mail::outgoing::MailKey;
 use crate::mail::record_activity;
@@ -24,18 +24,17 @@ use frontdesk_core::mail::MailAddress;
 use frontdesk_rpc::{ApiError, MailReceipt, RawMail, SiteConfig, with_deadline};
 use frontdesk_telemetry::metric_catalog;
 use std::sync::Arc;
-use std::time::Duration;
 use tokio::sync::{OnceCell, Semaphore};
 use uuid::Uuid;
 
-/// Long enough for a shard to move.
-pub(super) const CALL_DEADLINE: Duration = Duration::from_secs(15);
+pub(super) use crate::channels::conversations::CALL_DEADLINE;
+
 const MAX_PARSING_THREADS: usize = 2;
 
 pub(super) struct MailReceiver {
     pub(super) context: CourierContext,
-    ordinary_budgets: MailBudgets,
-    forged_mail_budgets: MailBudgets,
+    ordinary_budgets: ChannelBudgets,
+    forged_mail_budgets: ChannelBudgets,
     mail_key: OnceCell<MailKey>,
     parsing_places: Arc<Semaphore>,
 }
@@ -70,15 +69,15 @@ impl MailReceiver {
     pub(super) fn new(context: &CourierContext) -> Self {
         Self {
             context: context.clone(),
-            ordinary_budgets: MailBudgets::new(&context.settings.limits),
-            forged_mail_budgets: MailBudgets::new(&context.settings.limits),
+            ordinary_budgets: ChannelBudgets::new(&context.settings.limits),
+            forged_mail_budgets: ChannelBudgets::new(&context.settings.limits),
             mail_key: OnceCell::new(),
             parsing_places: Arc::new(Semaphore::new(MAX_PARSING_THREADS)),
         }
     }
 
     /// Mails that failed their check share no budget with others, not even that of the site.
-    pub(super) fn choose_budgets(&self, mail: &ParsedMail) -> &MailBudgets {
+    pub(super) fn choose_budgets(&self, mail: &ParsedMail) -> &ChannelBudgets {
         let domain = mail.from.as_ref().map_or("", MailAddress::domain);
         match check_sender(&mail.headers, domain, false) {
             SenderCheck::Failed => &self.forged_mail_budgets,
@@ -242,9 +241,7 @@ impl MailReceiver {
         visitors.extend(thread_visitor);
         visitors.dedup();
         for visitor in visitors {
-            let call =
-                self.context.desk.is_visitor_blocked(&site.id, visitor, self.context.clock.now());
-            if with_deadline(CALL_DEADLINE, "desk", call).await? {
+            if self.context.is_blocked(&site.id, visitor).await? {
                 return Ok(Some(refusal("the sender is blocked")));
             }
         }

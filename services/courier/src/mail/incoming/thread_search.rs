@@ -36,18 +36,6 @@ impl FoundThread {
 }
 
 impl MailReceiver {
-    pub(super) async fn find_summary(
-        &self,
-        conversation: ConversationId,
-    ) -> Result<Option<ConversationSummary>, ApiError> {
-        let call = self.context.sessions.read_conversation_summary(conversation, None);
-        match with_deadline(CALL_DEADLINE, "sessions", call).await {
-            Ok(summary) => Ok(Some(summary)),
-            Err(ApiError::NotFound(_)) => Ok(None),
-            Err(error) => Err(error),
-        }
-    }
-
     pub(super) async fn load_threads(
         &self,
         conversations: Vec<ConversationId>,
@@ -61,7 +49,7 @@ impl MailReceiver {
         }
         let mut threads = Vec::new();
         for conversation in distinct {
-            let summary = self.find_summary(conversation).await?;
+            let summary = self.context.find_summary(conversation).await?;
             threads.extend(summary.map(|summary| FoundThread { summary, evidence }));
         }
         Ok(threads)

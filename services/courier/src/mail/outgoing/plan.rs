@@ -3,6 +3,7 @@
 
 use crate::mail::MAIL_CHANNEL;
 use crate::mail::status::{MailKind, MailState, MailStatus, finished_mail};
+use frontdesk_core::channels::is_messenger;
 use frontdesk_core::conversation::{ConversationSummary, Event, EventBody, OPENING_MESSAGE_SEQ};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::mail::transcript::{may_mail_transcript, transcript_recipient};
@@ -132,6 +133,7 @@ fn unseen_messages<'e>(summary: &ConversationSummary, events: &'e [Event]) -> Ve
                 messages.clear();
             }
             EventBody::Message { origin: Some(_), .. } => {}
+            EventBody::Message { delivery: Some(way), .. } if is_messenger(&way.channel) => {}
             EventBody::Message { .. } if summary.is_message_removed(event.seq) => {}
             EventBody::Message { .. }
                 if event.seq > seen_seq && (is_by_staff || follow_up_time != Some(event.at)) =>

@@ -1,4 +1,4 @@
-//! Applies the limits of `frontdesk_core::limits` to the mails that this courier receives.
+//! Applies the limits of `frontdesk_core::limits` to the messages that this courier receives.
 
 use frontdesk_core::limits::{
     Counting, LimitExceeded, LimitSettings, RateBudgets, Requester, Resource,
@@ -8,7 +8,8 @@ use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use tokio::time::Instant;
 
-const RESOURCES: [Resource; 4] = [
+const RESOURCES: [Resource; 5] = [
+    Resource::ChannelMessages,
     Resource::DailyMailStarts,
     Resource::MailReplies,
     Resource::MailRefusalNotices,
@@ -17,13 +18,13 @@ const RESOURCES: [Resource; 4] = [
 /// For one resource. A full table takes 4 MB.
 const MAX_RATE_ENTRIES: usize = 50_000;
 
-pub(super) struct MailBudgets {
+pub(crate) struct ChannelBudgets {
     started_at: Instant,
     rates: Mutex<BTreeMap<Resource, RateBudgets>>,
 }
 
-impl MailBudgets {
-    pub(super) fn new(limits: &LimitSettings) -> Self {
+impl ChannelBudgets {
+    pub(crate) fn new(limits: &LimitSettings) -> Self {
         let rates = RESOURCES.into_iter().filter_map(|resource| {
             let Counting::Rate(rate) = resource.counting() else { return None };
             let limits = limits.resource_limits(resource);
@@ -32,7 +33,7 @@ impl MailBudgets {
         Self { started_at: Instant::now(), rates: Mutex::new(rates.collect()) }
     }
 
-    pub(super) fn spend_budget(
+    pub(crate) fn spend_budget(
         &self,
         resource: Resource,
         requester: &Requester,
@@ -46,7 +47,7 @@ impl MailBudgets {
     }
 
     /// May overdraw the budget, which then refuses the next request.
-    pub(super) fn spend_budget_afterwards(
+    pub(crate) fn spend_budget_afterwards(
         &self,
         resource: Resource,
         requester: &Requester,

@@ -1,0 +1,134 @@
+//! Reads and changes conversations for every channel, mail included. Each change is safe to repeat.
+
+use super::files::StoredFiles;
+use crate::CourierContext;
+use frontdesk_core::conversation::{
+    Activity, Command, CommandOutcome, ConversationSummary, StartRequest,
+};
+use frontdesk_core::ids::{ClientMsgId, ConversationId, QueueId, SiteId, VisitorId};
+use frontdesk_core::principal::{Origin, Principal, UserRole};
+use frontdesk_core::queue::routes::{VisitContext, choose_route};
+use frontdesk_core::site::AttachmentState::{Sending, Sent, Uploaded};
+use frontdesk_core::time::Timestamp;
+use frontdesk_rpc::{ApiError, CommandEnvelope, SiteConfig, encode_hex, with_deadline};
+use sha2::{Digest as _, Sha256};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// Long enough for a shard to move.
+pub(crate) const CALL_DEADLINE: Duration = Duration::from_secs(15);
+
+/// 32 hexadecimal digits.
+pub(crate) fn hash_fields(fields: &[&[u8]]) -> String {
+    encode_hex(&Sha256::digest(fields.join(&b'\n'))[..16])
+}
+
+/// The ids of other systems may be too long for a client message id.
+pub(crate) fn hashed_message_id(word: &str, fields: &[&[u8]]) -> ClientMsgId {
+    format!("{word}:{}", hash_fields(fields)).parse().expect("a word and 32 digits are a valid id")
+}
+
+pub(crate) fn visitor_origin(site: &SiteId, visitor: VisitorId, name: &str) -> Origin {
+    let (site, id, name) = (site.clone(), visitor.as_uuid(), name.into());
+    Origin::Client(Principal { site, role: UserRole::Visitor, id, name, is_bot: false })
+}
+
+/// The first message of a conversation.
+pub(crate) struct Arrival<'a> {
+    pub(crate) channel: &'a str,
+    /// That of the address or the channel. It comes before the site's routes.
+    pub(crate) queue: Option<&'a QueueId>,
+    pub(crate) language: &'a str,
+    pub(crate) text: &'a str,
+    pub(crate) now: Timestamp,
+}
+
+impl Arrival<'_> {
+    pub(crate) fn to_start_request(&self, site: &SiteConfig) -> StartRequest {
+        let Self { channel, queue, language, text, now } = *self;
+        let (attributes, calendars) = (&BTreeMap::new(), &site.calendars);
+        let visit = VisitContext { page: "", language, attributes, text, channel, now, calendars };
+        let route = choose_route(&site.routes, &visit).route.filter(|_| queue.is_none());
+        let minutes = route.map_or(0, |route| route.priority_minutes);
+        StartRequest {
+            queue: queue.or(route.map(|route| &route.queue)).unwrap_or(&site.default_queue).clone(),
+            attributes: BTreeMap::new(),
+            page: "".into(),
+            language: language.into(),
+            channel: Some(channel.into()),
+            time_zone: None,
+            extra_priority_minutes: i32::try_from(minutes).unwrap_or(i32::MAX),
+            consent_version: None,
+            first_message: None,
+            customer: None,
+            invitation: None,
+        }
+    }
+}
+
+impl CourierContext {
+    pub(crate) async fn find_summary(
+        &self,
+        conversation: ConversationId,
+    ) -> Result<Option<ConversationSummary>, ApiError> {
+        let call = self.sessions.read_conversation_summary(conversation, None);
+        match with_deadline(CALL_DEADLINE, "sessions", call).await {
+            Err(ApiError::NotFound(_)) => Ok(None),
+            result => result.map(Some),
+        }
+    }
+
+    pub(crate) async fn is_blocked(&self, site: &SiteId, id: VisitorId) -> Result<bool, ApiError> {
+        let call = self.desk.is_visitor_blocked(site, id, self.clock.now());
+        with_deadline(CALL_DEADLINE, "desk", call).await
+    }
+
+    pub(crate) async fn submit_command(
+        &self,
+        conversation: ConversationId,
+        origin: Origin,
+        command: Command,
+    ) -> Result<CommandOutcome, ApiError> {
+        let call = self.sessions.submit_command(CommandEnvelope { conversation, origin, command });
+        with_deadline(CALL_DEADLINE, "sessions", call).await
+    }
+
+    /// Submits a message that names `files`. The sweep removes those of a refused or repeated one.
+    pub(crate) async fn append_message(
+        &self,
+        conversation: ConversationId,
+        origin: Origin,
+        command: Command,
+        files: &StoredFiles,
+    ) -> Result<(), ApiError> {
+        files.change_state(self, Uploaded, Sending).await?;
+        let result = self.submit_command(conversation, origin, command).await;
+        let state = match &result {
+            Err(error) if error.is_retryable() => return result.map(drop),
+            Err(ApiError::NotFound(_)) => {
+                return Err(ApiError::unavailable("the visitor has signed in meanwhile"));
+            }
+            Err(_) => Uploaded,
+            // This very call may have been repeated, so the sweep must look at the messages.
+            Ok(CommandOutcome::Sent { duplicate: true, .. }) => return Ok(()),
+            Ok(_) => Sent,
+        };
+        if let Err(error) = files.change_state(self, Sending, state).await {
+            tracing::debug!(%conversation, %error, "failed to change a file's state, leaving it");
+        }
+        result.map(drop)
+    }
+}
+
+pub(crate) async fn record_activity(
+    context: &CourierContext,
+    conversation: ConversationId,
+    activity: Activity,
+) -> Result<(), ApiError> {
+    let command = Command::RecordActivity(Box::new(activity));
+    match context.submit_command(conversation, Origin::System, command).await {
+        Err(error) if error.is_retryable() => Err(error),
+        // An erased conversation accepts no more events.
+        Ok(_) | Err(_) => Ok(()),
+    }
+}

@@ -1,0 +1,169 @@
+//! Stores the files of every channel as an upload does: the record exists before the first byte, and
+//! the desk's sweep removes whatever no message names.
+
+use super::budgets::ChannelBudgets;
+use super::conversations::CALL_DEADLINE;
+use crate::CourierContext;
+use bytes::Bytes;
+use frontdesk_core::conversation::Attachment;
+use frontdesk_core::files::file_name::clean_file_name;
+use frontdesk_core::files::file_type::FileTypeDetector;
+use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId, VisitorId};
+use frontdesk_core::limits::{Requester, Resource};
+use frontdesk_rpc::{ApiError, AttachmentRecord, AttachmentState, SiteConfig, with_deadline};
+use frontdesk_store::attachments::measure_file_operation;
+use futures::TryStreamExt as _;
+use std::time::Duration;
+use uuid::Uuid;
+
+const STORE_FILE_DEADLINE: Duration = Duration::from_secs(60);
+
+pub(crate) struct NewFile {
+    pub(crate) name: String,
+    pub(crate) media_type: &'static str,
+    pub(crate) content: Bytes,
+}
+
+impl NewFile {
+    /// The bytes decide the type.
+    pub(crate) fn examine(claimed_name: &str, content: Bytes) -> Self {
+        let mut detector = FileTypeDetector::default();
+        content.chunks(64 * 1024).for_each(|chunk| detector.examine_chunk(chunk));
+        Self { name: clean_file_name(claimed_name), media_type: detector.media_type(), content }
+    }
+}
+
+/// The handling of a message whose files cannot be stored at the moment.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum FileNeed {
+    /// The message waits.
+    Required,
+    /// The message has waited long enough, and is appended without them.
+    Optional,
+}
+
+#[derive(Default)]
+pub(crate) struct StoredFiles {
+    pub(crate) records: Vec<AttachmentRecord>,
+    pub(crate) has_refused_files: bool,
+}
+
+impl StoredFiles {
+    pub(crate) fn to_attachments(&self) -> Vec<Attachment> {
+        let to_attachment = |record: &AttachmentRecord| Attachment {
+            id: record.id,
+            name: record.file_name.as_str().into(),
+            media_type: record.media_type.as_str().into(),
+            size: record.size_bytes,
+        };
+        self.records.iter().map(to_attachment).collect()
+    }
+
+    pub(super) async fn change_state(
+        &self,
+        context: &CourierContext,
+        from: AttachmentState,
+        to: AttachmentState,
+    ) -> Result<(), ApiError> {
+        for record in &self.records {
+            let changed = AttachmentRecord { state: to, ..record.clone() };
+            let call = context.desk.advance_attachment_record(changed, from);
+            with_deadline(CALL_DEADLINE, "desk", call).await?;
+        }
+        Ok(())
+    }
+}
+
+/// The sender and the destination of files.
+pub(crate) struct FileIntake<'a> {
+    pub(crate) site: &'a SiteConfig,
+    pub(crate) visitor: VisitorId,
+    pub(crate) conversation: ConversationId,
+    pub(crate) budgets: &'a ChannelBudgets,
+    pub(crate) need: FileNeed,
+}
+
+impl FileIntake<'_> {
+    pub(crate) async fn store_files(
+        &self,
+        context: &CourierContext,
+        files: &[NewFile],
+    ) -> Result<StoredFiles, ApiError> {
+        let Self { site, visitor, conversation, budgets, need } = *self;
+        let requester = Requester::of_mail(site.id.clone())
+            .with_person(visitor.as_uuid())
+            .with_conversation(conversation);
+        let mut stored = StoredFiles::default();
+        for file in files {
+            // The bytes are counted once they are stored, so a failing store uses up no budget.
+            let is_accepted = file.content.len() <= context.settings.attachment_max_bytes
+                && site.privacy.accepts_file_name(&file.name)
+                && budgets.spend_budget(Resource::UploadBytes, &requester, 0).is_ok();
+            if !is_accepted {
+                stored.has_refused_files = true;
+                continue;
+            }
+            match store_file(context, &site.id, conversation, file).await {
+                Ok(record) => {
+                    let bytes = record.size_bytes.into();
+                    budgets.spend_budget_afterwards(Resource::UploadBytes, &requester, bytes);
+                    stored.records.push(record);
+                }
+                Err(error) if error.is_retryable() && need == FileNeed::Required => {
+                    return Err(error);
+                }
+                Err(_) => stored.has_refused_files = true,
+            }
+        }
+        Ok(stored)
+    }
+}
+
+pub(crate) async fn store_file(
+    context: &CourierContext,
+    site: &SiteId,
+    conversation: ConversationId,
+    file: &NewFile,
+) -> Result<AttachmentRecord, ApiError> {
+    let (desk, id) = (&context.desk, AttachmentId::from_uuid(Uuid::now_v7()));
+    let pending = AttachmentRecord {
+        id,
+        site: site.clone(),
+        conversation,
+        file_name: String::new(),
+        media_type: String::new(),
+        size_bytes: 0,
+        created_at: context.clock.now(),
+        state: AttachmentState::Pending,
+    };
+    with_deadline(CALL_DEADLINE, "desk", desk.add_attachment_record(pending.clone())).await?;
+    let storing = async {
+        let storing = context.files.store_file(site, id, file.content.clone().into());
+        let stored = measure_file_operation("put", id, storing).await;
+        stored.map_err(|_| ApiError::unavailable("the attachment store is unavailable"))
+    };
+    with_deadline(STORE_FILE_DEADLINE, "attachment storage", storing).await?;
+    let uploaded = AttachmentRecord {
+        file_name: file.name.clone(),
+        media_type: file.media_type.to_owned(),
+        size_bytes: u32::try_from(file.content.len()).unwrap_or(u32::MAX),
+        state: AttachmentState::Uploaded,
+        ..pending
+    };
+    let advancing = desk.advance_attachment_record(uploaded.clone(), AttachmentState::Pending);
+    with_deadline(CALL_DEADLINE, "desk", advancing).await.map(|()| uploaded)
+}
+
+pub(crate) async fn read_file(
+    context: &CourierContext,
+    site: &SiteId,
+    id: AttachmentId,
+) -> Result<Bytes, ApiError> {
+    let away = || ApiError::unavailable("the attachment store is unavailable");
+    let reading = async {
+        let body = context.files.open_file(site, id).await.map_err(|_| away())?;
+        let chunks = body.ok_or_else(|| ApiError::NotFound("file".into()))?.chunks;
+        Ok(chunks.try_collect::<Vec<_>>().await.map_err(|_| away())?.concat().into())
+    };
+    with_deadline(STORE_FILE_DEADLINE, "attachment storage", reading).await
+}
