@@ -5,8 +5,8 @@
 set -uo pipefail
 cd "$(dirname "$0")/.."
 
-usual_suites=(unit server simulation cluster pages chart python browser)
-slow_suites=(seeds faults mail-servers partitions full-disk attacks api on-call models recipes examples kube benchmarks)
+usual_suites=(unit server simulation cluster pages chart python channels browser)
+slow_suites=(seeds faults channel-kills mail-servers partitions full-disk attacks api on-call models recipes examples kube benchmarks)
 case "$*" in
   "") suites=("${usual_suites[@]}") ;;
   all) suites=("${usual_suites[@]}" "${slow_suites[@]}") ;;
@@ -79,7 +79,8 @@ run_suite() {
       node_modules/.bin/vitest run --reporter=default --reporter=junit --outputFile="$report" \
         proto/clients/typescript/src services/web/src
       ;;
-    chart | api | kube) "tests/$1/run.sh" --junitxml="$report" ;;
+    chart | channels | api | kube) "tests/$1/run.sh" --junitxml="$report" ;;
+    channel-kills) tests/channels/run.sh --junitxml="$report" -m kills ;;
     python) tests/python/run.sh --junitxml="$report" -k 'not http_example' ;;
     examples) tests/python/run.sh --junitxml="$report" -k http_example ;;
     browser) browser "$report" "$PWD"/tests/browser/*.test.mjs ;;
@@ -109,7 +110,7 @@ rust_suites=() light_suites=() stages=()
 for suite in "${suites[@]}"; do
   if [[ ${filters[$suite]:-} && " ${usual_suites[*]} " == *" $suite "* ]]; then
     rust_suites+=("$suite")
-  elif [[ $suite =~ ^(pages|chart|python)$ ]]; then
+  elif [[ $suite =~ ^(pages|chart|python|channels)$ ]]; then
     light_suites+=("$suite")
   else
     stages+=("$suite")

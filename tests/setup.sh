@@ -8,7 +8,7 @@ postgres='/usr/lib/postgresql/*/bin/postgres=postgresql'
 needs=(python3=python3)
 for suite in "$@"; do
   case $suite in
-    unit | cluster | faults | attacks | benchmarks)
+    unit | cluster | faults | channel-kills | attacks | benchmarks)
       needs+=("$postgres" redis-server=redis-server /usr/sbin/pgbouncer=pgbouncer faketime=faketime)
       ;;
     partitions) needs+=("$postgres" redis-server=redis-server ip=iproute2) ;;
@@ -29,6 +29,7 @@ done
 tests/need.sh "${needs[@]}"
 
 tests/install.sh cargo corpus s3
+[[ $* != *channel* ]] || tests/install.sh channels
 tests/python/build.sh
 cd tests/browser
 if ! cmp -s package-lock.json node_modules/.installed; then

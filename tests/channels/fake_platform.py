@@ -136,8 +136,6 @@ class Platform:
     refuses_repeats = False
     # A file arrives with a text in one message.
     has_captions = True
-    # Frontdesk learns the address of a file from the platform, and not only its id.
-    names_file_urls = True
 
     def settings(self):
         """The channel's settings and secrets. The base address is `self.url`."""
@@ -192,6 +190,8 @@ class Platform:
 
     def answer_file(self, request, file_id):
         file = self.files[file_id]
+        if not file.url.startswith(self.url):
+            return Response(b"", 307, {"Location": file.url})
         return Response(file.content, headers={"Content-Type": file.media_type})
 
     def fetch_file(self, url):
@@ -261,7 +261,10 @@ class PlatformHandler(BaseHTTPRequestHandler):
     def write_response(self, response):
         body, headers = response.body, response.headers
         if not isinstance(body, bytes):
-            body, headers = json.dumps(body).encode(), {"Content-Type": "application/json"} | headers
+            body, headers = (
+                json.dumps(body).encode(),
+                {"Content-Type": "application/json"} | headers,
+            )
         self.send_response_only(response.status)
         for name, value in (headers | {"Content-Length": len(body)}).items():
             self.send_header(name, value)
