@@ -1,16 +1,28 @@
 //! One adapter for each kind of channel.
 
 mod generic;
+mod json;
+mod messenger;
+mod messenger_events;
+mod meta;
 mod qq;
 mod tencent;
+mod twilio;
+mod twilio_calls;
 mod wechat;
 mod wechat_envelope;
 mod wecom;
+mod whatsapp;
+mod whatsapp_events;
 
 use super::Adapter;
 
 /// In the order of the settings page.
 pub(super) const ADAPTERS: &[&dyn Adapter] = &[
+    &whatsapp::WhatsApp,
+    &messenger::MetaMessenger::Facebook,
+    &messenger::MetaMessenger::Instagram,
+    &twilio::Twilio,
     &wechat::WeChat,
     &wecom::WeCom,
     &qq::Qq,

@@ -1,0 +1,113 @@
+//! Reads the body of a webhook of Messenger or Instagram.
+
+use super::json::{first_text, join_texts, json_list};
+use crate::channels::{
+    ChannelItem, IncomingFile, IncomingMessage, ReceiptState, ReceiptTarget, json_text,
+    unsupported_text,
+};
+use frontdesk_core::time::Timestamp;
+use serde_json::Value;
+
+/// The start of the `metadata` in the echo of our own message. The id of the part follows.
+pub(super) const OWN_METADATA: &str = "frontdesk:";
+
+pub(super) fn read_events(body: &Value) -> Vec<ChannelItem> {
+    // Events are in `standby` while another app, such as Meta's own inbox, controls the chat.
+    let lists =
+        json_list(&body["entry"]).flat_map(|entry| [&entry["messaging"], &entry["standby"]]);
+    lists.flat_map(json_list).filter_map(read_event).collect()
+}
+
+fn read_event(event: &Value) -> Option<ChannelItem> {
+    let is_echo = event["message"]["is_echo"] == true;
+    let customer = json_text(&event[if is_echo { "recipient" } else { "sender" }]["id"]);
+    if customer.is_empty() {
+        return None;
+    }
+    if event["message"]["is_deleted"] == true {
+        return Some(ChannelItem::Removal { customer, id: json_text(&event["message"]["mid"]) });
+    }
+    if let Some((of, state)) = read_receipt(event) {
+        return Some(ChannelItem::Receipt { customer, of, state });
+    }
+    let sent_at = read_time(&event["timestamp"]);
+    let message = IncomingMessage { sender: customer, sent_at, ..read_content(event)? };
+    Some(if is_echo { ChannelItem::Echo(message) } else { ChannelItem::Message(message) })
+}
+
+fn read_time(millis: &Value) -> Option<Timestamp> {
+    json_text(millis).parse().ok().map(Timestamp::from_millis)
+}
+
+fn read_receipt(event: &Value) -> Option<(ReceiptTarget, ReceiptState)> {
+    if let Some(part) = json_text(&event["message"]["metadata"]).strip_prefix(OWN_METADATA) {
+        return Some((ReceiptTarget::PartId(part.into()), ReceiptState::Sent));
+    }
+    let (receipt, state) = match event.get("read") {
+        Some(receipt) => (receipt, ReceiptState::Read),
+        None => (event.get("delivery")?, ReceiptState::Delivered),
+    };
+    // Instagram names a message, and Messenger a time.
+    let target = match receipt["mid"].as_str() {
+        Some(id) => ReceiptTarget::PlatformId(id.into()),
+        None => ReceiptTarget::Until(read_time(&receipt["watermark"])?),
+    };
+    Some((target, state))
+}
+
+/// `None` if the customer has said nothing, as in a referral.
+fn read_content(event: &Value) -> Option<IncomingMessage> {
+    let kinds = ["message", "postback", "reaction", "message_edit"];
+    let (kind, content) = kinds.into_iter().find_map(|kind| Some((kind, event.get(kind)?)))?;
+    let (mid, time) = (json_text(&content["mid"]), json_text(&event["timestamp"]));
+    let (id, text) = match kind {
+        "message" if !mid.is_empty() => return Some(read_message(content, mid)),
+        "postback" => {
+            (format!("{mid}:{time}"), first_text([&content["title"], &content["payload"]]))
+        }
+        "reaction" if content["action"] == "react" => {
+            let emoji = first_text([&content["emoji"], &content["reaction"]]);
+            (format!("{mid}:reaction:{time}"), format!("[Reaction] {emoji}"))
+        }
+        "message_edit" => {
+            let (number, text) = (json_text(&content["num_edit"]), content["text"].as_str()?);
+            (format!("{mid}:edit:{number}"), format!("[Edited] {text}"))
+        }
+        _ => return None,
+    };
+    Some(IncomingMessage { id, text, ..IncomingMessage::default() })
+}
+
+fn read_message(message: &Value, id: String) -> IncomingMessage {
+    let (mut lines, mut files) = (vec![json_text(&message["text"])], Vec::new());
+    if let Some(url) = message["reply_to"]["story"]["url"].as_str() {
+        lines.push(format!("[Story] {url}"));
+    }
+    for attachment in json_list(&message["attachments"]) {
+        match (attachment["type"].as_str(), attachment["payload"]["url"].as_str()) {
+            (Some("audio" | "file" | "image" | "sticker" | "video"), Some(url)) => {
+                files.push(IncomingFile { reference: url.into(), ..IncomingFile::default() });
+            }
+            _ => lines.push(describe_attachment(attachment)),
+        }
+    }
+    let mut text = lines.join("\n").trim().to_owned();
+    if text.is_empty() && files.is_empty() {
+        text = unsupported_text("unknown");
+    }
+    let button = json_text(&message["quick_reply"]["payload"]);
+    IncomingMessage { id, text, button, files, ..IncomingMessage::default() }
+}
+
+/// Stories, posts and reels stay links, so they disappear when their authors delete them.
+fn describe_attachment(attachment: &Value) -> String {
+    let (payload, place) = (&attachment["payload"], &attachment["payload"]["coordinates"]);
+    let facts = [&attachment["title"], &payload["title"], &payload["text"], &payload["url"]];
+    let description = join_texts(facts.into_iter().chain([&place["lat"], &place["long"]]), ", ");
+    match json_text(&attachment["type"]).as_str() {
+        kind if description.is_empty() => unsupported_text(kind),
+        "location" => format!("[Location] {description}"),
+        "story_mention" => format!("[Story] {description}"),
+        _ => format!("[Shared] {description}"),
+    }
+}

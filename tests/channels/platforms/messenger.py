@@ -1,0 +1,105 @@
+"""Messenger and Instagram. `fbmessenger` must build the same calls as we do.
+
+That library is from 2019, and knows neither Instagram nor `metadata`.
+"""
+
+import time
+from types import MappingProxyType
+from unittest.mock import Mock
+
+from fake_platform import Refusal, Response, Sent, new_secret
+from fbmessenger import MessengerClient, attachments, elements, quick_replies
+
+from platforms.meta import DAY, Meta
+
+
+def build_event(customer, at=None, **content):
+    is_echo = "is_echo" in content.get("message", {})
+    ends = [{"id": customer}, {"id": "1000"}]
+    sender, recipient = ends[::-1] if is_echo else ends
+    timestamp = int((at or time.time()) * 1000)
+    return {"sender": sender, "recipient": recipient, "timestamp": timestamp} | content
+
+
+class Messenger(Meta):
+    kind = "messenger"
+    webhook_object = "page"
+    max_text = 2000
+    error_codes = MappingProxyType(
+        {
+            "token": (190, 460),
+            "rate": (613, 0),
+            "unreachable": (551, 1545041),
+            "window": (10, 2018278),
+        }
+    )
+
+    def sign_events(self, *events):
+        entry = {"id": "1000", "messaging": events}
+        return self.sign({"object": self.webhook_object, "entry": [entry]})
+
+    def build_request(self, message):
+        content = {"text": message.text}
+        if message.is_unknown:
+            content = {"attachments": [{"type": "hologram"}]}
+        elif message.file:
+            content |= attachments.Image(message.file.url).to_dict()
+            content["attachments"] = [content.pop("attachment")]
+        elif message.button:
+            content = {"text": message.button[0], "quick_reply": {"payload": message.button[1]}}
+        content["mid"] = f"m_{message.number}"
+        return self.sign_events(build_event(message.sender, message.at, message=content))
+
+    def answer(self, request):
+        self.check_bearer(request)
+        if request.method == "GET":
+            return Response({"name": "Shop" if request.path == "/v26.0/me" else "Ada"})
+        return Response({"message_id": f"m_{self.accept(self.read_send(request))}"})
+
+    def read_send(self, request):
+        body = request.json()
+        message = body["message"]
+        sent = Sent(body["recipient"]["id"], message.get("text", ""), raw=request.json())
+        if attachment := message.get("attachment"):
+            sent.file = self.fetch_file(attachment["payload"]["url"])
+            element = getattr(attachments, attachment["type"].title())(sent.file.url)
+        else:
+            sent.buttons = [(it["title"], it["payload"]) for it in message.get("quick_replies", [])]
+            assert all(len(title) <= 20 for title, _ in sent.buttons)
+            replies = [quick_replies.QuickReply(*button) for button in sent.buttons]
+            element = elements.Text(sent.text, quick_replies.QuickReplies(replies))
+        client = MessengerClient(self.token, session=Mock(), api_version=26.0)
+        client.send(element.to_dict(), sent.recipient, body["messaging_type"], tag=body.get("tag"))
+        [url], expected = client.session.post.call_args
+        message.pop("metadata", None)
+        assert url == "https://graph.facebook.com" + request.path
+        assert expected["json"] == body | {"notification_type": "REGULAR"}
+        return sent
+
+
+class Instagram(Messenger):
+    kind = "instagram"
+    webhook_object = "instagram"
+    max_text = 1000
+    counts_bytes = True
+    error_codes = Messenger.error_codes | {"window": (10, 2534022), "unreachable": (100, 2534014)}
+    token_seconds = 60 * DAY
+
+    def __init__(self):
+        super().__init__()
+        # For each renewed token, the one that the administrator had entered.
+        self.renewals = {}
+
+    def check_token(self, token):
+        super().check_token(self.renewals.get(token, token))
+
+    def answer(self, request):
+        if request.path != "/refresh_access_token":
+            return super().answer(request)
+        assert request.query["grant_type"] == "ig_refresh_token"
+        self.check_token(request.query["access_token"])
+        if not self.token_seconds:
+            raise Refusal("token")
+        token = new_secret()
+        self.renewals[token] = self.token
+        return Response({"access_token": token, "expires_in": self.token_seconds})

@@ -1,0 +1,42 @@
+"""The signature, token and errors that Meta's platforms share. `pywa` checks each signature."""
+
+import hmac
+import json
+from dataclasses import replace
+
+from fake_platform import REFUSAL_TEXT, Platform, Request, Response, new_secret
+from pywa.utils import webhook_updates_validator
+
+DAY = 86_400
+SIGNATURE = "X-Hub-Signature-256"
+
+
+class Meta(Platform):
+    window_seconds = DAY
+    has_buttons = True
+    app_secret = new_secret()
+
+    def settings(self):
+        return {"api_url": self.url, "access_token": self.token, "app_secret": self.app_secret}
+
+    def sign(self, update):
+        body = json.dumps(update).encode()
+        signature = "sha256=" + hmac.digest(self.app_secret.encode(), body, "sha256").hex()
+        assert webhook_updates_validator(self.app_secret, body, signature)
+        return Request(body, {"Content-Type": "application/json", SIGNATURE: signature})
+
+    def forge(self, request):
+        wrong = "sha256=" + hmac.digest(b"", request.body, "sha256").hex()
+        return [
+            replace(request, headers={}),
+            replace(request, headers={SIGNATURE: wrong}),
+            replace(request, body=request.body + b" "),
+        ]
+
+    def check_bearer(self, request):
+        self.check_token(request.headers["authorization"].removeprefix("Bearer "))
+
+    def refuse(self, reason):
+        code, subcode = self.error_codes[reason]
+        error = {"message": REFUSAL_TEXT, "code": code, "error_subcode": subcode}
+        return Response({"error": error}, 400)

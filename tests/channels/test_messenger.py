@@ -1,0 +1,107 @@
+"""The own cases of Messenger and Instagram, and the address check that WhatsApp shares."""
+
+import time
+from concurrent.futures import ThreadPoolExecutor, wait
+
+import pytest
+from fake_platform import File, Request
+from harness import PICTURE, wait_until
+from platforms.messenger import Instagram, Messenger, build_event
+from platforms.meta import DAY
+from platforms.whatsapp import WhatsApp
+
+
+def notify(customer, **content):
+    customer.channel.deliver(customer.platform.sign_events(build_event(customer.sender, **content)))
+
+
+@pytest.mark.parametrize("platform", [WhatsApp, Messenger, Instagram])
+def test_address_check_needs_the_verify_token(connect, platform):
+    def check(token):
+        query = {"hub.mode": "subscribe", "hub.verify_token": token, "hub.challenge": "4711"}
+        return channel.post(Request(query=query, method="GET"))
+
+    channel = connect(platform)
+    assert check(channel.state()["settings"]["verify_token"]).body == b"4711"
+    assert check("").status == check("guessed").status == 403
+
+
+@pytest.mark.parametrize("platform", [Messenger, Instagram])
+def test_only_foreign_echoes_are_shown_and_none_is_sent_again(connect, platform):
+    customer = connect(platform).new_customer()
+
+    def build_echo():
+        sent = customer.sent()[-1]
+        message = sent.raw["message"] | {"is_echo": True, "mid": f"m_{sent.number}"}
+        return customer.platform.sign_events(build_event(customer.sender, message=message))
+
+    with ThreadPoolExecutor() as pool:
+        # The echo overtakes the answer that has the message's id.
+        customer.platform.after_send = lambda: wait(
+            [pool.submit(customer.channel.post, build_echo())], 0.5
+        )
+        customer.wait_for_delivery(customer.reply("Ours"), "sent")
+    customer.platform.after_send = lambda: None
+    customer.channel.deliver(build_echo())
+    notify(customer, message={"is_echo": True, "mid": "m_foreign", "text": "Foreign"})
+    customer.wait_for_delivery(customer.reply("Last"), "sent")
+    assert customer.texts()[1:] == ["Ours", "Foreign", "Last"]
+    assert customer.sent_text() == "Ours\nLast"
+
+
+def test_receipt_covers_a_message_or_all_until_a_time(connect):
+    customer = connect(Messenger).new_customer()
+    first, second = customer.reply("First"), customer.reply("Second")
+    customer.wait_for_delivery(second, "sent")
+    notify(customer, read={"watermark": (customer.greeting.at - 60) * 1000})
+    notify(customer, delivery={"watermark": int(time.time() * 1000)})
+    assert customer.delivery(first) == customer.delivery(second) == "delivered"
+    notify(customer, read={"mid": f"m_{customer.sent()[0].number}"})
+    assert (customer.delivery(first), customer.delivery(second)) == ("read", "delivered")
+
+
+def test_only_a_persons_late_reply_has_a_tag(connect):
+    channel = connect(Messenger, human_agent=True)
+    today, late, lost = [channel.new_customer(at=int(time.time()) - n * DAY) for n in (0, 2, 8)]
+    late.wait_for_delivery(late.reply("Automatic", as_bot=True), "failed")
+    for customer, state in [(today, "sent"), (late, "sent"), (lost, "waiting")]:
+        customer.wait_for_delivery(customer.reply("Personal"), state)
+    tags = [(sent.raw["messaging_type"], sent.raw.get("tag")) for sent in channel.platform.sent]
+    assert tags == [("RESPONSE", None), ("MESSAGE_TAG", "HUMAN_AGENT")]
+
+
+def test_batch_with_a_reaction_a_story_and_an_edit_is_shown_as_text(connect):
+    customer = connect(Instagram).new_customer()
+    story = {"type": "story_mention", "payload": {"url": "https://a.example"}}
+    contents = [
+        {"reaction": {"mid": "m_1", "action": "react", "emoji": "👍"}},
+        {"message": []},
+        {"message": {"mid": "m_1", "attachments": [story]}},
+        {"message_edit": {"mid": "m_1", "text": "Blue", "num_edit": 1}},
+    ]
+    events = [build_event(int(customer.sender), **content) for content in contents]
+    customer.channel.deliver(customer.platform.sign_events(*events))
+    assert customer.texts()[1:] == ["[Reaction] 👍", "[Story] https://a.example", "[Edited] Blue"]
+    assert "'Ada'" in str(customer.events())
+
+
+def test_unsent_picture_disappears_with_its_file(connect, frontdesk):
+    customer = connect(Instagram).new_customer()
+    picture = customer.write("Private", file=File(PICTURE))
+    [file] = customer.wait_until(lambda: customer.messages()[-1].get("attachments"))
+    notify(customer, message={"mid": f"m_{picture.number}", "is_deleted": True})
+    wait_until(lambda: frontdesk.send("GET", f"/v1/attachments/{file['id']}").status == 404)
+    customer.channel.deliver(customer.platform.build_request(picture))
+    assert "".join(customer.texts()) == customer.greeting.text
+
+
+def test_idle_instagram_renews_its_token_with_the_renewed_one(connect, monkeypatch):
+    monkeypatch.setattr(Instagram, "token_seconds", 10)
+    fake = connect(Instagram).platform
+    wait_until(lambda: any(call.query.get("access_token") in fake.renewals for call in fake.calls))
+
+
+def test_instagram_works_with_a_token_that_is_too_young_to_renew(connect, monkeypatch):
+    monkeypatch.setattr(Instagram, "token_seconds", None)
+    customer = connect(Instagram).new_customer()
+    customer.wait_for_delivery(customer.reply("Hello"), "sent")
