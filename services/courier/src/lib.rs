@@ -25,6 +25,7 @@ mod webhooks;
 pub(crate) use context::CourierContext;
 pub use context::{CourierDeps, CourierStartError};
 pub use mail::incoming::{examine_mailbox, fuzz_incoming_mail};
+pub use mail::oauth::MailOauthSettings;
 pub use mail::outgoing::check_smtp_server;
 pub use service::{RunningCourier, start_courier};
 pub use settings::CourierSettings;

@@ -1,6 +1,7 @@
 //! The settings of the courier role.
 
 use crate::CourierStartError;
+use crate::mail::oauth::MailOauthSettings;
 use frontdesk_core::limits::LimitSettings;
 use frontdesk_rpc::NetworkRange;
 use frontdesk_rpc::outbound::OutboundClient;
@@ -30,6 +31,8 @@ pub struct CourierSettings {
     pub imap_ca_file: Option<PathBuf>,
     /// Seconds between two checks of a mailbox whose server has no IDLE.
     pub imap_poll_secs: u64,
+    /// OAuth for Gmail and Microsoft 365. It applies to a URL that has a user and no password.
+    pub mail_oauth: MailOauthSettings,
     /// Set it only if the receiving server puts `Authentication-Results` on top of every mail.
     /// Senders who pass DMARC then count as verified.
     pub trust_authentication_results: bool,
@@ -72,6 +75,7 @@ impl Default for CourierSettings {
             imap_url: String::new(),
             imap_ca_file: None,
             imap_poll_secs: 30,
+            mail_oauth: MailOauthSettings::default(),
             trust_authentication_results: false,
             limits: LimitSettings::default(),
             attachment_max_bytes: frontdesk_core::mail::incoming::MAX_MAIL_BYTES,

@@ -81,6 +81,7 @@ pub const DESK_SCHEMAS: &[Schema] = &[
     schema!("conversation_links"),
     schema!("images"),
     schema!("inbox"),
+    schema!("mail_server"),
     schema!("models"),
     schema!("seen_origins"),
     schema!("setup"),

@@ -242,6 +242,19 @@ impl Desk for DeskService {
         Ok(self.store_own_password(site, password, author).await?)
     }
 
+    async fn add_kept_out_mail(
+        &self,
+        site: &SiteId,
+        mail: v1::KeptOutMail,
+        now: Timestamp,
+    ) -> Result<(), ApiError> {
+        Ok(self.store.add_kept_out_mail(site, &mail, now).await.map_err(DeskError::from)?)
+    }
+
+    async fn read_mail_signature(&self, site: &SiteId, agent: AgentId) -> Result<String, ApiError> {
+        Ok(self.store.read_mail_signature(site, agent).await.map_err(DeskError::from)?)
+    }
+
     async fn is_visitor_blocked(
         &self,
         site: &SiteId,

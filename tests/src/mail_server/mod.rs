@@ -23,6 +23,9 @@ const QUEUE_FOLDERS: [&str; 12] = [
     "active", "bounce", "corrupt", "defer", "deferred", "flush", "hold", "incoming", "pid",
     "private", "public", "trace",
 ];
+const LOGIN_SERVICE: &str = "service auth {\n unix_listener @FOLDER@/login {\n mode = 0666\n }\n}";
+const SMTP_LOGIN: &str =
+    "smtpd_sasl_auth_enable = yes\nsmtpd_sasl_type = dovecot\nsmtpd_sasl_path = @FOLDER@/login\n";
 const DELIVERY_CONFIG: &str =
     "ssl = no\nmail_fsync = never\nstats_writer_socket_path =\nlog_path = /dev/stderr\n";
 
@@ -128,18 +131,27 @@ impl MailServer {
     pub async fn require_smtp_tls_and_login(&mut self, certificates: &Path) {
         self.stop_smtp().await;
         self.stop_imap().await;
-        let login_service = "service auth {\n unix_listener @FOLDER@/login {\n mode = 0666\n }\n}";
-        self.start_imap_with(login_service).await;
+        self.start_imap_with(LOGIN_SERVICE).await;
         let (base, certificates) = (include_str!("main.cf"), certificates.display());
         let config = format!(
             "{base}smtpd_tls_security_level = encrypt\n\
              smtpd_tls_chain_files = {certificates}/key.pem, {certificates}/cert.pem\n\
-             smtpd_sasl_auth_enable = yes\n\
-             smtpd_sasl_type = dovecot\n\
-             smtpd_sasl_path = @FOLDER@/login\n\
-             smtpd_relay_restrictions = permit_sasl_authenticated, reject\n"
+             {SMTP_LOGIN}smtpd_relay_restrictions = permit_sasl_authenticated, reject\n"
         );
         self.write_config("main.cf", &config);
+        self.start_smtp().await;
+    }
+
+    /// Restarts both servers. They then accept only XOAUTH2, and ask at this address about a token.
+    pub async fn require_oauth(&mut self, token_info_url: &str) {
+        self.stop_smtp().await;
+        self.stop_imap().await;
+        self.write_config("oauth.conf", &format!("tokeninfo_url = {token_info_url}\n"));
+        let passdb = "passdb {\n driver = oauth2\n args = @FOLDER@/oauth.conf\n}";
+        let settings =
+            format!("auth_mechanisms = xoauth2\nauth_failure_delay = 0\n{passdb}\n{LOGIN_SERVICE}");
+        self.start_imap_with(&settings).await;
+        self.write_config("main.cf", &format!("{}{SMTP_LOGIN}", include_str!("main.cf")));
         self.start_smtp().await;
     }
 

@@ -55,6 +55,12 @@ impl Activity {
         self.id.as_str().strip_prefix("of:")?.split_once(':')?.0.parse().ok().map(Seq::new)
     }
 
+    /// The staff must then find another way to the customer, so the conversation opens again.
+    pub(super) fn reports_lost_answer(&self) -> bool {
+        &*self.kind == "delivery"
+            && (self.value("content"), self.value("problem")) == ("answers", "rejected")
+    }
+
     /// Empty if the key is absent.
     pub fn value(&self, key: &str) -> &str {
         self.data.get(key).map_or("", |value| value)

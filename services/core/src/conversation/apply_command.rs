@@ -6,8 +6,9 @@ use super::event::{Event, EventBody};
 use super::rule_reaction::RuleReaction;
 use super::state::Conversation;
 use crate::ids::{ConversationId, Seq};
+use crate::mail::facts::{SUBJECT, subject_with_text};
 use crate::principal::{Audience, Origin, Participant};
-use crate::rules::RuleEngine;
+use crate::rules::{RuleActionKind, RuleEngine};
 use crate::tickets::ConversationReference;
 use crate::time::Timestamp;
 
@@ -82,10 +83,10 @@ impl Conversation {
             events.push(state.create_and_apply_event(author, body, now));
         }
         let first_message = start.first_message.as_ref().map(|(_, text)| &**text);
-        let first_message = first_message.or(received.map(|received| &*received.text));
-        events.extend(
-            RuleReaction::new(&mut state, rules, now).react_to_start(first_message, &events),
-        );
+        let words = received.map(|r| subject_with_text(r.origin.fact(SUBJECT), &r.text));
+        let is_old = events.iter().any(|event| event.body.is_old_mail());
+        let reaction = RuleReaction::new(&mut state, rules.filter(|_| !is_old), now);
+        events.extend(reaction.react_to_start(first_message.or(words.as_deref()), &events));
         events.extend(state.update_due_times(None, rules, now));
         Ok((state, AppliedCommand { events, outcome: CommandOutcome::Done }))
     }
@@ -139,6 +140,15 @@ impl Conversation {
             && by.id != self.visitor.id
         {
             *delivery = self.delivery_for_answer();
+        }
+        if let EventBody::RuleFired(fired) = &mut body
+            && by.agent_id().is_none()
+            && self.may_be_with_robot()
+        {
+            fired.mail_template = None;
+            fired
+                .actions
+                .retain(|a| !matches!(a, RuleActionKind::Mail | RuleActionKind::Transcript));
         }
         let event = Event {
             conversation: self.id,

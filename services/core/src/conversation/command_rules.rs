@@ -223,6 +223,10 @@ impl Conversation {
                 history.check_is_repetition(self.ticket.import.as_deref()).map(|()| vec![])?
             }
             Command::RecordActivity(activity) if self.has_removed_source_of(activity) => vec![],
+            Command::RecordActivity(activity) if activity.reports_lost_answer() => {
+                [vec![EventBody::Activity(activity.clone())], self.events_for_reopen_in_inbox()]
+                    .concat()
+            }
             Command::RecordActivity(activity) => vec![EventBody::Activity(activity.clone())],
             Command::HandleUnserved { queue, reason: unserved_reason, action, opens_at } => {
                 self.events_for_unserved_conversation(queue, *unserved_reason, action, *opens_at)

@@ -121,7 +121,8 @@ impl<'a> RuleReaction<'a> {
             self.run_actions(ActionSource::Rule(rule.trigger), &rule.actions);
         }
         // All rules are selected before any action, so that none depends on what another does.
-        let causes = events.iter().filter_map(RuleCause::from_event);
+        let causes =
+            events.iter().filter(|e| !e.body.is_old_mail()).filter_map(RuleCause::from_event);
         let rules: Vec<&Rule> = causes.flat_map(|cause| self.select_rules(cause)).collect();
         if let Command::RaiseAlarm(alarm) = command {
             self.record_courier_actions(alarm.kind.as_str(), RuleTrigger::Alarm, &alarm.actions);

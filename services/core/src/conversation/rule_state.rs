@@ -8,6 +8,7 @@ use super::rule_reaction::is_rule_message_id;
 use super::state::Conversation;
 use super::unserved::ContactStatus;
 use crate::ids::{ClientMsgId, QuestionId, Seq};
+use crate::mail::facts::sender_attributes;
 use crate::rules::{
     AGREEING_CHOICE, QuestionKind, ResolvingSide, Rule, RuleAction, RuleActionKind, RuleCause,
     RuleFacts, RuleTrigger,
@@ -142,6 +143,10 @@ impl Conversation {
         let mut attributes = Cow::Borrowed(&self.attributes);
         if let Some(customer) = &self.customer {
             attributes.to_mut().extend(customer.attributes.clone());
+        }
+        let sender = self.channel_state.as_ref().and_then(|state| state.opening_sender.as_deref());
+        if let Some(of_sender) = sender.and_then(sender_attributes) {
+            attributes.to_mut().extend(of_sender);
         }
         RuleFacts {
             page: &self.page,

@@ -2,6 +2,8 @@
 //! transcript. The courier makes all other decisions about mail.
 
 mod address;
+pub mod copies;
+pub mod facts;
 pub mod incoming;
 mod limits;
 mod settings;

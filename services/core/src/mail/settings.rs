@@ -19,6 +19,9 @@ pub struct MailSettings {
     /// The site's title if absent.
     #[schemars(transform = Format::DisplayName)]
     pub sender_name: Option<String>,
+    /// Answers come from `sender_address`, and not from the address to which the customer has
+    /// written. Some SMTP servers allow only one sender.
+    pub only_sender_address: bool,
     /// An answer is mailed if the visitor has not read it after this time.
     #[serde(with = "DurationText")]
     #[schemars(extend("x-range" = ["1s", "1day"]))]
@@ -56,6 +59,7 @@ impl Default for MailSettings {
         Self {
             sender_address: None,
             sender_name: None,
+            only_sender_address: false,
             unread_after: Millis::from_mins(10),
             addresses: Vec::new(),
             templates: BTreeMap::new(),

@@ -2,6 +2,7 @@
 //! ordinary message costs one count of its digits.
 
 use crate::conversation::{Command, StartRequest};
+use crate::mail::facts::ORIGINAL;
 use std::sync::Arc;
 
 const MIN_CARD_DIGITS: usize = 14;
@@ -106,7 +107,9 @@ impl Command {
             }
             Self::ReceiveMessage(received) => {
                 mask_card_numbers(&mut received.text);
-                received.origin.data.values_mut().for_each(mask_card_numbers);
+                // The digits of a file's id may look like a card number.
+                let facts = received.origin.data.iter_mut().filter(|(key, _)| &***key != ORIGINAL);
+                facts.for_each(|(_, value)| mask_card_numbers(value));
                 received.start.iter_mut().for_each(mask_start_request);
             }
             _ => {}

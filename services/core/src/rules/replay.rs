@@ -4,6 +4,7 @@
 use super::conditions::RuleCause;
 use super::{Rule, RuleTrigger};
 use crate::conversation::{AlarmInputs, Conversation, Event, EventBody, QueuedReason};
+use crate::mail::facts::{SUBJECT, subject_with_text};
 use crate::queue::open_time_since;
 use crate::site::SiteConfig;
 use crate::time::Timestamp;
@@ -70,7 +71,8 @@ impl<'s> RuleReplay<'s> {
                 }
             }
             (Some(RuleCause::Message(text)), _) if !self.has_started => {
-                self.first_message = Some(text.into());
+                self.first_message =
+                    Some(subject_with_text(event.body.origin_fact(SUBJECT), text).into());
             }
             // Stored alarms belong to the rules of their time.
             (Some(RuleCause::Overdue { .. }) | None, _) => {}

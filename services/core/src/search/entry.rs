@@ -5,6 +5,7 @@ use super::term::{Mark, Term, TermKind};
 use super::tokenizer::{MinPrefixChars, for_each_indexed_word, is_address_text};
 use crate::conversation::{ConversationSummary, EMAIL_ATTRIBUTE, Event, EventBody, QuestionPart};
 use crate::ids::{AgentId, ConversationId, QueueId, SiteId};
+use crate::mail::facts::{CC, COLLEAGUE, FOLDED, SUBJECT};
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -146,6 +147,9 @@ impl<'s> EntryTerms<'s> {
             _ => {}
         }
         self.add_text(searchable_text(&event.body).unwrap_or_default());
+        for fact in [SUBJECT, COLLEAGUE, CC, FOLDED] {
+            self.add_text(event.body.origin_fact(fact));
+        }
     }
 
     pub fn add_text(&mut self, text: &str) {

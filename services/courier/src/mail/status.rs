@@ -14,6 +14,8 @@ pub(super) use frontdesk_core::channels::DeliveryState as MailState;
 pub(crate) enum MailKind {
     /// Messages of the staff that the visitor has not read.
     Answers,
+    /// The same answers, for the recipients in Cc.
+    Copy,
     Transcript,
     /// A template, sent by the rule action `mail`.
     Rule,

@@ -5,6 +5,7 @@ use crate::context::store_error_to_api_error;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::customers::CustomerFacts;
 use frontdesk_core::ids::{AgentId, ConversationId, Seq};
+use frontdesk_core::mail::facts::{FOLDED, SUBJECT};
 use frontdesk_core::principal::{Audience, Principal};
 use frontdesk_core::search::{
     ExcerptFinder, ExcerptPart, IndexPosition, IndexQuery, searchable_text,
@@ -149,6 +150,8 @@ impl<'r> HitReader<'r> {
                     && !finder.has_best_excerpt()
                 {
                     finder.consider_text(text);
+                    let facts = [SUBJECT, FOLDED].map(|key| event.body.origin_fact(key));
+                    facts.iter().filter(|f| !f.is_empty()).for_each(|f| finder.consider_text(f));
                 }
             }
             next_page = page.next_page;

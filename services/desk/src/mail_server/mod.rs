@@ -1,14 +1,24 @@
-//! Checks whether mail can be sent. The courier sends the mails and limits them.
+//! Shows the state of the mail servers and the mails that were kept out, and keeps signatures. The
+//! courier sends and receives the mails.
 
-use crate::api::{Call, Handlers};
+pub(crate) mod store;
+
+use crate::api::{Call, Handlers, parse_optional};
 use crate::error::DeskError;
 use frontdesk_core::mail::MailAddress;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 
+const MAILS_PER_PAGE: u32 = 50;
+const MAX_SIGNATURE_CHARS: usize = 500;
+
 pub(crate) fn add_handlers(handlers: &mut Handlers) {
     handlers.add(get_mail_server_status);
     handlers.add(send_test_mail);
+    handlers.add(get_mailbox_status);
+    handlers.add(list_kept_out_mails);
+    handlers.add(get_own_mail_signature);
+    handlers.add(set_own_mail_signature);
 }
 
 async fn get_mail_server_status(
@@ -26,4 +36,43 @@ async fn send_test_mail(
     let to = to.map_err(|reason| ApiError::invalid_field("email", reason))?;
     call.courier.outgoing_mail.send_test_mail(call.site(), to, &request.language).await?;
     Ok(v1::SendTestMailResponse {})
+}
+
+async fn get_mailbox_status(
+    call: Call,
+    _: v1::GetMailboxStatusRequest,
+) -> Result<v1::MailboxStatus, DeskError> {
+    Ok(call.courier.incoming_mail.describe_mailbox(call.site()).await?)
+}
+
+async fn list_kept_out_mails(
+    call: Call,
+    request: v1::ListKeptOutMailsRequest,
+) -> Result<v1::ListKeptOutMailsResponse, DeskError> {
+    let skipped: u32 = parse_optional("page_token", &request.page_token)?.unwrap_or(0);
+    let mut mails =
+        call.desk.store.list_kept_out_mails(call.site(), skipped, MAILS_PER_PAGE + 1).await?;
+    let next = mails.get(MAILS_PER_PAGE as usize).map(|_| (skipped + MAILS_PER_PAGE).to_string());
+    mails.truncate(MAILS_PER_PAGE as usize);
+    Ok(v1::ListKeptOutMailsResponse { mails, next_page_token: next.unwrap_or_default() })
+}
+
+async fn get_own_mail_signature(
+    call: Call,
+    _: v1::GetOwnMailSignatureRequest,
+) -> Result<v1::MailSignature, DeskError> {
+    let text = call.desk.store.read_mail_signature(call.site(), call.author.id).await?;
+    Ok(v1::MailSignature { text })
+}
+
+async fn set_own_mail_signature(
+    call: Call,
+    request: v1::SetOwnMailSignatureRequest,
+) -> Result<v1::MailSignature, DeskError> {
+    let text = request.text.trim().replace(|c: char| c.is_control() && c != '\n', "");
+    if text.chars().count() > MAX_SIGNATURE_CHARS {
+        return Err(ApiError::invalid_field("text", "must have at most 500 characters").into());
+    }
+    call.desk.store.put_mail_signature(call.site(), call.author.id, &text).await?;
+    Ok(v1::MailSignature { text })
 }

@@ -4,6 +4,7 @@ use super::{MAX_FAILURES, VisitorDataService};
 use crate::audit;
 use crate::blocks::store::VisitorBlockRemoval;
 use crate::error::DeskError;
+use crate::mail_server::store::KeptOutSelection;
 use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::conversation::ErasedReason;
 use frontdesk_core::customers::CustomerRecord;
@@ -82,6 +83,7 @@ impl VisitorDataService {
         store.forbid_learning_from(site, &Vec::from_iter(found.all.keys().copied())).await?;
         for &visitor in &record.visitors {
             self.desk.remove_blocks(site, VisitorBlockRemoval::OfVisitor(visitor)).await?;
+            store.erase_kept_out_mails(site, KeptOutSelection::OfVisitor(visitor)).await?;
         }
         let remnants = self.run_erasures(&erasures).await;
         // Another record goes too, if all that it knows comes from these conversations.

@@ -60,7 +60,13 @@ impl VisitorData for VisitorDataService {
         let mut record = self.load_complete_customer(site, customer_id).await?;
         record.note.clear();
         let found = self.select_conversations(site, &record).await?;
+        let mut kept_out_mails = Vec::new();
+        for &visitor in &record.visitors {
+            let mails = self.desk.store.list_kept_out_mails_of(site, visitor).await;
+            kept_out_mails.extend(mails.map_err(DeskError::from)?);
+        }
         let first_page = v1::ExportCustomerPage {
+            kept_out_mails,
             customer: Some(customer_record_to_proto(&record)),
             withheld_conversation_ids: found.unreadable.iter().map(ToString::to_string).collect(),
             ..Default::default()

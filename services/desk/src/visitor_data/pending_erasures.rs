@@ -8,6 +8,7 @@
 
 use super::VisitorDataService;
 use crate::error::DeskError;
+use crate::mail_server::store::KeptOutSelection;
 use crate::metrics;
 use frontdesk_core::conversation::{Command, ErasedReason};
 use frontdesk_core::principal::Origin;
@@ -115,6 +116,9 @@ impl VisitorDataService {
         let erased_rows = self.desk.store.erase_courier_data(site, conversation).await;
         let erased_rows =
             erased_rows.and(self.desk.store.erase_sorted_question(site, conversation).await);
+        let replies = KeptOutSelection::OfConversation(conversation);
+        let erased_rows =
+            erased_rows.and(self.desk.store.erase_kept_out_mails(site, replies).await);
         let erased_rows = erased_rows.map_err(|error| ApiError::from(DeskError::from(error)));
         let files = self.list_conversation_files(site, conversation).await?;
         self.delete_files_and_records(site, files).await.and(erased_events).and(erased_rows)

@@ -4,8 +4,10 @@
 use super::VisitorDataService;
 use crate::api::{Call, Handlers};
 use crate::error::DeskError;
+use crate::mail_server::store::KeptOutSelection;
 use frontdesk_core::conversation::{Command, ConversationSummary, ErasedReason, EventBody};
 use frontdesk_core::ids::{AttachmentId, ConversationId, Seq, SiteId};
+use frontdesk_core::mail::facts::ORIGINAL;
 use frontdesk_core::principal::{Audience, Origin};
 use frontdesk_core::site::privacy::PendingErasure;
 use frontdesk_proto::convert::event_from_proto;
@@ -77,7 +79,9 @@ impl VisitorDataService {
         };
         let has_copy = message.answer.is_some() && matches!(bodies.next(), Some(Body::Rated(_)));
         let (site, copy_seq) = (site.clone(), has_copy.then(|| seq.next()));
-        let files = message.attachments.iter().filter_map(|file| file.id.parse().ok()).collect();
+        let original = message.origin.as_ref().and_then(|origin| origin.data.get(ORIGINAL));
+        let files = message.attachments.iter().map(|file| &file.id).chain(original);
+        let files = files.filter_map(|id| id.parse().ok()).collect();
         // A repeated call finds only the marker, so it continues with the first call's files.
         let insert = sql!(
             "INSERT INTO pending_removals (conversation, seq, removal) VALUES ($1, $2, $3)
@@ -155,6 +159,9 @@ impl VisitorDataService {
         }
         self.erase_later_copies(conversation, removal.seq).await?;
         let erased = self.desk.store.erase_sorted_question(&removal.site, conversation).await;
+        // A bounce or an automatic reply may quote the message.
+        let replies = KeptOutSelection::OfConversation(conversation);
+        let erased = erased.and(self.desk.store.erase_kept_out_mails(&removal.site, replies).await);
         erased.map_err(DeskError::from)?;
         let deleted = self.delete_files_and_records(&removal.site, removal.files.clone()).await;
         self.sessions.finish_erasures(Vec::new()).await.and(deleted).map(drop)

@@ -69,7 +69,10 @@ impl VisitorDataService {
             let blocks = self.desk.remove_blocks(&site.id, expired).await.map_err(ApiError::from);
             let customers = self.erase_idle_customers(&site.id, created_until).await;
             result = result.and(conversations).and(files).and(blocks);
-            result = result.and(customers.map_err(ApiError::from));
+            let mails =
+                self.desk.store.erase_old_kept_out_mails(&site.id, now, created_until).await;
+            result =
+                result.and(customers.and(mails.map_err(DeskError::from)).map_err(ApiError::from));
         }
         result
     }

@@ -11,6 +11,7 @@ use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::event_from_proto;
 use frontdesk_rpc::{ApiError, ConversationPageStart};
+use frontdesk_store::desk::empty_customer_record;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Maximum number of conversations of one customer: 20 MiB at about 1 KiB each.
@@ -39,7 +40,7 @@ impl VisitorDataService {
     ) -> Result<CustomerRecord, DeskError> {
         let visitor = parse_customer_id(site, customer_id)?;
         let (store, sessions) = (&self.desk.store, &*self.sessions);
-        let record = load_customer(store, sessions, site, visitor).await?;
+        let mut record = load_customer(store, sessions, site, visitor).await?;
         let visitors = record.as_ref().map_or([visitor].into(), |r| r.proven_visitors(site));
         // Only a JWT adds visitors to a record. Without an external id, any visitor may have one
         // with the customer's address.
@@ -54,6 +55,9 @@ impl VisitorDataService {
             if let Some(summary) = self.find_summary(conversation).await? {
                 store.link_customer(&summary, &[]).await?;
             }
+        }
+        if record.is_none() && !store.list_kept_out_mails_of(site, visitor).await?.is_empty() {
+            record = Some(empty_customer_record(visitor, self.clock.now()));
         }
         store.find_customer(site, visitor).await?.or(record).ok_or(DeskError::NotFound("customer"))
     }

@@ -139,7 +139,11 @@ async fn export_customer_data(
         }
     }
     let path = output_folder.join("customer.json");
-    let whole = serde_json::json!({ "customer": first_page.customer, "conversations": exported });
+    let whole = serde_json::json!({
+        "customer": first_page.customer,
+        "conversations": exported,
+        "keptOutMails": first_page.kept_out_mails,
+    });
     let json = serde_json::to_vec_pretty(&whole)?;
     create_private_file(&path)
         .and_then(|mut file| file.write_all(&json))

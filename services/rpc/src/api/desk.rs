@@ -204,6 +204,13 @@ role_calls! {
         async fn is_visitor_blocked(&site: SiteId, visitor: VisitorId, now: Timestamp) -> bool
             => any_desk_route();
 
+        /// Repeating it is harmless.
+        async fn add_kept_out_mail(&site: SiteId, mail: v1::KeptOutMail, now: Timestamp) -> ()
+            => any_desk_route();
+
+        /// Empty if the agent has none.
+        async fn read_mail_signature(&site: SiteId, agent: AgentId) -> String => any_desk_route();
+
         /// Only for accounts of which a token has ended. Each gateway with signed-in staff of the
         /// site asks every few seconds.
         async fn list_token_revocations(&site: SiteId) -> Arc<BTreeMap<AgentId, TokenRevocations>>

@@ -1,12 +1,13 @@
 //! The courier's calls for incoming mail.
 
-use super::courier::courier_owner_route;
+use super::courier::{courier_owner_route, courier_singleton_route};
 use crate::calls::role_calls;
 use crate::cluster::ClusterClient;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::mail::incoming::{MAIL_BEGINNING_BYTES, MAX_MAIL_BYTES};
+use frontdesk_proto::v1;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::time::Duration;
 
@@ -60,7 +61,7 @@ pub enum MailReceipt {
     Duplicate,
     /// One of our mails has come back.
     Bounce,
-    /// A robot has written it, so it did not become a message.
+    /// An automatic reply, a report of a mail server, or our own mail. It became no message.
     Robot,
     /// The reason is for the sender, and reveals nothing about a conversation.
     Refused(String),
@@ -72,5 +73,7 @@ role_calls! {
         /// Gives a mail to a site, whatever its recipients are. Repeating it is harmless.
         async fn receive_mail(&site: SiteId, mail: RawMail) -> MailReceipt
             => courier_owner_route(site).with_deadline(RECEIVE_MAIL_DEADLINE);
+
+        async fn describe_mailbox(&site: SiteId) -> v1::MailboxStatus => courier_singleton_route();
     }
 }

@@ -43,7 +43,8 @@ fn few_methods_are_open_to_agents_and_their_bots() {
     assert_only(sending, |method| method.rules.scope() == ApiKeyScope::Send);
     let own = "ChangeOwnProfile ChangeOwnPassword ListOwnSignIns EndOwnSignIn GetOwnSecondFactor \
                SetUpOwnSecondFactor RemoveOwnSecondFactor EnsurePushKey SetOwnPushSubscription \
-               DeleteOwnPushSubscription SetOnCall";
+               DeleteOwnPushSubscription SetOnCall GetOwnMailSignature SetOwnMailSignature \
+               SetMailCopies";
     let all = format!(
         "{reading} {sending} {own} {READ_CONVERSATIONS} {WRITE_CONVERSATIONS} \
          {READ_CUSTOMERS} {WRITE_CUSTOMERS} {WRITE_ARTICLES}"

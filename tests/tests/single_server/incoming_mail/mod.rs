@@ -1,11 +1,15 @@
 //! Tests incoming mail, as a supervisor sees it.
 
+mod answers_by_mail;
 mod over_http;
 mod over_imap;
+mod sample_mails;
 
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::event::Body;
-use frontdesk_proto::v1::{Activity, ConversationState, Event, ListConversationsRequest, Message};
+use frontdesk_proto::v1::{
+    Activity, ConversationState, Event, ListConversationsRequest, ListKeptOutMailsRequest, Message,
+};
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::TestConnection;
@@ -39,6 +43,12 @@ impl<'a> Supervisor<'a> {
             .call(ListConversationsRequest::default())
             .await
             .conversations
+    }
+
+    /// The reasons, newest first.
+    async fn list_kept_out(&self) -> Vec<String> {
+        let list = self.server.caller(&self.token).call(ListKeptOutMailsRequest::default()).await;
+        list.mails.into_iter().map(|mail| mail.reason).collect()
     }
 
     async fn wait_for_list(&self, length: usize) -> Vec<ConversationState> {

@@ -10,19 +10,19 @@ use frontdesk_tests::test_connection::{new_message, new_uuid};
 use http::Method;
 use serde_json::{Value, json};
 
-struct MailPoster<'a> {
+pub(super) struct MailPoster<'a> {
     server: &'a TestServer,
     api_key: String,
 }
 
 impl<'a> MailPoster<'a> {
-    fn new(server: &'a TestServer) -> Self {
+    pub(super) fn new(server: &'a TestServer) -> Self {
         let api_key = server.run_ctl(&["bots", "create", "Mail", "--scope", "mail"]);
         Self { server, api_key: api_key.trim().to_owned() }
     }
 
     /// The outcome or the HTTP status, and the conversation.
-    async fn post_mail(&self, mail: &str) -> (String, String) {
+    pub(super) async fn post_mail(&self, mail: &[u8]) -> (String, String) {
         let http = self.server.http_client();
         let request = http.build_request_with_token(&self.api_key, Method::POST, "/v1/mail");
         let request = request.header("content-type", "message/rfc822");
@@ -32,8 +32,8 @@ impl<'a> MailPoster<'a> {
         (outcome.to_owned(), answer["conversationId"].as_str().unwrap_or_default().to_owned())
     }
 
-    async fn expect_outcome(&self, expected: &str, mail: &str) -> String {
-        let (outcome, conversation) = self.post_mail(mail).await;
+    pub(super) async fn expect_outcome(&self, expected: &str, mail: &str) -> String {
+        let (outcome, conversation) = self.post_mail(mail.as_bytes()).await;
         assert_eq!(outcome, expected, "{}", &mail[..mail.len().min(300)]);
         conversation
     }
@@ -78,7 +78,12 @@ async fn only_its_sender_continues_a_conversation() {
     supervisor.connect().await.resolve_conversation(&id).await;
     let away = reply_to_first(ADA, "away@x", "Auto-Submitted: auto-replied\n", "I am away");
     poster.expect_outcome("robot", &away).await;
-    poster.expect_outcome("robot", &compose_mail(SUPPORT, "own@x", "", "Our own")).await;
+    poster
+        .expect_outcome(
+            "robot",
+            &compose_mail(SUPPORT, "own@x", "Auto-Submitted: auto-generated\n", "Our own"),
+        )
+        .await;
     let quoting = "Any news?\n\nOn 5 Jan 2026, Ada wrote:\n> Where is it?";
     let without_id = reply_to_first(ADA, "", "", quoting);
     assert_eq!(poster.expect_outcome("continued", &without_id).await, id);
@@ -104,7 +109,14 @@ async fn only_its_sender_continues_a_conversation() {
     server.run_ctl(&["blocks", "add", &id, "--reason", "rude", "--for", "1d"]);
     poster.expect_outcome("422", &reply_to_first(ADA, "5@x", "", "Blocked")).await;
     poster.expect_outcome("422", &compose_mail(ADA, "6@x", &failed, "Blocked")).await;
+    assert_eq!(
+        supervisor.list_kept_out().await,
+        ["blocked", "blocked", "own_mail", "automatic_reply"]
+    );
     server.run_ctl(&["customer", "erase", &format!("email={ADA}")]);
+    assert!(!is_in_data_folder(&server, "I am away"));
+    server.run_ctl(&["customer", "erase", &format!("email={SUPPORT}")]);
+    assert!(supervisor.list_kept_out().await.is_empty());
     poster.expect_outcome("duplicate", &first).await;
     assert!(!is_in_data_folder(&server, "Order 7"));
     poster.expect_outcome("started", &reply_to_first(ADA, "7@x", "", "After the erasure")).await;

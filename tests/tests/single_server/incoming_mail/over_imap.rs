@@ -1,6 +1,8 @@
 //! Mails that pass through Postfix and Dovecot.
 
 use super::{ADA, SUPPORT, Supervisor, compose_mail};
+use axum::Router;
+use axum::routing::{get, post};
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::{
     AgentStatus, ConversationPhase, MailTranscript, SenderCheck, SnoozeConversation, WakesOn,
@@ -8,7 +10,9 @@ use frontdesk_proto::v1::{
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::mail_server::MailServer;
 use frontdesk_tests::server::{ServerOptions, TestServer};
+use serde_json::json;
 use std::fs;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, UNIX_EPOCH};
 
 fn options_for_mailbox(mail: &MailServer) -> ServerOptions {
@@ -41,7 +45,7 @@ async fn send_to_support(mail: &MailServer, from: &str, headers: &str, text: &st
 }
 
 /// The part of a header field between its angle brackets.
-fn bracketed_value<'m>(raw_mail: &'m str, field: &str) -> &'m str {
+pub(super) fn bracketed_value<'m>(raw_mail: &'m str, field: &str) -> &'m str {
     let (_, rest) = raw_mail.split_once(&format!("\n{field}:")).expect("the field is missing");
     rest.split(['<', '>']).nth(1).expect("the field has no brackets")
 }
@@ -65,7 +69,8 @@ async fn reply_by_mail_wakes_its_conversation_and_robots_and_strangers_do_not() 
     let answer = mail.wait_for_mails("ada", 1).await.remove(0);
     let in_reply_to = format!("In-Reply-To: <{}>\n", bracketed_value(&answer, "Message-ID"));
 
-    send_to_support(&mail, ADA, &format!("{in_reply_to}Precedence: bulk\n"), "I am away").await;
+    send_to_support(&mail, ADA, &format!("{in_reply_to}Precedence: auto_reply\n"), "I am away")
+        .await;
     supervisor.wait_for_line(&id, "refused: automatic_reply").await;
     send_to_support(&mail, "eve@evil.test", &in_reply_to, "Let me in").await;
     assert_ne!(supervisor.wait_for_conversation("Let me in").await.conversation_id, id);
@@ -245,4 +250,47 @@ async fn mailbox_without_idle_is_polled_over_tls_of_a_trusted_authority() {
         Supervisor::sign_in(&server).await.wait_for_conversation(&url).await;
     }
     wait_for_metric_above_zero(&distrusting, "frontdesk_courier_mailbox_away_seconds").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn oauth_opens_both_servers_and_the_status_shows_a_refusal() {
+    static IS_GRANTED: AtomicBool = AtomicBool::new(false);
+    let issue_token = async |form: String| {
+        assert_eq!(form, "grant_type=refresh_token&client_id=desk&refresh_token=1%2F%2Fr");
+        match IS_GRANTED.load(Ordering::SeqCst) {
+            true => r#"{"access_token": "good", "expires_in": 3599}"#,
+            false => r#"{"error": "invalid_grant", "error_description": "Revoked."}"#,
+        }
+    };
+    let token_info = async || ([("content-type", "application/json")], r#"{"email": "support"}"#);
+    let routes =
+        Router::new().route("/token", post(issue_token)).route("/info/good", get(token_info));
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("cannot listen");
+    let provider = format!("http://{}", listener.local_addr().expect("the socket has no address"));
+    tokio::spawn(axum::serve(listener, routes).into_future());
+    let mut mail = MailServer::start().await;
+    mail.require_oauth(&format!("{provider}/info/")).await;
+    let options = ServerOptions::default()
+        .with_setting("courier.imap_url", mail.imap_url("support").replace(":secret", ""))
+        .with_setting("courier.smtp_url", mail.smtp_url().replace("//", "//support@"))
+        .with_setting("courier.mail_oauth.token_endpoint", format!("{provider}/token"))
+        .with_setting("courier.mail_oauth.client_id", "desk")
+        .with_setting("courier.mail_oauth.refresh_token", "1//r");
+    let server = options.start_server().await;
+    let supervisor = Supervisor::sign_in(&server).await;
+    let caller = server.caller(&supervisor.token);
+    let status = async |field: &str| {
+        caller.call_json("GetMailboxStatus", json!({})).await.get(field).cloned()
+    };
+    let error = wait_until("the mailbox has an error", || status("error")).await;
+    assert_eq!(error, "cannot sign in: OAuth: invalid_grant: Revoked.");
+
+    IS_GRANTED.store(true, Ordering::SeqCst);
+    wait_until("the mailbox is read", || status("readAt")).await;
+    assert_eq!(status("error").await, None);
+    send_to_support(&mail, ADA, "", "Hello").await;
+    let id = supervisor.wait_for_conversation("Hello").await.conversation_id;
+    caller.call_json("CreateMessage", json!({ "conversationId": id, "text": "Hi" })).await;
+    // Postfix adds the A for a client that has signed in.
+    assert!(mail.wait_for_mails("ada", 1).await[0].contains("with ESMTPA"));
 }

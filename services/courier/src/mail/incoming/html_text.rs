@@ -1,5 +1,5 @@
 //! Turns the HTML of a mail into text, in one pass. Unlike the converter of `mail-parser`, it keeps
-//! the lines of `<div>`, the targets of links, and the quotations, which are cut later.
+//! the lines of `<div>`, the numbers of lists, code, the targets of links, and quotations.
 
 use mail_parser::decoders::html::add_html_token;
 
@@ -7,12 +7,18 @@ const HIDDEN_ELEMENTS: [&str; 4] = ["style", "script", "title", "template"];
 const BLOCK_ELEMENTS: [&str; 12] =
     ["div", "p", "li", "tr", "table", "hr", "pre", "h1", "h2", "h3", "h4", "blockquote"];
 const MAX_ENTITY_BYTES: usize = 12;
+const MAX_LIST_DEPTH: usize = 4;
 
 #[derive(Default)]
 struct TextWriter {
     text: String,
     line: String,
     quotation_depth: usize,
+    /// The open lists, each with its last number if it has numbers.
+    lists: Vec<Option<u32>>,
+    /// The bullet or number that waits for the first words of its item.
+    item_mark: String,
+    is_preformatted: bool,
     /// The target of the open link.
     link_target: Option<String>,
 }
@@ -71,7 +77,10 @@ fn decode_entities(text: &str) -> String {
 impl TextWriter {
     fn write_words(&mut self, html: &str) {
         for c in decode_entities(html).chars() {
-            if !c.is_whitespace() {
+            if self.is_preformatted && c == '\n' {
+                self.end_line();
+            } else if self.is_preformatted || !c.is_whitespace() {
+                self.line.push_str(&std::mem::take(&mut self.item_mark));
                 self.line.push(c);
             } else if !self.line.is_empty() && !self.line.ends_with(' ') {
                 self.line.push(' ');
@@ -86,10 +95,24 @@ impl TextWriter {
         match (name, is_closing) {
             ("blockquote", false) => self.quotation_depth += 1,
             ("blockquote", true) => self.quotation_depth = self.quotation_depth.saturating_sub(1),
-            ("li", false) => self.line.push_str("- "),
+            ("pre", _) => self.is_preformatted = !is_closing,
+            ("ol" | "ul", false) => self.lists.push((name == "ol").then_some(0)),
+            ("ol" | "ul", true) => self.lists.truncate(self.lists.len().saturating_sub(1)),
+            ("li", false) => self.begin_item(),
             ("td" | "th", true) => self.write_words(" "),
             _ => {}
         }
+    }
+
+    fn begin_item(&mut self) {
+        let indent = "  ".repeat(self.lists.len().clamp(1, MAX_LIST_DEPTH) - 1);
+        self.item_mark = match self.lists.last_mut() {
+            Some(Some(number)) => {
+                *number += 1;
+                format!("{indent}{number}. ")
+            }
+            _ => format!("{indent}- "),
+        };
     }
 
     fn end_link(&mut self) {

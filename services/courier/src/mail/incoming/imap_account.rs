@@ -2,6 +2,7 @@
 //! repeats it.
 
 use crate::CourierSettings;
+use crate::mail::oauth::MailTokens;
 use percent_encoding::percent_decode_str;
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -24,7 +25,9 @@ pub(super) struct ImapAccount {
     pub(super) encryption: ImapEncryption,
     pub(super) ca_file: Option<PathBuf>,
     pub(super) user: String,
+    /// Empty with OAuth.
     pub(super) password: String,
+    pub(super) tokens: Option<MailTokens>,
     pub(super) folder: String,
 }
 
@@ -35,7 +38,9 @@ impl ImapAccount {
             return Ok(None);
         }
         let account = Self::from_url(&settings.imap_url).ok_or(EXPECTED_FORM)?;
-        Ok(Some(Self { ca_file: settings.imap_ca_file.clone(), ..account }))
+        let tokens = account.password.is_empty().then(|| MailTokens::from_settings(settings));
+        let tokens = tokens.transpose().map_err(|reason| format!("courier.imap_url: {reason}"))?;
+        Ok(Some(Self { ca_file: settings.imap_ca_file.clone(), tokens, ..account }))
     }
 
     fn from_url(text: &str) -> Option<Self> {
@@ -56,7 +61,8 @@ impl ImapAccount {
             encryption,
             ca_file: None,
             user: decode(url.username()).filter(|user| !user.is_empty())?,
-            password: decode(url.password()?)?,
+            password: decode(url.password().unwrap_or_default())?,
+            tokens: None,
             folder: if folder.is_empty() { "INBOX".to_owned() } else { folder },
         })
     }

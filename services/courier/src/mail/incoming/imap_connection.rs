@@ -5,13 +5,15 @@
 //! therefore never means that a mail is gone.
 
 use super::imap_account::{ImapAccount, ImapEncryption};
+use crate::mail::oauth::MailTokens;
 use async_imap::error::Error as ImapLibraryError;
 use async_imap::extensions::idle::IdleResponse;
 use async_imap::types::{Fetch, UnsolicitedResponse};
-use async_imap::{Client, Session};
+use async_imap::{Authenticator, Client, Session};
 use frontdesk_core::time::Timestamp;
 use frontdesk_store::trusted_certificates::load_trusted_roots;
 use futures::TryStreamExt as _;
+use futures::future::OptionFuture;
 use rustls::ClientConfig;
 use rustls::pki_types::ServerName;
 use std::collections::BTreeMap;
@@ -117,17 +119,42 @@ async fn connect_transport(account: &ImapAccount) -> Result<Box<dyn ImapTranspor
     }
 }
 
+/// A refusing server sends a second challenge, whose answer must be empty.
+struct Xoauth2(String);
+
+impl Authenticator for Xoauth2 {
+    type Response = String;
+
+    fn process(&mut self, _challenge: &[u8]) -> String {
+        std::mem::take(&mut self.0)
+    }
+}
+
+async fn sign_in(account: &ImapAccount) -> Result<Session<Box<dyn ImapTransport>>, ImapError> {
+    let token = OptionFuture::from(account.tokens.as_ref().map(MailTokens::access_token)).await;
+    let token = token.transpose().map_err(|reason| ImapError::new("sign in", reason))?;
+    let mut client = Client::new(connect_transport(account).await?);
+    let signing_in = async {
+        // After STARTTLS the server does not greet again.
+        if account.encryption != ImapEncryption::StartTls {
+            client.read_response().await?;
+        }
+        let session = match token {
+            Some(token) => {
+                let proof = format!("user={}\x01auth=Bearer {token}\x01\x01", account.user);
+                client.authenticate("XOAUTH2", Xoauth2(proof)).await
+            }
+            None => client.login(&account.user, &account.password).await,
+        };
+        session.map_err(|(error, _)| error)
+    };
+    let session = run_step("sign in", STEP_DEADLINE, signing_in).await;
+    session.inspect_err(|_| account.tokens.iter().for_each(MailTokens::forget_token))
+}
+
 impl ImapConnection {
     pub(super) async fn open_mailbox(account: &ImapAccount) -> Result<Self, ImapError> {
-        let mut client = Client::new(connect_transport(account).await?);
-        let signing_in = async {
-            // After STARTTLS the server does not greet again.
-            if account.encryption != ImapEncryption::StartTls {
-                client.read_response().await?;
-            }
-            client.login(&account.user, &account.password).await.map_err(|(error, _)| error)
-        };
-        let mut session = run_step("sign in", STEP_DEADLINE, signing_in).await?;
+        let mut session = sign_in(account).await?;
         let opening = async {
             let has_idle = session.capabilities().await?.has_str("IDLE");
             let mailbox = session.examine(&account.folder).await?;

@@ -1,19 +1,29 @@
 //! Makes a message of a mail, and starts its conversation if that does not exist yet.
 
-use super::parsed_mail::MailOmission;
+use super::automatic_mail::MailAuthor;
+use super::correspondents::is_own_address;
+use super::parsed_mail::{MailOmission, ParsedMail};
 use super::receiver::{CALL_DEADLINE, MailReceiver, PersonalMail};
 use super::threads::has_unanswered_starts;
 use crate::channels::conversations::{Arrival, visitor_origin};
-use crate::channels::files::FileIntake;
+use crate::channels::files::{FileIntake, FileNeed, NewFile, store_file};
 use crate::mail::MAIL_CHANNEL;
 use frontdesk_core::conversation::{
     CONTINUES_CONVERSATION, Command, ContactDetails, ConversationSummary, MAX_TEXT_BYTES,
     MAX_UNANSWERED_MESSAGES, MessageOrigin, ReceivedMessage, StartRequest,
 };
 use frontdesk_core::ids::{ConversationId, VisitorId};
-use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{ApiError, ConversationFilter, MailReceipt, with_deadline};
+use frontdesk_core::limits::{Requester, Resource};
+use frontdesk_core::mail::copies::join_addresses;
+use frontdesk_core::mail::facts::{CC, COLLEAGUE, FOLDED, ORIGINAL, SENT_AT, SUBJECT, TO};
+use frontdesk_core::messages::mask_card_numbers;
+use frontdesk_core::text::cut_to_bytes;
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_rpc::{ApiError, AttachmentRecord, ConversationFilter, MailReceipt, with_deadline};
 use std::sync::Arc;
+
+/// Mail servers give up after five days, so an older mail comes from an archive.
+const OLD_MAIL_AGE: Millis = Millis::from_mins(7 * 24 * 60);
 
 impl MailReceiver {
     /// The conversations that the sender has started by mail, newest first.
@@ -43,16 +53,24 @@ impl MailReceiver {
         let PersonalMail { site, mail, file_need: need, .. } = *personal;
         let (visitor, budgets) = (personal.sender.visitor, self.choose_budgets(mail));
         let intake = FileIntake { site, visitor, conversation, budgets, need };
-        let files = intake.store_files(&self.context, &mail.files).await?;
+        let mut files = intake.store_files(&self.context, &mail.files).await?;
         let is_reply = existing.is_some() || claimed.is_some();
-        let mut received = build_received_message(personal, is_reply, files.has_refused_files);
+        let mut received = build_received_message(personal, is_reply, files.has_refused_files, now);
         received.start = existing.is_none().then(|| build_start_request(personal, now));
         if let (Some(start), Some(claimed)) = (&mut received.start, claimed) {
             (start.queue, start.language) = (claimed.queue.clone(), claimed.language.clone());
             received.origin.data.insert(CONTINUES_CONVERSATION.into(), "true".into());
         }
         received.attachments = files.to_attachments();
-        received.origin.may_be_robot = may_be_robot;
+        received.origin.may_be_robot |= may_be_robot;
+        if let Some(original) = self.store_original(&intake, mail).await? {
+            received.origin.data.insert(ORIGINAL.into(), original.id.to_string().into());
+            files.records.push(original);
+        }
+        let customer = existing.as_ref().and_then(|summary| summary.mail_address.as_ref());
+        if customer.is_some_and(|address| !address.eq_ignore_ascii_case(personal.from.as_str())) {
+            received.origin.data.insert(COLLEAGUE.into(), mail.sender_name.as_str().into());
+        }
 
         let author = existing.as_ref().map_or(visitor, |s| VisitorId::from_uuid(s.visitor.id));
         let origin = visitor_origin(&site.id, author, &mail.sender_name);
@@ -64,6 +82,38 @@ impl MailReceiver {
             Err(error) => Ok(MailReceipt::Refused(error.to_string())),
         }
     }
+
+    /// The original must not bring in a card number or a kind of file that the site keeps out.
+    async fn store_original(
+        &self,
+        intake: &FileIntake<'_>,
+        mail: &ParsedMail,
+    ) -> Result<Option<AttachmentRecord>, ApiError> {
+        let FileIntake { site, visitor, conversation, budgets, need } = *intake;
+        let has_card = |text: &str| {
+            let mut masked = Arc::from(text);
+            mask_card_numbers(&mut masked);
+            *masked != *text
+        };
+        let is_allowed = mail.files.iter().all(|file| site.privacy.accepts_file_name(&file.name))
+            && (site.privacy.keep_card_numbers
+                || !(has_card(&mail.subject) || has_card(&mail.whole_text)));
+        let requester = Requester::of_mail(site.id.clone()).with_person(visitor.as_uuid());
+        let has_room = budgets.spend_budget(Resource::UploadBytes, &requester, 0).is_ok();
+        let Some(content) = mail.original.clone().filter(|_| is_allowed && has_room) else {
+            return Ok(None);
+        };
+        let file = NewFile { name: "original.eml".into(), media_type: "message/rfc822", content };
+        match store_file(&self.context, &site.id, conversation, &file).await {
+            Ok(record) => {
+                let bytes = record.size_bytes.into();
+                budgets.spend_budget_afterwards(Resource::UploadBytes, &requester, bytes);
+                Ok(Some(record))
+            }
+            Err(error) if error.is_retryable() && need == FileNeed::Required => Err(error),
+            Err(_) => Ok(None),
+        }
+    }
 }
 
 /// A first mail keeps its quotations and its signature, because the staff has not seen them.
@@ -71,16 +121,32 @@ fn build_received_message(
     personal: &PersonalMail<'_>,
     is_reply: bool,
     has_refused_files: bool,
+    now: Timestamp,
 ) -> ReceivedMessage {
-    let mail = personal.mail;
+    let (mail, site) = (personal.mail, &personal.site.mail);
+    let folded = if is_reply { mail.folded_text.as_str() } else { "" };
     let text = if is_reply { &mail.reply_text } else { &mail.whole_text };
     let candidates = [text.as_str(), mail.subject.as_str()];
     let text = candidates.into_iter().find(|text| !text.is_empty()).unwrap_or("…");
     let mut omissions = mail.omissions.clone();
-    omissions.extend((text.len() > MAX_TEXT_BYTES).then_some(MailOmission::TextShortened));
+    omissions.extend(
+        (text.len() + folded.len() > MAX_TEXT_BYTES).then_some(MailOmission::TextShortened),
+    );
     omissions.extend(has_refused_files.then_some(MailOmission::FilesRefused));
     let omissions = Vec::from_iter(omissions.into_iter().map(<&str>::from)).join(" ");
-    let data = [("subject", mail.subject.trim()), ("omissions", &omissions)];
+    let addressed = mail.named_recipients.iter().find_map(|to| site.find_incoming_address(to));
+    let is_machine = mail.author == MailAuthor::Machine || is_own_address(site, personal.from);
+    let old_date = mail.sent_at.filter(|sent_at| *sent_at + OLD_MAIL_AGE < now);
+    let data = [
+        (SUBJECT, mail.subject.trim()),
+        (FOLDED, cut_to_bytes(folded, MAX_TEXT_BYTES.saturating_sub(text.len()))),
+        (TO, addressed.map_or("", |incoming| incoming.address.as_str())),
+        (CC, &join_addresses(mail.other_recipients(site))),
+        (SENT_AT, &old_date.map(|date| date.as_millis().to_string()).unwrap_or_default()),
+        ("sent_by", mail.sent_by.as_deref().unwrap_or_default()),
+        ("machine", if is_machine { "true" } else { "" }),
+        ("omissions", &omissions),
+    ];
     let data = data.into_iter().filter(|(_, value)| !value.is_empty());
     let sender: Arc<str> = personal.from.as_str().into();
     ReceivedMessage {
@@ -92,7 +158,7 @@ fn build_received_message(
             external_id: mail.message_id.as_str().into(),
             sender: sender.clone(),
             sender_check: personal.sender.check,
-            may_be_robot: false,
+            may_be_robot: is_machine || old_date.is_some(),
             data: data.map(|(key, value)| (key.into(), value.into())).collect(),
         },
         start: None,

@@ -12,9 +12,12 @@ use frontdesk_core::ids::SiteId;
 use frontdesk_core::mail::incoming::{
     MAIL_BEGINNING_BYTES, MAX_MAIL_BYTES, MailboxCursor, reconnect_delay,
 };
+use frontdesk_proto::convert::timestamp_to_proto;
+use frontdesk_proto::v1::MailboxStatus;
 use frontdesk_rpc::{ApiError, MailReceipt, RawMail};
 use frontdesk_store::desk::DeskStoreError;
 use frontdesk_telemetry::{LogLimit, metric_catalog};
+use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::convert::Infallible;
 use std::fmt::Display;
@@ -63,6 +66,7 @@ struct MailAttempts {
 pub(super) struct MailboxReader<'a> {
     receiver: &'a MailReceiver,
     account: &'a ImapAccount,
+    status: &'a Mutex<MailboxStatus>,
     /// By UID, until the mail is handled or postponed.
     attempts: HashMap<u32, MailAttempts>,
     next_retry_at: Instant,
@@ -90,11 +94,16 @@ fn log_refused_mail(uid: u32, reason: &dyn Display) {
 }
 
 impl<'a> MailboxReader<'a> {
-    pub(super) fn new(receiver: &'a MailReceiver, account: &'a ImapAccount) -> Self {
+    pub(super) fn new(
+        receiver: &'a MailReceiver,
+        account: &'a ImapAccount,
+        status: &'a Mutex<MailboxStatus>,
+    ) -> Self {
         let (attempts, next_retry_at) = (HashMap::new(), Instant::now());
         Self {
             receiver,
             account,
+            status,
             attempts,
             next_retry_at,
             away_since: None,
@@ -119,6 +128,9 @@ impl<'a> MailboxReader<'a> {
     fn report_failure(&mut self, error: &MailboxError, failures: u32) {
         let away_time = self.away_since.get_or_insert_with(Instant::now).elapsed();
         report_mailbox_away_time(away_time);
+        if failures > 1 {
+            self.status.lock().error = error.to_string();
+        }
         if away_time >= ALARM_AFTER && !self.has_raised_alarm {
             self.has_raised_alarm = true;
             tracing::error!(
@@ -207,6 +219,8 @@ impl<'a> MailboxReader<'a> {
 
     fn report_progress(&mut self) {
         (self.away_since, self.has_raised_alarm) = (None, false);
+        let read_at = Some(timestamp_to_proto(self.receiver.context.clock.now()));
+        *self.status.lock() = MailboxStatus { read_at, ..MailboxStatus::default() };
         report_mailbox_away_time(Duration::ZERO);
     }
 

@@ -2,9 +2,11 @@
 //! appended once, however often it arrives.
 
 mod automatic_mail;
+mod correspondents;
 mod html_text;
 mod imap_account;
 mod imap_connection;
+mod kept_out;
 #[cfg(test)]
 mod link_tests;
 mod linked_conversations;
@@ -13,6 +15,7 @@ mod mail_headers;
 mod mail_identity;
 mod mailbox_reader;
 mod mime_parts;
+mod original_mail;
 mod parsed_mail;
 #[cfg(test)]
 mod parsing_tests;
@@ -29,14 +32,17 @@ mod threads;
 pub use parsed_mail::fuzz_incoming_mail;
 
 use crate::channels::files::FileNeed;
+use crate::context::store_error_to_api_error;
 use crate::follow::Subject;
 use crate::{CourierContext, CourierSettings, CourierStartError};
 use async_trait::async_trait;
 use frontdesk_core::ids::SiteId;
+use frontdesk_proto::v1::MailboxStatus;
 use frontdesk_rpc::{ApiError, IncomingMail, MailReceipt, RawMail};
 use imap_account::ImapAccount;
 use imap_connection::ImapConnection;
 use mailbox_reader::{MailboxReader, report_mailbox_away_time};
+use parking_lot::Mutex;
 use receiver::{MailReceiver, ReceiveError};
 use std::time::Duration;
 use tokio_util::sync::CancellationToken;
@@ -44,13 +50,18 @@ use tokio_util::sync::CancellationToken;
 pub(crate) struct IncomingMailService {
     receiver: MailReceiver,
     imap_account: Option<ImapAccount>,
+    mailbox_status: Mutex<MailboxStatus>,
 }
 
 impl IncomingMailService {
     pub(crate) fn new(context: &CourierContext) -> Result<Self, CourierStartError> {
         let imap_account = ImapAccount::from_settings(&context.settings)
             .map_err(CourierStartError::InvalidSetting)?;
-        Ok(Self { receiver: MailReceiver::new(context), imap_account })
+        Ok(Self {
+            receiver: MailReceiver::new(context),
+            imap_account,
+            mailbox_status: Mutex::default(),
+        })
     }
 }
 
@@ -58,7 +69,8 @@ impl IncomingMailService {
 impl Subject for IncomingMailService {
     async fn run_singleton(&self, stop: CancellationToken) {
         let Some(account) = &self.imap_account else { return };
-        stop.run_until_cancelled(MailboxReader::new(&self.receiver, account).keep_reading()).await;
+        let reader = MailboxReader::new(&self.receiver, account, &self.mailbox_status);
+        stop.run_until_cancelled(reader.keep_reading()).await;
         // Another courier reports about the mailbox from now on.
         report_mailbox_away_time(Duration::ZERO);
     }
@@ -69,6 +81,15 @@ impl IncomingMail for IncomingMailService {
     async fn receive_mail(&self, site: &SiteId, mail: RawMail) -> Result<MailReceipt, ApiError> {
         let received = self.receiver.receive_raw_mail(Some(site), mail, FileNeed::Required).await;
         received.map_err(|(ReceiveError::SiteLimit(_, error) | ReceiveError::Other(error))| error)
+    }
+
+    async fn describe_mailbox(&self, site: &SiteId) -> Result<MailboxStatus, ApiError> {
+        let Some(account) = &self.imap_account else { return Ok(MailboxStatus::default()) };
+        let store = &self.receiver.context.store;
+        let count = store.count_postponed_mails(&account.mailbox_name(), site).await;
+        let postponed_count = count.map_err(store_error_to_api_error)?;
+        let status = self.mailbox_status.lock().clone();
+        Ok(MailboxStatus { has_mailbox: true, postponed_count, ..status })
     }
 }
 

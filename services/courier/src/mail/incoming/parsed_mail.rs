@@ -2,10 +2,10 @@
 //! and memory are proportional to the mail's size.
 
 use super::automatic_mail::{MailAuthor, classify_mail_author, find_permanent_failure};
-use super::html_text::html_to_text;
 use super::mail_headers::MailHeaders;
 use super::mime_parts::{LeafParts, MAX_READ_TEXT_BYTES, MimePart};
-use super::quoted_text::{clean_mail_line, clean_mail_text, cut_quoted_history};
+use super::original_mail::{blank_signed_names, source_without_secrets};
+use super::quoted_text::{clean_mail_line, clean_mail_text, split_quoted_history};
 use crate::channels::files::NewFile;
 use crate::mail::is_reply_marker_line;
 use bytes::Bytes;
@@ -13,8 +13,9 @@ use frontdesk_core::conversation::{MAX_ATTACHMENTS, MAX_NAME_CHARS};
 use frontdesk_core::files::file_name::clean_file_name;
 use frontdesk_core::mail::MailAddress;
 use frontdesk_core::site::language::Language;
+use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::RawMail;
-use mail_parser::{Message, MimeHeaders as _};
+use mail_parser::{Address, Message, MimeHeaders as _};
 use sha2::{Digest as _, Sha256};
 use std::collections::BTreeSet;
 
@@ -22,6 +23,7 @@ const MAX_SUBJECT_BYTES: usize = 500;
 const MAX_MESSAGE_ID_BYTES: usize = 250;
 const MAX_RECIPIENTS: usize = 100;
 const MAX_REFERENCES: usize = 100;
+const MAX_ICON_BYTES: usize = 16 * 1024;
 
 /// Why a message has less than its mail.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
@@ -39,9 +41,18 @@ pub(super) enum MailOmission {
 pub(super) struct ParsedMail {
     pub(super) headers: MailHeaders,
     pub(super) author: MailAuthor,
-    /// `None` unless the mail has exactly one address to which an answer can go.
+    /// The address to which an answer can go.
     pub(super) from: Option<MailAddress>,
     pub(super) sender_name: String,
+    /// A mail server may have checked another one than `from`.
+    pub(super) has_several_senders: bool,
+    /// With its name.
+    pub(super) reply_to: Option<(MailAddress, String)>,
+    /// The address in From, after `reply_to` has taken the place of `from`. May be empty.
+    pub(super) sent_by: Option<String>,
+    pub(super) sent_at: Option<Timestamp>,
+    /// From To and Cc.
+    pub(super) named_recipients: Vec<MailAddress>,
     /// From To, Cc, Delivered-To and X-Original-To, in this order.
     pub(super) recipients: Vec<MailAddress>,
     pub(super) subject: String,
@@ -55,6 +66,9 @@ pub(super) struct ParsedMail {
     pub(super) whole_text: String,
     /// Without quoted history and signature.
     pub(super) reply_text: String,
+    /// The rest of `whole_text`.
+    pub(super) folded_text: String,
+    pub(super) original: Option<Bytes>,
     pub(super) files: Vec<NewFile>,
     pub(super) omissions: BTreeSet<MailOmission>,
     /// The reason in a permanent bounce.
@@ -65,19 +79,27 @@ pub(super) struct ParsedMail {
 pub(super) fn parse_mail(raw: &RawMail) -> Option<ParsedMail> {
     let root = MimePart::from_bytes(&raw.bytes);
     let mut mail = read_header(root.header.as_ref()?);
-    let leaves = LeafParts::from_mail(&raw.bytes);
+    let signed_content = root.signed_content();
+    let leaves = LeafParts::from_mail(signed_content.as_ref().unwrap_or(&raw.bytes));
     mail.omissions.extend(raw.is_cut_off.then_some(MailOmission::TooLarge));
     mail.omissions.extend(leaves.is_incomplete.then_some(MailOmission::TooComplex));
+    let mut files = Vec::new();
     for (index, part) in leaves.parts.iter().enumerate() {
-        let is_complete = !raw.is_cut_off || index + 1 < leaves.parts.len();
         if part.is_inline_text() {
             mail.add_text(part);
-        } else if is_complete {
-            mail.add_file(part);
+        } else if !raw.is_cut_off || index + 1 < leaves.parts.len() {
+            files.push(part);
         }
     }
-    mail.whole_text = clean_mail_text(&mail.whole_text);
-    mail.reply_text = cut_quoted_history(&mail.whole_text, is_reply_marker_line);
+    // Attachments come first, and a pasted screenshot comes before the icons of a signature.
+    files.sort_by_key(|part| part.is_inline_picture().then_some(part.body.len() < MAX_ICON_BYTES));
+    files.into_iter().for_each(|part| mail.add_file(part));
+    let mut text = clean_mail_text(&mail.whole_text).into_bytes();
+    blank_signed_names(&mut text);
+    mail.whole_text = String::from_utf8_lossy(&text).into_owned();
+    (mail.reply_text, mail.folded_text) =
+        split_quoted_history(&mail.whole_text, is_reply_marker_line);
+    mail.original = source_without_secrets(&raw.bytes, &leaves).map(Bytes::from);
     if mail.author == MailAuthor::MailServer {
         mail.read_delivery_report(&leaves.parts);
     }
@@ -92,18 +114,34 @@ fn is_usable_message_id(id: &str) -> bool {
     (1..=MAX_MESSAGE_ID_BYTES).contains(&id.len()) && id.bytes().all(is_allowed)
 }
 
+/// The first usable address with its name. `Falk, Jonas <…>` is parsed as a name and an address.
+fn read_mailbox(field: Option<&Address<'_>>) -> Option<(MailAddress, String)> {
+    let mut names = Vec::new();
+    let address: MailAddress = field?.iter().find_map(|entry| {
+        names.extend(entry.name().or(entry.address().filter(|word| !word.contains('@'))));
+        entry.address()?.trim_matches(['\'', '"', ' ', '.']).parse().ok()
+    })?;
+    let name = Some(clean_mail_line(&names.join(", "), 4 * MAX_NAME_CHARS));
+    let name = name.filter(|name| !name.is_empty()).unwrap_or_else(|| address.to_string());
+    Some((address, name.chars().take(MAX_NAME_CHARS).collect()))
+}
+
 fn read_header(header: &Message<'_>) -> ParsedMail {
     let headers: MailHeaders = header.headers_raw().collect();
-    let senders: Vec<_> = header.from().into_iter().flat_map(|from| from.iter()).take(2).collect();
-    let sender = senders.first().filter(|_| senders.len() == 1);
-    let claimed_address = sender.and_then(|sender| sender.address()).unwrap_or_default();
-    let name = sender.and_then(|sender| sender.name()).unwrap_or(claimed_address);
+    let (from, sender_name) = read_mailbox(header.from()).unzip();
+    let claimed =
+        header.from().and_then(Address::first).and_then(|one| one.address().or(one.name()));
+    let senders = header.from().into_iter().flat_map(Address::iter).filter_map(|a| a.address());
+    let subject = clean_mail_line(header.subject().unwrap_or_default(), MAX_SUBJECT_BYTES);
+    let date = header.date().filter(|date| date.is_valid());
+    let sent_secs = date.and_then(|date| u64::try_from(date.to_timestamp()).ok());
     let named = header.all_to().chain(header.all_cc()).flat_map(|field| field.iter());
     let delivered = headers.values_of("delivered-to").chain(headers.values_of("x-original-to"));
     let parse_address = |text: &str| text.trim_matches(['<', '>']).parse::<MailAddress>().ok();
     let named = named.filter_map(|to| parse_address(to.address()?)).take(MAX_RECIPIENTS);
-    let recipients =
-        named.chain(delivered.filter_map(parse_address).take(MAX_RECIPIENTS)).collect();
+    let named_recipients: Vec<_> = named.collect();
+    let mut recipients = named_recipients.clone();
+    recipients.extend(delivered.filter_map(parse_address).take(MAX_RECIPIENTS));
     let references = [header.in_reply_to(), header.references()]
         .into_iter()
         .flat_map(|field| field.as_text_list().unwrap_or_default().iter().rev())
@@ -112,20 +150,24 @@ fn read_header(header: &Message<'_>) -> ParsedMail {
     let language = language.and_then(|tag| Language::from_tag(tag));
     let message_id = header.message_id().filter(|id| is_usable_message_id(id));
     ParsedMail {
-        author: classify_mail_author(&headers, &claimed_address.to_ascii_lowercase()),
-        from: claimed_address.parse().ok(),
-        sender_name: clean_mail_line(name, 4 * MAX_NAME_CHARS)
-            .chars()
-            .take(MAX_NAME_CHARS)
-            .collect(),
+        author: classify_mail_author(&headers, &claimed.unwrap_or("").to_lowercase(), &subject),
+        from,
+        sender_name: sender_name.unwrap_or_default(),
+        reply_to: read_mailbox(header.reply_to()),
+        has_several_senders: senders.filter(|one| one.contains('@')).count() > 1,
+        sent_by: None,
+        sent_at: sent_secs.map(|secs| Timestamp::from_millis(secs * 1_000)),
+        named_recipients,
         recipients,
-        subject: clean_mail_line(header.subject().unwrap_or_default(), MAX_SUBJECT_BYTES),
+        subject,
         language: language.map(|language| language.as_str().to_owned()).unwrap_or_default(),
         message_id: message_id.unwrap_or_default().to_owned(),
         content_hash: [0; 32],
         references: references.take(MAX_REFERENCES).map(ToString::to_string).collect(),
         whole_text: String::new(),
         reply_text: String::new(),
+        folded_text: String::new(),
+        original: None,
         files: Vec::new(),
         omissions: BTreeSet::new(),
         delivery_failure: None,
@@ -141,7 +183,6 @@ impl ParsedMail {
         }
         let (text, is_shortened) = part.decode_text();
         self.omissions.extend(is_shortened.then_some(MailOmission::TextShortened));
-        let text = if part.media_type().1 == "html" { html_to_text(&text) } else { text };
         self.whole_text.extend([text.as_str(), "\n"]);
     }
 
@@ -166,7 +207,8 @@ impl ParsedMail {
     fn read_delivery_report(&mut self, parts: &[MimePart<'_>]) {
         let is_report = |part: &&MimePart<'_>| part.media_type().1.ends_with("delivery-status");
         let report = parts.iter().find(is_report).map(|part| part.decode_text().0);
-        self.delivery_failure = find_permanent_failure(&self.headers, &report.unwrap_or_default());
+        self.delivery_failure =
+            find_permanent_failure(&report.unwrap_or_default(), &self.subject, &self.whole_text);
         let find_returned_id = |part: &MimePart<'_>| {
             let (text, _) = part.decode_text();
             let at = text.to_ascii_lowercase().find("message-id:")?;

@@ -21,7 +21,7 @@ fn multipart(kind: &str, parts: &[&str]) -> String {
 fn text_files_and_header_are_read() {
     let plain = "Content-Type: text/plain; charset=ISO-8859-1\r\n\
         Content-Transfer-Encoding: quoted-printable\r\n\r\nGr=F6=\r\n=DFe\r\n\r\n> old";
-    let texts = multipart("alternative", &[plain, "Content-Type: text/html\r\n\r\n<p>HTML</p>"]);
+    let texts = multipart("alternative", &[plain, "Content-Type: text/html\r\n\r\n<p>old</p>"]);
     let file = "Content-Type: image/png; name=\"../a.pdf\"\r\n\
         Content-Transfer-Encoding: BASE64\r\n\r\nJVBERi0x";
     let mail = parse_with_sender(format!(
@@ -50,7 +50,7 @@ fn unknown_encodings_and_nul_bytes_leave_readable_text() {
         "Content-Type: multipart/mixed; boundary=missing",
     ] {
         let mail = parse_with_sender([header.as_bytes(), b"\r\n\r\nHe\0llo \xff!"].concat());
-        assert_eq!(mail.whole_text, "Hello \u{fffd}!", "{header}");
+        assert_eq!(mail.whole_text, "Hello ÿ!", "{header}");
     }
 }
 
@@ -95,8 +95,23 @@ fn bounce_names_the_returned_mail_and_the_reason() {
 }
 
 #[test]
-fn mail_from_two_addresses_has_no_sender() {
+fn mail_from_two_addresses_belongs_to_the_first() {
     let raw = RawMail::from_bytes(b"From: a@x.example, b@y.example\r\n\r\nHi".to_vec());
-    assert!(parse_mail(&raw).unwrap().from.is_none());
+    let mail = parse_mail(&raw).unwrap();
+    assert_eq!((mail.from.unwrap().as_str(), mail.has_several_senders), ("a@x.example", true));
     assert!(parse_mail(&RawMail::from_bytes(Vec::new())).is_none());
+}
+
+#[test]
+fn original_lacks_the_secrets_of_our_mail_in_every_encoding() {
+    let mail = |mac: &str, plain: &str, html: &str| {
+        let plain = format!("Content-Transfer-Encoding: quoted-printable\r\n\r\n=F6 {plain}");
+        let html =
+            format!("Content-Type: text/html\r\nContent-Transfer-Encoding: base64\r\n\r\n{html}");
+        let texts = multipart("alternative", &[&html, &plain]);
+        format!("To: a+{}{}@shop.example\r\n{texts}", "0".repeat(32), mac.repeat(16))
+    };
+    let parsed = parse_with_sender(mail("f", "/por=\r\ntal/#secret", "L3BvcnRhbC8jc2VjcmV0"));
+    let expected = mail("x", "/portal/#removed", "L3BvcnRhbC8jcmVtb3ZlZA==");
+    assert_eq!(parsed.original.unwrap(), format!("{FROM}{expected}"));
 }

@@ -1,5 +1,5 @@
-//! Cuts the quoted history and the signature from a reply. In doubt it keeps a line, because a
-//! lost question costs more than a repeated answer.
+//! Finds the quoted history and the signature of a reply, which the workspace folds. In doubt a
+//! line stays unfolded.
 
 use frontdesk_core::files::file_name::changes_text_direction;
 use frontdesk_core::text::cut_to_bytes;
@@ -59,22 +59,27 @@ const DEVICE_SIGNATURES: [&str; 9] = [
 const MAX_SIGNATURE_LINES: usize = 8;
 /// The header of a quoted mail has at most so many lines, with empty ones.
 const MAX_QUOTED_HEADER_LINES: usize = 10;
-/// The secret of a link to the portal follows one of these. Link scanners encode the path.
-const PORTAL_LINK_PATHS: [&str; 3] = ["/portal/#", "%2Fportal%2F%23", "%2fportal%2f%23"];
+/// The secret of a link in our mails follows one of these. Link scanners encode the path.
+const SECRET_LINK_PATHS: [&str; 5] =
+    ["/#link=", "%2F%23link%3D", "/portal/#", "%2Fportal%2F%23", "%2fportal%2f%23"];
 
 /// Removes control characters, and the secrets of quoted links, which the staff must not get.
 pub(super) fn clean_mail_text(text: &str) -> String {
     let is_kept = |c: &char| !c.is_control() || matches!(c, '\n' | '\t');
     let text: String = text.chars().filter(is_kept).collect();
-    PORTAL_LINK_PATHS.into_iter().fold(text, remove_secrets_after).trim().to_owned()
+    replace_link_secrets(text, "…").trim().to_owned()
 }
 
-fn remove_secrets_after(text: String, path: &str) -> String {
+pub(super) fn replace_link_secrets(text: String, mark: &str) -> String {
+    SECRET_LINK_PATHS.into_iter().fold(text, |text, path| replace_secrets_after(&text, path, mark))
+}
+
+fn replace_secrets_after(text: &str, path: &str, mark: &str) -> String {
     let is_in_secret = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
     let mut pieces = text.split(path);
     let mut cleaned = pieces.next().unwrap_or_default().to_owned();
     for piece in pieces {
-        cleaned.extend([path, "…", piece.trim_start_matches(is_in_secret)]);
+        cleaned.extend([path, mark, piece.trim_start_matches(is_in_secret)]);
     }
     cleaned
 }
@@ -87,17 +92,17 @@ pub(super) fn clean_mail_line(text: &str, max_bytes: usize) -> String {
     cut_to_bytes(&line, max_bytes).trim().to_owned()
 }
 
-/// The new words of a reply, or all of it if none would remain. `is_marker` recognises the first
-/// line of our own mails.
-pub(super) fn cut_quoted_history(text: &str, is_marker: fn(&str) -> bool) -> String {
+/// The new words of a reply and the rest, which is empty if no words would remain. `is_marker`
+/// recognises the first line of our own mails.
+pub(super) fn split_quoted_history(text: &str, is_marker: fn(&str) -> bool) -> (String, String) {
     let lines: Vec<&str> = text.lines().collect();
     let own_lines = &lines[..find_unprefixed_history(&lines, is_marker).unwrap_or(lines.len())];
     // Thunderbird puts the signature below the quotation, the others above it.
     let own_lines = without_signature(without_final_quotation(without_signature(own_lines)));
     let kept: Vec<&str> = own_lines.iter().copied().filter(|line| !is_marker(line)).collect();
     match kept.join("\n").trim() {
-        "" => text.trim().to_owned(),
-        own_text => own_text.to_owned(),
+        "" => (text.trim().to_owned(), String::new()),
+        own_text => (own_text.to_owned(), lines[own_lines.len()..].join("\n").trim().to_owned()),
     }
 }
 
@@ -170,7 +175,9 @@ fn without_attribution<'a>(lines: &'a [&'a str]) -> &'a [&'a str] {
         [rest @ .., empty, first, second]
             if empty.trim().is_empty()
                 && first.contains(|c: char| c.is_ascii_digit())
-                && (first.trim_end().ends_with(['<', '>', ')']) || second.starts_with('<'))
+                && (first.trim_end().ends_with(['<', '>', ')'])
+                    || second.starts_with('<')
+                    || first.contains('@') && !is_attribution(second))
                 && is_attribution(&format!("{first} {second}")) =>
         {
             rest
@@ -198,7 +205,7 @@ mod tests {
     use super::*;
 
     fn cut(text: &str) -> String {
-        cut_quoted_history(text, |line| line.contains("##-"))
+        split_quoted_history(text, |line| line.contains("##-")).0
     }
 
     #[test]

@@ -1,9 +1,11 @@
-//! Decides what becomes of a mail. A robot's mail never becomes a message, so it cannot fire a rule,
-//! wake a conversation or get an answer.
+//! Decides what becomes of a mail. An automatic reply never becomes a message, so it cannot fire a
+//! rule, wake a conversation or get an answer.
 //!
 //! After an error, the same mail may be received again. A refusal is a receipt and is final.
 
 use super::automatic_mail::MailAuthor;
+use super::correspondents::is_own_address;
+use super::kept_out::{BLOCKED, NO_SENDER, TOO_MANY_MAILS};
 use super::mail_identity::sender_visitor_id;
 use super::parsed_mail::{ParsedMail, parse_mail};
 use super::sender_check::check_sender;
@@ -16,9 +18,10 @@ use crate::channels::files::FileNeed;
 use crate::context::store_error_to_api_error;
 use crate::mail::outgoing::MailKey;
 use crate::mail::record_activity;
-use crate::mail::status::{MailKind, MailProblem, MailState, MailStatus};
+use crate::mail::status::{MailProblem, MailStatus};
 use frontdesk_core::conversation::{ConversationSummary, SenderCheck};
-use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
+use frontdesk_core::customers::mail_visitor_id;
+use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_core::limits::{LimitScope, Requester, Resource};
 use frontdesk_core::mail::MailAddress;
 use frontdesk_rpc::{ApiError, MailReceipt, RawMail, SiteConfig, with_deadline};
@@ -93,7 +96,7 @@ impl MailReceiver {
         file_need: FileNeed,
     ) -> Result<MailReceipt, ReceiveError> {
         let result = match self.parse_on_thread(raw).await {
-            Some(mail) => self.receive_parsed_mail(site, &mail, file_need).await,
+            Some(mut mail) => self.receive_parsed_mail(site, &mut mail, file_need).await,
             None => Ok(refusal("this is not a mail that can be read")),
         };
         let outcome = result.as_ref().map_or("postponed", <&str>::from);
@@ -114,7 +117,7 @@ impl MailReceiver {
     async fn receive_parsed_mail(
         &self,
         site: Option<&SiteId>,
-        mail: &ParsedMail,
+        mail: &mut ParsedMail,
         file_need: FileNeed,
     ) -> Result<MailReceipt, ReceiveError> {
         let load_key = || MailKey::load_from_store(&self.context.store);
@@ -127,9 +130,14 @@ impl MailReceiver {
             }
             None => self.find_addressed_site(mail, &threads).await?,
         };
-        let Some(site) = site else { return Ok(refusal("no single site has this address")) };
+        let Some(site) = site else { return Ok(self.refuse_unknown_address(mail).await?) };
         threads.retain(|thread| thread.summary.site == site.id);
+        mail.follow_reply_to(&site.mail, &threads);
+        let answered = threads.first().map(|thread| thread.summary.id);
         let received = self.receive_mail_for_site(&site, mail, key, threads, file_need).await;
+        if let Ok(receipt) = &received {
+            self.list_if_kept_out(&site, mail, receipt, answered).await?;
+        }
         received.map_err(|error| match error {
             ApiError::RateLimited { .. } => ReceiveError::SiteLimit(site.id.clone(), error),
             _ => ReceiveError::Other(error),
@@ -141,35 +149,34 @@ impl MailReceiver {
         site: &SiteConfig,
         mail: &ParsedMail,
         key: &MailKey,
-        threads: Vec<FoundThread>,
+        mut threads: Vec<FoundThread>,
         file_need: FileNeed,
     ) -> Result<MailReceipt, ApiError> {
         let answered = threads.first().map(|thread| &thread.summary);
         if mail.author == MailAuthor::MailServer {
             return self.record_bounce(mail, key, answered).await;
         }
-        let is_from_site = |from: &MailAddress| {
-            site.mail.sender_address.as_ref() == Some(from)
-                || site.mail.find_incoming_address(from).is_some()
-        };
+        let is_from_site = mail.from.as_ref().is_some_and(|from| is_own_address(&site.mail, from));
         if key.parse_message_id(&mail.message_id).is_some()
-            || mail.from.as_ref().is_some_and(is_from_site)
+            || is_from_site && mail.author != MailAuthor::Person
         {
             return Ok(MailReceipt::Robot);
         }
-        if mail.author == MailAuthor::Robot {
+        if mail.author == MailAuthor::AutomaticReply {
             self.record_refusal(mail, answered, MailProblem::AutomaticReply).await?;
             return Ok(MailReceipt::Robot);
         }
         let Some(from) = &mail.from else {
             self.record_refusal(mail, answered, MailProblem::OtherSender).await?;
-            return Ok(refusal("the mail needs one valid From address in ASCII"));
+            return Ok(refusal(NO_SENDER));
         };
         let trusts_server = self.context.settings.trust_authentication_results;
-        let check = check_sender(&mail.headers, from.domain(), trusts_server);
+        let check = mail.limit_check(check_sender(&mail.headers, from.domain(), trusts_server));
         let visitor = sender_visitor_id(&site.id, from, check);
         let sender = MailSender { address: from.as_str(), check, visitor };
         let personal = PersonalMail { site, mail, from, sender, file_need };
+        let as_colleague = self.find_thread_of_colleague(&personal, key, &threads).await?;
+        threads.extend(as_colleague);
         self.receive_personal_mail(personal, threads).await
     }
 
@@ -217,7 +224,8 @@ impl MailReceiver {
         let now = self.context.clock.now();
         let record = store.record_incoming_mail(&site.id, &mail_id, record, now).await;
         let record = record.map_err(store_error_to_api_error)?;
-        personal.sender.check = own_thread.and_then(check_of).unwrap_or(sender.check);
+        personal.sender.check =
+            mail.limit_check(own_thread.and_then(check_of).unwrap_or(sender.check));
         let claimed = new_link.map(|link| link.claimed);
         let receipt = self.append_mail(&personal, record.conversation, claimed).await?;
         if let Some(link) = new_link {
@@ -239,10 +247,11 @@ impl MailReceiver {
         let thread_visitor = thread.map(|thread| VisitorId::from_uuid(thread.summary.visitor.id));
         let mut visitors = vec![address_owner, sender.visitor];
         visitors.extend(thread_visitor);
+        visitors.extend(mail.sent_by.as_ref().map(|address| mail_visitor_id(&site.id, address)));
         visitors.dedup();
         for visitor in visitors {
             if self.context.is_blocked(&site.id, visitor).await? {
-                return Ok(Some(refusal("the sender is blocked")));
+                return Ok(Some(refusal(BLOCKED)));
             }
         }
         // Mail that anybody could have written must not use up the budget of a verified sender.
@@ -268,27 +277,7 @@ impl MailReceiver {
             None => self.list_latest_conversations(personal).await?.into_iter().next(),
         };
         self.record_refusal(mail, shown_in.as_ref(), MailProblem::TooManyMails).await?;
-        Ok(Some(refusal("the sender has written too many mails")))
-    }
-
-    async fn record_bounce(
-        &self,
-        mail: &ParsedMail,
-        key: &MailKey,
-        thread: Option<&ConversationSummary>,
-    ) -> Result<MailReceipt, ApiError> {
-        let (Some(reason), Some(thread)) = (&mail.delivery_failure, thread) else {
-            // A warning about a delay, or a report that only a person can read.
-            self.record_refusal(mail, thread, MailProblem::AutomaticReply).await?;
-            return Ok(MailReceipt::Robot);
-        };
-        let mut references = mail.references.iter().filter_map(|id| key.parse_message_id(id));
-        let returned = references.find(|reference| reference.conversation == thread.id);
-        let (kind, seq) = returned.map_or((MailKind::Answers, Seq::ZERO), |r| (r.kind, r.seq));
-        let status = MailStatus::of_outgoing_mail(kind, seq, MailState::Bounced)
-            .with_problem(MailProblem::Rejected, reason);
-        record_activity(&self.context, thread.id, status.to_activity()).await?;
-        Ok(MailReceipt::Bounce)
+        Ok(Some(refusal(TOO_MANY_MAILS)))
     }
 
     async fn record_refusal(

@@ -116,6 +116,19 @@ impl CourierStore {
         self.execute(insert).await
     }
 
+    pub(crate) async fn count_postponed_mails(
+        &self,
+        mailbox: &str,
+        site: &SiteId,
+    ) -> StoreResult<u32> {
+        let count = sql!(
+            "SELECT count(*) FROM postponed_mails WHERE mailbox = $1 AND site = $2",
+            mailbox,
+            site
+        );
+        self.fetch_one(count, Row::read).await
+    }
+
     /// The first mails of each site.
     pub(crate) async fn list_postponed_mails(
         &self,

@@ -25,6 +25,10 @@ pub(super) struct FoundThread {
 }
 
 impl FoundThread {
+    pub(super) fn has_address(&self, address: &MailAddress) -> bool {
+        self.summary.mail_address.iter().any(|own| own.eq_ignore_ascii_case(address.as_str()))
+    }
+
     pub(super) fn as_candidate(&self) -> ThreadCandidate<'_> {
         ThreadCandidate {
             evidence: self.evidence,

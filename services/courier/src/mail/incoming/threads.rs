@@ -1,5 +1,5 @@
 //! Decides whether a mail may continue a conversation. Whatever the mail refers to, it must never
-//! land in the conversation of another address, or of somebody who has only claimed its address.
+//! land in the conversation of a stranger, or of somebody who has only claimed its address.
 
 use frontdesk_core::conversation::{ConversationSummary, MAX_UNANSWERED_MESSAGES, SenderCheck};
 use frontdesk_core::ids::VisitorId;
@@ -15,6 +15,8 @@ pub(super) enum ThreadEvidence {
     Signed,
     /// The sender's earlier mail, or the reference in the subject. A stranger may know these.
     Unsigned,
+    /// The sender was in Cc, and has written to the customer too.
+    Copied,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -42,6 +44,9 @@ impl MailSender<'_> {
         &self,
         candidate: &ThreadCandidate<'_>,
     ) -> Option<SenderCheck> {
+        if candidate.evidence == ThreadEvidence::Copied {
+            return Some(self.check);
+        }
         if !(candidate.is_address_proven && self.has_address_of(candidate)) {
             return None;
         }

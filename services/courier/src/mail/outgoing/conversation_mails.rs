@@ -7,21 +7,28 @@ use super::mailer::{MailDraft, MailFailure, Mailer, sender_address};
 use super::mime::{MailAuthor, reply_subject};
 use super::plan::{PlannedContent, PlannedMail, is_reply_to_mail};
 use super::texts::{MailTexts, fill_in_site, texts_for_language};
-use super::{CALL_DEADLINE, read_events};
+use super::{CALL_DEADLINE, read_events_before};
+use crate::channels::files::read_file;
 use crate::mail::MAIL_CHANNEL;
 use crate::mail::status::{MailKind, MailProblem};
-use frontdesk_core::conversation::{ConversationSummary, Event, EventBody, SUBJECT_ATTRIBUTE};
+use frontdesk_core::conversation::{
+    Activity, Attachment, ConversationSummary, Event, EventBody, SUBJECT_ATTRIBUTE,
+};
 use frontdesk_core::ids::Seq;
+use frontdesk_core::mail::copies::{recipients_of_copy, split_addresses};
+use frontdesk_core::mail::facts::{CC, COLLEAGUE, SUBJECT, TO};
 use frontdesk_core::mail::{MailAddress, MailClass};
+use frontdesk_core::messages::escape_markdown;
 use frontdesk_core::principal::ParticipantKind;
 use frontdesk_core::rules::fill_in_name;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_core::site::opening_hours::NamedTimeZone;
-use frontdesk_rpc::{ApiError, EventPageQuery, with_deadline};
+use frontdesk_rpc::{ApiError, with_deadline};
 
 /// A page has at most 200 events and about 256 KiB.
 const MAX_TRANSCRIPT_PAGES: usize = 4;
-const PAGE_EVENTS: u32 = 200;
+/// In Base64 they take 9.6 MB, and Postfix accepts 10.24 MB by default.
+const MAX_ATTACHED_BYTES: u32 = 7_000_000;
 
 pub(super) struct ConversationMails<'a> {
     pub(super) mailer: &'a Mailer,
@@ -30,7 +37,11 @@ pub(super) struct ConversationMails<'a> {
 }
 
 impl ConversationMails<'_> {
-    pub(super) async fn send_planned_mail(&self, mail: &PlannedMail) -> Result<(), MailFailure> {
+    /// Returns the recipients in Cc who must still get their copy.
+    pub(super) async fn send_planned_mail(
+        &self,
+        mail: &PlannedMail,
+    ) -> Result<Vec<MailAddress>, MailFailure> {
         let own_address = self.summary.mail_address.as_ref().and_then(|text| text.parse().ok());
         let to: Option<MailAddress> = match &mail.content {
             PlannedContent::Transcript(Some(address)) => address.parse().ok(),
@@ -39,7 +50,8 @@ impl ConversationMails<'_> {
         let to = to.ok_or(MailFailure::Impossible(MailProblem::NoAddress))?;
         let mut draft = self.draft_mail(mail).await?;
         // A transcript for another address must not let its reader write as the verified visitor.
-        let is_for_visitor = own_address.as_ref() == Some(&to);
+        let is_for_visitor = own_address.as_ref() == Some(&to) && !draft.answer.is_copy;
+        draft.answer.cc.retain(|address| *address != to);
         let recipient =
             if is_for_visitor { MailRecipient::Visitor } else { MailRecipient::ThirdParty };
         let id = self.message_id(mail.kind, mail.seq, recipient).await?;
@@ -48,7 +60,8 @@ impl ConversationMails<'_> {
         if is_for_visitor {
             self.add_ways_to_answer(&mut draft).await?;
         }
-        self.mailer.send_mail(self.site, admitted, draft).await
+        let cc = if is_for_visitor { draft.answer.cc.clone() } else { Vec::new() };
+        self.mailer.send_mail(self.site, admitted, draft).await.map(|()| cc)
     }
 
     fn texts(&self) -> &'static MailTexts {
@@ -68,12 +81,15 @@ impl ConversationMails<'_> {
     async fn draft_mail(&self, mail: &PlannedMail) -> Result<MailDraft, MailFailure> {
         let mut draft = match &mail.content {
             PlannedContent::Messages(events) => self.draft_answers(mail, events).await?,
+            PlannedContent::Copy(sent) => self.draft_copy(mail, sent).await?,
             PlannedContent::Transcript(_) => self.draft_transcript(mail.seq).await?,
             PlannedContent::Template(name) => self.draft_template(name)?,
         };
         let (texts, reference) = (self.texts(), self.summary.reference);
         draft.content.footer_lines.push(format!("{} {reference}", texts.reference));
-        draft.content.footer_lines.push(fill_in_site(texts.why_sent, &self.site.title));
+        if draft.content.signature.is_none() {
+            draft.content.footer_lines.push(fill_in_site(texts.why_sent, &self.site.title));
+        }
         Ok(draft)
     }
 
@@ -110,16 +126,78 @@ impl ConversationMails<'_> {
             if is_first { draft.subject.clone() } else { texts.answers_heading.into() };
         if let Some(last_mail) = last_mail {
             draft.references.push(last_mail.external_id.to_string());
-            if let Some(subject) = last_mail.data.get("subject") {
+            let is_ours = |to: &MailAddress| self.site.mail.find_incoming_address(to).is_some();
+            draft.addressed = last_mail.fact(TO).parse().ok().filter(is_ours);
+            if let Some(subject) = last_mail.data.get(SUBJECT) {
                 draft.subject = reply_subject(subject);
             }
         }
         if mail.class == MailClass::Answer {
             draft.author = MailAuthor::Person;
+            if events.iter().any(is_reply_to_mail) {
+                draft.answer.cc = recipients_of_copy(&earlier);
+            }
+            draft.content.signature = self.find_signature(events).await?;
         } else if !is_first && events.iter().any(is_reply_to_mail) {
             draft.author = MailAuthor::AutoReply;
         }
+        draft.answer.files = self.read_small_files(events).await?;
         Ok(draft)
+    }
+
+    async fn draft_copy(
+        &self,
+        mail: &PlannedMail,
+        sent: &Activity,
+    ) -> Result<MailDraft, MailFailure> {
+        let [first_seq, seq] =
+            ["first_seq", "seq"].map(|key| Seq::new(sent.value(key).parse().unwrap_or_default()));
+        let (mut events, _) = self.read_events_before(seq.next()).await?;
+        events.retain(|event| event.seq >= first_seq && is_reply_to_mail(event));
+        let mut draft =
+            self.draft_answers(&PlannedMail { first_seq, ..mail.clone() }, &events).await?;
+        // The id of the thread is the customer's secret.
+        draft.references.remove(0);
+        draft.reply_to = self.reply_address(&draft);
+        (draft.answer.cc, draft.answer.is_copy) = (split_addresses(sent.value(CC)), true);
+        Ok(draft)
+    }
+
+    /// `None` for the unread lines of a live chat, which are no letter.
+    async fn find_signature(&self, events: &[Event]) -> Result<Option<String>, ApiError> {
+        let writer = events.iter().rev().find_map(|event| match event.body {
+            EventBody::Message { delivery: Some(_), .. } => Some((event.by.agent_id()?, &event.by)),
+            _ => None,
+        });
+        let Some((id, writer)) = writer else { return Ok(None) };
+        let call = self.mailer.context.desk.read_mail_signature(&self.site.id, id);
+        let own = with_deadline(CALL_DEADLINE, "desk", call).await?;
+        Ok(Some(if own.is_empty() { escape_markdown(&writer.name) } else { own }))
+    }
+
+    /// The link in the mail leads to the files that do not fit.
+    async fn read_small_files(
+        &self,
+        events: &[Event],
+    ) -> Result<Vec<(Attachment, Vec<u8>)>, ApiError> {
+        let (mut files, mut room) = (Vec::new(), MAX_ATTACHED_BYTES);
+        for event in events {
+            let EventBody::Message { attachments, .. } = &event.body else { continue };
+            for file in attachments {
+                let Some(rest) = room.checked_sub(file.size) else { continue };
+                match read_file(&self.mailer.context, &self.site.id, file.id).await {
+                    Err(ApiError::NotFound(_)) => continue,
+                    bytes => files.push((file.clone(), Vec::from(bytes?))),
+                }
+                room = rest;
+            }
+        }
+        Ok(files)
+    }
+
+    fn reply_address(&self, draft: &MailDraft) -> Option<MailAddress> {
+        let of_queue = self.site.mail.reply_address_for_queue(&self.summary.queue);
+        draft.addressed.as_ref().or(of_queue).cloned()
     }
 
     async fn draft_transcript(&self, request_seq: Seq) -> Result<MailDraft, MailFailure> {
@@ -171,9 +249,8 @@ impl ConversationMails<'_> {
         let url = self.mailer.public_link(&format!("portal/#{secret}"))?;
         draft.content.button = Some(MailLink { label: self.texts().open_conversation, url });
         let tag = self.mailer.mail_key().await?.plus_tag(id);
-        let address = self.site.mail.reply_address_for_queue(&self.summary.queue);
         // Without the tag, the Message-ID still finds the conversation.
-        draft.reply_to = address.map(|a| a.with_plus_tag(&tag).unwrap_or_else(|| a.clone()));
+        draft.reply_to = self.reply_address(draft).map(|a| a.with_plus_tag(&tag).unwrap_or(a));
         Ok(())
     }
 
@@ -188,7 +265,9 @@ impl ConversationMails<'_> {
             _ => return None,
         };
         let is_by_recipient = event.by.kind == ParticipantKind::Visitor;
+        let colleague = event.body.origin_fact(COLLEAGUE);
         let author = match &*event.by.name {
+            _ if !colleague.is_empty() => colleague,
             _ if is_by_recipient => self.texts().you,
             "" => self.site.title.as_str(),
             name => name,
@@ -203,15 +282,7 @@ impl ConversationMails<'_> {
         })
     }
 
-    /// One page, and whether there are earlier events.
     async fn read_events_before(&self, end: Seq) -> Result<(Vec<Event>, bool), ApiError> {
-        let query = EventPageQuery {
-            conversation: self.summary.id,
-            principal: None,
-            exclusive_start: end,
-            limit: PAGE_EVENTS,
-            backwards: true,
-        };
-        read_events(&self.mailer.context, query).await
+        read_events_before(&self.mailer.context, self.summary.id, end).await
     }
 }

@@ -1,9 +1,10 @@
 //! Keeps the newest mails of `frontdesk dev` in memory instead of sending them, and writes the
 //! mails of a customer who answers them.
 
-use super::mime::{ComposedMail, MailAuthor, reply_subject};
+use super::mime::{AnswerParts, ComposedMail, MailAuthor, reply_subject};
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::mail::MailAddress;
+use frontdesk_core::mail::copies::join_addresses;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{ApiError, DevMail, DevMailDraft};
@@ -37,8 +38,9 @@ impl DevMailbox {
         site: SiteId,
         conversation: Option<ConversationId>,
         at: Timestamp,
-        mail: ComposedMail,
+        mut mail: ComposedMail,
     ) {
+        mail.answer.files.clear();
         let mut kept = self.0.lock();
         kept.last_number += 1;
         let number = kept.last_number;
@@ -59,10 +61,14 @@ impl DevMailbox {
             number: *number,
             at: *at,
             from: format!("{} <{}>", mail.from_name, mail.from),
-            to: mail.to.to_string(),
+            to: if mail.answer.is_copy {
+                join_addresses(&mail.answer.cc)
+            } else {
+                mail.to.to_string()
+            },
             subject: mail.subject.clone(),
             html: mail.html.clone().unwrap_or_default(),
-            can_be_answered: mail.reply_to.is_some(),
+            can_be_answered: mail.reply_to.is_some() && !mail.answer.is_copy,
         };
         self.0.lock().newest_first.iter().map(describe).collect()
     }
@@ -118,5 +124,6 @@ fn compose_customer_mail(
         unsubscribe_url: None,
         text,
         html: None,
+        answer: AnswerParts::default(),
     }
 }

@@ -24,6 +24,8 @@ pub(super) struct MailContent {
     pub(super) messages: Vec<ShownMessage>,
     pub(super) button: Option<MailLink>,
     pub(super) footer_lines: Vec<String>,
+    /// Markdown. A mail with a signature looks like a letter: it has no heading and no frame.
+    pub(super) signature: Option<String>,
 }
 
 pub(super) struct ShownMessage {
@@ -52,7 +54,7 @@ pub(super) struct MailLayout<'a> {
 impl MailContent {
     pub(super) fn with_heading(texts: &'static MailTexts, heading: String) -> Self {
         let (introduction, messages, footer_lines) = (String::new(), Vec::new(), Vec::new());
-        Self { texts, heading, introduction, messages, button: None, footer_lines }
+        Self { texts, heading, introduction, messages, button: None, footer_lines, signature: None }
     }
 }
 
@@ -61,18 +63,21 @@ impl MailLayout<'_> {
         let (content, texts) = (self.content, self.content.texts);
         let mut blocks = Vec::new();
         blocks.extend(self.can_be_answered.then(|| reply_marker_line(texts.reply_marker)));
-        blocks.extend([content.heading.clone(), content.introduction.clone()]);
+        let is_framed = content.signature.is_none();
+        blocks.extend(is_framed.then(|| content.heading.clone()));
+        blocks.push(content.introduction.clone());
         for message in &content.messages {
             let time = Some(&message.time).filter(|time| !time.is_empty());
             let time = time.map(|time| format!(" ({time})")).unwrap_or_default();
-            let mut lines = vec![format!("{}{time}:", message.author)];
+            let mut lines = Vec::from_iter(is_framed.then(|| format!("{}{time}:", message.author)));
             let text = (!message.is_by_recipient).then(|| markdown_to_text(&message.text));
             lines.extend(text.as_ref().unwrap_or(&message.text).lines().map(str::to_owned));
             lines.extend(message.file_names.iter().map(|name| format!("[{}: {name}]", texts.file)));
             blocks.push(lines.join("\n"));
         }
+        blocks.extend(content.signature.as_deref().map(markdown_to_text));
         blocks.extend(content.button.iter().map(|link| format!("{}:\n{}", link.label, link.url)));
-        blocks.extend(self.can_be_answered.then(|| texts.reply_hint.to_owned()));
+        blocks.extend((is_framed && self.can_be_answered).then(|| texts.reply_hint.to_owned()));
         let mut footer = vec![format!("-- \n{}", self.site.title)];
         footer.extend(content.footer_lines.iter().cloned());
         footer.extend(self.unsubscribe_url.map(|url| format!("{}: {url}", texts.unsubscribe)));
@@ -83,6 +88,9 @@ impl MailLayout<'_> {
 
     pub(super) fn to_html(&self) -> String {
         let (content, texts) = (self.content, self.content.texts);
+        if let Some(signature) = &content.signature {
+            return self.letter_to_html(signature).into_string();
+        }
         let page = html! {
             (DOCTYPE)
             html lang=(texts.language) {
@@ -114,6 +122,32 @@ impl MailLayout<'_> {
             }
         };
         page.into_string()
+    }
+
+    fn letter_to_html(&self, signature: &str) -> Markup {
+        let (content, texts) = (self.content, self.content.texts);
+        html! {
+            (DOCTYPE)
+            html lang=(texts.language) {
+                head { meta charset="utf-8"; title { (content.heading) } }
+                body style={ (BODY_STYLE) ";background:#ffffff" } {
+                    @if self.can_be_answered {
+                        p style=(SMALL_STYLE) { (reply_marker_line(texts.reply_marker)) }
+                    }
+                    @for message in &content.messages {
+                        div dir="auto" { (PreEscaped(markdown_to_html(&message.text))) }
+                        @for name in &message.file_names { p { (texts.file) ": " b { (name) } } }
+                    }
+                    div dir="auto" { (PreEscaped(markdown_to_html(signature))) }
+                    p style={ (SMALL_STYLE) ";padding-top:12px;border-top:1px solid #e0e1e6" } {
+                        (content.footer_lines.join(" · "))
+                        @if let Some(link) = &content.button {
+                            " · " a href=(link.url) target="_blank" { (link.label) }
+                        }
+                    }
+                }
+            }
+        }
     }
 
     fn card_to_html(&self) -> Markup {

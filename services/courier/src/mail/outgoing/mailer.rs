@@ -4,7 +4,7 @@
 use super::dev_mailbox::DevMailbox;
 use super::layout::{MailContent, MailLayout};
 use super::mail_key::MailKey;
-use super::mime::{ComposedMail, MailAuthor};
+use super::mime::{AnswerParts, ComposedMail, MailAuthor};
 use super::smtp::{SmtpFailure, SmtpServer};
 use super::texts::MailTexts;
 use crate::CourierContext;
@@ -60,6 +60,9 @@ pub(super) struct MailDraft {
     pub(super) references: Vec<String>,
     pub(super) author: MailAuthor,
     pub(super) content: MailContent,
+    /// The site's address to which the customer has written.
+    pub(super) addressed: Option<MailAddress>,
+    pub(super) answer: AnswerParts,
 }
 
 impl MailDraft {
@@ -72,6 +75,8 @@ impl MailDraft {
             references: Vec::new(),
             author: MailAuthor::Program,
             content,
+            addressed: None,
+            answer: AnswerParts::default(),
         }
     }
 }
@@ -178,9 +183,10 @@ impl Mailer {
             unsubscribe_url: unsubscribe_url.as_deref(),
         };
         let (text, html) = (layout.to_plain_text(), Some(layout.to_html()));
+        let addressed = draft.addressed.as_ref().filter(|_| !site.mail.only_sender_address);
         Ok(ComposedMail {
             from_name: site.mail.sender_name.clone().unwrap_or_else(|| site.title.clone()),
-            from: sender_address(site)?.clone(),
+            from: addressed.unwrap_or(sender_address(site)?).clone(),
             to: mail.to.clone(),
             reply_to: draft.reply_to,
             subject: draft.subject,
@@ -190,6 +196,7 @@ impl Mailer {
             unsubscribe_url,
             text,
             html,
+            answer: draft.answer,
         })
     }
 }

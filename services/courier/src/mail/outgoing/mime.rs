@@ -1,8 +1,9 @@
 //! Builds the MIME message of a mail. No text from outside can add a header or a recipient.
 
+use frontdesk_core::conversation::Attachment;
 use frontdesk_core::mail::MailAddress;
 use lettre::address::Envelope;
-use lettre::message::header::{HeaderName, HeaderValue};
+use lettre::message::header::{ContentType, HeaderName, HeaderValue};
 use lettre::message::{Mailbox, MessageBuilder, MultiPart, SinglePart};
 use lettre::{Address, Message};
 
@@ -16,6 +17,15 @@ pub(super) enum MailAuthor {
     /// A program, in reply to a mail.
     AutoReply,
     Program,
+}
+
+/// The parts that only the answers of the staff have.
+#[derive(Clone, Default)]
+pub(super) struct AnswerParts {
+    pub(super) cc: Vec<MailAddress>,
+    /// The people in `cc` get a mail of their own, which lacks the customer's secret links.
+    pub(super) is_copy: bool,
+    pub(super) files: Vec<(Attachment, Vec<u8>)>,
 }
 
 /// A finished mail. Ids have no angle brackets.
@@ -35,6 +45,7 @@ pub(super) struct ComposedMail {
     pub(super) text: String,
     /// `None` for a mail that is plain text only.
     pub(super) html: Option<String>,
+    pub(super) answer: AnswerParts,
 }
 
 impl ComposedMail {
@@ -43,7 +54,9 @@ impl ComposedMail {
         let (from, to) = (to_smtp_address(&self.from)?, to_smtp_address(&self.to)?);
         let reply_to = self.reply_to.as_ref().map(to_smtp_address).transpose()?;
         let bounce_address = reply_to.clone().unwrap_or_else(|| from.clone());
-        let envelope = Envelope::new(Some(bounce_address), vec![to.clone()]);
+        let cc = self.answer.cc.iter().map(to_smtp_address).collect::<Result<Vec<_>, _>>()?;
+        let recipients = if self.answer.is_copy { cc.clone() } else { vec![to.clone()] };
+        let envelope = Envelope::new(Some(bounce_address), recipients);
         let mut builder = Message::builder()
             .envelope(envelope.map_err(|error| error.to_string())?)
             .from(Mailbox::new(name.clone(), from))
@@ -53,14 +66,25 @@ impl ComposedMail {
         if let Some(address) = reply_to {
             builder = builder.reply_to(Mailbox::new(name, address));
         }
+        builder = cc.into_iter().fold(builder, |builder, to| builder.cc(Mailbox::new(None, to)));
         let builder = self.add_automation_headers(self.add_thread_headers(builder));
         let message = match self.html.clone() {
-            Some(html) => {
-                builder.multipart(MultiPart::alternative_plain_html(self.text.clone(), html))
-            }
+            Some(html) => builder.multipart(self.build_body(html)),
             None => builder.singlepart(SinglePart::plain(self.text.clone())),
         };
         message.map_err(|error| error.to_string())
+    }
+
+    fn build_body(&self, html: String) -> MultiPart {
+        let texts = MultiPart::alternative_plain_html(self.text.clone(), html);
+        if self.answer.files.is_empty() {
+            return texts;
+        }
+        self.answer.files.iter().fold(MultiPart::mixed().multipart(texts), |body, (file, bytes)| {
+            let kind = ContentType::parse(&file.media_type).unwrap_or(ContentType::TEXT_PLAIN);
+            let part = lettre::message::Attachment::new(file.name.to_string());
+            body.singlepart(part.body(bytes.clone(), kind))
+        })
     }
 
     fn add_thread_headers(&self, builder: MessageBuilder) -> MessageBuilder {
@@ -135,6 +159,7 @@ mod tests {
             unsubscribe_url: Some(format!("https://chat.example/{}", "x".repeat(90))),
             text: "text".into(),
             html: Some("<p>html</p>".into()),
+            answer: AnswerParts::default(),
         };
         let message = mail.to_mime_message().unwrap();
         assert_eq!(message.envelope().to().len(), 1);

@@ -26,6 +26,7 @@ pub(crate) use service::OutgoingMailService;
 
 use crate::CourierContext;
 use frontdesk_core::conversation::Event;
+use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_proto::convert::decode_event;
 use frontdesk_rpc::{ApiError, EventPageQuery, with_deadline};
 use std::time::Duration;
@@ -44,4 +45,15 @@ pub(crate) async fn read_events(
         page.events.iter().map(|entry| decode_event(&entry.encoded_event, entry.previous_seq));
     let events = events.collect::<Result<Vec<_>, _>>();
     Ok((events.map_err(|error| ApiError::Internal(error.to_string()))?, page.has_more))
+}
+
+/// One page, and whether there are earlier events. The `end` 0 gives the newest events.
+pub(super) async fn read_events_before(
+    context: &CourierContext,
+    conversation: ConversationId,
+    end: Seq,
+) -> Result<(Vec<Event>, bool), ApiError> {
+    let (exclusive_start, principal, limit) = (end, None, 200);
+    let query = EventPageQuery { conversation, principal, exclusive_start, limit, backwards: true };
+    read_events(context, query).await
 }

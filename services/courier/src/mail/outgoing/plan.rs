@@ -4,8 +4,11 @@
 use crate::mail::MAIL_CHANNEL;
 use crate::mail::status::{MailKind, MailState, MailStatus, finished_mail};
 use frontdesk_core::channels::is_messenger;
-use frontdesk_core::conversation::{ConversationSummary, Event, EventBody, OPENING_MESSAGE_SEQ};
+use frontdesk_core::conversation::{
+    Activity, ConversationSummary, Event, EventBody, OPENING_MESSAGE_SEQ,
+};
 use frontdesk_core::ids::Seq;
+use frontdesk_core::mail::facts::CC;
 use frontdesk_core::mail::transcript::{may_mail_transcript, transcript_recipient};
 use frontdesk_core::mail::{MailClass, MailSettings};
 use frontdesk_core::principal::{Participant, ParticipantKind};
@@ -23,6 +26,8 @@ pub(super) const MAIL_PATIENCE: Millis = Millis::from_mins(3 * 24 * 60);
 pub(super) enum PlannedContent {
     /// Events with a message, in their order.
     Messages(Vec<Event>),
+    /// The status of the answer that the customer has got, which names the recipients in Cc.
+    Copy(Box<Activity>),
     /// `None`: to the conversation's address.
     Transcript(Option<Arc<str>>),
     /// The name of a template.
@@ -106,6 +111,11 @@ fn plan_mails_of_event(summary: &ConversationSummary, event: &Event) -> Vec<Plan
             let to = summary.mail_address.as_deref().unwrap_or_default();
             let has_transcript = fired.sends_transcript() && may_mail_transcript(summary, to);
             template.into_iter().chain(has_transcript.then(|| transcript(None))).collect()
+        }
+        EventBody::Activity(sent)
+            if finished_mail(event).is_some() && !sent.value(CC).is_empty() =>
+        {
+            vec![mail(MailKind::Copy, MailClass::Answer, PlannedContent::Copy(sent.clone()))]
         }
         _ => Vec::from_iter(transcript_recipient(event).map(|to| transcript(Some(to.into())))),
     }

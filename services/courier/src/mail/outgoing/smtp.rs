@@ -2,9 +2,12 @@
 //! machine.
 
 use crate::CourierSettings;
+use crate::mail::oauth::MailTokens;
+use lettre::transport::smtp::authentication::{Credentials, Mechanism};
 use lettre::transport::smtp::client::{Certificate, Tls, TlsParameters};
-use lettre::transport::smtp::{self, PoolConfig};
+use lettre::transport::smtp::{self, AsyncSmtpTransportBuilder, PoolConfig};
 use lettre::{AsyncSmtpTransport, AsyncTransport as _, Message, Tokio1Executor};
+use percent_encoding::percent_decode_str;
 use std::net::IpAddr;
 use std::path::Path;
 use std::time::Duration;
@@ -22,7 +25,11 @@ pub(super) enum SmtpFailure {
     Permanent(String),
 }
 
-pub(super) struct SmtpServer(AsyncSmtpTransport<Tokio1Executor>);
+pub(super) struct SmtpServer {
+    builder: AsyncSmtpTransportBuilder,
+    /// With the user's name.
+    oauth: Option<(String, MailTokens)>,
+}
 
 impl SmtpServer {
     /// `None` if no server is set. An error never contains the URL, which may contain a password.
@@ -37,9 +44,22 @@ impl SmtpServer {
             .map_err(|error| invalid(&error))?;
         // A connection whose mail was given up halfway must not carry the next mail.
         let no_reuse = PoolConfig::new().max_size(0);
-        Ok(Some(Self(
-            builder.tls(tls).timeout(Some(CONNECT_TIMEOUT)).pool_config(no_reuse).build(),
-        )))
+        let builder = builder.tls(tls).timeout(Some(CONNECT_TIMEOUT)).pool_config(no_reuse);
+        let user = percent_decode_str(url.username()).decode_utf8_lossy().into_owned();
+        let uses_oauth = !user.is_empty() && url.password().is_none();
+        let tokens = uses_oauth.then(|| MailTokens::from_settings(settings)).transpose();
+        let oauth = tokens.map_err(|reason| invalid(&reason))?.map(|tokens| (user, tokens));
+        Ok(Some(Self { builder, oauth }))
+    }
+
+    async fn build_transport(&self) -> Result<AsyncSmtpTransport<Tokio1Executor>, String> {
+        let Some((user, tokens)) = &self.oauth else { return Ok(self.builder.clone().build()) };
+        let login = Credentials::new(user.clone(), tokens.access_token().await?);
+        Ok(self.builder.clone().credentials(login).authentication(vec![Mechanism::Xoauth2]).build())
+    }
+
+    fn forget_token(&self) {
+        self.oauth.iter().for_each(|(_, tokens)| tokens.forget_token());
     }
 
     pub(super) async fn send_mail(
@@ -47,15 +67,18 @@ impl SmtpServer {
         message: Message,
         deadline: Duration,
     ) -> Result<(), SmtpFailure> {
-        match tokio::time::timeout(deadline, self.0.send(message)).await {
-            Ok(result) => result.map(drop).map_err(classify_error),
+        let transport = self.build_transport().await.map_err(SmtpFailure::Temporary)?;
+        match tokio::time::timeout(deadline, transport.send(message)).await {
+            Ok(sent) => sent.map(drop).inspect_err(|_| self.forget_token()).map_err(classify_error),
             Err(_) => Err(SmtpFailure::Temporary("the SMTP server did not answer in time".into())),
         }
     }
 
     /// Connects and signs in.
     pub(super) async fn check_connection(&self) -> Result<(), String> {
-        match tokio::time::timeout(CHECK_DEADLINE, self.0.test_connection()).await {
+        let transport = self.build_transport().await?;
+        let checked = tokio::time::timeout(CHECK_DEADLINE, transport.test_connection()).await;
+        match checked.map(|result| result.inspect_err(|_| self.forget_token())) {
             Ok(Ok(true)) => Ok(()),
             Ok(Err(error)) => Err(error.to_string()),
             Ok(Ok(false)) | Err(_) => Err("the SMTP server did not answer in time".into()),
@@ -88,9 +111,11 @@ fn choose_tls(url: &Url, ca_file: Option<&Path>) -> Result<Tls, String> {
     match (url.scheme(), mode.as_deref()) {
         ("smtps", None) => Ok(Tls::Wrapper(parameters()?)),
         ("smtp", Some("required")) => Ok(Tls::Required(parameters()?)),
-        ("smtp", None) if is_local || url.password().is_none() => Ok(Tls::None),
+        ("smtp", None) if is_local || url.username().is_empty() && url.password().is_none() => {
+            Ok(Tls::None)
+        }
         _ => Err("courier.smtp_url: use smtps://HOST or smtp://HOST?tls=required; \
-                  only a URL without a password may be smtp://HOST"
+                  only a URL without a user may be smtp://HOST"
             .into()),
     }
 }

@@ -4,7 +4,7 @@
 use super::conversation_mails::ConversationMails;
 use super::mailer::{MailFailure, MailTransport, Mailer, count_mail};
 use super::plan::{MAIL_PATIENCE, PlannedMail, mail_retry_delay, plan_mails};
-use super::{CALL_DEADLINE, read_events};
+use super::{CALL_DEADLINE, read_events_before};
 use crate::follow::{
     BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
 };
@@ -13,13 +13,14 @@ use crate::mail::status::{MailProblem, MailState, MailStatus, mail_status_activi
 use async_trait::async_trait;
 use frontdesk_core::conversation::{ConversationSummary, Event};
 use frontdesk_core::ids::Seq;
+use frontdesk_core::mail::copies::join_addresses;
+use frontdesk_core::mail::facts::CC;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_rpc::{ApiError, EventPageQuery, with_deadline};
+use frontdesk_rpc::{ApiError, with_deadline};
 use std::sync::Arc;
 
 /// For each site. Mail servers limit the connections of one client.
 const MAX_CONCURRENT_CONVERSATIONS: usize = 4;
-const MAX_NEWER_EVENTS: u32 = 200;
 /// An answer that a limit holds back is tried again after this time.
 const LIMIT_PAUSE: Millis = Millis::from_mins(10);
 
@@ -73,11 +74,12 @@ impl MailSubscriber {
             if let Err(MailFailure::ServerAway(reason)) = &result {
                 outage = Some(reason.clone());
             }
-            let status = status_of_attempt(&mail, result, batch.now)?;
+            let cc = result.as_ref().map(join_addresses).unwrap_or_default();
+            let status = status_of_attempt(&mail, result.map(drop), batch.now)?;
             if status.state == MailState::Delayed {
                 unfinished.push((mail.first_seq, batch.now + LIMIT_PAUSE));
             }
-            self.record_status(&summary, status, &events).await?;
+            self.record_status(&summary, status, &cc, &events).await?;
         }
         let (Some((first_seq, _)), Some(due_at)) =
             (unfinished.first(), unfinished.iter().map(|(_, due_at)| *due_at).min())
@@ -105,15 +107,7 @@ impl MailSubscriber {
         let mut events = batch.events.clone();
         if summary.head_seq > batch.last_seq() {
             // The newest events, because a status is always appended at the end.
-            let (exclusive_start, limit) = (Seq::ZERO, MAX_NEWER_EVENTS);
-            let query = EventPageQuery {
-                conversation,
-                principal: None,
-                exclusive_start,
-                limit,
-                backwards: true,
-            };
-            let (newest, _) = read_events(context, query).await?;
+            let (newest, _) = read_events_before(context, conversation, Seq::ZERO).await?;
             events.extend(newest.into_iter().filter(|event| {
                 event.seq > batch.last_seq() && mail_status_activity(event).is_some()
             }));
@@ -125,6 +119,7 @@ impl MailSubscriber {
         &self,
         summary: &ConversationSummary,
         status: MailStatus,
+        cc: &str,
         events: &[Event],
     ) -> Result<(), ApiError> {
         count_mail(status.kind.into(), status.state.into());
@@ -141,7 +136,9 @@ impl MailSubscriber {
                 "failed to send a mail, the conversation shows the reason"
             );
         }
-        record_activity(&self.0.context, summary.id, status.to_activity()).await
+        let mut activity = status.to_activity();
+        activity.data.extend((!cc.is_empty()).then(|| (CC.into(), cc.into())));
+        record_activity(&self.0.context, summary.id, activity).await
     }
 }
 

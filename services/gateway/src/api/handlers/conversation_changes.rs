@@ -11,6 +11,7 @@ use crate::live::requests::guests::{load_mentioned_agents, notify_mentioned_agen
 use crate::live::requests::message_files::MessageFiles;
 use frontdesk_core::conversation::{Command, CommandError, CommandOutcome, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ClientMsgId, ConversationId, Seq};
+use frontdesk_core::mail::copies::mail_copies_activity;
 use frontdesk_core::principal::{Origin, Participant};
 use frontdesk_core::site::queue_limit::ReadableQueues;
 use frontdesk_proto::client_errors::error_to_client_error;
@@ -48,6 +49,7 @@ pub(super) fn add_handlers(Handlers { signed_in, .. }: &mut Handlers) {
     signed_in.add(change_several);
     signed_in.add(create_message);
     signed_in.add(create_note);
+    signed_in.add(set_mail_copies);
 }
 
 async fn change_one(
@@ -196,6 +198,17 @@ async fn create_note(call: Call, request: v1::CreateNoteRequest) -> Result<v1::S
     let sent = submit_for_sent(&call, id, note).await?;
     notify_mentioned_agents(&call, call.caller(), &mentions, &sent, &request.text);
     Ok(sent)
+}
+
+async fn set_mail_copies(
+    call: Call,
+    request: v1::SetMailCopiesRequest,
+) -> Result<v1::Sent, ApiError> {
+    let id = request.conversation_id.parse()?;
+    admit_change(&call, id).await?;
+    let choice = mail_copies_activity(message_id("")?, &request.addresses);
+    let choice = choice.map_err(|reason| ApiError::invalid_field("addresses", reason))?;
+    submit_for_sent(&call, id, Command::RecordActivity(Box::new(choice))).await
 }
 
 fn message_id(request_id: &str) -> Result<ClientMsgId, ApiError> {

@@ -1,0 +1,162 @@
+//! The tables of the mails that stayed out of the inbox, and of the agents' signatures.
+
+use crate::store::DeskStore;
+use frontdesk_core::customers::mail_visitor_id;
+use frontdesk_core::ids::{AgentId, ConversationId, SiteId, VisitorId};
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_proto::v1::KeptOutMail;
+use frontdesk_store::desk::{Row, StoreResult, as_json};
+use frontdesk_store::sql;
+
+const KEPT_OUT_LIFETIME: Millis = Millis::from_mins(30 * 24 * 60);
+/// The hourly check leaves a site this many. In between, a flood can reach five times as many.
+const KEPT_MAILS: u32 = 1_000;
+const SELECT_MAILS: &str = "SELECT mail FROM kept_out_mails WHERE site = $1 AND received_at > 0";
+const NEWEST_FIRST: &str = "ORDER BY received_at DESC, id";
+
+pub(crate) enum KeptOutSelection {
+    OfVisitor(VisitorId),
+    OfConversation(ConversationId),
+    ReceivedUntil(Timestamp),
+}
+
+impl DeskStore {
+    pub(crate) async fn add_kept_out_mail(
+        &self,
+        site: &SiteId,
+        mail: &KeptOutMail,
+        now: Timestamp,
+    ) -> StoreResult<()> {
+        let visitor = mail_visitor_id(site, &mail.sender);
+        let count = sql!("SELECT count(*) FROM kept_out_mails WHERE site = $1", site);
+        if self.fetch_one::<u32>(count, Row::read).await? >= 5 * KEPT_MAILS {
+            return Ok(());
+        }
+        let insert = sql!(
+            "INSERT INTO kept_out_mails (site, id, visitor, conversation, received_at, mail)
+            VALUES ($1, $2, $3, $4, $5, $6) ON CONFLICT DO NOTHING",
+            site,
+            mail.id,
+            visitor,
+            mail.conversation_id.parse::<ConversationId>().ok(),
+            now,
+            as_json(mail),
+        );
+        self.execute(insert).await
+    }
+
+    /// Newest first.
+    pub(super) async fn list_kept_out_mails(
+        &self,
+        site: &SiteId,
+        skipped: u32,
+        limit: u32,
+    ) -> StoreResult<Vec<KeptOutMail>> {
+        let select = sql!("{SELECT_MAILS} {NEWEST_FIRST} LIMIT $2 OFFSET $3", site, limit, skipped);
+        self.fetch_all(select, Row::read_json).await
+    }
+
+    /// The newest 200, which fit into one page of an export.
+    pub(crate) async fn list_kept_out_mails_of(
+        &self,
+        site: &SiteId,
+        visitor: VisitorId,
+    ) -> StoreResult<Vec<KeptOutMail>> {
+        let select =
+            sql!("{SELECT_MAILS} AND visitor = $2 {NEWEST_FIRST} LIMIT 200", site, visitor);
+        self.fetch_all(select, Row::read_json).await
+    }
+
+    /// `cutoff` is that of the site's retention.
+    pub(crate) async fn erase_old_kept_out_mails(
+        &self,
+        site: &SiteId,
+        now: Timestamp,
+        cutoff: Option<Timestamp>,
+    ) -> StoreResult<()> {
+        let select = sql!(
+            "SELECT received_at FROM kept_out_mails WHERE site = $1 {NEWEST_FIRST} LIMIT 1 OFFSET $2",
+            site,
+            KEPT_MAILS,
+        );
+        let surplus: Option<Timestamp> = self.fetch_optional(select, Row::read).await?;
+        let until = surplus.into_iter().chain(cutoff).fold(now - KEPT_OUT_LIFETIME, Timestamp::max);
+        self.erase_kept_out_mails(site, KeptOutSelection::ReceivedUntil(until)).await
+    }
+
+    pub(crate) async fn erase_kept_out_mails(
+        &self,
+        site: &SiteId,
+        selection: KeptOutSelection,
+    ) -> StoreResult<()> {
+        let (visitor, conversation, until) = match selection {
+            KeptOutSelection::OfVisitor(visitor) => (Some(visitor), None, None),
+            KeptOutSelection::OfConversation(id) => (None, Some(id), None),
+            KeptOutSelection::ReceivedUntil(until) => (None, None, Some(until)),
+        };
+        let clear = sql!(
+            "UPDATE kept_out_mails SET received_at = 0, mail = ''
+            WHERE site = $1 AND (visitor = $2 OR conversation = $3 OR received_at <= $4)",
+            site,
+            visitor,
+            conversation,
+            until,
+        );
+        let delete = sql!("DELETE FROM kept_out_mails WHERE site = $1 AND received_at = 0", site);
+        self.erase_rows(clear, delete).await
+    }
+
+    pub(crate) async fn read_mail_signature(
+        &self,
+        site: &SiteId,
+        agent: AgentId,
+    ) -> StoreResult<String> {
+        let select = sql!(
+            "SELECT signature FROM mail_signatures WHERE site = $1 AND account = $2",
+            site,
+            agent
+        );
+        Ok(self.fetch_optional(select, Row::read).await?.unwrap_or_default())
+    }
+
+    pub(super) async fn put_mail_signature(
+        &self,
+        site: &SiteId,
+        agent: AgentId,
+        text: &str,
+    ) -> StoreResult<()> {
+        let insert = sql!(
+            "INSERT INTO mail_signatures (site, account, signature) VALUES ($1, $2, $3)
+            ON CONFLICT (site, account) DO UPDATE SET signature = $3",
+            site,
+            agent,
+            text,
+        );
+        self.execute(insert).await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::store::TestStore;
+    use frontdesk_fakes::at_minute;
+    use frontdesk_store::conformance::desk::{add_sites, site_id};
+
+    frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; kept_out_mails_expire);
+
+    async fn kept_out_mails_expire(desk: &mut TestStore) {
+        add_sites(desk, &["one", "two"]).await;
+        let site = site_id("one");
+        let mail = |id: &str| KeptOutMail { id: id.into(), sender: id.into(), ..<_>::default() };
+        for (id, minute) in [("a", 1), ("b", 2), ("b", 3), ("c", 4)] {
+            desk.add_kept_out_mail(&site, &mail(id), at_minute(minute)).await.unwrap();
+        }
+        assert_eq!(desk.list_kept_out_mails(&site, 1, 9).await, Ok(vec![mail("b"), mail("a")]));
+        assert_eq!(desk.list_kept_out_mails(&site_id("two"), 0, 9).await, Ok(vec![]));
+        let of_sender = desk.list_kept_out_mails_of(&site, mail_visitor_id(&site, "b")).await;
+        assert_eq!(of_sender, Ok(vec![mail("b")]));
+        desk.erase_old_kept_out_mails(&site, at_minute(2) + KEPT_OUT_LIFETIME, None).await.unwrap();
+        assert_eq!(desk.list_kept_out_mails(&site, 0, 9).await, Ok(vec![mail("c")]));
+    }
+}
