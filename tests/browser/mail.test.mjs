@@ -2,6 +2,7 @@
 // and the agent sees a linked conversation. The staff gets its links by mail too.
 
 import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import { openAdminPage, saveDraft, signInToAdmin } from "./support/admin.mjs";
 import {
@@ -130,6 +131,37 @@ test("a mail that the agent has written first comes back unread", async () => {
   await reader.page.getByRole("heading", { name: "Re: Your order" }).waitFor();
 });
 
+test("the agent unfolds a quotation, gets the original, and replies to all", async () => {
+  const { page } = agent;
+  const key = (await frontdesk.ctl("bots", "create", "Mail", "--scope", "mail")).trim();
+  const headers = { authorization: `Bearer ${key}`, "content-type": "message/rfc822" };
+  const samples = new URL("../tests/single_server/incoming_mail/samples/", import.meta.url);
+  const post = async (name) => {
+    const mail = await readFile(new URL(`${name}.eml`, samples), "utf8");
+    const body = mail.replace("support@example.com", "support@demo.example");
+    await fetch(new URL("/v1/mail", frontdesk.workspace), { method: "POST", headers, body });
+  };
+  await post("null-sender-from-postfix");
+  await post("first-mail");
+  await pickConversation(agent, "The lamp that I ordered");
+  const downloading = page.waitForEvent("download");
+  await click(agent, "Original");
+  assert.match(await readFile(await (await downloading).path(), "utf8"), /^From: Mara Quill/);
+  await click(agent, "Reply to all: ivo.brandt@example.com");
+  const copy = page.getByRole("button", { name: "Remove ivo.brandt@example.com from Cc" });
+  await copy.waitFor();
+  await sendAgentMessage(agent, "Which colour do you want?");
+  await openMail("ivo.brandt@example.com");
+  await page.getByRole("log").getByText("Cc: ivo.brandt@example.com").waitFor();
+  await post("answers-inside-outlook-quote");
+  await click(agent, "Quoted text");
+  await page.getByRole("log").getByText("A new lamp.").waitFor();
+  assert.equal(await copy.count(), 0);
+  await post("reply-from-cc");
+  await copy.waitFor();
+  await expectAccessible(agent);
+});
+
 test("a forgotten password is replaced through a mail", async () => {
   const { page } = owner;
   await page.goto(frontdesk.workspace);
@@ -167,6 +199,13 @@ test("the owner changes the sender, adds a template and sends a test mail", asyn
   await expectAccessible(owner);
   await openMail("Your mail settings work");
   await reader.page.getByText("From Harbour & Pine <support@demo.example>").waitFor();
+});
+
+test("the owner reads a mail that was kept out", async () => {
+  await openAdminPage(owner, "Filtered mail");
+  await owner.page.getByText("Delivery report").click();
+  await owner.page.getByText("does not exist").waitFor();
+  await expectAccessible(owner);
 });
 
 test("the owner mails an invitation", async () => {

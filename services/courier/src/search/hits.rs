@@ -150,8 +150,8 @@ impl<'r> HitReader<'r> {
                     && !finder.has_best_excerpt()
                 {
                     finder.consider_text(text);
-                    let facts = [SUBJECT, FOLDED].map(|key| event.body.origin_fact(key));
-                    facts.iter().filter(|f| !f.is_empty()).for_each(|f| finder.consider_text(f));
+                    finder.consider_text(event.body.origin_fact(SUBJECT));
+                    finder.consider_text(event.body.origin_fact(FOLDED));
                 }
             }
             next_page = page.next_page;

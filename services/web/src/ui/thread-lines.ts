@@ -165,6 +165,7 @@ function groupMessages(lines: ThreadLine[]): ThreadLine[] {
     const isSameGroup =
       previousLine.by.kind === line.by.kind &&
       previousLine.by.id === line.by.id &&
+      previousLine.event?.message?.origin?.sender === line.event?.message?.origin?.sender &&
       previousLine.messageKind === line.messageKind &&
       line.timeMs - previousLine.timeMs < MAX_MESSAGE_GROUP_GAP_MS &&
       dayKey(previousLine.timeMs) === dayKey(line.timeMs);

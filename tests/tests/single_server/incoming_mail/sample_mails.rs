@@ -18,7 +18,10 @@ mail:
 const RULES: &str = "
 questions:
   - { name: stars, kind: stars, text: { en: 'How was it?' } }
-  - { name: menu, kind: choice, text: { en: Choose }, choices: [{ name: a, label: { en: A } }] }
+  - name: menu
+    kind: choice
+    text: { en: Choose }
+    choices: [{ name: a, label: { en: A } }, { name: b, label: { en: B } }]
 rules:
   - { name: thanks, on: started, do: [{ message: { en: Thanks } }, { ask: menu }] }
   - { name: refund, on: started, when: { text: [refund] }, do: [{ tag: refund }] }
@@ -160,6 +163,5 @@ async fn rules_see_subject_and_sender_and_answer_no_machine_or_old_mail() {
     poster.post_sample("continued", "rating-by-mail").await;
     let lines = supervisor.read_lines(&id).await;
     assert!(!lines.iter().any(|line| line == "reopened" || line.contains("Choose")), "{lines:?}");
-    let state = caller.call_json("GetConversation", json!({ "conversationId": id })).await;
-    assert_eq!(state["rating"], 5, "{state}");
+    assert_eq!(supervisor.wait_for_conversation(&lines[0]).await.rating, 5);
 }

@@ -134,10 +134,10 @@ impl ConversationMails<'_> {
         }
         if mail.class == MailClass::Answer {
             draft.author = MailAuthor::Person;
-            if events.iter().any(is_reply_to_mail) {
+            draft.content.signature = self.find_signature(events).await?;
+            if draft.content.signature.is_some() {
                 draft.answer.cc = recipients_of_copy(&earlier);
             }
-            draft.content.signature = self.find_signature(events).await?;
         } else if !is_first && events.iter().any(is_reply_to_mail) {
             draft.author = MailAuthor::AutoReply;
         }
@@ -153,7 +153,7 @@ impl ConversationMails<'_> {
         let [first_seq, seq] =
             ["first_seq", "seq"].map(|key| Seq::new(sent.value(key).parse().unwrap_or_default()));
         let (mut events, _) = self.read_events_before(seq.next()).await?;
-        events.retain(|event| event.seq >= first_seq && is_reply_to_mail(event));
+        events.retain(|event| event.seq >= first_seq && event.by.id != self.summary.visitor.id);
         let mut draft =
             self.draft_answers(&PlannedMail { first_seq, ..mail.clone() }, &events).await?;
         // The id of the thread is the customer's secret.

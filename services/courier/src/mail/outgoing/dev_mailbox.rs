@@ -118,6 +118,7 @@ fn compose_customer_mail(
         from,
         to,
         reply_to: None,
+        bounces_to: None,
         subject,
         references: Vec::new(),
         author: MailAuthor::Person,

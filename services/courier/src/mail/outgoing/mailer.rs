@@ -188,6 +188,7 @@ impl Mailer {
             from_name: site.mail.sender_name.clone().unwrap_or_else(|| site.title.clone()),
             from: addressed.unwrap_or(sender_address(site)?).clone(),
             to: mail.to.clone(),
+            bounces_to: draft.reply_to.clone().filter(|_| !site.mail.only_sender_address),
             reply_to: draft.reply_to,
             subject: draft.subject,
             message_id: mail.record.message_id.clone(),

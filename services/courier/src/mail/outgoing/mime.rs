@@ -34,8 +34,9 @@ pub(super) struct ComposedMail {
     pub(super) from_name: String,
     pub(super) from: MailAddress,
     pub(super) to: MailAddress,
-    /// Also receives bounces.
     pub(super) reply_to: Option<MailAddress>,
+    /// `from` if absent.
+    pub(super) bounces_to: Option<MailAddress>,
     pub(super) subject: String,
     pub(super) message_id: String,
     /// The last one is the mail that this one answers.
@@ -53,7 +54,7 @@ impl ComposedMail {
         let name = Some(single_line(&self.from_name)).filter(|name| !name.is_empty());
         let (from, to) = (to_smtp_address(&self.from)?, to_smtp_address(&self.to)?);
         let reply_to = self.reply_to.as_ref().map(to_smtp_address).transpose()?;
-        let bounce_address = reply_to.clone().unwrap_or_else(|| from.clone());
+        let bounce_address = to_smtp_address(self.bounces_to.as_ref().unwrap_or(&self.from))?;
         let cc = self.answer.cc.iter().map(to_smtp_address).collect::<Result<Vec<_>, _>>()?;
         let recipients = if self.answer.is_copy { cc.clone() } else { vec![to.clone()] };
         let envelope = Envelope::new(Some(bounce_address), recipients);
@@ -152,6 +153,7 @@ mod tests {
             from: "help@shop.example".parse().unwrap(),
             to: "ada@customer.example".parse().unwrap(),
             reply_to: "help+1@shop.example".parse().ok(),
+            bounces_to: "help+1@shop.example".parse().ok(),
             subject: hostile.into(),
             message_id: "3@shop.example".into(),
             references: vec!["1@shop.example".into(), hostile.into()],

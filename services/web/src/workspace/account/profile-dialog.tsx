@@ -4,8 +4,9 @@ import type { ApiRequest } from "@frontdesk/client/api";
 import { LockIcon, ShieldCheckIcon } from "lucide-preact";
 import { useRef, useState } from "preact/hooks";
 import { getPictureUrl } from "../agents/agent-avatar";
-import { Avatar, Button, FormDialog } from "../kit";
+import { Avatar, Button, FormDialog, Labeled, LoadFailure } from "../kit";
 import type { StaffStore } from "../store/staff-store";
+import { useQuery } from "../store/use-workspace";
 import { useSubmission } from "./account-calls";
 import { CurrentPasswordField, FormProblem, NameField, NewPasswordField } from "./account-fields";
 import { SecurityDialog } from "./security-dialog";
@@ -28,6 +29,8 @@ export function ProfileDialog({ store, close }: ProfileDialogProps) {
   const [hasNewPicture, setHasNewPicture] = useState(false);
   const [isChangingPassword, setChangingPassword] = useState(false);
   const [showsSecurity, setShowsSecurity] = useState(false);
+  const savedSignature = useQuery("GetOwnMailSignature", store.welcome?.sendsMail ? {} : undefined);
+  const [signature, setSignature] = useState<string>();
   const fileInput = useRef<HTMLInputElement>(null);
   const { problem, setProblem, run } = useSubmission();
   const changePicture = (next: string) => {
@@ -40,6 +43,7 @@ export function ProfileDialog({ store, close }: ProfileDialogProps) {
       name,
       picture: hasNewPicture ? (picture.split(",")[1] ?? "") : undefined,
     };
+    if (signature !== undefined) await store.call("SetOwnMailSignature", { text: signature });
     await store.changeOwnAccount(() => session.call("ChangeOwnProfile", request));
     if (hasNewPicture) {
       store.ownPictureChangedAt = Date.now();
@@ -79,6 +83,12 @@ export function ProfileDialog({ store, close }: ProfileDialogProps) {
           />
         </div>
         <NameField value={name} onChange={setName} />
+        <LoadFailure {...savedSignature} />
+        {store.welcome?.sendsMail && (
+          <Labeled label={t("signature")} help={t("signatureHelp")}>
+            <textarea rows={3} maxLength={500} disabled={!savedSignature.data} value={signature ?? savedSignature.data?.text} onInput={(event) => setSignature(event.currentTarget.value)} />
+          </Labeled>
+        )}
         <div class="account-links">
           <Button class="menu-item" onClick={() => setChangingPassword(true)}>
             <LockIcon /> {t("changePassword")}

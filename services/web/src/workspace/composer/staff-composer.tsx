@@ -7,6 +7,7 @@ import { UploadListView, type UploadTexts } from "../../ui/file-upload";
 import type { UploadList } from "../../ui/uploads";
 import { AgentAvatar } from "../agents/agent-avatar";
 import { keysLabel, useCommands } from "../app/commands";
+import { lazyComponent } from "../app/lazy";
 import { useCopilot } from "../copilot/use-copilot";
 import { Button } from "../kit";
 import type { ChatProps } from "../store/chat-props";
@@ -22,6 +23,7 @@ import { SuggestionList } from "./suggestion-list";
 import { t } from "./texts";
 import "./composer.css";
 
+const MailCopies = lazyComponent(async () => (await import("../mail/mail-copies")).MailCopies);
 const MODES = {
   reply: { Icon: ReplyIcon, key: "r" },
   note: { Icon: LockIcon, key: "n" },
@@ -68,6 +70,7 @@ export function StaffComposer(props: ChatProps) {
       {copilot.panels}
       <div class="composer" data-mode={mode} {...createFileHandlers(props)}>
         <ComposerModes {...props} focus={() => controls.current?.focus()} />
+        {mode === "reply" && chat.wroteByMail && store.welcome?.sendsMail && <MailCopies {...props} />}
         <SuggestionList
           label={t("colleagues")}
           suggestions={mentions}

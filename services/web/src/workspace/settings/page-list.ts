@@ -13,6 +13,7 @@ import {
   ListChecksIcon,
   type LucideIcon,
   MailIcon,
+  MailXIcon,
   MessageCircleIcon,
   RocketIcon,
   ShieldIcon,
@@ -55,6 +56,7 @@ const GROUPS = {
     ),
     page("sites", GlobeIcon, async () => (await import("./sites/sites-page")).SitesPage),
     page("mail", MailIcon, async () => (await import("./mail/mail-page")).MailPage),
+    page("kept-out", MailXIcon, async () => (await import("./mail/kept-out-page")).KeptOutPage),
     page("keys", KeyRoundIcon, async () => (await import("./sites/api-keys-page")).ApiKeysPage),
     page(
       "webhooks",
@@ -120,7 +122,7 @@ export function pageOfSection(section: string): string {
 
 /** A supervisor gets the one page that works without the document. */
 export function listPageGroups(role: { isAdministrator: boolean; isSupervisor: boolean }) {
-  const mayOpen = (path: string) => (path === "blocked" ? role.isSupervisor : role.isAdministrator);
+  const mayOpen = (path: string) => (["blocked", "kept-out"].includes(path) ? role.isSupervisor : role.isAdministrator);
   const groups = Object.entries(GROUPS).map(([name, pages]) => ({
     title: t.optional(`group.${name}`),
     pages: pages.filter(({ path }) => mayOpen(path)),

@@ -25,6 +25,7 @@ import { t } from "./texts";
 const TranslatedMessage = lazyComponent(
   async () => (await import("../copilot/translation")).TranslatedMessage,
 );
+const MailDetails = lazyComponent(async () => (await import("../mail/mail-details")).MailDetails);
 const DELIVERY_ICONS = { waiting: ClockIcon, sent: CheckIcon, read: CheckCheckIcon };
 
 interface ThreadMessageProps extends ChatProps {
@@ -36,7 +37,7 @@ interface ThreadMessageProps extends ChatProps {
 }
 
 export function ThreadMessage(props: ThreadMessageProps) {
-  const { chat, line } = props;
+  const { line } = props;
   const origin = line.event?.message?.origin;
   const content = line.erased ? <em>{t("erased")}</em> : <MessageContent line={line} />;
   return (
@@ -56,7 +57,7 @@ export function ThreadMessage(props: ThreadMessageProps) {
               <LockIcon /> {t(`label.${line.messageKind}`)}
             </span>
           )}
-          <span class="visually-hidden">{line.ours ? staffName(line) : chat.visitorName}: </span>
+          <span class="visually-hidden">{line.ours ? staffName(line) : writerName(props)}: </span>
           {origin?.channel === "email" && <IncomingMailHeading origin={origin} />}
           {props.isTranslated && line.text ? (
             <TranslatedMessage {...props}>{content}</TranslatedMessage>
@@ -66,6 +67,7 @@ export function ThreadMessage(props: ThreadMessageProps) {
           {line.attachments.map((attachment) => (
             <StaffAttachment key={attachment.id} {...props} attachment={attachment} />
           ))}
+          {origin?.channel === "email" && <MailDetails origin={origin} />}
           {origin?.sender && <OriginWarnings origin={origin} />}
         </div>
         <MakeArticleLink {...props} />
@@ -76,16 +78,19 @@ export function ThreadMessage(props: ThreadMessageProps) {
   );
 }
 
+const writerName = ({ chat, line }: ThreadMessageProps) =>
+  line.event?.message?.origin?.data?.colleague ?? chat.visitorName;
 const isAutomatic = ({ by }: MessageLine) => by.kind === "PARTICIPANT_KIND_SYSTEM";
 const staffName = (line: MessageLine) =>
   isAutomatic(line) ? line.by.name || t("automaticMessage") : agentName(line.by);
 
-function WriterFace({ store, chat, line }: ThreadMessageProps) {
+function WriterFace(props: ThreadMessageProps) {
+  const { store, line } = props;
   if (isAutomatic(line)) return <ZapIcon />;
   return line.ours ? (
     <AgentAvatar store={store} agent={line.by} size="sm" />
   ) : (
-    <Avatar name={chat.visitorName} size="sm" />
+    <Avatar name={writerName(props)} size="sm" />
   );
 }
 

@@ -6,7 +6,7 @@ import type { MailOutcome } from "./mail-status";
 import { t } from "./texts";
 
 export function IncomingMailHeading({ origin }: { origin: MessageOrigin }) {
-  const subject = origin.data?.subject;
+  const subject = [origin.data?.colleague, origin.data?.subject].filter(Boolean).join(" · ");
   return (
     <span class="message-kind-label mail-heading" title={origin.sender}>
       <MailIcon />
@@ -20,7 +20,8 @@ export function OriginWarnings({ origin }: { origin: MessageOrigin }) {
   const senderText = t.optional(`sender.${origin.senderCheck}`, { address: origin.sender ?? "" });
   const omitted = origin.data?.omissions?.split(" ") ?? [];
   const omissions = omitted.flatMap((one) => t.optional(`omission.${one}`) ?? []);
-  const hints = new Set(origin.mayBeRobot ? [t("mayBeRobot"), ...omissions] : omissions);
+  const isSuspect = origin.mayBeRobot && !origin.data?.machine && !origin.data?.sent_at;
+  const hints = new Set(isSuspect ? [t("mayBeRobot"), ...omissions] : omissions);
   if (!senderText && hints.size === 0) return null;
   const isForged = origin.senderCheck === "SENDER_CHECK_FAILED";
   return (

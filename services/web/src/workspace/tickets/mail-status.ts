@@ -55,6 +55,7 @@ export function activityText(event: ConversationEvent): string | undefined {
   const status = getMailStatus(event);
   if (!status)
     return activity && (t.optional(`activity.${activity.kind}`, activity.data) ?? activity.text);
+  if (status.cc) return t("sentWithCopy", { addresses: status.cc.replaceAll(" ", ", ") });
   const mail = t.optional(`mailKind.${status.content}`) ?? t("mail");
   const text = t.optional(`mailState.${status.state}`, { mail }) ?? mail;
   const reason = t.optional(`mailProblem.${status.problem}`);

@@ -13,6 +13,7 @@ import {
 } from "../kit";
 import { useDocument } from "../settings-store";
 import { t as common } from "../texts";
+import { MailboxCard } from "./mailbox-card";
 import { ServerCard } from "./server-card";
 import { TemplatesCard } from "./templates-card";
 import { t } from "./texts";
@@ -22,12 +23,14 @@ export function MailPage() {
   return (
     <Page title={common("page.mail")} description={t("intro")}>
       <ServerCard />
+      <MailboxCard />
       <Card title={t("sending")}>
         <FieldRow>
           <Setting path={["mail", "sender_address"]} placeholder="support@shop.example" />
           <Setting path={["mail", "sender_name"]} placeholder={document.draft.title} />
         </FieldRow>
         <Setting path={["mail", "unread_after"]} />
+        <Setting path={["mail", "only_sender_address"]} />
       </Card>
       <AddressesCard />
       <TemplatesCard />

@@ -1,0 +1,62 @@
+// Shows and changes who gets a copy of the next answer. The server decides in the same way, in
+// `core/src/mail/copies.rs`.
+
+import { PlusIcon, ReplyAllIcon, XIcon } from "lucide-preact";
+import { Button, Picker } from "../kit";
+import type { ChatProps } from "../store/chat-props";
+import type { StaffChat } from "../store/staff-chat";
+import { t } from "./texts";
+import "./mail.css";
+
+const splitAddresses = (list = "") => list.split(" ").filter(Boolean);
+
+function findRecipients({ events, ticket }: StaffChat) {
+  const mailAt = events.findLastIndex(({ message }) => message?.origin);
+  const origin = events[mailAt]?.message?.origin;
+  const colleague = splitAddresses(origin?.data?.colleague && origin.sender);
+  const choice = events.slice(mailAt + 1).findLast(({ activity }) => activity?.kind === "mail_copies");
+  const chosen = choice ? splitAddresses(choice.activity?.data?.cc) : colleague;
+  const all = new Set([...colleague, ...splitAddresses(origin?.data?.cc)]);
+  for (const address of [ticket.mailAddress.toLowerCase(), ...chosen]) all.delete(address);
+  return { chosen, missing: [...all] };
+}
+
+export function MailCopies({ store, chat }: ChatProps) {
+  const { chosen, missing } = findRecipients(chat);
+  const choose = async (addresses: string[]) => {
+    // The pressed button disappears.
+    document.querySelector<HTMLElement>(".composer-field")?.focus();
+    await store.attempt(() => store.call("SetMailCopies", { conversationId: chat.id, addresses }));
+  };
+  const add = (address: string) => choose([...new Set([...chosen, address.toLowerCase()])]);
+  return (
+    <div class="mail-copies">
+      <Picker
+        class="ghost small"
+        label={t("addCopy")}
+        placeholder={t("address")}
+        options={missing.map((value) => ({ value, label: value }))}
+        onPick={add}
+        create={add}
+      >
+        <PlusIcon /> {t("cc")}
+      </Picker>
+      {chosen.map((address) => (
+        <Button
+          key={address}
+          class="secondary small"
+          aria-label={t("removeCopy", { address })}
+          onClick={() => choose(chosen.filter((other) => other !== address))}
+        >
+          <span class="truncated">{address}</span> <XIcon />
+        </Button>
+      ))}
+      {missing.length > 0 && (
+        <Button class="ghost small" onClick={() => choose([...chosen, ...missing])}>
+          <ReplyAllIcon />
+          <span class="truncated">{t("replyToAll", { addresses: missing.join(", ") })}</span>
+        </Button>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,28 @@
+// Whether the mailbox can be read, and how many mails wait there.
+
+import { PAGE_LANGUAGE } from "../../page-language";
+import { useQuery } from "../../store/use-workspace";
+import { Badge, Card, LoadFailure, Notice, ProblemText } from "../kit";
+import { t } from "./texts";
+
+export const formatMailTime = (time = "") =>
+  new Date(time).toLocaleString(PAGE_LANGUAGE, { dateStyle: "medium", timeStyle: "short" });
+
+export function MailboxCard({ onlyProblems }: { onlyProblems?: boolean }) {
+  const call = useQuery("GetMailboxStatus", {}, { intervalMs: 10_000 });
+  const { hasMailbox, readAt, error, postponedCount = 0 } = call.data ?? {};
+  if (onlyProblems && !error && !postponedCount) return null;
+  const isMissing = call.data && !hasMailbox;
+  let badge = <Badge>{t(isMissing ? "notSet" : "checking")}</Badge>;
+  if (error) badge = <Badge tone="bad">{t("unreachable")}</Badge>;
+  else if (readAt) badge = <Badge tone="good">{t("connected")}</Badge>;
+  return (
+    <Card title={t("mailbox")} actions={!call.error && badge}>
+      <LoadFailure {...call} />
+      {isMissing && <p class="muted">{t("noMailbox")}</p>}
+      {error && <ProblemText>{t("mailboxError", { error })}</ProblemText>}
+      {readAt && <p class="muted">{t("readAt", { time: formatMailTime(readAt) })}</p>}
+      {postponedCount > 0 && <Notice tone="warning">{t("postponed", { number: postponedCount })}</Notice>}
+    </Card>
+  );
+}
