@@ -3,7 +3,9 @@
 use crate::follow::Cursors;
 use crate::settings::CourierSettings;
 use crate::store::CourierStore;
-use frontdesk_rpc::{ApiError, Assistant, Clock, Desk, Presence, Sessions, ShardOwnership};
+use frontdesk_rpc::{
+    ApiError, Assistant, Clock, Desk, Presence, Sessions, ShardOwnership, VisitorData,
+};
 use frontdesk_store::attachments::AttachmentStore;
 use frontdesk_store::desk::{DeskDatabase, DeskStoreError};
 use std::sync::Arc;
@@ -12,6 +14,7 @@ pub struct CourierDeps {
     pub sessions: Arc<dyn Sessions>,
     pub presence: Arc<dyn Presence>,
     pub desk: Arc<dyn Desk>,
+    pub visitor_data: Arc<dyn VisitorData>,
     pub assistant: Arc<dyn Assistant>,
     /// The desk's database, which also has the courier's tables.
     pub store: DeskDatabase,
@@ -25,6 +28,7 @@ pub(crate) struct CourierContext {
     pub(crate) sessions: Arc<dyn Sessions>,
     pub(crate) presence: Arc<dyn Presence>,
     pub(crate) desk: Arc<dyn Desk>,
+    pub(crate) visitor_data: Arc<dyn VisitorData>,
     pub(crate) assistant: Arc<dyn Assistant>,
     pub(crate) store: CourierStore,
     pub(crate) files: Arc<dyn AttachmentStore>,
@@ -42,6 +46,7 @@ impl CourierContext {
             sessions,
             presence,
             desk,
+            visitor_data: deps.visitor_data,
             assistant,
             store,
             files,

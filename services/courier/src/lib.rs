@@ -7,6 +7,7 @@
 
 mod assignment;
 mod assistant;
+mod channels;
 mod context;
 mod customers;
 mod delayed_rules;
@@ -22,6 +23,7 @@ mod store;
 mod voice;
 mod webhooks;
 
+pub use channels::list_channel_kinds;
 pub(crate) use context::CourierContext;
 pub use context::{CourierDeps, CourierStartError};
 pub use mail::incoming::{examine_mailbox, fuzz_incoming_mail};
@@ -35,4 +37,4 @@ use frontdesk_store::schema;
 
 /// The tables of the subjects. A schema comes after those that it refers to.
 pub const COURIER_SCHEMAS: &[Schema] =
-    &[schema!("follow"), schema!("mail/incoming"), schema!("mail/outgoing")];
+    &[schema!("channels"), schema!("follow"), schema!("mail/incoming"), schema!("mail/outgoing")];

@@ -2,6 +2,7 @@
 
 use crate::assignment::AssignmentSubject;
 use crate::assistant::AssistantSubject;
+use crate::channels::ChannelEngine;
 use crate::delayed_rules::DelayedRuleService;
 use crate::follow::{Follower, Subject};
 use crate::inbox::InboxSubject;
@@ -38,6 +39,8 @@ pub fn start_courier(
 
     let delayed_rules = Arc::new(DelayedRuleService::new(&context)?);
 
+    let channels = Arc::new(ChannelEngine::new(&context)?);
+
     let subjects: Vec<Arc<dyn Subject>> = vec![
         Arc::new(AssignmentSubject(context.clone())),
         webhooks.clone(),
@@ -49,11 +52,12 @@ pub fn start_courier(
         Arc::new(InboxSubject(context.clone())),
         outgoing_mail.clone(),
         incoming_mail.clone(),
+        channels.clone(),
         delayed_rules,
     ];
     let follower = Follower::start_following(&context, subjects, owned_shards);
     let notices = follower.clone();
-    let calls = CourierCalls { notices, webhooks, search, outgoing_mail, incoming_mail };
+    let calls = CourierCalls { notices, webhooks, search, outgoing_mail, incoming_mail, channels };
     Ok(RunningCourier { calls, follower })
 }
 

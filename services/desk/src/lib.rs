@@ -10,6 +10,7 @@ mod attachments;
 mod audit;
 mod backups;
 mod blocks;
+mod channels;
 mod config_history;
 mod configuration;
 mod conversation_links;
@@ -100,6 +101,7 @@ const FEATURES: &[fn(&mut api::Handlers)] = &[
     audit::api::add_handlers,
     backups::add_handlers,
     blocks::add_handlers,
+    channels::add_handlers,
     configuration::api::add_handlers,
     conversations::add_handlers,
     copilot::add_handlers,

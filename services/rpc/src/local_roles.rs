@@ -5,9 +5,9 @@ use crate::commands::command_service;
 use crate::direct_deliveries::direct_delivery_service;
 use crate::remote::{conversation_observer_service, stream_queue_changes};
 use crate::{
-    ApiError, Assistant, ClusterUpdate, Courier, CourierCalls, Desk, DeskApi, IncomingMail,
-    OutgoingMail, ProcessCalls, Queueing, Routing, Search, Sessions, Statistics, VisitorData,
-    Voter, Webhooks,
+    ApiError, Assistant, Channels, ClusterUpdate, Courier, CourierCalls, Desk, DeskApi,
+    IncomingMail, OutgoingMail, ProcessCalls, Queueing, Routing, Search, Sessions, Statistics,
+    VisitorData, Voter, Webhooks,
 };
 use bytes::Bytes;
 use frontdesk_core::ids::NodeId;
@@ -81,6 +81,7 @@ impl LocalRoles {
             .add_service(role_service!(calls.search, Search))
             .add_service(role_service!(calls.outgoing_mail, OutgoingMail))
             .add_service(role_service!(calls.incoming_mail, IncomingMail))
+            .add_service(role_service!(calls.channels, Channels))
     }
 
     pub fn add_assistant(self, assistant: Arc<dyn Assistant>) -> Self {

@@ -25,7 +25,7 @@ use std::sync::Arc;
 
 /// Leaves time to ring a person within 20 s.
 const REPLY_PATIENCE: Millis = Millis::from_secs(17);
-/// An answered mail is resolved after this time without a reply.
+/// An answered mail or messenger chat is resolved after this time without a reply.
 const MAIL_SILENCE: Millis = Millis::from_mins(3 * 24 * 60);
 /// A customer who needs more turns needs a person.
 const MAX_TURNS: u8 = 6;
@@ -147,7 +147,8 @@ impl RuleReaction<'_> {
     /// A visitor's message that the assistant does not take ends the quick replies.
     pub(super) fn pass_message_to_assistant(&mut self, message: &Event, rules: &[&Rule]) {
         let EventBody::Message { text, question, .. } = &message.body else { return };
-        if !self.conversation.is_in_quick_replies() {
+        let goes_on = self.conversation.is_with_assistant() && self.conversation.is_in_messenger();
+        if !self.conversation.is_in_quick_replies() && !goes_on {
             return self.hand_over_to_team(false);
         }
         let ask = self.conversation.open_question().map(|(_, ask)| ask);
@@ -174,10 +175,20 @@ impl RuleReaction<'_> {
 
     /// Call it after all other reactions. `events` are those of the command itself.
     pub(super) fn react_for_assistant(&mut self, command: &Command, events: &[Event]) {
+        let is_in_messenger = self.conversation.is_in_messenger();
+        // The customer's reply wakes the conversation, which takes it from nobody.
+        let is_reply = is_in_messenger && matches!(command, Command::ReceiveMessage(_));
+        let events = if is_reply { &[] } else { events };
         match command {
             _ if !self.conversation.is_with_assistant() => {}
             Command::ReplyAsAssistant { reply, .. } if self.conversation.phase.is_live() => {
                 self.reply_in_chat(reply)
+            }
+            Command::ReplyAsAssistant { reply, .. } if is_in_messenger => {
+                self.reply_in_chat(reply);
+                if self.conversation.is_with_assistant() {
+                    self.snooze_until_reply();
+                }
             }
             Command::ReplyAsAssistant { reply, .. } => self.reply_by_mail(reply),
             Command::RecordActivity(activity) if undoes_mailed_answer(activity) => {
@@ -204,7 +215,7 @@ impl RuleReaction<'_> {
         let suits_channel = match (&conversation.phase, origin) {
             (ConversationPhase::Waiting, None) => true,
             (ConversationPhase::Inbox, Some(origin)) => {
-                !settings.chat_only
+                (!settings.chat_only || conversation.is_in_messenger())
                     && !conversation.may_be_with_robot()
                     && !origin.data.contains_key(CONTINUES_CONVERSATION)
             }
@@ -253,8 +264,7 @@ impl RuleReaction<'_> {
                 if *needs_person {
                     return self.hand_over_to_team(false);
                 }
-                let until = Some(self.now + MAIL_SILENCE);
-                self.append_as_system(self.conversation.events_for_snooze(WakesOn::Reply, until));
+                self.snooze_until_reply();
             }
             AssistantReply::Offer(articles) => {
                 let links: Vec<_> = articles.iter().map(CitedArticle::markdown_link).collect();
@@ -267,6 +277,11 @@ impl RuleReaction<'_> {
                 self.hand_over_to_team(false)
             }
         }
+    }
+
+    fn snooze_until_reply(&mut self) {
+        let until = Some(self.now + MAIL_SILENCE);
+        self.append_as_system(self.conversation.events_for_snooze(WakesOn::Reply, until));
     }
 
     /// A chat joins its queue as a new arrival, so the opening hours and limits of the queue hold.
@@ -288,7 +303,7 @@ impl RuleReaction<'_> {
             kind: QuestionKind::Choice,
             prompt: self.built_in(prompt),
             choices,
-            before_queue: true,
+            before_queue: self.conversation.phase.is_live(),
         };
         self.write_as_assistant(ask.plain_text(), Some(QuestionPart::Ask(ask)));
     }

@@ -10,6 +10,7 @@ use super::limits::*;
 use super::rule_reaction::events_for_macro;
 use super::snooze::WakeReason;
 use super::state::{Conversation, ConversationPhase, Offer};
+use crate::channels::ECHO_PREFIX;
 use crate::ids::{AgentId, ClientMsgId, OfferId, QueueId, Seq};
 use crate::principal::{Audience, Origin, Participant, UserRole};
 use crate::rules::RuleEngine;
@@ -270,7 +271,8 @@ impl Conversation {
         text: &Arc<str>,
         attachments: &[Attachment],
     ) -> Result<Vec<EventBody>, CommandError> {
-        if self.is_resolved() {
+        // The customer already has an answer that was written in the platform's own app.
+        if self.is_resolved() && !(self.is_in_messenger() && id.as_str().starts_with(ECHO_PREFIX)) {
             return Err(CommandError::InvalidState("the conversation is resolved"));
         }
         check_message_content(text, attachments)?;

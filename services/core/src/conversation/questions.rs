@@ -94,6 +94,18 @@ impl AskedQuestion {
         lines.join("\n").into()
     }
 
+    pub(super) fn find_typed_choice(&self, text: &str) -> Option<&OfferedChoice> {
+        let text = text.trim();
+        let find_folded = || {
+            let folded = fold_words(text);
+            self.choices.iter().find(|choice| fold_words(&choice.label) == folded)
+        };
+        // The exact label comes first, because it may be a number.
+        let exact = self.choices.iter().find(|choice| choice.label.trim() == text);
+        let numbered = text.parse::<usize>().ok().and_then(|n| self.choices.get(n.checked_sub(1)?));
+        exact.or(numbered).or_else(find_folded)
+    }
+
     /// Checks the answer, and returns it as a text.
     fn answer_text(&self, input: &AnswerInput) -> Result<Arc<str>, CommandError> {
         let AnswerInput { value, comment, .. } = input;
@@ -155,15 +167,7 @@ impl Conversation {
     /// number may mean anything.
     pub(super) fn choice_from_plain_text(&self, text: &str) -> Option<AnswerInput> {
         let (ask_seq, ask) = self.open_question().filter(|_| self.has_no_agent_yet())?;
-        let text = text.trim();
-        let find_folded = || {
-            let folded = fold_words(text);
-            ask.choices.iter().find(|choice| fold_words(&choice.label) == folded)
-        };
-        // The exact label comes first, because it may be a number.
-        let exact = ask.choices.iter().find(|choice| choice.label.trim() == text);
-        let numbered = text.parse::<usize>().ok().and_then(|n| ask.choices.get(n.checked_sub(1)?));
-        let choice = exact.or(numbered).or_else(find_folded)?;
+        let choice = ask.find_typed_choice(text)?;
         Some(AnswerInput { ask_seq, value: choice.value.clone(), comment: Arc::from("") })
     }
 

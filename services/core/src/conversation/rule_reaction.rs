@@ -237,6 +237,8 @@ impl<'a> RuleReaction<'a> {
     fn is_needless_menu(&self, rule: &Rule, action: &RuleAction) -> bool {
         let conversation = &*self.conversation;
         let is_needless = match rule.trigger {
+            // Nobody can start in a messenger without writing.
+            _ if conversation.is_in_messenger() => false,
             RuleTrigger::Started if !conversation.phase.is_live() => true,
             RuleTrigger::Started => {
                 conversation.has_preview() && rule.conditions.visit.text.is_empty()

@@ -2,6 +2,7 @@
 //! again. A claimed address must never join two records.
 
 use super::{CustomerAddress, CustomerEdit, CustomerRecord, mail_visitor_id};
+use crate::channels::is_messenger;
 use crate::conversation::{ConversationSummary, Event, EventBody};
 use crate::ids::{ConversationId, SiteId, VisitorId};
 use crate::search::{VisitorAddress, visitor_addresses};
@@ -46,6 +47,12 @@ impl CustomerFacts {
             ..Self::nothing_about(visitor, summary.started_at)
         };
         for event in events {
+            if let EventBody::Message { origin: Some(origin), .. } = &event.body
+                && is_messenger(&origin.channel)
+            {
+                let (channel, address) = (origin.channel.to_string(), origin.sender.to_string());
+                facts.addresses.push(CustomerAddress { channel, address, is_proven: true });
+            }
             if let EventBody::ContactProvided(contact) = &event.body {
                 if !contact.phone.is_empty() {
                     facts.phone = contact.phone.to_string();

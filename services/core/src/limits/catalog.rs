@@ -85,6 +85,11 @@ pub enum Resource {
     /// Notices that tell the staff about a refused mail. Further notices are left out.
     MailRefusalNotices,
 
+    /// Running requests of messengers' platforms. Each channel counts as a person.
+    ChannelRequests,
+    /// Messages from a messenger. Further ones are dropped, and the conversation says so.
+    ChannelMessages,
+
     /// Running statistics, trials and counts of rules, audit pages, searches, exports and erasures.
     ExpensiveQueries,
     /// Changes of one's own name or picture. A new name adds a version to the site's history.
@@ -138,6 +143,9 @@ impl Resource {
             Self::MailUploads => Counting::Held,
             Self::MailUploadBytes | Self::MailReplies | Self::MailRefusalNotices => rate(3_600, 1),
             Self::DailyMailStarts => rate(86_400, 1),
+
+            Self::ChannelRequests => Counting::Held,
+            Self::ChannelMessages => rate(3_600, 1),
 
             Self::ExpensiveQueries => Counting::Held,
             Self::ProfileChanges => rate(86_400, 1),
@@ -234,6 +242,11 @@ pub const LIMITS: &[Limit] = &[
         Conversation,
         10,
     ),
+    // Messengers.
+    limit("person_channel_requests", Resource::ChannelRequests, Person, 128),
+    limit("site_channel_requests", Resource::ChannelRequests, Site, 256),
+    limit("process_channel_requests", Resource::ChannelRequests, Process, 512),
+    limit("person_channel_messages_per_hour", Resource::ChannelMessages, Person, 1_200),
     // Queries.
     limit("person_expensive_queries", Resource::ExpensiveQueries, Person, 2),
     limit("site_expensive_queries", Resource::ExpensiveQueries, Site, 4),

@@ -15,6 +15,7 @@ pub mod widget_home;
 
 pub use queue::QueueConfig;
 
+use crate::channels::ChannelConfig;
 use crate::help::HelpCentreSettings;
 use crate::identity::open_sign_ins::OpenSignIns;
 use crate::identity::page_origins::OriginRule;
@@ -70,6 +71,8 @@ pub struct SiteConfig {
     pub push_key: Option<PushKey>,
     #[schemars(skip)]
     pub models: ModelSettings,
+    #[schemars(skip)]
+    pub channels: Vec<ChannelConfig>,
     /// The name of the site in mails and pages. Stays as it is if absent.
     #[schemars(extend("default" = null))]
     pub title: String,
@@ -138,6 +141,7 @@ impl Default for SiteConfig {
             sign_in: SignInSettings::default(),
             push_key: None,
             models: ModelSettings::default(),
+            channels: Vec::new(),
             title: String::new(),
             languages: Vec::new(),
             outdated_translations: BTreeMap::new(),
@@ -174,6 +178,7 @@ impl SiteConfig {
         (self.id, self.widget_key) = (current.id.clone(), current.widget_key.clone());
         (self.sign_in, self.push_key) = (current.sign_in.clone(), current.push_key.clone());
         self.models = current.models.clone();
+        self.channels = current.channels.clone();
         for webhook in &mut self.webhooks {
             let stored = current.webhooks.iter().find(|stored| stored.id == webhook.id);
             webhook.secrets = stored.map(|stored| stored.secrets.clone()).unwrap_or_default();

@@ -66,7 +66,9 @@ impl AssistantTurn<'_> {
     pub(super) async fn compose_reply(&self, turn: Seq) -> Result<AssistantReply, ApiError> {
         let Self { context, site, summary, .. } = *self;
         let can_mail = site.mail.sends_mail() && summary.mail_address.is_some();
-        if !summary.phase.is_live() && !can_mail {
+        let is_in_messenger =
+            site.channels.iter().any(|c| summary.channel.as_deref() == Some(&c.name));
+        if !summary.phase.is_live() && !can_mail && !is_in_messenger {
             return Ok(AssistantReply::HandOver);
         }
         let query = EventPageQuery {

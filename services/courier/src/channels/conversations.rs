@@ -2,15 +2,18 @@
 
 use super::files::StoredFiles;
 use crate::CourierContext;
+use crate::mail::outgoing::read_events;
 use frontdesk_core::conversation::{
-    Activity, Command, CommandOutcome, ConversationSummary, StartRequest,
+    Activity, Command, CommandOutcome, ConversationSummary, EventBody, StartRequest,
 };
-use frontdesk_core::ids::{ClientMsgId, ConversationId, QueueId, SiteId, VisitorId};
+use frontdesk_core::ids::{ClientMsgId, ConversationId, QueueId, Seq, SiteId, VisitorId};
 use frontdesk_core::principal::{Origin, Principal, UserRole};
 use frontdesk_core::queue::routes::{VisitContext, choose_route};
 use frontdesk_core::site::AttachmentState::{Sending, Sent, Uploaded};
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{ApiError, CommandEnvelope, SiteConfig, encode_hex, with_deadline};
+use frontdesk_rpc::{
+    ApiError, CommandEnvelope, EventPageQuery, SiteConfig, encode_hex, with_deadline,
+};
 use sha2::{Digest as _, Sha256};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -109,8 +112,21 @@ impl CourierContext {
                 return Err(ApiError::unavailable("the visitor has signed in meanwhile"));
             }
             Err(_) => Uploaded,
-            // This very call may have been repeated, so the sweep must look at the messages.
-            Ok(CommandOutcome::Sent { duplicate: true, .. }) => return Ok(()),
+            // This very call may have been repeated, so only the stored message tells.
+            Ok(CommandOutcome::Sent { duplicate: true, seq, .. }) if !files.records.is_empty() => {
+                let query =
+                    EventPageQuery::forwards(conversation, None, Seq::new(seq.get() - 1), 1);
+                match read_events(self, query).await?.0.pop().map(|event| event.body) {
+                    Some(EventBody::Message { attachments, .. })
+                        if attachments
+                            .first()
+                            .is_some_and(|file| file.id != files.records[0].id) =>
+                    {
+                        Uploaded
+                    }
+                    _ => Sent,
+                }
+            }
             Ok(_) => Sent,
         };
         if let Err(error) = files.change_state(self, Sending, state).await {

@@ -9,19 +9,32 @@ pub(crate) enum ChannelItem {
     Message(IncomingMessage),
     /// A message of the company; `sender` is the customer who got it. The engine drops its own.
     Echo(IncomingMessage),
-    Receipt { customer: String, of: ReceiptTarget, state: ReceiptState },
+    Receipt {
+        customer: String,
+        of: ReceiptTarget,
+        state: ReceiptState,
+    },
     /// The message with the platform's `id` was taken back.
-    Removal { customer: String, id: String },
+    Removal {
+        customer: String,
+        id: String,
+    },
     /// The platform has given a customer another id.
-    Alias { old: String, new: String },
+    Alias {
+        old: String,
+        new: String,
+    },
     /// The platform has something for `Adapter::pull`.
-    Pull { hint: String },
+    Pull {
+        hint: String,
+    },
     /// The platform waits for `Adapter::acknowledge`, such as after a press of a button.
-    Acknowledge { id: String },
+    Acknowledge {
+        id: String,
+    },
 }
 
-#[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
-#[serde(default)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct IncomingMessage {
     /// The platform's id of the customer. Answers go to exactly this address.
     pub(crate) sender: String,
@@ -45,10 +58,8 @@ pub(crate) fn unsupported_text(kind: &str) -> String {
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
 pub(crate) struct IncomingFile {
     /// For `Adapter::fetch_file`. It may be stored, so it must not contain a secret of the channel.
-    #[serde(alias = "url")]
     pub(crate) reference: String,
     /// If it is empty, the answer's headers or the file's bytes give a name.
     pub(crate) name: String,
@@ -95,9 +106,16 @@ pub(crate) struct OutgoingPart {
 pub(crate) enum PartContent {
     /// Without Markdown.
     Text(String),
-    Buttons { text: String, buttons: Vec<Button> },
+    Buttons {
+        text: String,
+        buttons: Vec<Button>,
+    },
     File(OutgoingFile),
-    Template { name: String, language: String, parameters: Vec<TemplateParameter> },
+    Template {
+        name: String,
+        language: String,
+        parameters: Vec<TemplateParameter>,
+    },
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

@@ -1,6 +1,7 @@
 //! Fills the records of customers from their conversations.
 
 use crate::CourierContext;
+use crate::channels::links::use_received_codes;
 use crate::context::store_error_to_api_error;
 use crate::follow::EventBatch;
 use frontdesk_core::conversation::EventBody;
@@ -14,6 +15,7 @@ pub(crate) async fn link_conversation(
     context: &CourierContext,
     batch: &EventBatch,
 ) -> Result<(), ApiError> {
+    use_received_codes(context, batch).await?;
     let bodies = || batch.events.iter().map(|event| &event.body);
     let has_signed_in = bodies().any(|body| matches!(body, EventBody::CustomerIdentified(_)));
     let has_contact = bodies().any(|body| matches!(body, EventBody::ContactProvided(_)));

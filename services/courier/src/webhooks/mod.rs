@@ -6,6 +6,8 @@ mod subscriber;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use request::sign_request;
+
 use crate::follow::records::SkipExtent;
 use crate::follow::{Subject, Subscriber};
 use crate::{CourierContext, CourierStartError};

@@ -40,7 +40,7 @@ impl WebhookRequest {
 }
 
 /// One entry of the header `webhook-signature`.
-pub(super) fn sign_request(key: &[u8], id: &str, unix_seconds: u64, body: &[u8]) -> String {
+pub(crate) fn sign_request(key: &[u8], id: &str, unix_seconds: u64, body: &[u8]) -> String {
     let mut context = hmac::Context::with_key(&hmac::Key::new(hmac::HMAC_SHA256, key));
     context.update(format!("{id}.{unix_seconds}.").as_bytes());
     context.update(body);

@@ -92,7 +92,7 @@ pub(crate) async fn load_visible_customer(
 }
 
 /// `None` if the caller sees all customers.
-async fn find_queue_limit(call: &Call) -> Result<Option<ReadableQueues>, DeskError> {
+pub(crate) async fn find_queue_limit(call: &Call) -> Result<Option<ReadableQueues>, DeskError> {
     if call.caller.role.may_supervise() {
         return Ok(None);
     }

@@ -14,7 +14,7 @@ use crate::error::DeskError;
 use crate::service::DeskService;
 use async_trait::async_trait;
 use frontdesk_core::customers::{CustomerFacts, CustomerRecord};
-use frontdesk_core::ids::{ConversationId, SiteId};
+use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_proto::convert::customer_record_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, Clock, Sessions, VisitorData};
@@ -73,6 +73,15 @@ impl VisitorData for VisitorDataService {
         };
         let readable = found.all.into_keys().filter(|id| !found.unreadable.contains(id));
         Ok((first_page, readable.collect()))
+    }
+
+    async fn remove_unsent_message(
+        &self,
+        site: &SiteId,
+        conversation: ConversationId,
+        seq: Seq,
+    ) -> Result<(), ApiError> {
+        Ok(self.remove_message(site, conversation, seq).await?)
     }
 
     async fn learn_customer_facts(

@@ -2,6 +2,7 @@
 //! a method declares, and forwards the request unchanged to the desk, unless `handlers` has it.
 
 mod calls;
+mod channel_hooks;
 mod handlers;
 mod incoming_mail;
 pub(crate) mod json_requests;
@@ -61,6 +62,7 @@ pub(crate) fn routes(shared: Arc<ApiState>) -> RouteList {
         .add_get_route("/openapi.json", openapi::serve_openapi)
         .add_get_route("/schemas/site.json", openapi::serve_site_schema)
         .merge(RouteList::traced().add_post_route("/v1/mail", incoming_mail::serve_incoming_mail))
+        .merge(channel_hooks::routes())
         .with_state(shared);
     // The router cannot tell `/{name}:test` from `/{name}:retry`, so `HttpMethods` chooses.
     routes.router = routes.router.route("/v1/{*path}", any(|request| methods.serve(request)));

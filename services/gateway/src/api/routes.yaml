@@ -151,6 +151,25 @@ paths:
           message/rfc822: {schema: {type: string, format: binary}}
       responses:
         "200": {description: The mail is handled. `outcome` says how., content: *json}
+  /v1/hooks/{site}/{channel}:
+    get:
+      summary: Answers a platform's check of the address, or a signed link to a file
+      responses:
+        "200": {description: The answer that the platform expects or the file.}
+    post:
+      summary: Takes the messages and receipts of a channel's platform
+      description: >-
+        The platform signs the request in its own way. The body has at most 1 MiB. Repeating a request
+        is harmless. Try again after 429 and 503.
+      responses:
+        "200": {description: Everything is stored.}
+  /v1/customerLinks/{code}:
+    post:
+      summary: Merges the signed-in customer with the customer who got the code
+      description: The code is from CreateCustomerLink. It is not found once it is used or expired.
+      security: *bearer
+      responses:
+        "200": {description: Both are one customer., content: *json}
   /v1/unsubscribe/{site}/{token}:
     get:
       summary: Asks the recipient of a mail whether to unsubscribe

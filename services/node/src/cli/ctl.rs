@@ -1,9 +1,9 @@
 //! Defines the command line of `frontdesk ctl`. Contains no logic.
 
 use super::{
-    AgentsCommand, ApplyArgs, BackupArgs, BlocksCommand, BotsCommand, ConfigCommand,
-    ConversationsArgs, CustomerCommand, GatewaySignInArgs, IdentityCommand, OutputFormat,
-    ReplayArgs, RestoreArgs, RulesCommand, StaffingArgs, WebhooksCommand,
+    AgentsCommand, ApplyArgs, BackupArgs, BlocksCommand, BotsCommand, ChannelsCommand,
+    ConfigCommand, ConversationsArgs, CustomerCommand, GatewaySignInArgs, IdentityCommand,
+    OutputFormat, ReplayArgs, RestoreArgs, RulesCommand, StaffingArgs, WebhooksCommand,
 };
 
 use clap::{Args, Subcommand, ValueEnum};
@@ -40,6 +40,9 @@ pub(crate) enum CtlCommand {
     /// Manage the secrets with which your back end signs its customers in to the chat.
     #[command(subcommand)]
     Identity(IdentityCommand),
+    /// Connect, list and test messengers and other channels.
+    #[command(subcommand)]
+    Channels(ChannelsCommand),
     /// List, test, replay and skip the deliveries of webhooks, and create their secrets.
     #[command(subcommand)]
     Webhooks(WebhooksCommand),

@@ -1,6 +1,7 @@
 //! Defines the command line. Contains no logic.
 
 mod api_calls;
+mod channels;
 mod configuration;
 mod credentials;
 mod ctl;
@@ -13,6 +14,7 @@ mod stored_data;
 mod webhooks;
 
 pub(crate) use api_calls::ApiCallCommand;
+pub(crate) use channels::ChannelsCommand;
 pub(crate) use configuration::{ApplyArgs, ConfigCommand};
 pub(crate) use credentials::{ApiKeyScopeArgument, BotsCommand, IdentityCommand};
 pub(crate) use ctl::{
@@ -94,6 +96,7 @@ pub(crate) enum ReferencePage {
     SiteSettings,
     ServerSettings,
     Api,
+    Channels,
     Limits,
     Metrics,
     Commands,

@@ -20,6 +20,7 @@ pub(super) async fn run_courier(mut process: RoleProcess) -> Result<(), ClusterR
         sessions,
         presence: Arc::new(RemotePresence::new(cluster.clone())),
         desk: Arc::new(RemoteDesk::new(cluster.clone())),
+        visitor_data: Arc::new(RemoteDesk::new(cluster.clone())),
         assistant: cluster.clone(),
         store,
         files,

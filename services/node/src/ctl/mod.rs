@@ -7,6 +7,7 @@ mod article_folder;
 mod articles;
 mod audit_log;
 mod backup;
+mod channels;
 mod cluster;
 mod configuration;
 mod conversation_status;
@@ -71,7 +72,7 @@ pub(crate) enum CtlError {
     #[error("{0}")]
     Usage(String),
     #[error("the test failed: {0}")]
-    WebhookTest(String),
+    FailedTest(String),
     /// This command needs a data folder, which a cluster does not have.
     #[error("{0}")]
     Cluster(String),
@@ -154,6 +155,7 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
         CtlCommand::Identity(command) => {
             credentials::run_identity_command(api, output, command).await
         }
+        CtlCommand::Channels(command) => channels::run_channels_command(api, output, command).await,
         CtlCommand::Webhooks(command) => webhooks::run_webhooks_command(api, output, command).await,
         CtlCommand::Queues => list_queues(api, output).await,
         CtlCommand::Conversations(args) => {

@@ -77,7 +77,7 @@ async fn test_webhook(api: &ApiClient, output: OutputFormat, name: String) -> Re
     })?;
     match result.error.as_str() {
         "" => Ok(()),
-        error => Err(CtlError::WebhookTest(replace_control_characters(error))),
+        error => Err(CtlError::FailedTest(replace_control_characters(error))),
     }
 }
 

@@ -29,6 +29,7 @@ pub(crate) fn render_page(page: ReferencePage) -> Result<String, SchemaError> {
             format!("# Settings of the server\n\n{}", SchemaTables::render_document(&schema))
         }
         ReferencePage::Openapi => format!("{}\n", frontdesk_gateway::openapi_document()?),
+        ReferencePage::Channels => channels_page(&frontdesk_courier::list_channel_kinds()),
         ReferencePage::Limits => limits_page(),
         ReferencePage::Metrics => metrics_page(),
         ReferencePage::Commands => {
@@ -36,6 +37,17 @@ pub(crate) fn render_page(page: ReferencePage) -> Result<String, SchemaError> {
             clap_markdown::help_markdown_custom::<FrontdeskCli>(&options.show_footer(false))
         }
     })
+}
+
+pub(crate) fn channels_page(kinds: &[frontdesk_proto::v1::ChannelKind]) -> String {
+    let sections = kinds.iter().map(|kind| {
+        let settings = kind.settings.iter().cloned();
+        let rows =
+            settings.map(|s| [format!("`{}`", s.name), s.r#type, s.default_value, s.description]);
+        let settings = table(["setting", "type", "default", "meaning"], rows);
+        format!("## {} (`{}`)\n\n{settings}", kind.title, kind.kind)
+    });
+    format!("# Settings of channels\n\n{}", Vec::from_iter(sections).join("\n"))
 }
 
 fn limits_page() -> String {

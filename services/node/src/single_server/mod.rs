@@ -346,8 +346,15 @@ async fn start_roles(
     relay.set_observers(observers);
     let outbound = settings.courier.build_outbound_client()?;
     let assistant = Arc::new(AssistantService::new(desk.clone(), outbound));
-    let courier =
-        start_embedded_courier(settings, storage, &sessions, &desk, presence.clone(), &assistant)?;
+    let courier = start_embedded_courier(
+        settings,
+        storage,
+        &sessions,
+        &desk,
+        presence.clone(),
+        &assistant,
+        &visitor_data,
+    )?;
     let schedule = BackupSchedule {
         settings: settings.backup.clone(),
         data: settings.data.clone(),
@@ -379,8 +386,10 @@ fn start_embedded_courier(
     desk: &Arc<DeskService>,
     presence: Arc<PresenceService>,
     assistant: &Arc<AssistantService>,
+    visitor_data: &Arc<VisitorDataService>,
 ) -> Result<RunningCourier, CourierStartError> {
     let deps = CourierDeps {
+        visitor_data: visitor_data.clone(),
         assistant: assistant.clone(),
         presence,
         sessions: sessions.clone(),

@@ -8,6 +8,7 @@
 
 mod api_keys;
 mod assistant;
+mod channels;
 mod courier;
 mod desk;
 mod desk_api;
@@ -32,6 +33,9 @@ mod webhooks;
 
 pub use api_keys::{API_KEY_PREFIX, ApiKeyWithAccount, SentApiKey, encode_hex, hash_secret};
 pub use assistant::{AbsentAssistant, Assistant};
+pub use channels::{
+    CHANNEL_DEADLINE, ChannelProblem, ChannelValues, Channels, HookAnswer, HookRequest,
+};
 pub use courier::{COURIER_SINGLETON_SHARD, Courier, CourierCalls, HeadNotice};
 pub use desk::{AttachmentFilter, Desk, RulesOfSite, SiteRulesUpdate};
 pub use desk_api::{

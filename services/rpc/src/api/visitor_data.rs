@@ -1,10 +1,10 @@
-//! The calls with which a gateway reaches the stored data of a customer.
+//! The calls with which other roles reach the stored data of a customer.
 
 use super::desk::any_desk_route;
 use crate::calls::role_calls;
 use crate::remote::RemoteDesk;
 use frontdesk_core::customers::{CustomerFacts, CustomerRecord};
-use frontdesk_core::ids::{ConversationId, SiteId};
+use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_proto::v1;
 use std::time::Duration;
 
@@ -20,6 +20,10 @@ role_calls! {
             &customer_id: str,
         ) -> (v1::ExportCustomerPage, Vec<ConversationId>)
             => any_desk_route().with_deadline(EXPORT_DEADLINE);
+
+        /// Removes a message that its author has taken back, with its files.
+        async fn remove_unsent_message(&site: SiteId, conversation: ConversationId, seq: Seq) -> ()
+            => any_desk_route();
 
         /// Returns the visitor's record, after it has learned the facts.
         async fn learn_customer_facts(

@@ -7,6 +7,12 @@ declare_metrics! {
         "frontdesk_courier_batches_total", labels [SUBSCRIBER_KIND, BATCH_OUTCOME];
     /// Attempts to send a mail, by content and result. delayed: the courier tries again.
     COURIER_MAILS: Counter = "frontdesk_courier_mails_total", labels [MAIL_KIND, MAIL_STATE];
+    /// Messages and receipts from messengers, by result. forged: a request with a wrong signature.
+    COURIER_CHANNEL_ITEMS: Counter =
+        "frontdesk_courier_channel_items_total", labels [CHANNEL_ITEM_OUTCOME];
+    /// Steps in the delivery of answers to messengers. delayed: the courier tries again.
+    COURIER_CHANNEL_DELIVERIES: Counter =
+        "frontdesk_courier_channel_deliveries_total", labels [DELIVERY_STATE];
     /// Pushes to the staff's devices, by result. gone: the browser has ended its subscription.
     COURIER_PUSHES: Counter = "frontdesk_courier_pushes_total", labels [PUSH_OUTCOME];
     /// Incoming mails, by result. postponed: the mail is received again later.

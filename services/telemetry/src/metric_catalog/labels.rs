@@ -77,7 +77,13 @@ pub(super) const SHARD_ROLE: MetricLabel =
     define_metric_label("shard_role", &["sessions", "queueing", "routing", "courier"]);
 pub(super) const SUBSCRIBER_KIND: MetricLabel = define_metric_label(
     "kind",
-    &["inbox", "search", "mail", "push", "rules", "webhook", "assistant"],
+    &["inbox", "search", "mail", "push", "rules", "webhook", "channel", "assistant"],
+);
+pub(super) const CHANNEL_ITEM_OUTCOME: MetricLabel =
+    define_metric_label("outcome", &["handled", "postponed", "dropped", "forged"]);
+pub(super) const DELIVERY_STATE: MetricLabel = define_metric_label(
+    "state",
+    &["sending", "delayed", "waiting", "sent", "delivered", "read", "failed"],
 );
 pub(super) const PUSH_OUTCOME: MetricLabel =
     define_metric_label("outcome", &["sent", "gone", "failed"]);

@@ -16,9 +16,17 @@ const MAIL: &str = "POST /v1/mail";
 const PROTECTED_ROUTES: [&str; 4] = [DOWNLOAD, TRANSCRIPT, UPLOAD, MAIL];
 
 /// The paths below `/v1` that need no `authorization`. They return no personal data, need a secret
-/// from a mail, or carry the requests that `client_requests` tests.
-const OPEN_PATHS: [&str; 6] =
-    ["/v1/images/", "/v1/sites/", "/v1/widget/", "/v1/unsubscribe/", "/v1/ws", "/v1/frames"];
+/// from a message or a signature, or carry the requests that `client_requests` tests.
+const OPEN_PATHS: [&str; 8] = [
+    "/v1/images/",
+    "/v1/sites/",
+    "/v1/widget/",
+    "/v1/unsubscribe/",
+    "/v1/hooks/",
+    "/v1/customerLinks/",
+    "/v1/ws",
+    "/v1/frames",
+];
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_described_route_is_tested_or_open() {

@@ -73,6 +73,11 @@ pub(super) async fn create_subjects(
                 auditor.call_json("ApplyConfiguration", json!({ "document": document })).await;
                 json!("crm")
             }
+            "name" if method.http_path.starts_with("/v1/channels/") => {
+                let settings = json!({ "url": "http://127.0.0.1:1" });
+                let channel = json!({ "name": "own", "kind": "generic", "settings": settings });
+                auditor.call_json("SetChannel", channel).await["name"].take()
+            }
             _ => continue,
         };
         subjects.push((field, id));

@@ -14,7 +14,7 @@ const WRITE_ARTICLES: &str = "ListArticles GetArticle CreateArticle UpdateArticl
     SearchArticles ListArticleVersions PreviewArticle UploadImage";
 const COPILOT: &str = "GetCopilot SuggestReply SummarizeText TranslateText";
 const READ_CUSTOMERS: &str = "GetCustomer ListCustomers";
-const WRITE_CUSTOMERS: &str = "CreateCustomer UpdateCustomer MergeCustomer";
+const WRITE_CUSTOMERS: &str = "CreateCustomer UpdateCustomer MergeCustomer CreateCustomerLink";
 
 /// Fails if `is_selected` accepts a method that is not among the names, which spaces separate.
 #[track_caller]
@@ -37,8 +37,9 @@ fn few_methods_are_open_to_strangers_and_visitors() {
 
 #[test]
 fn few_methods_are_open_to_agents_and_their_bots() {
-    let reading = "SearchConversations GetWaitingCount GetCannedReplyUses";
-    let sending = &format!("BlockVisitor CountCannedReplyUse {COPILOT}");
+    let reading =
+        "SearchConversations GetWaitingCount GetCannedReplyUses ListChannels GetReplyWindow";
+    let sending = &format!("BlockVisitor ListChannelTemplates CountCannedReplyUse {COPILOT}");
     assert_only(reading, |method| method.rules.scope() == ApiKeyScope::Read);
     assert_only(sending, |method| method.rules.scope() == ApiKeyScope::Send);
     let own = "ChangeOwnProfile ChangeOwnPassword ListOwnSignIns EndOwnSignIn GetOwnSecondFactor \
@@ -84,7 +85,7 @@ fn changes_and_reads_of_messages_are_audited() {
     let without_effect = "PreviewArticle ExplainQueueChoice PlanStaffing TryRules TryAssistant RebuildIndexes SendTestMail";
     // An image counts once a document names it, a link has its own entry, and a count is anonymous.
     // On call is part of the status, which the log does not record.
-    let harmless = "SetOnCall UploadImage MailPasswordLink CountCannedReplyUse";
+    let harmless = "TestChannel SetOnCall UploadImage MailPasswordLink CountCannedReplyUse";
     // Searched names could never be erased from the log. Opening a result is logged.
     let searches = "SearchConversations";
     let shows_messages = [

@@ -1,6 +1,7 @@
 //! Messages that the courier brings from a channel outside Frontdesk, and the answers that go back
 //! there. Rules must never keep answering a robot.
 
+mod answers;
 pub(super) mod write_first;
 
 use super::command::{CommandError, StartRequest};
@@ -8,6 +9,7 @@ use super::event::{Attachment, ContactDetails, Event, EventBody};
 use super::input_checks::{check_contact_details, check_message_content};
 use super::limits::MAX_UNANSWERED_MESSAGES;
 use super::state::Conversation;
+use crate::channels::is_messenger;
 use crate::ids::{ClientMsgId, Seq};
 use crate::principal::ParticipantKind;
 use crate::rules::RuleAction;
@@ -72,6 +74,8 @@ pub(super) struct ChannelState {
     pub(super) reply_channel: Option<Arc<str>>,
     /// Received messages since the staff last wrote.
     unanswered_messages: u8,
+    /// Of any author.
+    last_message: Seq,
 }
 
 impl ReceivedMessage {
@@ -101,14 +105,17 @@ impl Conversation {
         &self,
         received: &ReceivedMessage,
     ) -> Result<Vec<EventBody>, CommandError> {
-        if self.is_resolved() {
+        let answer = self.events_for_received_answer(received);
+        if self.is_resolved() && answer.is_none() {
             let mut bodies = self.events_for_reopen_in_inbox();
             bodies.push(received.to_message_event()?);
             return Ok(bodies);
         }
         let ReceivedMessage { client_msg_id, text, attachments, .. } = received;
-        let mut bodies =
-            self.events_for_message(&self.visitor, client_msg_id, text, attachments)?;
+        let mut bodies = match answer {
+            Some(bodies) => bodies,
+            None => self.events_for_message(&self.visitor, client_msg_id, text, attachments)?,
+        };
         for body in &mut bodies {
             if let EventBody::Message { origin, .. } = body {
                 *origin = Some(Box::new(received.origin.clone()));
@@ -133,6 +140,7 @@ impl Conversation {
     pub(super) fn update_channel_state(&mut self, event: &Event) {
         let EventBody::Message { origin, .. } = &event.body else { return };
         self.remember_way_of_first_message(event);
+        self.channel_state.iter_mut().for_each(|state| state.last_message = event.seq);
         if let Some(origin) = origin {
             let state = self.channel_state.get_or_insert_default();
             if event.seq == OPENING_MESSAGE_SEQ {
@@ -157,7 +165,12 @@ impl Conversation {
     /// A robot that does not declare itself can be recognised only by its persistence.
     pub(super) fn may_be_with_robot(&self) -> bool {
         let unanswered = self.channel_state.as_ref().map_or(0, |state| state.unanswered_messages);
-        unanswered > MAX_UNANSWERED_MESSAGES
+        // People write a line at a time in a messenger.
+        unanswered > MAX_UNANSWERED_MESSAGES * if self.is_in_messenger() { 4 } else { 1 }
+    }
+
+    pub(super) fn is_in_messenger(&self) -> bool {
+        self.delivery_for_answer().is_some_and(|way| is_messenger(&way.channel))
     }
 
     pub(super) fn must_not_write_automatically(&self, action: &RuleAction) -> bool {

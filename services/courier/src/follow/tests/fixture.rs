@@ -138,6 +138,7 @@ impl Fixture {
         let roles = FakeRoles::new(clock.clone());
         *roles.sessions.lists_lag_behind_messages.lock() = true;
         let deps = CourierDeps {
+            visitor_data: roles.desk.clone(),
             assistant: Arc::new(frontdesk_rpc::AbsentAssistant),
             presence: roles.presence.clone(),
             sessions: roles.sessions.clone(),

@@ -43,6 +43,7 @@ async fn replies_share_a_linked_conversation_after_a_failure_and_after_an_erasur
     let (temp, clock) = (tempfile::tempdir().unwrap(), TestClock::stopped_at(Timestamp::ZERO));
     let (roles, folder) = (FakeRoles::new(clock.clone()), DataFolder::lock(temp.path()).unwrap());
     let deps = CourierDeps {
+        visitor_data: roles.desk.clone(),
         assistant: Arc::new(frontdesk_rpc::AbsentAssistant),
         presence: roles.presence.clone(),
         sessions: roles.sessions.clone(),

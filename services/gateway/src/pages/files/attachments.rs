@@ -18,8 +18,8 @@ use axum::response::{IntoResponse, Response};
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::files::file_name::clean_file_name;
 use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
-use frontdesk_core::ids::{AttachmentId, ConversationId};
-use frontdesk_core::limits::Resource;
+use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId};
+use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_rpc::{ApiError, AttachmentRecord};
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use std::sync::Arc;
@@ -61,6 +61,25 @@ pub(crate) fn parse_file_name(headers: &HeaderMap) -> Result<String, ApiError> {
 
 fn malformed_file_name_error() -> ApiError {
     ApiError::InvalidArgument("X-File-Name is not percent-encoded UTF-8".into())
+}
+
+/// For a link whose signature the courier has checked.
+pub(crate) async fn serve_linked_file(
+    shared: &Arc<PagesState>,
+    requester: Requester,
+    site: &SiteId,
+    id: AttachmentId,
+) -> Result<Response, HttpError> {
+    let not_found = || ApiError::NotFound("link".into());
+    let record =
+        with_deadline(CALL_DEADLINE, "desk", shared.deps.desk.find_attachment_record(site, id));
+    let record =
+        record.await?.filter(|record| record.state.is_available()).ok_or_else(not_found)?;
+    let requester = requester.with_conversation(record.conversation);
+    let place = DownloadPlace::reserve(shared, &requester)?;
+    shared.limiter.spend(Resource::DownloadBytes, &requester, record.size_bytes.into())?;
+    let chunks = open_attachment(shared, &record).await?.ok_or_else(not_found)?;
+    Ok((Extension(place), download_headers(&record)?, Body::from_stream(chunks)).into_response())
 }
 
 pub(crate) async fn serve_attachment_download(

@@ -1,0 +1,113 @@
+//! Cuts answers into the parts that a platform takes. The same messages always give the same parts.
+
+use super::ChannelLimits;
+use crate::conversation::{AskedQuestion, Attachment, Event, EventBody, QuestionPart};
+use crate::ids::Seq;
+use crate::messages::markdown_to_text;
+use crate::rules::QuestionKind;
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum PlannedPartContent {
+    Text(String),
+    Buttons(String, Vec<QuestionButton>),
+    File(Attachment),
+    /// The platform does not take this file.
+    LinkToFile(Attachment),
+    /// A filled template, as the agent has sent it.
+    Template(String),
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct QuestionButton {
+    pub label: String,
+    /// Comes back from the platform.
+    pub data: String,
+    pub ask_seq: Seq,
+    pub value: String,
+}
+
+fn asked_question(event: &Event) -> Option<&AskedQuestion> {
+    let EventBody::Message { question: Some(part), .. } = &event.body else { return None };
+    let QuestionPart::Ask(ask) = &**part else { return None };
+    Some(ask)
+}
+
+pub(super) fn question_buttons(event: &Event) -> Vec<QuestionButton> {
+    let Some(ask) = asked_question(event) else { return Vec::new() };
+    let choices: Vec<(String, String)> = match ask.kind {
+        QuestionKind::Stars => (1..=5).map(|n| (n.to_string(), "★".repeat(n))).collect(),
+        QuestionKind::Score => (0..=10).map(|n| (n.to_string(), n.to_string())).collect(),
+        _ => ask.choices.iter().map(|c| (c.value.to_string(), c.label.to_string())).collect(),
+    };
+    // The customer still sees the buttons of earlier conversations.
+    let (mark, ask_seq) = (event.conversation.as_uuid().as_u128() % 1_000_000, event.seq);
+    let to_button = |(index, (value, label))| QuestionButton {
+        label,
+        data: format!("{mark}_{ask_seq}_{index}"),
+        ask_seq,
+        value,
+    };
+    choices.into_iter().enumerate().map(to_button).collect()
+}
+
+impl ChannelLimits {
+    /// Joins the texts. Only the last message may have files or a question.
+    pub(super) fn cut_into_parts(&self, messages: &[&Event]) -> Vec<PlannedPartContent> {
+        let (mut texts, mut buttons, mut files) = (Vec::new(), Vec::new(), Vec::new());
+        for event in messages {
+            let EventBody::Message { client_msg_id, text, attachments, .. } = &event.body else {
+                continue;
+            };
+            if self.has_templates && client_msg_id.as_str().starts_with("template:") {
+                return vec![PlannedPartContent::Template(text.to_string())];
+            }
+            buttons = question_buttons(event);
+            let label_limit = super::TextLimit::Chars(self.max_label_chars);
+            if buttons.len() > self.max_buttons
+                || !buttons.iter().all(|b| label_limit.fits(&b.label))
+            {
+                buttons.clear();
+            }
+            texts.push(markdown_to_text(&match asked_question(event) {
+                Some(ask) if !buttons.is_empty() => ask.prompt.to_string(),
+                Some(ask) if ask.kind == QuestionKind::Stars => format!("{text} (1-5)"),
+                Some(ask) if ask.kind == QuestionKind::Score => format!("{text} (0-10)"),
+                _ => text.to_string(),
+            }));
+            files.extend(attachments.iter().cloned());
+        }
+        let limit = self.text_with_buttons.filter(|_| !buttons.is_empty()).unwrap_or(self.text);
+        let joined = texts.join("\n\n");
+        let mut texts = limit.split_text(&joined);
+        let prompt = texts.pop_if(|_| !buttons.is_empty());
+        let question = prompt.map(|prompt| PlannedPartContent::Buttons(prompt.into(), buttons));
+        let files =
+            files.into_iter().map(|file| match self.takes_file(&file.media_type, file.size) {
+                true => PlannedPartContent::File(file),
+                false => PlannedPartContent::LinkToFile(file),
+            });
+        let texts = texts.into_iter().map(|text| PlannedPartContent::Text(text.into()));
+        texts.chain(question).chain(files).collect()
+    }
+}
+
+/// The names and values of the parameters that make `filled` of `template`. Numbered parameters come
+/// in the order of their numbers. The amount of white space does not matter.
+pub fn match_template(template: &str, filled: &str) -> Option<Vec<(String, String)>> {
+    let [template, filled] =
+        [template, filled].map(|text| Vec::from_iter(text.split_whitespace()).join(" "));
+    let (mut pieces, mut parameters) = (template.split("{{").peekable(), Vec::new());
+    let mut rest = filled.strip_prefix(pieces.next()?)?;
+    while let Some(piece) = pieces.next() {
+        let (name, fixed) = piece.split_once("}}")?;
+        let (value, later) = match pieces.peek() {
+            Some(_) => rest.split_once(fixed)?,
+            None => (rest.strip_suffix(fixed)?, ""),
+        };
+        parameters.push((name.trim().to_owned(), value.to_owned()));
+        rest = later;
+    }
+    parameters.sort_by_key(|(name, _)| (name.parse::<u32>().ok(), name.clone()));
+    parameters.dedup();
+    rest.is_empty().then_some(parameters)
+}

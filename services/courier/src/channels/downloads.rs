@@ -1,0 +1,166 @@
+//! Fetches the files of incoming messages. A file that cannot be had leaves a line in the text. A
+//! slow one follows as a message of its own, so that the platform gets its answer in time.
+
+use super::channel::Channel;
+use super::conversations::{hashed_message_id, visitor_origin};
+use super::files::{FileIntake, FileNeed, NewFile, StoredFiles};
+use super::store::SenderThread;
+use super::{FILE_TOO_LARGE, IncomingFile, PlatformError, PlatformResult, unsupported_text};
+use frontdesk_core::channels::{ChannelHistory, FILES_OF_KEY};
+use frontdesk_core::conversation::{
+    Command, MAX_ATTACHMENTS, MAX_TEXT_BYTES, MessageOrigin, ReceivedMessage,
+};
+use frontdesk_core::files::file_name::clean_file_name;
+use frontdesk_core::ids::{ClientMsgId, VisitorId};
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_rpc::ApiError;
+use std::time::Duration;
+use tokio::time::{Instant, timeout_at};
+
+/// In `MessageOrigin::data`: the files that are still to be fetched, as JSON.
+pub(super) const LATE_FILES_KEY: &str = "late_files";
+const LATE_FILE_TIME: Duration = Duration::from_secs(90);
+const LATE_FILE_PATIENCE: Millis = Millis::from_mins(24 * 60);
+const MAX_REFERENCE_BYTES: usize = 4_096;
+
+#[derive(Default)]
+pub(super) struct Downloads {
+    pub(super) stored: StoredFiles,
+    late: Vec<IncomingFile>,
+    /// Lines for the text.
+    refusals: Vec<String>,
+}
+
+impl Downloads {
+    fn refuse_file(&mut self, name: &str, reason: &str) {
+        self.refusals.push(format!("[{}: {reason}]", clean_file_name(name)));
+    }
+
+    pub(super) fn to_message(
+        &self,
+        client_msg_id: ClientMsgId,
+        text: &str,
+        mut origin: MessageOrigin,
+    ) -> ReceivedMessage {
+        let late = self.late.iter().map(|file| format!("[{}]", clean_file_name(&file.name)));
+        let lines = [text.to_owned()].into_iter().chain(late).chain(self.refusals.clone());
+        let (mut text, attachments) =
+            (Vec::from_iter(lines).join("\n"), self.stored.to_attachments());
+        if text.trim().is_empty() && attachments.is_empty() {
+            text = unsupported_text("empty");
+        }
+        if text.len() > MAX_TEXT_BYTES {
+            origin.data.insert("omissions".into(), "text_shortened".into());
+        } else if !self.refusals.is_empty() {
+            origin.data.insert("omissions".into(), "files_refused".into());
+        }
+        if !self.late.is_empty() {
+            origin
+                .data
+                .insert(LATE_FILES_KEY.into(), serde_json::json!(self.late).to_string().into());
+        }
+        let text = text[..text.floor_char_boundary(MAX_TEXT_BYTES)].trim().into();
+        ReceivedMessage { client_msg_id, text, attachments, origin, start: None, contact: None }
+    }
+}
+
+impl Channel {
+    pub(super) async fn download_files(
+        &self,
+        SenderThread { visitor, conversation, .. }: SenderThread,
+        files: &[IncomingFile],
+        deadline: Instant,
+    ) -> Result<Downloads, ApiError> {
+        let (site, budgets) = (&*self.site, &*self.budgets);
+        let intake = FileIntake { site, visitor, conversation, budgets, need: FileNeed::Required };
+        let mut downloads = Downloads::default();
+        if let Some(surplus) = files.get(MAX_ATTACHMENTS) {
+            downloads.refuse_file(&surplus.name, "a message has at most 10 files");
+        }
+        for file in files.iter().take(MAX_ATTACHMENTS) {
+            let stored = match timeout_at(deadline, self.fetch_file(file)).await {
+                Ok(Ok(fetched)) => intake.store_files(&self.context, &[fetched]).await.ok(),
+                Ok(Err(PlatformError::Never(reason))) => {
+                    downloads.refuse_file(&file.name, &reason);
+                    continue;
+                }
+                Ok(Err(PlatformError::Broken(words))) => {
+                    self.mark_broken(&words).await.map(|()| None)?
+                }
+                Ok(Err(_)) | Err(_) => None,
+            };
+            match stored {
+                Some(stored) if stored.has_refused_files => {
+                    downloads.refuse_file(&file.name, "the site does not accept the file")
+                }
+                Some(stored) => downloads.stored.records.extend(stored.records),
+                None => downloads.late.push(file.clone()),
+            }
+        }
+        Ok(downloads)
+    }
+
+    async fn fetch_file(&self, file: &IncomingFile) -> PlatformResult<NewFile> {
+        if file.size > self.context.settings.attachment_max_bytes as u64 {
+            return Err(PlatformError::Never(FILE_TOO_LARGE.into()));
+        } else if file.reference.len() + file.name.len() > MAX_REFERENCE_BYTES {
+            return Err(PlatformError::Never("the address is too long".into()));
+        }
+        let fetch = |platform| async move { self.adapter.fetch_file(&platform, file).await };
+        let answer = self.call_platform(fetch).await?;
+        let mut parameters = answer.header("content-disposition").split(';');
+        let told =
+            parameters.find_map(|one| one.trim().strip_prefix("filename=")).unwrap_or_default();
+        let name = if file.name.is_empty() { told.trim_matches('"') } else { &file.name };
+        let mut fetched = NewFile::examine(name, answer.body.clone());
+        // The site's list of accepted files looks at the ending.
+        if !fetched.name.contains('.') {
+            let ending = match fetched.media_type {
+                "image/jpeg" => "jpg",
+                "audio/mpeg" => "mp3",
+                text if text.starts_with("text/") => "txt",
+                other => other.rsplit('/').next().filter(|end| end.len() <= 4).unwrap_or("bin"),
+            };
+            fetched.name = clean_file_name(&format!("{}.{ending}", fetched.name));
+        }
+        Ok(fetched)
+    }
+
+    /// Returns the time of the next attempt, if a file is still missing.
+    pub(super) async fn fetch_late_files(
+        &self,
+        history: &ChannelHistory,
+    ) -> Result<Option<Timestamp>, ApiError> {
+        let (deadline, mut next_attempt) = (Instant::now() + LATE_FILE_TIME, None);
+        for (event, origin) in Vec::from_iter(history.received_messages()) {
+            let Some(json) = origin.data.get(LATE_FILES_KEY) else { continue };
+            let id = hashed_message_id("files", &[origin.external_id.as_bytes()]);
+            if history.find_event(&id).is_some() {
+                continue;
+            }
+            let files: Vec<IncomingFile> = serde_json::from_str(json).unwrap_or_default();
+            let (visitor, conversation) = (VisitorId::from_uuid(event.by.id), event.conversation);
+            let thread = SenderThread { visitor, conversation, earlier: None };
+            let mut downloads = self.download_files(thread, &files, deadline).await?;
+            let (now, summary) =
+                (self.context.clock.now(), self.context.find_summary(conversation).await?);
+            if summary.is_none_or(|summary| summary.is_message_removed(event.seq)) {
+                continue;
+            } else if !downloads.late.is_empty() && now.since(event.at) < LATE_FILE_PATIENCE {
+                let pause = now.since(event.at).clamp(Millis::from_secs(1), Millis::from_mins(10));
+                next_attempt = Some(now + pause);
+                continue;
+            }
+            for file in std::mem::take(&mut downloads.late) {
+                downloads.refuse_file(&file.name, "the platform does not deliver the file");
+            }
+            let mut origin = origin.clone();
+            origin.data.retain(|key, _| &**key == "kind");
+            origin.data.insert(FILES_OF_KEY.into(), event.seq.to_string().into());
+            let command = Command::ReceiveMessage(downloads.to_message(id, "", origin).into());
+            let author = visitor_origin(&self.site.id, visitor, "");
+            self.context.append_message(conversation, author, command, &downloads.stored).await?;
+        }
+        Ok(next_attempt)
+    }
+}

@@ -1,0 +1,331 @@
+//! Stores what a platform has sent. Each item is safe to repeat, and one that can never be stored
+//! must not hold up the others.
+
+use super::channel::{Channel, ChannelEntry};
+use super::conversations::{
+    Arrival, CALL_DEADLINE, hashed_message_id, record_activity, visitor_origin,
+};
+use super::store::SenderThread;
+use super::{ChannelItem, IncomingMessage};
+use crate::context::store_error_to_api_error;
+use frontdesk_core::channels::{ALIAS_ACTIVITY, BUTTON_KEY, CHANNEL_PATIENCE, WRITTEN_AT_KEY};
+use frontdesk_core::conversation::{
+    Activity, Command, ContactDetails, ConversationPhase, ConversationSummary, MAX_EMAIL_BYTES,
+    MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, MessageOrigin, ReceivedMessage, SenderCheck, StaffOpening,
+    StartRequest,
+};
+use frontdesk_core::customers::{CustomerAddress, CustomerFacts};
+use frontdesk_core::files::file_name::changes_text_direction;
+use frontdesk_core::ids::{ClientMsgId, ConversationId, VisitorId};
+use frontdesk_core::limits::{Requester, Resource};
+use frontdesk_core::messages::escape_markdown;
+use frontdesk_core::principal::{Origin, Principal, UserRole};
+use frontdesk_rpc::{ApiError, with_deadline};
+use frontdesk_telemetry::metric_catalog::COURIER_CHANNEL_ITEMS;
+use std::time::Duration;
+use tokio::time::{Instant, timeout_at};
+use uuid::Uuid;
+
+/// The time that one request may spend on calls to its platform. WeChat waits 5 s for the answer.
+const PLATFORM_TIME: Duration = Duration::from_secs(2);
+const ECHO_FILE_TIME: Duration = Duration::from_secs(10);
+const MAX_ID_BYTES: usize = 500;
+
+pub(super) fn count_item(outcome: &'static str) {
+    COURIER_CHANNEL_ITEMS.with_labels([outcome]).increment(1);
+}
+
+fn clean_line(text: &str, max_chars: usize) -> String {
+    let visible = text.trim().chars().filter(|c| !c.is_control() && !changes_text_direction(*c));
+    visible.take(max_chars).collect()
+}
+
+fn check_id(id: &str, max_bytes: usize) -> Result<(), ApiError> {
+    let is_valid = (1..=max_bytes).contains(&id.len()) && !id.contains(char::is_control);
+    is_valid
+        .then_some(())
+        .ok_or_else(|| ApiError::InvalidArgument("an id is empty or too long".into()))
+}
+
+impl Channel {
+    /// After an error, the platform must send all items again.
+    pub(super) async fn receive_items(&self, items: Vec<ChannelItem>) -> Result<(), ApiError> {
+        let deadline = Instant::now() + PLATFORM_TIME;
+        let mut result = self.note_time(ChannelEntry::LastReceived).await;
+        for item in items {
+            match self.receive_item(item, deadline).await {
+                Ok(()) => count_item("handled"),
+                Err(error) if error.is_retryable() => {
+                    count_item("postponed");
+                    result = Err(error);
+                }
+                Err(error) => {
+                    count_item("dropped");
+                    tracing::warn!(
+                        event = "channel.item_dropped",
+                        site = %self.site.id,
+                        channel = self.config.name,
+                        %error,
+                        "cannot store an item of a channel, going on with the next"
+                    );
+                }
+            }
+        }
+        result
+    }
+
+    async fn receive_item(&self, item: ChannelItem, deadline: Instant) -> Result<(), ApiError> {
+        match item {
+            ChannelItem::Message(message) => self.receive_message(message, deadline).await?,
+            ChannelItem::Echo(echo) if self.is_own_echo(&echo, deadline).await? => {}
+            ChannelItem::Echo(echo) => self.receive_foreign_echo(echo).await?,
+            ChannelItem::Receipt { customer, of, state } => {
+                self.receive_receipt(&customer, &of, &state, deadline).await?
+            }
+            ChannelItem::Removal { customer, id } => self.remove_message(&customer, &id).await?,
+            ChannelItem::Alias { old, new } => self.receive_alias(&old, &new).await?,
+            ChannelItem::Pull { hint } => drop(self.memory.pull_hint.send_replace(hint)),
+            ChannelItem::Acknowledge { ref id } => {
+                let answer =
+                    |platform| async move { self.adapter.acknowledge(&platform, id).await };
+                let _only_for_looks = timeout_at(deadline, self.call_platform(answer)).await;
+            }
+        }
+        Ok(())
+    }
+
+    fn customer_address(&self, sender: &str) -> CustomerAddress {
+        CustomerAddress {
+            channel: self.config.name.clone(),
+            address: sender.into(),
+            is_proven: true,
+        }
+    }
+
+    fn sender_id(&self, sender: &str) -> VisitorId {
+        self.customer_address(sender).visitor_id(&self.site.id)
+    }
+
+    pub(super) async fn find_thread(&self, sender: &str) -> Result<Option<SenderThread>, ApiError> {
+        self.context.store.find_sender_thread(&self.site.id, self.sender_id(sender)).await
+    }
+
+    /// The conversation for a message, and whether it has started. `None` for a blocked sender, and
+    /// for a repeat that the conversation would not know, or only after its files were fetched.
+    async fn choose_thread(
+        &self,
+        message: &IncomingMessage,
+        id: &ClientMsgId,
+    ) -> Result<Option<(SenderThread, bool)>, ApiError> {
+        check_id(&message.sender, MAX_EMAIL_BYTES).and(check_id(&message.id, MAX_ID_BYTES))?;
+        let (context, site, now) = (&self.context, &self.site.id, self.context.clock.now());
+        let (sender, known) =
+            (self.sender_id(&message.sender), self.find_thread(&message.sender).await?);
+        let visitor = known.map_or(sender, |thread| thread.visitor);
+        if context.is_blocked(site, visitor).await? {
+            return Ok(None);
+        }
+        let summary = match known {
+            Some(thread) => context.find_summary(thread.conversation).await?,
+            None => None,
+        };
+        let is_over = |summary: &ConversationSummary| match summary.phase {
+            ConversationPhase::Resolved { at, .. } => {
+                summary.erased || now.since(at) >= CHANNEL_PATIENCE
+            }
+            _ => false,
+        };
+        let (thread, started_at) = match known.filter(|_| !summary.as_ref().is_some_and(is_over)) {
+            Some(thread) => (thread, summary.map(|summary| summary.started_at)),
+            None => {
+                let conversation = ConversationId::from_uuid(Uuid::now_v7());
+                let next =
+                    SenderThread { visitor, conversation, earlier: known.map(|t| t.conversation) };
+                (context.store.advance_sender_thread(site, sender, next).await?, None)
+            }
+        };
+        let earlier =
+            thread.earlier.filter(|_| now.since(started_at.unwrap_or(now)) < CHANNEL_PATIENCE);
+        let own = (!message.files.is_empty()).then_some(thread.conversation);
+        for conversation in earlier.into_iter().chain(own) {
+            if self.read_latest_history(conversation).await?.find_event(id).is_some() {
+                return Ok(None);
+            }
+        }
+        Ok(Some((thread, started_at.is_some())))
+    }
+
+    async fn receive_message(
+        &self,
+        mut message: IncomingMessage,
+        deadline: Instant,
+    ) -> Result<(), ApiError> {
+        let client_msg_id = hashed_message_id("channel", &[message.id.as_bytes()]);
+        let Some((thread, has_started)) = self.choose_thread(&message, &client_msg_id).await?
+        else {
+            return Ok(());
+        };
+        let requester =
+            Requester::of_mail(self.site.id.clone()).with_person(thread.visitor.as_uuid());
+        if self.budgets.spend_budget(Resource::ChannelMessages, &requester, 1).is_err() {
+            return self.report_flood(thread.conversation).await;
+        }
+        let mut origin = self.describe_origin(&message);
+        if !message.button.is_empty() {
+            let history = self.read_latest_history(thread.conversation).await?;
+            if let Some(button) = history.find_button(&message.button) {
+                let pressed = format!("{} {}", button.ask_seq, button.value).into();
+                let last = history.received_messages().last();
+                // A double tap on the stars must not reopen the conversation.
+                if last.is_some_and(|(_, last)| last.data.get(BUTTON_KEY) == Some(&pressed)) {
+                    return Ok(());
+                }
+                origin.data.insert(BUTTON_KEY.into(), pressed);
+                message.text = button.label;
+            }
+        }
+        let name =
+            if has_started { String::new() } else { self.find_name(&message, deadline).await };
+        let files = self.download_files(thread, &message.files, deadline).await?;
+        let phone = Some(clean_line(&message.phone, 40)).filter(|phone| !phone.is_empty());
+        let received = ReceivedMessage {
+            start: (!has_started).then(|| self.build_start_request(&message)),
+            contact: phone.map(|p| ContactDetails {
+                email: "".into(),
+                phone: p.into(),
+                text: "".into(),
+            }),
+            ..files.to_message(client_msg_id, &message.text, origin)
+        };
+        let author = visitor_origin(&self.site.id, thread.visitor, &name);
+        let command = Command::ReceiveMessage(received.into());
+        self.context.append_message(thread.conversation, author, command, &files.stored).await
+    }
+
+    /// A refusal would make the platform repeat the flood, so the staff gets a notice each hour.
+    async fn report_flood(&self, conversation: ConversationId) -> Result<(), ApiError> {
+        let hour = self.context.clock.now().as_millis() / 3_600_000;
+        let id = hashed_message_id("flood", &[&hour.to_be_bytes()]);
+        let text = "the customer writes too many messages, and some are not stored";
+        let notice = Activity::for_staff(id, "channel_flood", &[], text);
+        record_activity(&self.context, conversation, notice).await
+    }
+
+    fn describe_origin(&self, message: &IncomingMessage) -> MessageOrigin {
+        let time =
+            message.sent_at.map(|at| (WRITTEN_AT_KEY.into(), at.as_millis().to_string().into()));
+        MessageOrigin {
+            channel: self.config.name.as_str().into(),
+            external_id: message.id.as_str().into(),
+            sender: message.sender.as_str().into(),
+            sender_check: SenderCheck::Verified,
+            may_be_robot: false,
+            data: time
+                .into_iter()
+                .chain([("kind".into(), self.config.kind.as_str().into())])
+                .collect(),
+        }
+    }
+
+    async fn find_name(&self, message: &IncomingMessage, deadline: Instant) -> String {
+        let mut name = message.name.clone();
+        if name.is_empty() {
+            let fetch =
+                |platform| async move { self.adapter.fetch_name(&platform, &message.sender).await };
+            let fetched = timeout_at(deadline, self.call_platform(fetch)).await;
+            name = fetched.ok().and_then(Result::ok).unwrap_or_default();
+        }
+        clean_line(&name, MAX_NAME_CHARS)
+    }
+
+    fn build_start_request(&self, message: &IncomingMessage) -> StartRequest {
+        let setup = self.setup();
+        let is_told = check_id(&message.language, MAX_LANGUAGE_BYTES).is_ok();
+        let arrival = Arrival {
+            channel: &self.config.name,
+            queue: self.config.queue.as_ref().filter(|queue| self.site.find_queue(queue).is_some()),
+            language: if is_told { &message.language } else { &setup.language },
+            text: &message.text,
+            now: setup.now,
+        };
+        arrival.to_start_request(&self.site)
+    }
+
+    /// Shows an answer from the platform's own app as that of a bot with the channel's title.
+    async fn receive_foreign_echo(&self, echo: IncomingMessage) -> Result<(), ApiError> {
+        let client_msg_id = hashed_message_id("echo", &[echo.id.as_bytes()]);
+        let Some((thread, has_started)) = self.choose_thread(&echo, &client_msg_id).await? else {
+            return Ok(());
+        };
+        let (site, id) = (self.site.id.clone(), self.sender_id("").as_uuid());
+        let name = self.config.title.as_str().into();
+        let app = Principal { site, role: UserRole::Supervisor, id, name, is_bot: true };
+        let files =
+            self.download_files(thread, &echo.files, Instant::now() + ECHO_FILE_TIME).await?;
+        let markdown = Vec::from_iter(echo.text.lines().map(escape_markdown)).join("\n");
+        let ReceivedMessage { client_msg_id, text, attachments, .. } =
+            files.to_message(client_msg_id, &markdown, self.describe_origin(&echo));
+        if !has_started {
+            // An opening takes no files. Without files, the message below is a repeat of it.
+            let first_message = Some(match attachments.first() {
+                Some(file) => (hashed_message_id("echo", &[]), escape_markdown(&file.name).into()),
+                None => (client_msg_id.clone(), text.clone()),
+            });
+            let start = StartRequest { first_message, ..self.build_start_request(&echo) };
+            let opening =
+                Command::WriteFirst(StaffOpening { author: app.to_participant(), start }.into());
+            let customer = visitor_origin(&self.site.id, thread.visitor, "");
+            self.context.submit_command(thread.conversation, customer, opening).await?;
+            self.record_address(thread, &echo.sender).await?;
+        }
+        let (previous_message, seen_seq) = (None, None);
+        let send = Command::Send { client_msg_id, text, attachments, previous_message, seen_seq };
+        self.context
+            .append_message(thread.conversation, Origin::Client(app), send, &files.stored)
+            .await
+    }
+
+    async fn receive_alias(&self, old: &str, new: &str) -> Result<(), ApiError> {
+        check_id(new, MAX_EMAIL_BYTES)?;
+        let Some(thread) = self.find_thread(old).await? else { return Ok(()) };
+        self.context
+            .store
+            .advance_sender_thread(&self.site.id, self.sender_id(new), thread)
+            .await?;
+        self.record_address(thread, new).await
+    }
+
+    /// Sends later answers to this address, and adds it to the customer's record.
+    async fn record_address(&self, thread: SenderThread, address: &str) -> Result<(), ApiError> {
+        let (id, data) =
+            (hashed_message_id("alias", &[address.as_bytes()]), [("address", address)]);
+        let alias =
+            Activity::for_staff(id, ALIAS_ACTIVITY, &data, &format!("answers go to {address}"));
+        record_activity(&self.context, thread.conversation, alias).await?;
+        let facts = CustomerFacts {
+            conversation: Some(thread.conversation),
+            addresses: vec![self.customer_address(address)],
+            ..CustomerFacts::nothing_about(thread.visitor, self.context.clock.now())
+        };
+        let learned = self.context.store.learn_customer_facts(&self.site.id, &facts).await;
+        learned.map(drop).map_err(store_error_to_api_error)
+    }
+
+    async fn remove_message(&self, customer: &str, id: &str) -> Result<(), ApiError> {
+        let Some(thread) = self.find_thread(customer).await? else { return Ok(()) };
+        for conversation in thread.earlier.into_iter().chain([thread.conversation]) {
+            let history = self.read_history(conversation, Default::default()).await?;
+            for word in ["channel", "files", "echo"] {
+                let found = history.find_event(&hashed_message_id(word, &[id.as_bytes()]));
+                let Some(seq) = found.map(|message| message.seq) else { continue };
+                let call = self.context.visitor_data.remove_unsent_message(
+                    &self.site.id,
+                    conversation,
+                    seq,
+                );
+                with_deadline(CALL_DEADLINE, "desk", call).await?;
+            }
+        }
+        Ok(())
+    }
+}

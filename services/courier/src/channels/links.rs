@@ -1,0 +1,151 @@
+//! Signed codes: one kind opens a file, and one proves that two customers are the same person. A
+//! code has only letters, so that Markdown and the masking of card numbers leave it alone.
+
+use super::conversations::hashed_message_id;
+use super::is_same_secret;
+use crate::CourierContext;
+use crate::context::store_error_to_api_error;
+use crate::follow::EventBatch;
+use frontdesk_core::conversation::{Activity, Command, CommandOutcome, EventBody, SenderCheck};
+use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId, VisitorId};
+use frontdesk_core::principal::Origin;
+use frontdesk_rpc::ApiError;
+use frontdesk_store::desk::{MAX_CUSTOMER_ATTEMPTS, empty_customer_record};
+use uuid::Uuid;
+
+const CODE_PREFIX: &str = "fd-";
+/// Two for each byte: 16 of an id, 4 of the expiry in seconds, and 10 of the signature.
+const CODE_LETTERS: usize = 60;
+const DAY_SECONDS: u64 = 86_400;
+
+struct CodeSigner<'a>(&'a CourierContext, &'a SiteId, &'static str);
+
+impl CodeSigner<'_> {
+    fn sign_code(&self, id: Uuid, expiry: u32) -> String {
+        let Self(context, site, purpose) = self;
+        let signature =
+            context.store.derive_secret(&format!("{purpose} code {site} {id} {expiry}"));
+        let bytes = [&id.as_bytes()[..], &expiry.to_be_bytes(), &signature[..10]].concat();
+        let halves = bytes.iter().flat_map(|byte| [byte >> 4, byte & 15]);
+        CODE_PREFIX.chars().chain(halves.map(|half| char::from(b'a' + half))).collect()
+    }
+
+    fn create_code(&self, id: Uuid, days: u64) -> String {
+        self.sign_code(id, (self.0.clock.now().as_millis() / 1_000 + days * DAY_SECONDS) as u32)
+    }
+
+    fn verify_code(&self, code: &str) -> Result<Uuid, ApiError> {
+        let read_number = |start: usize, length| {
+            let letters = code.bytes().skip(CODE_PREFIX.len() + start).take(length);
+            letters.fold(0, |number, letter| (number << 4) | u128::from(letter.wrapping_sub(b'a')))
+        };
+        let (id, expiry) = (Uuid::from_u128(read_number(0, 32)), read_number(32, 8) as u32);
+        let is_valid = is_same_secret(code, self.sign_code(id, expiry))
+            && self.0.clock.now().as_millis() / 1_000 < u64::from(expiry);
+        is_valid.then_some(id).ok_or_else(no_link)
+    }
+}
+
+fn no_link() -> ApiError {
+    ApiError::NotFound("link".into())
+}
+
+pub(super) fn create_file_code(
+    context: &CourierContext,
+    site: &SiteId,
+    id: AttachmentId,
+) -> String {
+    CodeSigner(context, site, "file").create_code(id.as_uuid(), 30)
+}
+
+/// Messengers append their own parameters to a link.
+pub(super) fn open_file_link(
+    context: &CourierContext,
+    site: &SiteId,
+    query: &str,
+) -> Result<AttachmentId, ApiError> {
+    let code = query.split('&').next().unwrap_or_default();
+    CodeSigner(context, site, "file").verify_code(code).map(AttachmentId::from_uuid)
+}
+
+pub(super) fn create_customer_code(
+    context: &CourierContext,
+    site: &SiteId,
+    id: ConversationId,
+) -> String {
+    CodeSigner(context, site, "customer").create_code(id.as_uuid(), 1)
+}
+
+/// Merges the record of `visitor`, whose identity is proven, into that of the code's customer.
+pub(super) async fn use_customer_code(
+    context: &CourierContext,
+    site: &SiteId,
+    code: &str,
+    visitor: VisitorId,
+) -> Result<(), ApiError> {
+    let id = ConversationId::from_uuid(CodeSigner(context, site, "customer").verify_code(code)?);
+    let summary = context.find_summary(id).await?.filter(|s| !s.erased).ok_or_else(no_link)?;
+    let (both, now) = ([VisitorId::from_uuid(summary.visitor.id), visitor], context.clock.now());
+    for attempt in 0..MAX_CUSTOMER_ATTEMPTS {
+        let known = context.store.find_customers_of_visitors(site, &both).await;
+        let known = known.map_err(store_error_to_api_error)?;
+        let old =
+            both.map(|one| known.get(&one).cloned().unwrap_or(empty_customer_record(one, now)));
+        let [mut merged, other] = old.clone();
+        if merged.visitors.contains(&visitor) {
+            return Ok(());
+        }
+        merged.merge_with(site, other);
+        // Two accounts of the shop stay two customers.
+        if old.iter().all(|record| !record.external_id.is_empty())
+            || old.iter().any(|record| record.is_being_erased)
+            || merged.find_exceeded_limit().is_some()
+            || attempt == 0 && !spend_code(context, id, code).await?
+        {
+            return Err(no_link());
+        }
+        let is_stored = context.store.replace_customers(site, &old, &mut merged, now).await;
+        if is_stored.map_err(store_error_to_api_error)? {
+            return Ok(());
+        }
+    }
+    Err(ApiError::unavailable("others keep changing the customer"))
+}
+
+/// False if the code was used before.
+async fn spend_code(
+    context: &CourierContext,
+    id: ConversationId,
+    code: &str,
+) -> Result<bool, ApiError> {
+    let (key, text) = (hashed_message_id("code", &[code.as_bytes()]), "the customer used the link");
+    let command =
+        Command::RecordActivity(Activity::for_staff(key, "customer_linked", &[], text).into());
+    let outcome = context.submit_command(id, Origin::System, command).await?;
+    Ok(matches!(outcome, CommandOutcome::Sent { duplicate: false, .. }))
+}
+
+/// Uses the first code in each message whose sender is verified.
+pub(crate) async fn use_received_codes(
+    context: &CourierContext,
+    batch: &EventBatch,
+) -> Result<(), ApiError> {
+    let visitor = VisitorId::from_uuid(batch.summary.visitor.id);
+    for event in &batch.events {
+        let EventBody::Message { text, origin: Some(origin), .. } = &event.body else { continue };
+        let find_code = |text: &str| {
+            Some(
+                text[text.find(CODE_PREFIX)?..].get(..CODE_PREFIX.len() + CODE_LETTERS)?.to_owned(),
+            )
+        };
+        if origin.sender_check == SenderCheck::Verified
+            && !origin.data.contains_key("colleague")
+            && let Some(code) = find_code(text).or_else(|| find_code(origin.data.get("subject")?))
+            && let Err(error) = use_customer_code(context, &batch.site.id, &code, visitor).await
+            && error.is_retryable()
+        {
+            return Err(error);
+        }
+    }
+    Ok(())
+}

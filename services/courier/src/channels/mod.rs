@@ -1,0 +1,29 @@
+//! The channel engine. Mail shares `conversations`, `files` and `budgets`. The other modules carry
+//! the messengers, each of which is one small file in `adapters`.
+
+mod adapter;
+mod adapters;
+pub(crate) mod budgets;
+mod channel;
+pub(crate) mod conversations;
+mod downloads;
+pub(crate) mod files;
+mod incoming;
+mod items;
+pub(crate) mod links;
+mod outgoing;
+mod platform;
+mod receipts;
+mod service;
+mod settings;
+mod store;
+
+use adapter::*;
+use frontdesk_core::channels::{ChannelLimits, TextLimit};
+use frontdesk_proto::v1::ChannelTemplate;
+use frontdesk_rpc::{HookAnswer, HookRequest};
+use items::*;
+use platform::*;
+
+pub(crate) use service::ChannelEngine;
+pub use settings::list_channel_kinds;

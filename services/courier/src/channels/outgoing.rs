@@ -1,0 +1,248 @@
+//! Sends the answers of one channel. Nothing waits outside the journal: the cursor stays until all
+//! answers after it are finished, and each step is recorded as an event.
+
+use super::channel::{Channel, subscriber_name};
+use super::conversations::hash_fields;
+use super::downloads::LATE_FILES_KEY;
+use super::files::read_file;
+use super::links::create_file_code;
+use super::{
+    Button, ChannelEngine, ChannelTemplate, OutgoingFile, OutgoingPart, PartContent, PlatformError,
+    PlatformResult, TemplateParameter,
+};
+use crate::follow::{
+    BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
+};
+use crate::mail::outgoing::read_events;
+use async_trait::async_trait;
+use frontdesk_core::channels::{
+    ChannelConfig, ChannelHistory, DeliveryRecord, DeliveryState, DeliveryStep, PlannedPart,
+    PlannedPartContent, match_template,
+};
+use frontdesk_core::conversation::{Command, Event, EventBody};
+use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_core::messages::markdown_to_text;
+use frontdesk_core::principal::Origin;
+use frontdesk_core::time::Millis;
+use frontdesk_rpc::{ApiError, EventPageQuery};
+use frontdesk_telemetry::metric_catalog::COURIER_CHANNEL_DELIVERIES;
+
+const EVENTS_PER_PAGE: u32 = 200;
+/// A platform that stays away for so long raises the alarm.
+const LONG_OUTAGE: Millis = Millis::from_mins(5);
+const LONGEST_PAUSE: Millis = Millis::from_mins(60);
+/// Then other conversations get their turn.
+const LONGEST_TURN: Millis = Millis::from_mins(1);
+const NO_TEMPLATE: &str = "the text fits no approved template";
+
+pub(super) struct ChannelSubscriber(pub(super) ChannelEngine, pub(super) ChannelConfig);
+
+#[async_trait]
+impl Subscriber for ChannelSubscriber {
+    fn profile(&self) -> SubscriberProfile {
+        SubscriberProfile {
+            name: subscriber_name(&self.1.name),
+            kind: "channel",
+            pace: Pace::Lazy,
+            start: SubscriberStart::At(self.1.created_at),
+            max_concurrency: 16,
+        }
+    }
+
+    async fn handle_events(&self, batch: &EventBatch) -> BatchOutcome {
+        let Self(engine, ChannelConfig { name, .. }) = self;
+        let brings_work = |event: &Event| match &event.body {
+            EventBody::Message { delivery: Some(way), .. } => *way.channel == **name,
+            EventBody::Message { origin: Some(origin), .. } => {
+                *origin.channel == **name && origin.data.contains_key(LATE_FILES_KEY)
+            }
+            _ => false,
+        };
+        if batch.summary.erased || !batch.events.iter().any(brings_work) {
+            return BatchOutcome::done(batch);
+        }
+        let work =
+            async { engine.find_channel(&batch.site.id, name).await?.handle_batch(batch).await };
+        match work.await {
+            Ok(NextCall::OnNewEvents) => BatchOutcome::done(batch),
+            Ok(next) => BatchOutcome { cursor: batch.cursor, next },
+            Err(error) => BatchOutcome::done_or_retried(batch, Err(error)),
+        }
+    }
+}
+
+pub(super) fn part_id(conversation: ConversationId, record: &DeliveryRecord) -> String {
+    hash_fields(&[format!("{conversation} {} {}", record.first_seq, record.part).as_bytes()])
+}
+
+impl Channel {
+    /// Reaches back to `cursor` and to a message of the customer. Empty before the conversation starts.
+    pub(super) async fn read_history(
+        &self,
+        conversation: ConversationId,
+        cursor: Seq,
+    ) -> Result<ChannelHistory, ApiError> {
+        let (channel, limits) = (self.config.name.clone(), self.adapter.limits(&self.setup()));
+        let mut history = ChannelHistory { channel, limits, events: Vec::new() };
+        let mut oldest = Seq::ZERO;
+        loop {
+            let query = EventPageQuery::forwards(conversation, None, oldest, EVENTS_PER_PAGE);
+            let page = read_events(&self.context, EventPageQuery { backwards: true, ..query });
+            let (events, has_more) = match page.await {
+                Err(ApiError::NotFound(_)) => return Ok(history),
+                page => page?,
+            };
+            history.events.splice(..0, events);
+            oldest = history.events.first().map_or(Seq::ZERO, |event| event.seq);
+            if !has_more || oldest <= cursor && history.received_messages().next().is_some() {
+                return Ok(history);
+            }
+        }
+    }
+
+    pub(super) async fn read_latest_history(
+        &self,
+        conversation: ConversationId,
+    ) -> Result<ChannelHistory, ApiError> {
+        self.read_history(conversation, Seq::new(u32::MAX)).await
+    }
+
+    pub(super) async fn record_delivery(
+        &self,
+        conversation: ConversationId,
+        record: &DeliveryRecord,
+    ) -> Result<(), ApiError> {
+        COURIER_CHANNEL_DELIVERIES.with_labels([record.state.into()]).increment(1);
+        let command = Command::RecordActivity(record.to_activity(&self.config.name).into());
+        self.context.submit_command(conversation, Origin::System, command).await.map(drop)
+    }
+
+    async fn handle_batch(&self, batch: &EventBatch) -> Result<NextCall, ApiError> {
+        let id = batch.summary.id;
+        let (history, next) = loop {
+            let (history, now) =
+                (self.read_history(id, batch.cursor).await?, self.context.clock.now());
+            match history.next_step(batch.cursor, now) {
+                DeliveryStep::Done => break (history, NextCall::OnNewEvents),
+                DeliveryStep::WaitUntil(time) => break (history, NextCall::At(time)),
+                _ if now.since(batch.now) > LONGEST_TURN => return Ok(NextCall::At(now)),
+                DeliveryStep::Record(record) => self.record_delivery(id, &record).await?,
+                DeliveryStep::Send(part) => {
+                    match self.send_part(id, history.recipient(), &part).await {
+                        Ok(told) => {
+                            self.record_delivery(id, &part.record_of_success(&told, now)).await?
+                        }
+                        Err(error) => {
+                            if let Some(retry) = self.record_failure(batch, &part, error).await? {
+                                break (history, retry);
+                            }
+                        }
+                    }
+                }
+            }
+        };
+        Ok(match (self.fetch_late_files(&history).await?, next) {
+            (Some(next_attempt), NextCall::OnNewEvents | NextCall::At(_)) => {
+                NextCall::At(next_attempt)
+            }
+            (_, next) => next,
+        })
+    }
+
+    /// Returns the retry, unless the failure is final.
+    async fn record_failure(
+        &self,
+        batch: &EventBatch,
+        part: &PlannedPart,
+        error: PlatformError,
+    ) -> Result<Option<NextCall>, ApiError> {
+        let (words, now) = (error.to_string(), self.context.clock.now());
+        let growing = Millis::new(rand::random_range(750..1_000_u64) << batch.attempts.min(6));
+        let (problem, pause) = match error {
+            PlatformError::Later(_, asked) => ("platform_away", asked.max(Some(growing))),
+            PlatformError::Broken(_) | PlatformError::RenewToken(_) => {
+                ("channel_broken", Some(growing))
+            }
+            PlatformError::WindowClosed(_) => ("window_closed", None),
+            PlatformError::Never(_) if words == NO_TEMPLATE => ("template_missing", None),
+            PlatformError::Never(_) => ("rejected", None),
+        };
+        let is_long = batch.failing_since.is_some_and(|since| now.since(since) > LONG_OUTAGE);
+        if problem == "channel_broken" || pause.is_some() && is_long {
+            self.mark_broken(&words).await?;
+        }
+        let pause = pause.filter(|_| now < part.expires_at);
+        let state = if pause.is_some() { DeliveryState::Delayed } else { DeliveryState::Failed };
+        self.record_delivery(batch.summary.id, &part.record.with_state(state, problem, &words))
+            .await?;
+        // The platform's words may name the customer, so the cursor does not get them.
+        Ok(pause.map(|pause| NextCall::Retry {
+            at: now + pause.min(LONGEST_PAUSE),
+            error: problem.into(),
+        }))
+    }
+
+    async fn send_part(
+        &self,
+        conversation: ConversationId,
+        recipient: &str,
+        planned: &PlannedPart,
+    ) -> PlatformResult<String> {
+        let part = &OutgoingPart {
+            id: part_id(conversation, &planned.record),
+            recipient: recipient.into(),
+            content: self.load_content(planned.content.clone()).await?,
+            is_by_person: planned.is_by_person,
+            since_customer_wrote: self.context.clock.now().since(planned.customer_wrote_at),
+            reply_to: planned.reply_to_id.clone(),
+            reply_number: planned.record.reply_number,
+        };
+        self.call_platform(|platform| async move { self.adapter.send(&platform, part).await }).await
+    }
+
+    async fn load_content(&self, planned: PlannedPartContent) -> PlatformResult<PartContent> {
+        let (context, site) = (&self.context, &self.site.id);
+        let link =
+            |id| format!("{}?file={}", self.setup().url, create_file_code(context, site, id));
+        Ok(match planned {
+            PlannedPartContent::Text(text) => PartContent::Text(text),
+            PlannedPartContent::Buttons(text, buttons) => {
+                let buttons =
+                    buttons.into_iter().map(|one| Button { label: one.label, data: one.data });
+                PartContent::Buttons { text, buttons: buttons.collect() }
+            }
+            PlannedPartContent::LinkToFile(file) => {
+                PartContent::Text(format!("{}\n{}", file.name, link(file.id)))
+            }
+            PlannedPartContent::File(file) => PartContent::File(OutgoingFile {
+                name: file.name.to_string(),
+                media_type: file.media_type.to_string(),
+                bytes: read_file(context, site, file.id).await?,
+                url: link(file.id),
+            }),
+            PlannedPartContent::Template(filled) => {
+                choose_template(self.list_templates().await?, &filled)?
+            }
+        })
+    }
+
+    pub(super) async fn list_templates(&self) -> PlatformResult<Vec<ChannelTemplate>> {
+        self.call_platform(|platform| async move { self.adapter.list_templates(&platform).await })
+            .await
+    }
+}
+
+/// The longest template that fits, because a short one may take the words of another as a value.
+fn choose_template(
+    mut templates: Vec<ChannelTemplate>,
+    filled: &str,
+) -> PlatformResult<PartContent> {
+    templates.sort_by_key(|template| template.text.len());
+    let plain = markdown_to_text(filled);
+    let found = templates.into_iter().rev().find_map(|ChannelTemplate { name, language, text }| {
+        let pairs = match_template(&text, &plain).or_else(|| match_template(&text, filled))?;
+        let parameters = pairs.into_iter().map(|(name, value)| TemplateParameter { name, value });
+        Some(PartContent::Template { name, language, parameters: parameters.collect() })
+    });
+    found.ok_or_else(|| PlatformError::Never(NO_TEMPLATE.into()))
+}

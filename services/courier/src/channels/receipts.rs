@@ -1,0 +1,100 @@
+//! Matches receipts and echoes with the parts that Frontdesk has sent. Both may arrive before the
+//! platform has answered the call, or instead of that answer.
+
+use super::channel::Channel;
+use super::outgoing::part_id;
+use super::{IncomingMessage, ReceiptState, ReceiptTarget};
+use frontdesk_core::channels::{
+    ChannelHistory, DeliveryRecord, DeliveryState, DeliveryStep, PlannedPart, PlannedPartContent,
+};
+use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_rpc::ApiError;
+use std::time::Duration;
+use tokio::time::Instant;
+
+const LOOK_AGAIN_AFTER: Duration = Duration::from_millis(100);
+
+impl Channel {
+    fn part_under_way(&self, history: &ChannelHistory) -> Option<PlannedPart> {
+        match history.next_step(Seq::ZERO, self.context.clock.now()) {
+            DeliveryStep::Send(part) => Some(*part),
+            _ => None,
+        }
+    }
+
+    /// Reads the history once it has a sent part that `is_meant`, or no part is under way. A part
+    /// under way that `has_arrived` counts as sent with `external_id`, and is not repeated.
+    async fn wait_for_part(
+        &self,
+        conversation: ConversationId,
+        deadline: Instant,
+        is_meant: &(dyn Fn(&DeliveryRecord) -> bool + Sync),
+        has_arrived: &(dyn Fn(&PlannedPart) -> bool + Sync),
+        external_id: &str,
+    ) -> Result<ChannelHistory, ApiError> {
+        loop {
+            let history = self.read_latest_history(conversation).await?;
+            let records = history.delivery_records(Seq::ZERO);
+            let is_known =
+                records.iter().any(|record| record.sent_at.is_some() && is_meant(record));
+            match self.part_under_way(&history).filter(|_| !is_known) {
+                Some(part) if has_arrived(&part) => {
+                    let record = part.record_of_success(external_id, self.context.clock.now());
+                    self.record_delivery(conversation, &record).await?;
+                    return self.read_latest_history(conversation).await;
+                }
+                Some(_) if Instant::now() < deadline => tokio::time::sleep(LOOK_AGAIN_AFTER).await,
+                _ => return Ok(history),
+            }
+        }
+    }
+
+    pub(super) async fn receive_receipt(
+        &self,
+        customer: &str,
+        target: &ReceiptTarget,
+        state: &ReceiptState,
+        deadline: Instant,
+    ) -> Result<(), ApiError> {
+        let Some(thread) = self.find_thread(customer).await? else { return Ok(()) };
+        let id = thread.conversation;
+        let is_meant = |record: &DeliveryRecord| match target {
+            ReceiptTarget::PlatformId(told) => !told.is_empty() && record.external_id == *told,
+            ReceiptTarget::PartId(told) => part_id(id, record) == *told,
+            ReceiptTarget::Until(time) => record.sent_at.is_some_and(|at| at <= *time),
+        };
+        let has_arrived = |part: &PlannedPart| is_meant(&part.record);
+        let history = self.wait_for_part(id, deadline, &is_meant, &has_arrived, "").await?;
+        let (state, reason) = match state {
+            ReceiptState::Sent => return Ok(()),
+            ReceiptState::Delivered => (DeliveryState::Delivered, ""),
+            ReceiptState::Read => (DeliveryState::Read, ""),
+            ReceiptState::Failed(reason) => (DeliveryState::Failed, reason.as_str()),
+        };
+        for record in history.records_for_receipt(state, reason, is_meant) {
+            self.record_delivery(id, &record).await?;
+        }
+        Ok(())
+    }
+
+    pub(super) async fn is_own_echo(
+        &self,
+        echo: &IncomingMessage,
+        deadline: Instant,
+    ) -> Result<bool, ApiError> {
+        let Some(thread) = self.find_thread(&echo.sender).await? else { return Ok(false) };
+        let is_meant = |record: &DeliveryRecord| record.external_id == echo.id;
+        let has_arrived = |part: &PlannedPart| match &part.content {
+            PlannedPartContent::Text(text) | PlannedPartContent::Buttons(text, _) => {
+                *text == echo.text
+            }
+            _ => false,
+        };
+        let waiting =
+            self.wait_for_part(thread.conversation, deadline, &is_meant, &has_arrived, &echo.id);
+        let history = waiting.await?;
+        let under_way = self.part_under_way(&history).map(|part| part.content);
+        Ok(history.delivery_records(Seq::ZERO).iter().any(is_meant)
+            || !echo.files.is_empty() && matches!(under_way, Some(PlannedPartContent::File(_))))
+    }
+}

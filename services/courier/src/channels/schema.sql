@@ -1,0 +1,20 @@
+-- Tokens, pull cursors and states. `sealed` is encrypted.
+CREATE TABLE channel_entries (
+    site text NOT NULL REFERENCES sites (id),
+    channel text NOT NULL,
+    entry text NOT NULL,
+    sealed bytea NOT NULL,
+    dated_at bigint NOT NULL,
+    PRIMARY KEY (site, channel, entry)
+);
+
+-- `sender` is a hash of channel and address. An alias has the `visitor` of the old address. The rows
+-- hold only ids and outlast an erasure, so that a repeat does not bring an erased message back.
+CREATE TABLE channel_senders (
+    site text NOT NULL REFERENCES sites (id),
+    sender uuid NOT NULL,
+    visitor uuid NOT NULL,
+    conversation uuid NOT NULL,
+    earlier_conversation uuid,
+    PRIMARY KEY (site, sender)
+);

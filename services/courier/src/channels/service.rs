@@ -1,0 +1,241 @@
+//! Keeps the channels of the sites that this courier owns, and answers the calls about them.
+
+use super::budgets::ChannelBudgets;
+use super::channel::{Channel, ChannelEntry, UNREADABLE_SECRETS};
+use super::incoming::count_item;
+use super::outgoing::ChannelSubscriber;
+use super::{ChannelTemplate, HookAnswer, HookRefusal, HookRequest, TextLimit, links, settings};
+use crate::context::store_error_to_api_error;
+use crate::follow::{FailureStreak, Subject, Subscriber};
+use crate::{CourierContext, CourierStartError};
+use async_trait::async_trait;
+use frontdesk_core::channels::ChannelConfig;
+use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
+use frontdesk_proto::convert::timestamp_to_proto;
+use frontdesk_proto::v1;
+use frontdesk_rpc::outbound::OutboundClient;
+use frontdesk_rpc::{ApiError, ChannelProblem, ChannelValues, Channels, SiteConfig};
+use futures::future::{join, join_all, try_join_all};
+use parking_lot::Mutex;
+use std::collections::HashMap;
+use std::sync::Arc;
+use tokio::sync::watch;
+
+#[derive(Clone)]
+pub(crate) struct ChannelEngine {
+    context: CourierContext,
+    client: OutboundClient,
+    budgets: Arc<ChannelBudgets>,
+    sites: Arc<Mutex<HashMap<SiteId, Arc<SiteChannels>>>>,
+}
+
+#[derive(Default)]
+struct SiteChannels {
+    /// Counts the changes of the site.
+    changes: watch::Sender<u64>,
+    /// With the number of changes at which they were read.
+    loaded: tokio::sync::Mutex<(Option<u64>, Vec<Arc<Channel>>)>,
+}
+
+impl ChannelEngine {
+    pub(crate) fn new(context: &CourierContext) -> Result<Self, CourierStartError> {
+        let client = context.settings.build_outbound_client()?;
+        let budgets = Arc::new(ChannelBudgets::new(&context.settings.limits));
+        Ok(Self { context: context.clone(), client, budgets, sites: Arc::default() })
+    }
+
+    fn site_channels(&self, site: &SiteId) -> Arc<SiteChannels> {
+        self.sites.lock().entry(site.clone()).or_default().clone()
+    }
+
+    fn note_change(&self, site: &SiteId) {
+        self.site_channels(site).changes.send_modify(|count| *count += 1);
+    }
+
+    /// Reads the database itself, because a cached site may lack a secret that was just saved.
+    async fn load_channels(&self, site: &SiteId) -> Result<Vec<Arc<Channel>>, ApiError> {
+        let channels = self.site_channels(site);
+        let mut loaded = channels.loaded.lock().await;
+        let changes = Some(*channels.changes.borrow());
+        if loaded.0 != changes {
+            let found =
+                self.context.store.find_site(site).await.map_err(store_error_to_api_error)?;
+            let site = Arc::new(found.ok_or_else(|| ApiError::NotFound("channel".into()))?.value);
+            let build = |config: &ChannelConfig| {
+                let previous = loaded.1.iter().find(|old| old.config.name == config.name);
+                Some(Arc::new(Channel {
+                    context: self.context.clone(),
+                    client: self.client.clone(),
+                    budgets: self.budgets.clone(),
+                    site: site.clone(),
+                    config: config.clone(),
+                    adapter: settings::find_adapter(&config.kind)?,
+                    values: settings::decrypt_values(&self.context, &site.id, config)
+                        .unwrap_or_default(),
+                    memory: previous.map(|old| old.memory.clone()).unwrap_or_default(),
+                }))
+            };
+            *loaded = (changes, site.channels.iter().filter_map(build).collect());
+        }
+        Ok(loaded.1.clone())
+    }
+
+    pub(super) async fn find_channel(
+        &self,
+        site: &SiteId,
+        name: &str,
+    ) -> Result<Arc<Channel>, ApiError> {
+        let mut channels = self.load_channels(site).await?.into_iter();
+        channels
+            .find(|one| one.config.name == name)
+            .ok_or_else(|| ApiError::NotFound("channel".into()))
+    }
+
+    async fn run_timers(&self, site: &SiteId) {
+        let mut failures = FailureStreak::default();
+        let channels = loop {
+            match self.load_channels(site).await {
+                Ok(channels) => break channels,
+                Err(error) => tokio::time::sleep(failures.record_failure("channels", &error)).await,
+            }
+        };
+        join_all(channels.iter().map(|one| join(one.keep_checking(), one.keep_pulling()))).await;
+        std::future::pending().await
+    }
+}
+
+#[async_trait]
+impl Subject for ChannelEngine {
+    /// Each channel has its own subscriber, so a slow platform delays no other.
+    fn subscribers_of_site(&self, site: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
+        self.note_change(&site.id);
+        let subscribe = |config| Arc::new(ChannelSubscriber(self.clone(), config)) as _;
+        site.channels.iter().cloned().map(subscribe).collect()
+    }
+
+    async fn run_for_site(&self, site: &SiteId) {
+        let mut changes = self.site_channels(site).changes.subscribe();
+        loop {
+            tokio::select! {
+                _ = changes.changed() => {}
+                () = self.run_timers(site) => {}
+            }
+        }
+    }
+}
+
+#[async_trait]
+impl Channels for ChannelEngine {
+    async fn answer_hook(
+        &self,
+        site: &SiteId,
+        name: &str,
+        request: HookRequest,
+    ) -> Result<HookAnswer, ApiError> {
+        let channel = self.find_channel(site, name).await?;
+        if let Some(code) = request.query.strip_prefix("file=").filter(|_| request.is_get) {
+            let file = Some(links::open_file_link(&self.context, site, code)?);
+            return Ok(HookAnswer { file, ..HookAnswer::default() });
+        } else if channel.values.is_empty() {
+            return Err(ApiError::unavailable(UNREADABLE_SECRETS));
+        }
+        match channel.adapter.receive(&channel.setup(), &request) {
+            Ok(hook) => channel.receive_items(hook.items).await.map(|()| hook.answer),
+            Err(HookRefusal::Malformed) => {
+                Err(ApiError::InvalidArgument("the request is malformed".into()))
+            }
+            Err(HookRefusal::BadSignature) => {
+                count_item("forged");
+                channel.note_time(ChannelEntry::LastRefused).await?;
+                Err(ApiError::Forbidden("the signature is missing or wrong".into()))
+            }
+        }
+    }
+
+    async fn list_channel_kinds(&self) -> Result<Vec<v1::ChannelKind>, ApiError> {
+        Ok(settings::list_channel_kinds())
+    }
+
+    async fn change_channel_values(
+        &self,
+        site: &SiteId,
+        config: ChannelConfig,
+        values: ChannelValues,
+    ) -> Result<Result<ChannelConfig, ChannelProblem>, ApiError> {
+        if self.context.settings.url_for_links().is_none() {
+            return Err(ApiError::InvalidState(
+                "channels need the setting courier.public_url".into(),
+            ));
+        }
+        Ok(settings::change_values(&self.context, site, config, &values))
+    }
+
+    async fn list_channels(&self, site: &SiteId) -> Result<Vec<v1::SiteChannel>, ApiError> {
+        let channels = self.load_channels(site).await?;
+        try_join_all(channels.iter().map(|channel| channel.describe())).await
+    }
+
+    async fn test_channel(&self, site: &SiteId, name: &str) -> Result<v1::SiteChannel, ApiError> {
+        self.note_change(site);
+        let channel = self.find_channel(site, name).await?;
+        channel.test_connection(false).await?;
+        channel.describe().await
+    }
+
+    async fn forget_channel(&self, site: &SiteId, name: &str) -> Result<(), ApiError> {
+        self.note_change(site);
+        self.context.store.delete_channel_entries(site, name).await
+    }
+
+    async fn list_channel_templates(
+        &self,
+        site: &SiteId,
+        name: &str,
+    ) -> Result<Vec<ChannelTemplate>, ApiError> {
+        let templates = self.find_channel(site, name).await?.list_templates().await;
+        templates.map_err(|error| ApiError::InvalidState(error.to_string()))
+    }
+
+    async fn read_reply_window(
+        &self,
+        site: &SiteId,
+        name: &str,
+        conversation: ConversationId,
+        is_person: bool,
+    ) -> Result<v1::ReplyWindow, ApiError> {
+        let history =
+            self.find_channel(site, name).await?.read_latest_history(conversation).await?;
+        // A client of the chat can name any channel.
+        if history.recipient().is_empty() {
+            return Err(ApiError::NotFound("channel".into()));
+        }
+        let (room, limits) = (history.reply_room(is_person), history.limits);
+        let (TextLimit::Chars(length) | TextLimit::Bytes(length)) = limits.text;
+        Ok(v1::ReplyWindow {
+            channel: name.into(),
+            closes_at: room.closes_at.map(timestamp_to_proto),
+            messages_left: room.parts_left,
+            max_text_length: length.try_into().unwrap_or(u32::MAX),
+            counts_bytes: matches!(limits.text, TextLimit::Bytes(_)),
+            counts_sms_segments: limits.counts_sms_segments,
+            has_templates: limits.has_templates,
+        })
+    }
+
+    async fn create_customer_code(
+        &self,
+        site: &SiteId,
+        conversation: ConversationId,
+    ) -> Result<String, ApiError> {
+        Ok(links::create_customer_code(&self.context, site, conversation))
+    }
+
+    async fn use_customer_code(
+        &self,
+        site: &SiteId,
+        code: &str,
+        visitor: VisitorId,
+    ) -> Result<(), ApiError> {
+        links::use_customer_code(&self.context, site, code, visitor).await
+    }
+}

@@ -1,0 +1,146 @@
+//! The statements of the channel engine.
+
+use crate::context::store_error_to_api_error;
+use crate::store::CourierStore;
+use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
+use frontdesk_core::time::Timestamp;
+use frontdesk_rpc::ApiError;
+use frontdesk_store::sql;
+
+/// Site, channel and the name of the entry.
+pub(super) type EntryKey<'a> = (&'a SiteId, &'a str, &'a str);
+
+/// Where the messages of one address go. The conversation may not have started yet.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct SenderThread {
+    pub(super) visitor: VisitorId,
+    pub(super) conversation: ConversationId,
+    pub(super) earlier: Option<ConversationId>,
+}
+
+impl CourierStore {
+    pub(super) async fn find_channel_entry(
+        &self,
+        (site, channel, entry): EntryKey<'_>,
+    ) -> Result<Option<(Vec<u8>, Timestamp)>, ApiError> {
+        let select = sql!(
+            "SELECT sealed, dated_at FROM channel_entries
+            WHERE site = $1 AND channel = $2 AND entry = $3",
+            site,
+            channel,
+            entry,
+        );
+        let found = self.fetch_optional(select, |row| Ok((row.read()?, row.read()?))).await;
+        found.map_err(store_error_to_api_error)
+    }
+
+    pub(super) async fn put_channel_entry(
+        &self,
+        (site, channel, entry): EntryKey<'_>,
+        sealed: Vec<u8>,
+        at: Timestamp,
+    ) -> Result<(), ApiError> {
+        let upsert = sql!(
+            "INSERT INTO channel_entries (site, channel, entry, sealed, dated_at)
+            VALUES ($1, $2, $3, $4, $5)
+            ON CONFLICT (site, channel, entry) DO UPDATE SET sealed = $4, dated_at = $5",
+            site,
+            channel,
+            entry,
+            sealed,
+            at,
+        );
+        self.execute(upsert).await.map_err(store_error_to_api_error)
+    }
+
+    pub(super) async fn delete_channel_entries(
+        &self,
+        site: &SiteId,
+        channel: &str,
+    ) -> Result<(), ApiError> {
+        let delete =
+            sql!("DELETE FROM channel_entries WHERE site = $1 AND channel = $2", site, channel);
+        self.execute(delete).await.map_err(store_error_to_api_error)
+    }
+
+    pub(super) async fn find_sender_thread(
+        &self,
+        site: &SiteId,
+        sender: VisitorId,
+    ) -> Result<Option<SenderThread>, ApiError> {
+        let select = sql!(
+            "SELECT visitor, conversation, earlier_conversation FROM channel_senders
+            WHERE site = $1 AND sender = $2",
+            site,
+            sender,
+        );
+        let found = self.fetch_optional(select, |row| {
+            Ok(SenderThread {
+                visitor: row.read()?,
+                conversation: row.read()?,
+                earlier: row.read()?,
+            })
+        });
+        found.await.map_err(store_error_to_api_error)
+    }
+
+    /// Replaces only the thread `earlier`, so two messages at once choose the same conversation.
+    /// Returns the thread in force.
+    pub(super) async fn advance_sender_thread(
+        &self,
+        site: &SiteId,
+        sender: VisitorId,
+        thread: SenderThread,
+    ) -> Result<SenderThread, ApiError> {
+        let upsert = sql!(
+            "INSERT INTO channel_senders (site, sender, visitor, conversation, earlier_conversation)
+            VALUES ($1, $2, $3, $4, $5) ON CONFLICT (site, sender)
+            DO UPDATE SET visitor = $3, conversation = $4, earlier_conversation = $5
+            WHERE channel_senders.conversation = $5",
+            site, sender, thread.visitor, thread.conversation, thread.earlier,
+        );
+        match self.count_changed_rows(upsert).await.map_err(store_error_to_api_error)? {
+            0 => Ok(self.find_sender_thread(site, sender).await?.unwrap_or(thread)),
+            _ => Ok(thread),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::store::TestStore;
+    use frontdesk_store::conformance::desk::{add_sites, site_id};
+    use uuid::Uuid;
+
+    frontdesk_store::test_on_both_databases!(crate::COURIER_SCHEMAS;
+        first_of_two_new_threads_wins, entry_is_replaced_and_deleted);
+
+    async fn first_of_two_new_threads_wins(store: &mut TestStore) {
+        add_sites(store, &["one"]).await;
+        let (site, visitor, mut earlier) =
+            (site_id("one"), VisitorId::from_uuid(Uuid::nil()), None);
+        for _ in 0..2 {
+            let ids = [(); 2].map(|()| ConversationId::from_uuid(Uuid::now_v7()));
+            let threads = ids.map(|conversation| SenderThread { visitor, conversation, earlier });
+            for thread in threads {
+                assert_eq!(
+                    store.advance_sender_thread(&site, visitor, thread).await,
+                    Ok(threads[0])
+                );
+            }
+            earlier = Some(ids[0]);
+        }
+    }
+
+    async fn entry_is_replaced_and_deleted(store: &mut TestStore) {
+        add_sites(store, &["one"]).await;
+        let (key, at) = ((&site_id("one"), "sms", "cursor"), Timestamp::ZERO);
+        for sealed in [vec![1], vec![2]] {
+            store.put_channel_entry(key, sealed.clone(), at).await.unwrap();
+            assert_eq!(store.find_channel_entry(key).await, Ok(Some((sealed, at))));
+        }
+        store.delete_channel_entries(key.0, key.1).await.unwrap();
+        assert_eq!(store.find_channel_entry(key).await, Ok(None));
+    }
+}

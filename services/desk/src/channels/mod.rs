@@ -1,0 +1,155 @@
+//! The API of a site's channels. The desk stores them, and the courier knows their adapters. The
+//! audit log must get only the names of settings.
+
+use crate::api::{Call, Handlers, parse_optional};
+use crate::customers::find_queue_limit;
+use crate::error::DeskError;
+use frontdesk_core::channels::{ChannelConfig, MAX_CHANNELS, is_messenger};
+use frontdesk_core::conversation::{
+    ConversationSummary, MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, is_valid_channel_name,
+};
+use frontdesk_core::principal::UserRole;
+use frontdesk_core::site::SiteConfig;
+use frontdesk_proto::v1;
+use frontdesk_rpc::{ApiError, Desk as _};
+use serde_json::json;
+
+const NO_SITE: DeskError = DeskError::NotFound("site");
+
+pub(crate) fn add_handlers(handlers: &mut Handlers) {
+    handlers.add(|call: Call, _: v1::ListChannelKindsRequest| async move {
+        let kinds = call.courier.channels.list_channel_kinds().await;
+        kinds.map(|kinds| v1::ListChannelKindsResponse { kinds })
+    });
+    handlers.add(|call: Call, request: v1::TestChannelRequest| async move {
+        call.courier.channels.test_channel(call.site(), &request.name).await
+    });
+    handlers.add(|call: Call, request: v1::ListChannelTemplatesRequest| async move {
+        let found = call.courier.channels.list_channel_templates(call.site(), &request.name).await;
+        found.map(|templates| v1::ListChannelTemplatesResponse { templates })
+    });
+    handlers.add(list_channels);
+    handlers.add(set_channel);
+    handlers.add(delete_channel);
+    handlers.add(get_reply_window);
+    handlers.add(create_customer_link);
+}
+
+async fn list_channels(
+    call: Call,
+    _: v1::ListChannelsRequest,
+) -> Result<v1::ListChannelsResponse, DeskError> {
+    let mut channels = call.courier.channels.list_channels(call.site()).await?;
+    if call.caller.role != UserRole::Administrator || call.caller.is_bot {
+        channels.iter_mut().for_each(|channel| channel.settings.clear());
+    }
+    Ok(v1::ListChannelsResponse { channels })
+}
+
+fn apply_fields(
+    site: &SiteConfig,
+    mut channel: ChannelConfig,
+    request: &v1::SetChannelRequest,
+) -> Result<ChannelConfig, ApiError> {
+    channel.title = request.title.as_ref().unwrap_or(&channel.title).trim().into();
+    channel.language = request.language.clone().unwrap_or(channel.language);
+    if let Some(queue) = &request.queue_id {
+        channel.queue = parse_optional("queue_id", queue)?;
+    }
+    let is_unknown = |queue| request.queue_id.is_some() && site.find_queue(queue).is_none();
+    let (field, reason) = if !is_valid_channel_name(&channel.name) {
+        ("name", "must have 1 to 32 characters: a-z, 0-9 and -")
+    } else if !is_messenger(&channel.name) {
+        ("name", "is the name of a built-in channel")
+    } else if !request.kind.is_empty() && request.kind != channel.kind {
+        ("name", "is the name of a channel of another kind")
+    } else if channel.title.chars().count() > MAX_NAME_CHARS {
+        ("title", "has at most 80 characters")
+    } else if channel.language.len() > MAX_LANGUAGE_BYTES {
+        ("language", "must be a tag such as pt-BR")
+    } else if channel.queue.as_ref().is_some_and(is_unknown) {
+        ("queue_id", "is not a queue of the site")
+    } else {
+        return Ok(channel);
+    };
+    Err(ApiError::invalid_field(field, reason))
+}
+
+async fn set_channel(
+    call: Call,
+    request: v1::SetChannelRequest,
+) -> Result<v1::SiteChannel, DeskError> {
+    let site = call.desk.store.find_site(call.site()).await?.ok_or(NO_SITE)?.value;
+    let (courier, name) = (&call.courier.channels, &request.name);
+    let old = site.channels.iter().find(|channel| channel.name == *name);
+    let (kind, created_at) = (request.kind.clone(), call.author.at);
+    let new = ChannelConfig { name: name.clone(), kind, created_at, ..ChannelConfig::default() };
+    let changed = apply_fields(&site, old.cloned().unwrap_or(new), &request)?;
+    let values = request.settings.clone().into_iter().collect();
+    let changed = courier.change_channel_values(&site.id, changed, values).await?;
+    let changed = changed.map_err(|(field, reason)| ApiError::invalid_field(&field, &reason))?;
+    let change = call.desk.change_site_outside_document(&site.id, |config| {
+        let previous = config.channels.extract_if(.., |channel| channel.name == *name).next();
+        if previous.as_ref() != old {
+            return Err(DeskError::Unavailable("another call has changed the channel".into()));
+        } else if config.channels.len() >= MAX_CHANNELS {
+            return Err(ApiError::InvalidState("a site has at most 64 channels".into()).into());
+        }
+        config.channels.push(changed.clone());
+        config.channels.sort_by_key(|channel| channel.created_at);
+        let settings = Vec::from_iter(request.settings.keys());
+        Ok(((), call.audit_entry(name, json!({ "kind": changed.kind, "settings": settings }))?))
+    });
+    change.await?;
+    Ok(courier.test_channel(&site.id, name).await?)
+}
+
+async fn delete_channel(
+    call: Call,
+    request: v1::DeleteChannelRequest,
+) -> Result<v1::DeleteChannelResponse, DeskError> {
+    let change = call.desk.change_site_outside_document(call.site(), |config| {
+        config.channels.retain(|channel| channel.name != request.name);
+        Ok(((), call.audit_entry(&request.name, json!({}))?))
+    });
+    change.await?;
+    call.courier.channels.forget_channel(call.site(), &request.name).await?;
+    Ok(v1::DeleteChannelResponse {})
+}
+
+async fn find_conversation(call: &Call, id: &str) -> Result<ConversationSummary, DeskError> {
+    let summary =
+        call.sessions.read_conversation_summary(id.parse()?, Some(call.caller.clone())).await?;
+    match find_queue_limit(call).await? {
+        Some(queues) if !queues.allow_reading(&call.caller, &summary) => {
+            Err(DeskError::NotFound("conversation"))
+        }
+        _ => Ok(summary),
+    }
+}
+
+async fn get_reply_window(
+    call: Call,
+    request: v1::GetReplyWindowRequest,
+) -> Result<v1::ReplyWindow, DeskError> {
+    let summary = find_conversation(&call, &request.conversation_id).await?;
+    let (name, is_person) = (summary.channel.as_deref().unwrap_or_default(), !call.caller.is_bot);
+    Ok(call.courier.channels.read_reply_window(call.site(), name, summary.id, is_person).await?)
+}
+
+async fn create_customer_link(
+    call: Call,
+    request: v1::CreateCustomerLinkRequest,
+) -> Result<v1::CustomerLink, DeskError> {
+    let id = find_conversation(&call, &request.conversation_id).await?.id;
+    call.audit(id, json!({})).await?;
+    let site = call.desk.find_site_config(call.site()).await?.ok_or(NO_SITE)?;
+    let code = call.courier.channels.create_customer_code(&site.id, id).await?;
+    let page = site.origins.iter().cloned().map(String::from).find(|page| !page.contains('*'));
+    let address = site.mail.addresses.first().map(|incoming| &incoming.address);
+    Ok(v1::CustomerLink {
+        page_url: page.map(|page| format!("{page}/#frontdesk-link={code}")).unwrap_or_default(),
+        mail_url: address.map(|to| format!("mailto:{to}?subject={code}")).unwrap_or_default(),
+        code,
+    })
+}

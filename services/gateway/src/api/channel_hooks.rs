@@ -1,0 +1,86 @@
+//! The routes of messengers. The courier checks a platform's signature, so the gateway only limits
+//! the request and passes it on unchanged.
+
+use crate::admission::http_error::{HttpError, json_response};
+use crate::admission::peer_address::PeerAddress;
+use crate::admission::route_list::RouteList;
+use crate::admission::small_bodies::read_limited_body;
+use crate::api::ApiState;
+use crate::deps::{CALL_DEADLINE, with_deadline};
+use crate::identity::http_callers::authenticate_request;
+use crate::pages::files::attachments::serve_linked_file;
+use axum::Extension;
+use axum::extract::{Path, Request, State};
+use axum::http::{HeaderMap, Method, StatusCode, header};
+use axum::response::{IntoResponse as _, Response};
+use frontdesk_core::customers::{CustomerFacts, derive_visitor_id};
+use frontdesk_core::ids::{SiteId, VisitorId};
+use frontdesk_core::limits::Resource;
+use frontdesk_rpc::{ApiError, CHANNEL_DEADLINE, HookRequest};
+use std::sync::Arc;
+
+const HOOK_PATH: &str = "/v1/hooks/{site}/{channel}";
+const MAX_HOOK_BYTES: usize = 1024 * 1024;
+
+pub(super) fn routes() -> RouteList<Arc<ApiState>> {
+    RouteList::traced()
+        .add_post_route("/v1/customerLinks/{code}", use_customer_link)
+        .allow_other_origins()
+        .add_get_route(HOOK_PATH, serve_hook)
+        .add_post_route(HOOK_PATH, serve_hook)
+}
+
+async fn serve_hook(
+    State(shared): State<Arc<ApiState>>,
+    Extension(peer): Extension<PeerAddress>,
+    Path((site, channel)): Path<(String, String)>,
+    request: Request,
+) -> Result<Response, HttpError> {
+    let (site, (head, body)): (SiteId, _) = (site.parse()?, request.into_parts());
+    let found = with_deadline(CALL_DEADLINE, "desk", shared.deps.desk.find_site_config(&site));
+    found.await?.ok_or_else(|| ApiError::NotFound("channel".into()))?;
+    let request = HookRequest {
+        body: read_limited_body(body, MAX_HOOK_BYTES).await?.into(),
+        is_get: head.method != Method::POST,
+        query: head.uri.query().unwrap_or_default().into(),
+        headers: (head.headers.iter())
+            .filter_map(|(name, value)| Some((name.to_string(), value.to_str().ok()?.into())))
+            .collect(),
+    };
+    // Each channel counts as a person, so that a slow one leaves room for the others.
+    let as_person = derive_visitor_id(&format!("{site}/{channel}"));
+    let requester = peer.anonymous_requester().with_site(site.clone());
+    let of_channel = requester.clone().with_person(as_person.as_uuid());
+    let _place = shared.limiter.hold(Resource::ChannelRequests, &of_channel, 1)?;
+    let call = shared.deps.courier.channels.answer_hook(&site, &channel, request);
+    let answer = with_deadline(CHANNEL_DEADLINE, "courier", call).await?;
+    match answer.file {
+        Some(file) => serve_linked_file(&shared.pages, requester, &site, file).await,
+        None if answer.body.is_empty() => Ok(StatusCode::OK.into_response()),
+        None => Ok(([(header::CONTENT_TYPE, answer.media_type)], answer.body).into_response()),
+    }
+}
+
+async fn use_customer_link(
+    State(shared): State<Arc<ApiState>>,
+    Extension(peer): Extension<PeerAddress>,
+    Path(code): Path<String>,
+    headers: HeaderMap,
+) -> Result<Response, HttpError> {
+    let token = authenticate_request(&shared, peer, &headers).await?;
+    let Some(customer) = token.basis.signed_customer() else {
+        return Err(ApiError::Forbidden("only a signed-in customer may do this".into()).into());
+    };
+    let (site, visitor) = (&token.principal.site, VisitorId::from_uuid(token.principal.id));
+    // The customer may never have chatted, and then has no record yet.
+    let facts = CustomerFacts {
+        name: customer.name.to_string(),
+        external_id: customer.id.to_string(),
+        ..CustomerFacts::nothing_about(visitor, shared.deps.clock.now())
+    };
+    let call = shared.deps.visitor_data.learn_customer_facts(site, facts);
+    with_deadline(CALL_DEADLINE, "desk", call).await?;
+    let call = shared.deps.courier.channels.use_customer_code(site, &code, visitor);
+    with_deadline(CALL_DEADLINE, "courier", call).await?;
+    Ok(json_response(StatusCode::OK, &serde_json::json!({})))
+}
