@@ -215,7 +215,13 @@ impl RuleReaction<'_> {
         let suits_channel = match (&conversation.phase, origin) {
             (ConversationPhase::Waiting, None) => true,
             (ConversationPhase::Inbox, Some(origin)) => {
-                (!settings.chat_only || conversation.is_in_messenger())
+                // A messenger's calls, reactions and unknown things begin with a bracket.
+                let is_for_team = if conversation.is_in_messenger() {
+                    text.starts_with('[')
+                } else {
+                    settings.chat_only
+                };
+                !is_for_team
                     && !conversation.may_be_with_robot()
                     && !origin.data.contains_key(CONTINUES_CONVERSATION)
             }

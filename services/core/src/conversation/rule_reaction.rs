@@ -12,6 +12,7 @@ use super::rule_state::FiredRule;
 use super::snooze::WakesOn;
 use super::state::{Conversation, ConversationPhase};
 use super::unserved::ContactStatus;
+use crate::assistant::is_only_hello;
 use crate::ids::{ClientMsgId, QueueId, Seq};
 use crate::messages::escape_markdown;
 use crate::principal::Participant;
@@ -238,6 +239,9 @@ impl<'a> RuleReaction<'a> {
         let conversation = &*self.conversation;
         let is_needless = match rule.trigger {
             // Nobody can start in a messenger without writing.
+            RuleTrigger::Started if conversation.is_in_messenger() => {
+                !is_only_hello(&conversation.preview) && rule.conditions.visit.text.is_empty()
+            }
             _ if conversation.is_in_messenger() => false,
             RuleTrigger::Started if !conversation.phase.is_live() => true,
             RuleTrigger::Started => {

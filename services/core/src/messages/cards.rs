@@ -1,6 +1,7 @@
 //! Masks the numbers of payment cards. A text keeps its length, so it stays within its limits. An
 //! ordinary message costs one count of its digits.
 
+use crate::channels::is_messenger;
 use crate::conversation::{Command, StartRequest};
 use crate::mail::facts::ORIGINAL;
 use std::sync::Arc;
@@ -107,8 +108,10 @@ impl Command {
             }
             Self::ReceiveMessage(received) => {
                 mask_card_numbers(&mut received.text);
-                // The digits of a file's id may look like a card number.
-                let facts = received.origin.data.iter_mut().filter(|(key, _)| &***key != ORIGINAL);
+                // Ids and times may look like card numbers. A messenger's data has nothing else.
+                let is_text =
+                    |key: &str| key != ORIGINAL && !is_messenger(&received.origin.channel);
+                let facts = received.origin.data.iter_mut().filter(|(key, _)| is_text(key));
                 facts.for_each(|(_, value)| mask_card_numbers(value));
                 received.start.iter_mut().for_each(mask_start_request);
             }

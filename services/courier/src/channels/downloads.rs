@@ -70,7 +70,7 @@ impl Channel {
         SenderThread { visitor, conversation, .. }: SenderThread,
         files: &[IncomingFile],
         deadline: Instant,
-    ) -> Result<Downloads, ApiError> {
+    ) -> Downloads {
         let (site, budgets) = (&*self.site, &*self.budgets);
         let intake = FileIntake { site, visitor, conversation, budgets, need: FileNeed::Required };
         let mut downloads = Downloads::default();
@@ -84,9 +84,6 @@ impl Channel {
                     downloads.refuse_file(&file.name, &reason);
                     continue;
                 }
-                Ok(Err(PlatformError::Broken(words))) => {
-                    self.mark_broken(&words).await.map(|()| None)?
-                }
                 Ok(Err(_)) | Err(_) => None,
             };
             match stored {
@@ -97,7 +94,7 @@ impl Channel {
                 None => downloads.late.push(file.clone()),
             }
         }
-        Ok(downloads)
+        downloads
     }
 
     async fn fetch_file(&self, file: &IncomingFile) -> PlatformResult<NewFile> {
@@ -141,7 +138,7 @@ impl Channel {
             let files: Vec<IncomingFile> = serde_json::from_str(json).unwrap_or_default();
             let (visitor, conversation) = (VisitorId::from_uuid(event.by.id), event.conversation);
             let thread = SenderThread { visitor, conversation, earlier: None };
-            let mut downloads = self.download_files(thread, &files, deadline).await?;
+            let mut downloads = self.download_files(thread, &files, deadline).await;
             let (now, summary) =
                 (self.context.clock.now(), self.context.find_summary(conversation).await?);
             if summary.is_none_or(|summary| summary.is_message_removed(event.seq)) {

@@ -3,7 +3,7 @@
 
 use super::channel::{Channel, ChannelEntry};
 use super::conversations::{
-    Arrival, CALL_DEADLINE, hashed_message_id, record_activity, visitor_origin,
+    Arrival, CALL_DEADLINE, hash_fields, hashed_message_id, record_activity, visitor_origin,
 };
 use super::store::SenderThread;
 use super::{ChannelItem, IncomingMessage};
@@ -16,7 +16,7 @@ use frontdesk_core::conversation::{
 };
 use frontdesk_core::customers::{CustomerAddress, CustomerFacts};
 use frontdesk_core::files::file_name::changes_text_direction;
-use frontdesk_core::ids::{ClientMsgId, ConversationId, VisitorId};
+use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq, VisitorId};
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::messages::escape_markdown;
 use frontdesk_core::principal::{Origin, Principal, UserRole};
@@ -122,7 +122,10 @@ impl Channel {
         let (sender, known) =
             (self.sender_id(&message.sender), self.find_thread(&message.sender).await?);
         let visitor = known.map_or(sender, |thread| thread.visitor);
-        if context.is_blocked(site, visitor).await? {
+        let removal = self.removal_id(&message.sender, &message.id);
+        if context.is_blocked(site, visitor).await?
+            || context.store.has_channel_removal(site, removal).await?
+        {
             return Ok(None);
         }
         let summary = match known {
@@ -186,7 +189,7 @@ impl Channel {
         }
         let name =
             if has_started { String::new() } else { self.find_name(&message, deadline).await };
-        let files = self.download_files(thread, &message.files, deadline).await?;
+        let files = self.download_files(thread, &message.files, deadline).await;
         let phone = Some(clean_line(&message.phone, 40)).filter(|phone| !phone.is_empty());
         let received = ReceivedMessage {
             start: (!has_started).then(|| self.build_start_request(&message)),
@@ -260,8 +263,7 @@ impl Channel {
         let (site, id) = (self.site.id.clone(), self.sender_id("").as_uuid());
         let name = self.config.title.as_str().into();
         let app = Principal { site, role: UserRole::Supervisor, id, name, is_bot: true };
-        let files =
-            self.download_files(thread, &echo.files, Instant::now() + ECHO_FILE_TIME).await?;
+        let files = self.download_files(thread, &echo.files, Instant::now() + ECHO_FILE_TIME).await;
         let markdown = Vec::from_iter(echo.text.lines().map(escape_markdown)).join("\n");
         let ReceivedMessage { client_msg_id, text, attachments, .. } =
             files.to_message(client_msg_id, &markdown, self.describe_origin(&echo));
@@ -311,18 +313,26 @@ impl Channel {
         learned.map(drop).map_err(store_error_to_api_error)
     }
 
+    /// The same for a message and its edits.
+    fn removal_id(&self, customer: &str, id: &str) -> String {
+        let original = id.split(":edit:").next().unwrap_or(id);
+        hash_fields(&[self.config.name.as_bytes(), customer.as_bytes(), original.as_bytes()])
+    }
+
     async fn remove_message(&self, customer: &str, id: &str) -> Result<(), ApiError> {
+        let (context, site, removal) =
+            (&self.context, &self.site.id, self.removal_id(customer, id));
+        context.store.add_channel_removal(site, &removal, context.clock.now()).await?;
         let Some(thread) = self.find_thread(customer).await? else { return Ok(()) };
         for conversation in thread.earlier.into_iter().chain([thread.conversation]) {
-            let history = self.read_history(conversation, Default::default()).await?;
-            for word in ["channel", "files", "echo"] {
-                let found = history.find_event(&hashed_message_id(word, &[id.as_bytes()]));
-                let Some(seq) = found.map(|message| message.seq) else { continue };
-                let call = self.context.visitor_data.remove_unsent_message(
-                    &self.site.id,
-                    conversation,
-                    seq,
-                );
+            let history = self.read_history(conversation, Seq::ZERO).await?;
+            let mut found = Vec::from_iter(history.received_messages());
+            found.retain(|(_, origin)| self.removal_id(customer, &origin.external_id) == removal);
+            let echo = history.find_event(&hashed_message_id("echo", &[id.as_bytes()]));
+            let messages: Vec<_> = found.into_iter().map(|(event, _)| event).chain(echo).collect();
+            for message in messages {
+                let call =
+                    context.visitor_data.remove_unsent_message(site, conversation, message.seq);
                 with_deadline(CALL_DEADLINE, "desk", call).await?;
             }
         }

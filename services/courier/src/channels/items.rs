@@ -38,7 +38,7 @@ pub(crate) enum ChannelItem {
 pub(crate) struct IncomingMessage {
     /// The platform's id of the customer. Answers go to exactly this address.
     pub(crate) sender: String,
-    /// Unique for this sender. An edit needs another id than its original.
+    /// Unique for this sender. An edit has the id `ORIGINAL:edit:ANYTHING`.
     pub(crate) id: String,
     /// By the platform's clock. The reply window begins then.
     pub(crate) sent_at: Option<Timestamp>,

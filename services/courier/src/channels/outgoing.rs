@@ -157,7 +157,7 @@ impl Channel {
         error: PlatformError,
     ) -> Result<Option<NextCall>, ApiError> {
         let (words, now) = (error.to_string(), self.context.clock.now());
-        let growing = Millis::new(rand::random_range(750..1_000_u64) << batch.attempts.min(6));
+        let growing = Millis::new(rand::random_range(1_000..1_250_u64) << batch.attempts.min(6));
         let (problem, pause) = match error {
             PlatformError::Later(_, asked) => ("platform_away", asked.max(Some(growing))),
             PlatformError::Broken(_) | PlatformError::RenewToken(_) => {

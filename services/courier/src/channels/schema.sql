@@ -18,3 +18,11 @@ CREATE TABLE channel_senders (
     earlier_conversation uuid,
     PRIMARY KEY (site, sender)
 );
+
+-- Hashes of messages that were taken back. A removal may arrive before its message.
+CREATE TABLE channel_removals (
+    site text NOT NULL REFERENCES sites (id),
+    message text NOT NULL,
+    kept_until bigint NOT NULL,
+    PRIMARY KEY (site, message)
+);

@@ -2,6 +2,7 @@
 
 use crate::context::store_error_to_api_error;
 use crate::store::CourierStore;
+use frontdesk_core::channels::CHANNEL_PATIENCE;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::ApiError;
@@ -63,6 +64,38 @@ impl CourierStore {
         self.execute(delete).await.map_err(store_error_to_api_error)
     }
 
+    pub(super) async fn add_channel_removal(
+        &self,
+        site: &SiteId,
+        message: &str,
+        now: Timestamp,
+    ) -> Result<(), ApiError> {
+        let delete =
+            sql!("DELETE FROM channel_removals WHERE site = $1 AND kept_until < $2", site, now);
+        let insert = sql!(
+            "INSERT INTO channel_removals (site, message, kept_until) VALUES ($1, $2, $3)
+            ON CONFLICT DO NOTHING",
+            site,
+            message,
+            now + CHANNEL_PATIENCE,
+        );
+        self.transaction(vec![delete, insert]).await.map(drop).map_err(store_error_to_api_error)
+    }
+
+    pub(super) async fn has_channel_removal(
+        &self,
+        site: &SiteId,
+        message: String,
+    ) -> Result<bool, ApiError> {
+        let select = sql!(
+            "SELECT true FROM channel_removals WHERE site = $1 AND message = $2",
+            site,
+            message
+        );
+        let found = self.fetch_optional(select, |_| Ok(())).await;
+        Ok(found.map_err(store_error_to_api_error)?.is_some())
+    }
+
     pub(super) async fn find_sender_thread(
         &self,
         site: &SiteId,
@@ -114,7 +147,7 @@ mod tests {
     use uuid::Uuid;
 
     frontdesk_store::test_on_both_databases!(crate::COURIER_SCHEMAS;
-        first_of_two_new_threads_wins, entry_is_replaced_and_deleted);
+        first_of_two_new_threads_wins, entry_is_replaced_and_deleted, removal_expires);
 
     async fn first_of_two_new_threads_wins(store: &mut TestStore) {
         add_sites(store, &["one"]).await;
@@ -130,6 +163,15 @@ mod tests {
                 );
             }
             earlier = Some(ids[0]);
+        }
+    }
+
+    async fn removal_expires(store: &mut TestStore) {
+        add_sites(store, &["one"]).await;
+        for (message, millis, is_kept) in [("a", 0, true), ("a", 1, true), ("b", 1 << 30, false)] {
+            let (site, now) = (site_id("one"), Timestamp::from_millis(millis));
+            store.add_channel_removal(&site, message, now).await.unwrap();
+            assert_eq!(store.has_channel_removal(&site, "a".into()).await, Ok(is_kept));
         }
     }
 

@@ -68,7 +68,7 @@ async fn use_customer_link(
     headers: HeaderMap,
 ) -> Result<Response, HttpError> {
     let token = authenticate_request(&shared, peer, &headers).await?;
-    let Some(customer) = token.basis.signed_customer() else {
+    let Some(customer) = token.basis.customer() else {
         return Err(ApiError::Forbidden("only a signed-in customer may do this".into()).into());
     };
     let (site, visitor) = (&token.principal.site, VisitorId::from_uuid(token.principal.id));

@@ -60,7 +60,7 @@ fn print_channels(channels: &[v1::SiteChannel]) {
     let rows = channels.iter().cloned().map(|one| {
         let state =
             if one.error.is_empty() { "working".into() } else { format!("broken: {}", one.error) };
-        [one.name, one.kind, one.account, one.webhook_url, state]
+        vec![one.name, one.kind, one.account, one.webhook_url, state]
     });
-    print_table(["NAME", "KIND", "ACCOUNT", "ADDRESS", "STATE"], rows);
+    print_table(&["NAME", "KIND", "ACCOUNT", "ADDRESS", "STATE"], rows.collect());
 }

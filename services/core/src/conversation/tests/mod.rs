@@ -20,6 +20,7 @@ mod erase;
 mod guests;
 mod inbox;
 mod lifecycle;
+mod messengers;
 mod proptests;
 mod pushes;
 mod questions;
