@@ -49,8 +49,8 @@ def test_erasure_leaves_no_address_and_a_repeat_brings_nothing_back(connect, fro
     channel = connect(Generic)
     customer = channel.new_customer("erased-sender")
     customer.wait_for_delivery(customer.reply("Bye"), "sent")
-    path = f"/v1/customers/{find_record(customer)['id']}"
-    assert b"erased-sender" in frontdesk.send("GET", f"{path}:export").body
+    path = f"/v1/customers/{find_record(customer)['customerId']}"
+    assert b"erased-sender" in frontdesk.send("POST", f"{path}:export", {}).body
     frontdesk.call("POST", f"{path}:erase", {})
     channel.deliver(channel.platform.build_request(customer.greeting))
     for file in (frontdesk.folder / "data").rglob("*"):
@@ -64,7 +64,7 @@ def test_code_joins_two_customers_once(connect, frontdesk):
     assert frontdesk.send("POST", f"/v1/customerLinks/{code}", {}).status == 403
     assert owner.channel.post(Request(method="GET", query={"file": code})).status == 404
     same.write(f"My code is {code}.")
-    wait_until(lambda: find_record(same)["id"] == find_record(owner)["id"])
+    wait_until(lambda: find_record(same)["customerId"] == find_record(owner)["customerId"])
     item = {"type": "message", "sender": "eve", "id": "1", "text": f"Stolen {code}"}
     owner.channel.deliver(owner.platform.build_items(item))
     # A conversation is listed only after its code was tried.

@@ -59,6 +59,7 @@ pub struct DeliveryRecord {
     pub first_seq: Seq,
     pub seq: Seq,
     pub state: DeliveryState,
+    pub is_by_person: bool,
     /// Counted from 0.
     pub part: u32,
     /// The customer's message that the part answers, and its number among such parts.
@@ -90,7 +91,7 @@ impl DeliveryRecord {
     pub fn to_activity(&self, channel: &str) -> Activity {
         let data = [
             ("channel", channel),
-            ("content", "answers"),
+            ("content", if self.is_by_person { "answers" } else { "auto-reply" }),
             ("state", self.state.into()),
             ("first_seq", &self.first_seq.to_string()),
             ("seq", &self.seq.to_string()),
@@ -112,6 +113,7 @@ impl DeliveryRecord {
             first_seq: Seq::new(number("first_seq")?),
             seq: Seq::new(number("seq")?),
             state: activity.value("state").parse().ok()?,
+            is_by_person: activity.value("content") == "answers",
             part: number("part")?,
             reply_to: Seq::new(number("reply_to")?),
             reply_number: number("reply_number")?,

@@ -22,7 +22,6 @@ pub struct PlannedPart {
     pub content: PlannedPartContent,
     /// Has the state that follows a success.
     pub record: DeliveryRecord,
-    pub is_by_person: bool,
     pub customer_wrote_at: Timestamp,
     /// The platform's id of the message `record.reply_to`.
     pub reply_to_id: String,
@@ -103,7 +102,7 @@ impl ChannelHistory {
         let Some(part) = self.plan_next_part(messages, records, now) else {
             return DeliveryStep::Done;
         };
-        let room = self.reply_room(part.is_by_person);
+        let room = self.reply_room(part.record.is_by_person);
         let problem = match part.content {
             PlannedPartContent::Template(_) => "",
             _ if room.closes_at.is_some_and(|end| end <= now) => "window_closed",
@@ -115,7 +114,7 @@ impl ChannelHistory {
             "" if self.limits.allowance.is_none() => return DeliveryStep::Send(part.into()),
             // Such platforms refuse a repeated id, so a retry must have the same content.
             "" => (Sending, DeliveryStep::Send(part.into())),
-            _ if part.is_by_person && now < part.expires_at => {
+            _ if part.record.is_by_person && now < part.expires_at => {
                 (Waiting, DeliveryStep::WaitUntil(part.expires_at))
             }
             // An automatic message would be out of place later.
@@ -160,8 +159,8 @@ impl ChannelHistory {
                 external_id: String::new(),
                 problem: String::new(),
                 reason: String::new(),
+                is_by_person,
             },
-            is_by_person,
             customer_wrote_at: answered.written_at,
             reply_to_id: answered.external_id.into(),
             expires_at: last.at + CHANNEL_PATIENCE,

@@ -1,6 +1,7 @@
 //! Things that happened and change no state. The conversation stores an activity without looking at
 //! its kind, so a new kind needs no code here.
 
+use crate::channels::{DELIVERY_ACTIVITY, is_messenger};
 use crate::ids::{AttachmentId, ClientMsgId, ConversationId, Seq};
 use crate::principal::Audience;
 use crate::text::cut_to_bytes;
@@ -57,8 +58,10 @@ impl Activity {
 
     /// The staff must then find another way to the customer, so the conversation opens again.
     pub(super) fn reports_lost_answer(&self) -> bool {
-        &*self.kind == "delivery"
-            && (self.value("content"), self.value("problem")) == ("answers", "rejected")
+        let has_failed = self.value("state") == "failed" && is_messenger(self.value("channel"));
+        &*self.kind == DELIVERY_ACTIVITY
+            && self.value("content") == "answers"
+            && (has_failed || self.value("problem") == "rejected")
     }
 
     /// Empty if the key is absent.

@@ -192,7 +192,7 @@ impl Channel {
             id: part_id(conversation, &planned.record),
             recipient: recipient.into(),
             content: self.load_content(planned.content.clone()).await?,
-            is_by_person: planned.is_by_person,
+            is_by_person: planned.record.is_by_person,
             since_customer_wrote: self.context.clock.now().since(planned.customer_wrote_at),
             reply_to: planned.reply_to_id.clone(),
             reply_number: planned.record.reply_number,

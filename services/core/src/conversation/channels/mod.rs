@@ -74,7 +74,7 @@ pub(super) struct ChannelState {
     pub(super) reply_channel: Option<Arc<str>>,
     /// Received messages since the staff last wrote.
     unanswered_messages: u8,
-    /// Of any author.
+    /// Anybody may have written it.
     last_message: Seq,
 }
 

@@ -56,16 +56,25 @@ fn deliver(chat: &mut ChatWithRules) -> Vec<String> {
 }
 
 #[test]
-fn late_replies_leave_as_one_part_or_fail_after_a_week() {
+fn late_replies_leave_as_one_part() {
     let mut chat = start(vec![], "Hello");
     chat.now_secs += 60;
     ["One", "Two"].into_iter().for_each(|text| reply(&mut chat, text));
     assert_eq!(deliver(&mut chat), ["waiting"]);
     write(&mut chat, "Well?");
     assert_eq!(deliver(&mut chat), [r#"Text("One\n\nTwo")"#, "sent"]);
-    reply(&mut chat, "Three");
-    chat.now_secs += 7 * 86_400;
-    assert_eq!(deliver(&mut chat), ["failed"]);
+}
+
+#[test]
+fn lost_answer_reopens_the_conversation_and_a_lost_survey_does_not() {
+    let mut chat = start(vec![asking_rule(RuleTrigger::Resolved, "stars")], "Hello");
+    reply(&mut chat, "Done");
+    for is_resolved in [false, true] {
+        chat.run_command(&agent_origin(1), &Command::Resolve);
+        chat.now_secs += 7 * 86_400;
+        assert!(deliver(&mut chat).contains(&"failed".into()));
+        assert_eq!(chat.conversation.is_resolved(), is_resolved);
+    }
 }
 
 #[test]
