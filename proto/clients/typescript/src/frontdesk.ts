@@ -15,7 +15,7 @@ import type {
   Warning,
 } from "./frontdesk-types.js";
 import type { ConversationState, Welcome } from "./generated/schema.js";
-import { normalizeBaseUrl } from "./http/http-api.js";
+import { fetchAndRead, normalizeBaseUrl } from "./http/http-api.js";
 import { createRandomId, createUuidV7 } from "./ids.js";
 import { Observable } from "./observable.js";
 import { clearBrowserStorage, JsonStore } from "./storage.js";
@@ -34,6 +34,7 @@ const MAX_VISITOR_NAME_LENGTH = 80;
 
 /** The client of one visitor on one site. It connects only when there is a chat or a customer. */
 export class Frontdesk extends Observable {
+  readonly #baseUrl: string;
   readonly #prefix: string;
   readonly #store: JsonStore;
   readonly #session: VisitorSession;
@@ -61,6 +62,7 @@ export class Frontdesk extends Observable {
     super();
     const { siteKey, storage = "local" } = options;
     const baseUrl = normalizeBaseUrl(url);
+    this.#baseUrl = baseUrl;
     this.#prefix = storagePrefix(siteKey);
     this.#isShared = storage === "local";
     this.#store = new JsonStore(storage, this.#prefix, (error) =>
@@ -187,6 +189,16 @@ export class Frontdesk extends Observable {
       stored.then(resolve, reject).finally(stopListening);
     });
     return chat;
+  }
+
+  /**
+   * Joins the signed-in customer with the one who got this code in a messenger. Ask the person
+   * first. Rejects with `HttpError`.
+   */
+  async linkCustomer(code: string): Promise<void> {
+    const headers = { Authorization: `Bearer ${await this.#session.getToken()}` };
+    const url = `${this.#baseUrl}/v1/customerLinks/${encodeURIComponent(code)}`;
+    await fetchAndRead(url, { method: "POST", headers }, (response) => response.text());
   }
 
   /** The visitor's chats, newest first. It waits for a connection, and rejects with `Refused`. */

@@ -106,6 +106,10 @@ impl Command {
             Self::Answer { answer, .. } => {
                 [&mut answer.value, &mut answer.comment].into_iter().for_each(mask_card_numbers);
             }
+            Self::RecordActivity(activity) if activity.spoken_words().is_some() => {
+                mask_card_numbers(&mut activity.text);
+                activity.data.get_mut("words").into_iter().for_each(mask_card_numbers);
+            }
             Self::ReceiveMessage(received) => {
                 mask_card_numbers(&mut received.text);
                 // Ids and times may look like card numbers. A messenger's data has nothing else.

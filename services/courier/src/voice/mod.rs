@@ -2,10 +2,11 @@
 //! whatever the speech model does, and its words must never reach a log.
 
 use crate::CourierContext;
+use crate::channels::conversations::record_activity;
+use crate::channels::files::read_file;
 use crate::follow::{
     BatchOutcome, EventBatch, Pace, Subject, Subscriber, SubscriberProfile, SubscriberStart,
 };
-use crate::mail::record_activity;
 use async_trait::async_trait;
 use frontdesk_core::conversation::{Activity, Attachment, Event, EventBody};
 use frontdesk_core::ids::Seq;
@@ -14,7 +15,6 @@ use frontdesk_core::principal::ParticipantKind;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_rpc::outbound::{OutboundClient, OutboundError, request_transcription};
 use frontdesk_rpc::{ApiError, with_deadline};
-use futures::TryStreamExt as _;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -92,22 +92,17 @@ impl VoiceSubject {
         file: &Attachment,
     ) -> Result<String, ApiError> {
         let (context, site) = (&self.context, &batch.site.id);
-        let body = context.files.open_file(site, file.id).await.map_err(temporary_failure)?;
-        let Some(body) = body.filter(|_| file.size <= MAX_RECORDING_BYTES) else {
+        if file.size > MAX_RECORDING_BYTES {
             return Ok(String::new());
-        };
-        let bytes = body.chunks.map_ok(Vec::from).try_concat().await.map_err(temporary_failure)?;
+        }
+        let bytes = read_file(context, site, file.id).await?;
         let access = context.desk.reserve_model_call(site, ModelJob::Speech, batch.now).await?;
         match request_transcription(&self.client, &access, &file.media_type, &bytes, DEADLINE).await
         {
             Err(error @ (OutboundError::Status(..429) | OutboundError::UnusableAnswer)) => {
                 Err(ApiError::InvalidState(error.to_string()))
             }
-            other => other.map_err(temporary_failure),
+            other => other.map_err(|error| ApiError::unavailable(error.to_string())),
         }
     }
-}
-
-fn temporary_failure(error: impl ToString) -> ApiError {
-    ApiError::unavailable(error.to_string())
 }

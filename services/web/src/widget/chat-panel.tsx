@@ -5,6 +5,7 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { ChatEndedView } from "./chat-ended";
 import { ContactForm } from "./contact-form";
 import { type ChatViewProps, ConversationView } from "./conversation-view";
+import { CustomerLinkDialog } from "./customer-link";
 import { useFullScreenLayout } from "./full-screen-layout";
 import { findArticleName } from "./help/article-html";
 import { ArticleReader } from "./help/article-reader";
@@ -115,6 +116,7 @@ export function ChatPanel({ store }: { store: PanelStore }) {
           }}
         />
       )}
+      <CustomerLinkDialog store={store} />
       {shownArticle && <ArticleReader key={shownArticle.slug} store={store} name={shownArticle} />}
     </section>
   );

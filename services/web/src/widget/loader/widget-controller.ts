@@ -100,6 +100,7 @@ export class WidgetController implements WidgetHost, InviterHost {
     this.#loadAppIfNeeded();
     this.#refresh();
     this.emit("ready", {});
+    if (location.hash.startsWith("#frontdesk-link=")) this.open();
     // The page of a mail's link asks who has chatted here. No other origin gets the answer.
     if (location.hash === "#frontdesk-confirm")
       window.opener?.postMessage({ frontdeskVisitor: this.#storage.read("token") }, this.baseUrl);

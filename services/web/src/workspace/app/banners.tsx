@@ -1,5 +1,6 @@
 // The lines above every page: a lost connection, a new version, and a status that gets no chats.
 
+import { ChannelAlarm } from "../channels/channel-alarm";
 import { XIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { useStore } from "../../ui/observable-store";
@@ -28,6 +29,7 @@ export function Banners() {
           {t("reconnecting")}
         </Notice>
       )}
+      <ChannelAlarm />
       {welcome && !connectionWarning.visible && <StatusBanner />}
     </div>
   );

@@ -1,7 +1,7 @@
 // Changes and sends the draft of a conversation. A text leaves the draft only for the outbox, and
 // can come back from there.
 
-import type { OutboxEntry, OutboxRequest } from "@frontdesk/client/staff";
+import { createRandomId, type OutboxEntry, type OutboxRequest } from "@frontdesk/client/staff";
 import { originalNoteId } from "../copilot/chat-facts";
 import { takeDraft } from "../store/chat-drafts";
 import type { ChatProps } from "../store/chat-props";
@@ -60,6 +60,14 @@ export async function sendDraft(
   }
   void deliver(props, id, request);
   saveDraft(props);
+}
+
+/** The draft stays as it is. */
+export async function sendTemplate(props: ChatProps, text: string): Promise<boolean> {
+  if ((await prepareReply(props)) === false) return false;
+  const clientMsgId = `template:${createRandomId()}`;
+  void deliver(props, clientMsgId, { send: { conversationId: props.chat.id, clientMsgId, text } });
+  return true;
 }
 
 export async function sendAgain(props: ChatProps, { id, request }: OutboxEntry): Promise<void> {

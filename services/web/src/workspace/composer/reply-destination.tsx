@@ -1,12 +1,17 @@
 // Says where the composer's text goes, and warns if it may reach nobody.
 
+import { findMessenger } from "../channels/deliveries";
 import { LockIcon, MailIcon, MessageCircleIcon, TriangleAlertIcon } from "lucide-preact";
 import { useCurrentTime } from "../../ui/observable-store";
+import { lazyComponent } from "../app/lazy";
 import type { ChatProps } from "../store/chat-props";
 import type { StaffChat } from "../store/staff-chat";
 import { listAnswerMails } from "../tickets/mail-status";
 import { t } from "./texts";
 
+const MessengerDestination = lazyComponent(
+  async () => (await import("../channels/messenger-destination")).MessengerDestination,
+);
 const ICONS = {
   note: LockIcon,
   whisper: LockIcon,
@@ -33,13 +38,16 @@ export function findDestination(
   return wroteByMail ? "mail" : "chatOrMail";
 }
 
-export function ReplyDestination({ store, chat }: ChatProps) {
+export function ReplyDestination(props: ChatProps & { insert(text: string): void }) {
+  const { store, chat } = props;
   useCurrentTime(1_000, chat.isLive && chat.visitorLeftAt !== undefined);
   const destination = findDestination(
     chat,
     store.welcome?.sendsMail ?? false,
     store.serverTimeMs(),
   );
+  const name = chat.activeMode === "reply" && chat.canReply && findMessenger(chat.events);
+  if (name) return <MessengerDestination key={chat.id} {...props} name={name} />;
   const Icon = ICONS[destination];
   return (
     <p id="reply-destination" role="status" data-warns={Icon === TriangleAlertIcon}>

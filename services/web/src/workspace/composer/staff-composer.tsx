@@ -2,6 +2,7 @@
 // so that nobody writes to the wrong people.
 
 import { EarIcon, LockIcon, ReplyIcon } from "lucide-preact";
+import type { RenderableProps } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { UploadListView, type UploadTexts } from "../../ui/file-upload";
 import type { UploadList } from "../../ui/uploads";
@@ -69,7 +70,9 @@ export function StaffComposer(props: ChatProps) {
     <>
       {copilot.panels}
       <div class="composer" data-mode={mode} {...createFileHandlers(props)}>
-        <ComposerModes {...props} focus={() => controls.current?.focus()} />
+        <ComposerModes {...props} focus={() => controls.current?.focus()}>
+<ReplyDestination {...props} insert={(text) => field.insert(text, { beginsWord: true })} />
+</ComposerModes>
         {mode === "reply" && chat.wroteByMail && store.welcome?.sendsMail && <MailCopies {...props} />}
         <SuggestionList
           label={t("colleagues")}
@@ -129,7 +132,7 @@ function SendButton({ chat, keys, send }: { chat: StaffChat; keys: string; send(
   );
 }
 
-function ComposerModes({ focus, ...props }: ChatProps & { focus(): void }) {
+function ComposerModes({ focus, children, ...props }: RenderableProps<ChatProps & { focus(): void }>) {
   const { chat } = props;
   const write = (mode: ComposerMode) => {
     chooseMode(props, mode);
@@ -173,7 +176,7 @@ function ComposerModes({ focus, ...props }: ChatProps & { focus(): void }) {
           </Button>
         ))}
       </fieldset>
-      <ReplyDestination {...props} />
+{children}
     </div>
   );
 }

@@ -1,5 +1,6 @@
 // A conversation's tags, priority, fields and SLA targets. Staff can change them in every state.
 
+import { channelTitle } from "../channels/site-channels";
 import type { ApiRequest } from "@frontdesk/client/api";
 import type { FieldDefinition } from "@frontdesk/client/staff";
 import { CopyIcon, PlusIcon, TagIcon, XIcon } from "lucide-preact";
@@ -66,7 +67,7 @@ export function ConversationProperties({ chat }: { chat: StaffChat }) {
       ))}
       <Property name={t("queue")}>{store.queueTitle(chat.queue)}</Property>
       <Property name={t("channel")}>
-        {t.optional(`channel.${chat.channel}`) ?? chat.channel}
+        {chat.channel && channelTitle(chat.channel)}
       </Property>
       <Property name={t("started")}>
         {chat.startedAt > 0 && formatMoment(chat.startedAt, now)}

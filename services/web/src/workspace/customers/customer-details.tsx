@@ -1,5 +1,6 @@
 // A customer's record, edited in place. The customer's page and the inbox both show it.
 
+import { channelTitle } from "../channels/site-channels";
 import type { Customer, CustomerAddress } from "@frontdesk/client/api";
 import { BadgeCheckIcon, CircleHelpIcon, PlusIcon, Trash2Icon } from "lucide-preact";
 import { useState } from "preact/hooks";
@@ -98,7 +99,7 @@ function AddressRow({ address, save }: { address: CustomerAddress; save: Save })
   return (
     <div class="customer-address" data-proven={proven}>
       <span>
-        {channel !== "email" && `${channel}: `}
+        {channel !== "email" && `${channelTitle(channel)}: `}
         {mailbox}
         <wbr />
         {domain}

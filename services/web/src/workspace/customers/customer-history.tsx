@@ -1,9 +1,8 @@
 // A customer's conversations and ratings.
 
+import { ChannelIcon } from "../channels/site-channels";
 import type { SearchHit } from "@frontdesk/client/api";
-import { MessageCircleIcon } from "lucide-preact";
 import { conversationHref, routeHref } from "../app/router";
-import { CHANNEL_ICONS } from "../inbox/conversation-row";
 import { Badge, Button, Card, LoadFailure, Loading, RatingBadge } from "../kit";
 import { PAGE_LANGUAGE } from "../page-language";
 import { usePagedAnswer } from "../search/paged-answer";
@@ -55,12 +54,11 @@ function ConversationLink({ hit }: { hit: SearchHit }) {
     queue = "",
     reference,
   } = hit.conversation ?? {};
-  const ChannelIcon = CHANNEL_ICONS.get(channel ?? "") ?? MessageCircleIcon;
   const state = t.optional(`phase.${phase}`);
   const facts = [formatDate(startedAt), store.queueTitle(queue), hit.lastAgent?.name];
   return (
     <a href={conversationHref(conversationId)}>
-      <ChannelIcon />
+      <ChannelIcon name={channel} />
       <span class="row-text">
         <span class="truncated" dir="auto">
           {hit.excerpt?.map(({ text }) => text).join("") || reference}

@@ -1,5 +1,6 @@
 // The conditions that the filter offers, and their words.
 
+import { channelTitle, listChannelNames } from "../channels/site-channels";
 import type { ConversationState } from "@frontdesk/client/staff";
 import { agentName } from "../agents/agent-name";
 import { customerCache } from "../customers/customer-name";
@@ -27,7 +28,7 @@ export function offerConditions(store: StaffStore, rows: ConversationState[]): C
   const offered: Partial<Record<ConditionName, string[]>> = {
     needsAttention: ["true"],
     queue: store.team?.queues ?? [],
-    channel: ["web", "email", "form"],
+    channel: [...new Set([...listChannelNames(), ...rows.flatMap((row) => row.channel ?? [])])],
     priority: store.welcome?.priorities?.map(({ name }) => name) ?? [],
     sla: ["SLA_STATE_RUNNING", "SLA_STATE_MET", "SLA_STATE_MISSED"],
     state: ["LISTED_STATE_OPEN", "LISTED_STATE_SNOOZED", "LISTED_STATE_RESOLVED"],
@@ -53,6 +54,8 @@ function valueText(store: StaffStore, [name, value]: Condition): string | undefi
   switch (name) {
     case "queue":
       return store.queueTitle(value);
+    case "channel":
+      return channelTitle(value);
     case "priority":
       return titleOf(
         store.welcome?.priorities?.find((one) => one.name === value) ?? { name: value },

@@ -4,16 +4,14 @@
 import "./conversation-row.css";
 import type { ConversationState } from "@frontdesk/client/staff";
 import {
-  ClipboardListIcon,
   FlagIcon,
-  MailIcon,
-  MessageCircleIcon,
   PencilIcon,
 } from "lucide-preact";
 import type { ComponentChildren } from "preact";
 import { useMemo } from "preact/hooks";
 import { AgentAvatar } from "../agents/agent-avatar";
 import { agentName } from "../agents/agent-name";
+import { ChannelIcon, channelTitle, findChannel } from "../channels/site-channels";
 import { useCustomerName } from "../customers/customer-name";
 import { useRenameCheck } from "../customers/use-customer";
 import { Avatar, Badge, RatingBadge } from "../kit";
@@ -24,11 +22,6 @@ import { getListedState } from "./current-rows";
 import type { ListQuery } from "./list-query";
 import { chooseRowClock } from "./row-clock";
 import { t } from "./texts";
-
-export const CHANNEL_ICONS = new Map([
-  ["email", MailIcon],
-  ["form", ClipboardListIcon],
-]);
 
 interface ConversationRowProps {
   conversation: ConversationState;
@@ -50,6 +43,7 @@ export function ConversationRow(props: ConversationRowProps) {
   const changing = [
     chooseRowClock(props.conversation, now),
     typist,
+    findChannel(props.conversation.channel)?.title,
     !chat?.draft,
     chat?.hasVisitorLeft(now),
   ];
@@ -67,8 +61,6 @@ function RowContent(props: ConversationRowProps) {
   const chat = store.chats.get(row.conversationId);
   const isTyping =
     chat?.typingIndicator.visible && chat.typingParticipant?.kind === "PARTICIPANT_KIND_VISITOR";
-  const channel = row.channel || "web";
-  const ChannelIcon = CHANNEL_ICONS.get(channel) ?? MessageCircleIcon;
   const now = store.serverTimeMs();
   const clock = chooseRowClock(row, now);
   const isHere = /WAITING|OFFERED|ASSIGNED/.test(row.phase ?? "") && !chat?.hasVisitorLeft(now);
@@ -79,8 +71,8 @@ function RowContent(props: ConversationRowProps) {
       <Avatar name={name} status={isHere ? "AGENT_STATUS_ONLINE" : undefined} />
       <span class="row-heading">
         <bdi class="row-name truncated">{name}</bdi>
-        <Described as={t.optional(`value.channel.${channel}`) ?? channel}>
-          <ChannelIcon />
+        <Described as={channelTitle(row.channel)}>
+          <ChannelIcon name={row.channel} />
         </Described>
         <span class="grow truncated">{showsQueue && store.queueTitle(row.queue)}</span>
         {row.assignee && !query?.assignee && (

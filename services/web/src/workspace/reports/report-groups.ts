@@ -1,5 +1,6 @@
 // Turns a breakdown of the statistics into named groups, in the order in which the page shows them.
 
+import { channelTitle } from "../channels/site-channels";
 import type { GetStatisticsResponse, StatisticsRow } from "@frontdesk/client/api";
 import { PAGE_LANGUAGE } from "../page-language";
 import type { StaffStore } from "../store/staff-store";
@@ -46,7 +47,7 @@ export function groupName(
   if (dimension === "hour_of_day") return hourName(key);
   if (dimension === "weekday") return weekdayName(key);
   if (dimension === "queue") return store.queueTitle(key);
-  if (dimension === "channel") return t.optional(`channel.${key}`) ?? key;
+  if (dimension === "channel") return channelTitle(key);
   return dimension === "agent" ? statistics?.agentNames?.[key] || t("otherAgent") : key;
 }
 

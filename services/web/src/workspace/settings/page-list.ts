@@ -15,6 +15,7 @@ import {
   MailIcon,
   MailXIcon,
   MessageCircleIcon,
+  MessagesSquareIcon,
   RocketIcon,
   ShieldIcon,
   SlidersHorizontalIcon,
@@ -57,6 +58,7 @@ const GROUPS = {
     page("sites", GlobeIcon, async () => (await import("./sites/sites-page")).SitesPage),
     page("mail", MailIcon, async () => (await import("./mail/mail-page")).MailPage),
     page("kept-out", MailXIcon, async () => (await import("./mail/kept-out-page")).KeptOutPage),
+    page("channels", MessagesSquareIcon, async () => (await import("./channels/channels-page")).ChannelsPage),
     page("keys", KeyRoundIcon, async () => (await import("./sites/api-keys-page")).ApiKeysPage),
     page(
       "webhooks",

@@ -1,5 +1,6 @@
 // Describes the events of a conversation for the staff. Pure.
 
+import { readDelivery } from "../channels/deliveries";
 import type {
   AlarmKind,
   ConversationEvent,
@@ -50,6 +51,7 @@ export function isShownAsNotice(event: ConversationEvent, previous?: Conversatio
     offered ||
     // The message itself shows it.
     event.activity?.kind === "transcription" ||
+    readDelivery(event) ||
     (event.activity?.data?.content === "answers" && event.activity.data.state === "sent") ||
     event.dueTimesChanged ||
     released?.reason === "RELEASED_REASON_TRANSFERRED" ||

@@ -1,5 +1,8 @@
 // One message, note or whisper. People's words stand out, and automatic messages are quiet.
 
+import { channelTitle } from "../channels/site-channels";
+import { DeliveryLabel } from "../channels/delivery-label";
+import { findDelivery, isMessenger } from "../channels/deliveries";
 import type { Answer, OutboxEntry } from "@frontdesk/client/staff";
 import { CheckCheckIcon, CheckIcon, ClockIcon, LockIcon, ZapIcon } from "lucide-preact";
 import { emptyStars, filledStars, formatTimeOfDay } from "../../ui/format";
@@ -102,12 +105,14 @@ function MessageMeta({ store, chat, line, isLinked, answerMails }: ThreadMessage
       .find(({ id }) => id === line.outboxEntryId);
     return entry && <RefusedMessage store={store} chat={chat} entry={entry} />;
   }
-  if (!line.lastInGroup && !isLinked && status !== "waiting") return null;
+  const source = event?.message?.origin?.channel;
+  const delivery = event && findDelivery(chat.events, event);
+  if (!line.lastInGroup && !isLinked && status !== "waiting" && !delivery?.problem) return null;
   const mailOutcome =
     event?.message && line.ours && findMailOfMessage(answerMails, event.seq)?.outcome;
   const saysMore =
     status === "waiting" || (line.messageKind === "message" && !(mailOutcome && status === "sent"));
-  const StatusIcon = status && saysMore && DELIVERY_ICONS[status];
+  const StatusIcon = status && saysMore && !delivery && DELIVERY_ICONS[status];
   return (
     <p class="message-meta">
       {line.ours && line.by.id !== store.me.id && <span>{staffName(line)}</span>}
@@ -119,6 +124,8 @@ function MessageMeta({ store, chat, line, isLinked, answerMails }: ThreadMessage
           {t("inLinked", { reference: chat.ticket.reference })}
         </a>
       )}
+      {isMessenger(source) && <span>{channelTitle(source)}</span>}
+      {delivery && <DeliveryLabel {...delivery} />}
       {mailOutcome && <OutgoingMailLabel outcome={mailOutcome} />}
       {StatusIcon && (
         <span

@@ -1,5 +1,6 @@
 // The conditions of a rule or a route: a field for each one in use, and a menu that adds another.
 
+import { listChannelNames } from "../../channels/site-channels";
 import { Trash2Icon } from "lucide-preact";
 import { useState } from "preact/hooks";
 import type { DocumentPath } from "../document/document-path";
@@ -183,7 +184,7 @@ function ConditionField(
         />
       );
     case "channel":
-      return <StringListField {...list} help={t("channelHelp")} />;
+      return <StringListField {...list} help={t("channelHelp", { names: listChannelNames().join(", ") })} />;
     default:
       return <StringListField {...list} />;
   }

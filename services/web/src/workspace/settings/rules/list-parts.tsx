@@ -29,6 +29,7 @@ export function AddButton({ label, add }: { label: string; add(): void }) {
 }
 
 interface ItemRowProps {
+  leading?: ComponentChildren;
   /** The address of the item's form, after `#/settings/`. */
   route: string;
   path: DocumentPath;
@@ -39,12 +40,13 @@ interface ItemRowProps {
   children?: ComponentChildren;
 }
 
-export function ItemRow({ route, path, title, summary, figure, children }: ItemRowProps) {
+export function ItemRow({ route, path, title, summary, figure, leading, children }: ItemRowProps) {
   const document = useDocument();
   const hasProblem = document.problemsAt(path).length > 0;
   const marks = findOutdatedMarks(document.get(path), document.draft.outdated_translations);
   return (
     <li class="rule-row">
+      {leading}
       <div class="rule-row-text">
         <div class="rule-row-title">
           <a href={settingsHref(route)}>{title}</a>

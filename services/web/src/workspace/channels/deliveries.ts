@@ -1,0 +1,33 @@
+// Reads from a conversation's events which messenger it uses, and what became of a reply. Pure.
+
+import type { ConversationEvent } from "@frontdesk/client/staff";
+
+/** Receipts arrive in any order, so the highest one counts. */
+const RISING_STATES: unknown[] = ["sent", "delivered", "read", "failed"];
+
+export const isMessenger = (channel = "") => !/^(|email|form)$/.test(channel);
+
+/** The channel of the next reply. Undefined for the live chat and for mail. */
+export function findMessenger(events: readonly ConversationEvent[]): string | undefined {
+  const last = events.findLast(
+    ({ message, by }) =>
+      message?.origin ?? message?.delivery ?? (by?.kind === "PARTICIPANT_KIND_VISITOR" && message?.text),
+  )?.message;
+  const channel = (last?.origin ?? last?.delivery)?.channel;
+  return isMessenger(channel) ? channel : undefined;
+}
+
+export function readDelivery({ activity }: ConversationEvent) {
+  const data = activity?.kind === "delivery" ? activity.data : undefined;
+  return isMessenger(data?.channel) ? data : undefined;
+}
+
+/** Undefined if the message does not go to a messenger. An echo has come from there. */
+export function findDelivery(events: readonly ConversationEvent[], { seq, message }: ConversationEvent) {
+  if (!isMessenger(message?.delivery?.channel) || message?.clientMsgId?.startsWith("echo:")) return;
+  const reports = events
+    .flatMap((event) => readDelivery(event) ?? [])
+    .filter((one) => Number(one.first_seq ?? one.seq) <= seq && seq <= Number(one.seq))
+    .sort((a, b) => RISING_STATES.indexOf(a.state) - RISING_STATES.indexOf(b.state));
+  return reports.at(-1) ?? {};
+}

@@ -1,0 +1,64 @@
+// The composer's line for a messenger: its reply window, its limits, its templates, and the link
+// that joins a customer's records.
+
+import { Link2Icon } from "lucide-preact";
+import { useEffect, useState } from "preact/hooks";
+import { useCurrentTime } from "../../ui/observable-store";
+import { Button, Menu } from "../kit";
+import type { ChatProps } from "../store/chat-props";
+import { useQuery } from "../store/use-workspace";
+import { readDelivery } from "./deliveries";
+import { describeLength, describeWindow } from "./reply-limits";
+import { ChannelIcon, channelTitle, findChannel, reloadChannels } from "./site-channels";
+import { TemplateDialog } from "./template-dialog";
+import { t } from "./texts";
+
+type DestinationProps = ChatProps & { name: string; insert(text: string): void };
+
+export function MessengerDestination(props: DestinationProps) {
+  const { store, chat, name } = props;
+  const [channel, title] = [findChannel(name), channelTitle(name)];
+  const [isChecked, setChecked] = useState(false);
+  const [showsTemplates, setShowsTemplates] = useState(false);
+  const deliveries = chat.events.flatMap((event) => readDelivery(event) ?? []);
+  const deps = [deliveries.length, chat.events.findLast((event) => event.message)?.seq];
+  const request = channel && { conversationId: chat.id };
+  const limits = useQuery("GetReplyWindow", request, { deps }).data ?? {};
+  useCurrentTime(15_000);
+  useEffect(() => {
+    void reloadChannels(store).then(() => setChecked(true));
+  }, [deliveries.at(-1)?.problem]);
+  const { text, warns } = describeWindow(limits, store.serverTimeMs());
+  const problem = channel
+    ? channel.error && t("broken", { count: 1, names: title })
+    : isChecked && t("removed", { name: title });
+  const facts = [title, text, describeLength(limits, chat.draft)];
+  return (
+    <div class="messenger-destination">
+      <p id="reply-destination" data-warns={warns || Boolean(problem)}>
+        <ChannelIcon name={name} />
+        {problem || facts.filter(Boolean).join(" · ")}
+      </p>
+      {limits.hasTemplates && (
+        <Button class={`${warns ? "secondary" : "ghost"} small`} onClick={() => setShowsTemplates(true)}>
+          {t("template")}
+        </Button>
+      )}
+      {channel && <CustomerLinkMenu {...props} />}
+      {showsTemplates && <TemplateDialog {...props} close={() => setShowsTemplates(false)} />}
+    </div>
+  );
+}
+
+function CustomerLinkMenu({ store, chat, insert }: DestinationProps) {
+  const items = (["mailUrl", "pageUrl", "code"] as const).map((way) => ({
+    label: t(`link.${way}`),
+    run: () =>
+      store.attempt(async () => {
+        const text = (await store.call("CreateCustomerLink", { conversationId: chat.id }))[way];
+        if (text) insert(text);
+        else store.showToast(t(way === "mailUrl" ? "needsMail" : "needsWebSite"));
+      }),
+  }));
+  return <Menu label={t("continueElsewhere")} class="icon-button small" Icon={Link2Icon} items={items} />;
+}

@@ -1,0 +1,109 @@
+// The form of a channel, made from the settings that its adapter declares. It sends only changes.
+
+import type { ApiRequest, ChannelKind, ChannelSetting, SiteChannel } from "@frontdesk/client/api";
+import type { RenderableProps } from "preact";
+import { useState } from "preact/hooks";
+import { kindTitle } from "../../channels/site-channels";
+import { languageName } from "../../page-language";
+import { useStaffStore } from "../../store/use-workspace";
+import { Card, FieldRow, Notice, SelectField, SwitchField, TextField, useQueueOptions } from "../kit";
+import { VISITOR_LANGUAGES } from "../kit/languages";
+import { openSettings } from "../routing";
+import { t } from "./texts";
+
+export interface ChannelProps {
+  kind: ChannelKind;
+  saved: SiteChannel | undefined;
+  channels: SiteChannel[];
+  reload(): unknown;
+}
+
+export const settingLabel = (name: string) => t.optional(`field.${name}`) ?? name;
+
+const isAdvanced = ({ type, defaultValue }: ChannelSetting) =>
+  type === "generated" || type === "optional_secret" || (type === "optional" && defaultValue);
+
+function chooseName({ kind: { kind }, channels }: ChannelProps): string | undefined {
+  const names = [kind, ...channels.map((_, index) => `${kind}-${index + 2}`)];
+  return names.find((name) => channels.every((other) => other.name !== name));
+}
+
+export function ChannelForm(props: RenderableProps<ChannelProps>) {
+  const { saved } = props;
+  const { kind, settings = [] } = props.kind;
+  const store = useStaffStore();
+  const [changes, setChanges] = useState<ApiRequest<"SetChannel">>(saved ? {} : { title: kindTitle(kind) });
+  const [saving, setSaving] = useState<"running" | Error>();
+  const [name] = useState(saved?.name ?? chooseName(props));
+  const save = async () => {
+    setSaving("running");
+    await store.call("SetChannel", { name, kind, ...changes });
+    await props.reload();
+    setChanges({});
+    setSaving(undefined);
+    document.querySelector(".page")?.scrollIntoView();
+    if (saved) store.showToast(t("saved"));
+    else openSettings(`channels/${name}`);
+  };
+  const submit = (event: SubmitEvent) => {
+    event.preventDefault();
+    if (saving !== "running") save().catch(setSaving);
+  };
+  const bind = (key: "title" | "queueId" | "language") => ({
+    label: t(`field.${key}`),
+    value: changes[key] ?? saved?.[key],
+    onChange: (value = "") => setChanges({ ...changes, [key]: value }),
+  });
+  const showSetting = ({ name = "", ...setting }: ChannelSetting) => (
+    <SettingField
+      key={name}
+      {...{ name, ...setting }}
+      value={changes.settings?.[name] ?? saved?.settings?.[name]}
+      isStored={saved?.storedSecrets?.includes(name)}
+      onChange={(value) => setChanges({ ...changes, settings: { ...changes.settings, [name]: value } })}
+    />
+  );
+  const automatic = { value: "", label: t("automatic") };
+  const languages = VISITOR_LANGUAGES.map((value) => ({ value, label: languageName(value) }));
+  return (
+    <Card title={t("settings")}>
+      <form class="stack channel-form" autocomplete="off" spellcheck={false} onSubmit={submit}>
+        {settings.filter((setting) => !isAdvanced(setting)).map(showSetting)}
+        <FieldRow>
+          <TextField {...bind("title")} required maxLength={60} />
+          <SelectField {...bind("queueId")} options={[automatic, ...useQueueOptions()]} />
+          <SelectField {...bind("language")} options={[automatic, ...languages]} />
+        </FieldRow>
+        <details>
+          <summary>{t("advanced")}</summary>
+          <div class="stack">{settings.filter(isAdvanced).map(showSetting)}</div>
+        </details>
+        {saving instanceof Error && <Notice tone="bad">{saving.message}</Notice>}
+        <div class="cluster">
+          <button type="submit" class="primary" aria-busy={saving === "running"}>
+            {t(saved ? "saveAndTest" : "connect")}
+          </button>
+          {props.children}
+        </div>
+      </form>
+    </Card>
+  );
+}
+
+function SettingField(props: ChannelSetting & { value?: string; isStored?: boolean; onChange(value: string): void }) {
+  const { name = "", type, value, isStored, onChange } = props;
+  // The setting of a new adapter works before somebody has translated it.
+  const help = settingLabel(name) === name ? props.description : t.optional(`help.${name}`);
+  const labels = { label: settingLabel(name), help };
+  if (type === "switch")
+    return <SwitchField {...labels} value={value === "true"} onChange={(on) => onChange(`${!!on}`)} />;
+  return (
+    <TextField
+      {...labels}
+      value={value}
+      required={type === "required" || (type === "secret" && !isStored)}
+      placeholder={isStored && value === undefined ? t("isStored") : props.defaultValue}
+      onChange={(text = "") => onChange(text)}
+    />
+  );
+}
