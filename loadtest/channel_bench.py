@@ -54,7 +54,7 @@ def count_stored_messages(api):
     while token is not None:
         page = api.call(f"conversations?channel=telegram&pageSize=100&pageToken={token}")
         for conversation in page.get("conversations", []):
-            events = api.call(f"conversations/{conversation['id']}/events")["events"]
+            events = api.call(f"conversations/{conversation['conversationId']}/events")["events"]
             count += sum("origin" in event.get("message", {}) for event in events)
         token = page.get("nextPageToken") or None
     return count

@@ -50,7 +50,8 @@ class Frontdesk:
         with open(self.log, "ab") as log:
             streams = {"stdout": subprocess.PIPE, "stderr": log}
             self.process = subprocess.Popen(command, env=ENVIRONMENT, **streams)
-        assert (line := self.process.stdout.readline()), self.log.read_text()
+        line = self.process.stdout.readline()
+        assert line, self.log.read_text()
         ready = json.loads(line)
         self.url = ready.get("listen") or ready["gateways"][0]
         if not self.token:
@@ -141,7 +142,7 @@ class Channel:
 
     def list_conversations(self):
         listed = self.frontdesk.call("GET", f"/v1/conversations?channel={self.name}")
-        return [conversation["id"] for conversation in listed.get("conversations", [])]
+        return [conversation["conversationId"] for conversation in listed.get("conversations", [])]
 
     def find_customer(self, sender, text):
         def find():

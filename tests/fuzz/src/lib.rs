@@ -2,6 +2,7 @@
 //! the rules for decoded values. The test in `tests/tests/bad_input/seeded_fuzzing` runs the same
 //! inputs each time; libFuzzer (`make fuzz`) searches for new ones.
 
+mod channel_decoders;
 mod client_decoders;
 mod cluster_decoders;
 mod loadtest_decoders;
@@ -28,6 +29,7 @@ pub fn all_fuzz_targets() -> Vec<FuzzTarget> {
         client_decoders::client_fuzz_targets(),
         openid_decoders::openid_fuzz_targets(),
         mail_decoders::mail_fuzz_targets(),
+        channel_decoders::channel_fuzz_targets(),
         cluster_decoders::cluster_fuzz_targets(),
         storage_decoders::storage_fuzz_targets(),
         operator_decoders::operator_fuzz_targets(),

@@ -25,5 +25,6 @@ use frontdesk_rpc::{HookAnswer, HookRequest};
 use items::*;
 use platform::*;
 
+pub use adapters::fuzzing::fuzz_channel_request;
 pub(crate) use service::ChannelEngine;
 pub use settings::list_channel_kinds;

@@ -1,11 +1,13 @@
 //! One adapter for each kind of channel.
 
+pub(super) mod fuzzing;
 mod generic;
 mod json;
 mod messenger;
 mod messenger_events;
 mod meta;
 mod qq;
+mod telegram;
 mod tencent;
 mod twilio;
 mod twilio_calls;
@@ -19,6 +21,7 @@ use super::Adapter;
 
 /// In the order of the settings page.
 pub(super) const ADAPTERS: &[&dyn Adapter] = &[
+    &telegram::Telegram,
     &whatsapp::WhatsApp,
     &messenger::MetaMessenger::Facebook,
     &messenger::MetaMessenger::Instagram,

@@ -1,6 +1,7 @@
 //! Telegram's Bot API, by webhook or by polling. The token is part of every URL, so a file's
 //! reference is its id and never its address.
 
+use super::json::{join_texts, json_list};
 use crate::channels::{
     Adapter, AdapterProfile, Button, ChannelItem, ChannelLimits, ChannelSetup, FILE_TOO_LARGE,
     Hook, HookRefusal, HookRequest, IncomingFile, IncomingMessage, OutgoingFile, OutgoingPart,
@@ -134,10 +135,10 @@ impl Adapter for Telegram {
         });
         let request = start_request(platform, "getUpdates").json(&body);
         let answer = platform.call(request.timeout(Duration::from_secs(POLL_SECONDS + 10))).await?;
-        let updates = as_list(&answer.json["result"]);
-        let last_id = updates.last().and_then(|update| update["update_id"].as_i64());
+        let updates = json_list(&answer.json["result"]);
+        let last_id = updates.as_slice().last().and_then(|update| update["update_id"].as_i64());
         Ok(Pull {
-            items: updates.iter().flat_map(read_update).collect(),
+            items: updates.flat_map(read_update).collect(),
             cursor: last_id.map(|id| id.saturating_add(1).to_string()).unwrap_or_default(),
             has_more: last_id.is_some(),
         })
@@ -187,16 +188,8 @@ async fn send_file(platform: &Platform, chat: &str, file: &OutgoingFile) -> Plat
     Ok(json_text(&answer.json["result"]["message_id"]))
 }
 
-fn as_list(value: &Value) -> &[Value] {
-    value.as_array().map_or(&[], Vec::as_slice)
-}
-
-fn join_texts<'a>(values: impl IntoIterator<Item = &'a Value>, separator: &str) -> String {
-    Vec::from_iter(values.into_iter().filter_map(Value::as_str)).join(separator)
-}
-
 /// Ignores groups, because a reply would reach all their members.
-fn read_update(update: &Value) -> Vec<ChannelItem> {
+pub(super) fn read_update(update: &Value) -> Vec<ChannelItem> {
     let kind = UPDATE_KINDS.into_iter().find(|kind| update[kind].is_object()).unwrap_or_default();
     let event = &update[kind];
     let chat = event.get("chat").unwrap_or(&event["message"]["chat"]);
@@ -229,7 +222,7 @@ fn read_update(update: &Value) -> Vec<ChannelItem> {
             message.text = format!("[Edited] {}", read_text(event));
         }
         "message_reaction" if event["new_reaction"].get(0).is_some() => {
-            let emojis = as_list(&event["new_reaction"]).iter().map(|reaction| &reaction["emoji"]);
+            let emojis = json_list(&event["new_reaction"]).map(|reaction| &reaction["emoji"]);
             message.text = format!("[Reaction] {}", join_texts(emojis, " "));
         }
         _ => return Vec::new(),
@@ -238,8 +231,8 @@ fn read_update(update: &Value) -> Vec<ChannelItem> {
 }
 
 fn read_button_press(press: &Value, mut message: IncomingMessage) -> Vec<ChannelItem> {
-    let rows = as_list(&press["message"]["reply_markup"]["inline_keyboard"]);
-    let key = rows.iter().flat_map(as_list).find(|key| key["callback_data"] == press["data"]);
+    let rows = json_list(&press["message"]["reply_markup"]["inline_keyboard"]);
+    let key = rows.flat_map(json_list).find(|key| key["callback_data"] == press["data"]);
     message.text = key.map(|key| json_text(&key["text"])).unwrap_or_default();
     message.button = json_text(&press["data"]);
     vec![ChannelItem::Message(message), ChannelItem::Acknowledge { id: json_text(&press["id"]) }]
@@ -247,7 +240,7 @@ fn read_button_press(press: &Value, mut message: IncomingMessage) -> Vec<Channel
 
 fn read_file(message: &Value) -> Option<IncomingFile> {
     // The last size of a photo is the largest.
-    let photo = as_list(&message["photo"]).last();
+    let photo = json_list(&message["photo"]).next_back();
     let file = photo.or_else(|| FILE_KINDS.iter().find_map(|kind| message.get(kind)))?;
     Some(IncomingFile {
         reference: json_text(&file["file_id"]),
@@ -259,8 +252,8 @@ fn read_file(message: &Value) -> Option<IncomingFile> {
 fn read_text(message: &Value) -> String {
     if let Some(text) = message.get("text").or(message.get("caption")) {
         // The address of a link behind words is not part of the text.
-        let entities = as_list(message.get("entities").unwrap_or(&message["caption_entities"]));
-        join_texts([text].into_iter().chain(entities.iter().map(|entity| &entity["url"])), "\n")
+        let entities = json_list(message.get("entities").unwrap_or(&message["caption_entities"]));
+        join_texts([text].into_iter().chain(entities.map(|entity| &entity["url"])), "\n")
     } else if let Some(place) = message.get("location") {
         let (latitude, longitude) = (&place["latitude"], &place["longitude"]);
         let map = json!(format!("https://www.openstreetmap.org/?mlat={latitude}&mlon={longitude}"));

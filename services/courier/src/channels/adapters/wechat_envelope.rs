@@ -53,7 +53,7 @@ pub(super) fn open_envelope(
     content.ok_or(HookRefusal::BadSignature)
 }
 
-fn decrypt(key: &[u8; 32], encrypted: &str, account_id: &str) -> Option<Vec<u8>> {
+pub(super) fn decrypt(key: &[u8; 32], encrypted: &str, account_id: &str) -> Option<Vec<u8>> {
     let mut bytes = BASE64.decode(encrypted).ok()?;
     let cipher = cbc::Decryptor::<aes::Aes256>::new_from_slices(key, &key[..16]).ok()?;
     // The padding fills 32 bytes, which is more than the library allows for AES.
