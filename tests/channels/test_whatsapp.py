@@ -39,6 +39,14 @@ def test_late_receipt_lowers_no_state(connect):
     assert customer.deliveries(seq)[-1]["reason"] == REFUSAL_TEXT
 
 
+def test_receipt_replaces_a_lost_answer(connect):
+    customer = connect(WhatsApp).new_customer()
+    customer.platform.faults[customer.sender] = ["lost_answer"] + ["outage"] * 9
+    seq, [sent] = customer.reply("Once"), customer.wait_for_sent(1)
+    notify(customer, statuses=[sent.raw | {"status": "sent", "recipient_user_id": customer.sender}])
+    customer.wait_for_delivery(seq, "sent")
+
+
 @pytest.mark.parametrize("sender", ["US.1349", "554188887777", "5215512345678"])
 def test_sender_is_listed_and_answered_with_the_unchanged_address(connect, frontdesk, sender):
     customer = connect(WhatsApp).new_customer(sender)

@@ -5,11 +5,13 @@ use crate::channels::{
     ChannelItem, IncomingFile, IncomingMessage, ReceiptState, ReceiptTarget, json_text,
     unsupported_text,
 };
-use frontdesk_core::time::Timestamp;
+use frontdesk_core::time::{Millis, Timestamp};
 use serde_json::Value;
 
 /// The start of the `metadata` in the echo of our own message. The id of the part follows.
 pub(super) const OWN_METADATA: &str = "frontdesk:";
+/// A watermark can be Meta's time of the message itself, which may precede our time of it.
+const WATERMARK_TOLERANCE: Millis = Millis::from_secs(2);
 
 pub(super) fn read_events(body: &Value) -> Vec<ChannelItem> {
     // Events are in `standby` while another app, such as Meta's own inbox, controls the chat.
@@ -50,7 +52,7 @@ fn read_receipt(event: &Value) -> Option<(ReceiptTarget, ReceiptState)> {
     // Instagram names a message, and Messenger a time.
     let target = match receipt["mid"].as_str() {
         Some(id) => ReceiptTarget::PlatformId(id.into()),
-        None => ReceiptTarget::Until(read_time(&receipt["watermark"])?),
+        None => ReceiptTarget::Until(read_time(&receipt["watermark"])? + WATERMARK_TOLERANCE),
     };
     Some((target, state))
 }

@@ -23,6 +23,8 @@ use url::{Position, Url, form_urlencoded};
 const MAX_FILES: usize = 10;
 /// A message may appear in the list late, and the clocks differ.
 const PULL_OVERLAP: Millis = Millis::from_mins(5);
+/// A new `api_url` drops the cursor of an old channel, whose old messages must not return.
+const FIRST_PULL_REACH: Millis = Millis::from_mins(24 * 60);
 
 pub(super) struct Twilio;
 
@@ -127,8 +129,9 @@ impl Adapter for Twilio {
     /// A round reads all pages, which begin with the newest message. The cursor has the earliest
     /// time of the round. Within a round it also has the round's start and the next page.
     async fn pull(&self, platform: &Platform, cursor: &str, _hint: &str) -> PlatformResult<Pull> {
+        let first_time = platform.created_at.max(platform.now - FIRST_PULL_REACH);
         let (since, round): (Timestamp, Option<(Timestamp, String)>) =
-            serde_json::from_str(cursor).unwrap_or((platform.created_at, None));
+            serde_json::from_str(cursor).unwrap_or((first_time, None));
         let seconds = since.as_millis() / 1_000;
         let first_page = PlatformRequest::get(account_url(platform, "Messages.json")).query(&[
             ("To", platform.setting("phone_number")),
