@@ -1,6 +1,7 @@
 //! The private chats of a QQ bot. Each reply names a message of the customer and has a number, by
 //! which QQ refuses a repeat.
 
+use super::json::json_list;
 use super::tencent::{fetch_token, join_lines};
 use crate::channels::SettingType::{Optional, Required, Secret};
 use crate::channels::{
@@ -161,7 +162,7 @@ pub(super) fn read_events(payload: &Value) -> Vec<ChannelItem> {
         return Vec::new();
     }
     let message = &payload["d"];
-    let attachments = message["attachments"].as_array().into_iter().flatten();
+    let attachments = json_list(&message["attachments"]);
     let mut lines = vec![name_emoticons(&json_text(&message["content"]))];
     lines.extend(attachments.clone().map(|voice| json_text(&voice["asr_refer_text"])));
     let (text, files) = (join_lines(&lines), Vec::from_iter(attachments.filter_map(read_file)));

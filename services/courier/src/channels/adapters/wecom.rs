@@ -1,5 +1,6 @@
 //! A customer service account of WeCom. Its webhook only says that there is something to pull.
 
+use super::json::json_list;
 use super::tencent::{self, call_method, join_lines};
 use super::wechat_envelope::{XmlFields, open_envelope};
 use crate::channels::SettingType::{Generated, Optional, Required, Secret};
@@ -108,7 +109,7 @@ impl Adapter for WeCom {
         tencent::check_aes_key(platform)?;
         let answer = call_method(platform, "kf/account/list", &json!({"limit": PAGE_SIZE})).await?;
         let mut others = Vec::new();
-        for account in answer["account_list"].as_array().into_iter().flatten() {
+        for account in json_list(&answer["account_list"]) {
             let (id, name) = (json_text(&account["open_kfid"]), json_text(&account["name"]));
             if id == platform.setting("open_kfid") {
                 return Ok(name);
@@ -149,13 +150,16 @@ impl Adapter for WeCom {
         let mut body = json!({"open_kfid": platform.setting("open_kfid"), "limit": PAGE_SIZE});
         (body["cursor"], body["token"]) = (cursor.into(), hint.into());
         let page = match call_method(platform, "kf/sync_msg", &body).await {
-            Err(PlatformError::Never(words)) if hint.is_empty() => {
-                Err(PlatformError::Broken(words))
-            }
             // The webhook's token lasts ten minutes.
-            Err(PlatformError::Never(_)) => return self.pull(platform, cursor, "").await,
-            result => result,
-        }?;
+            Err(PlatformError::Never(_)) if !hint.is_empty() => {
+                return self.pull(platform, cursor, "").await;
+            }
+            // The test explains a wrong setting better.
+            Err(error @ PlatformError::Broken(_)) => {
+                return self.connect(platform).await.and(Err(error));
+            }
+            result => result?,
+        };
         let next = page["next_cursor"].as_str().filter(|next| !next.is_empty());
         let cursor = next.unwrap_or(cursor).into();
         Ok(Pull { items: read_events(&page), cursor, has_more: page["has_more"] == 1 })
@@ -163,7 +167,7 @@ impl Adapter for WeCom {
 }
 
 pub(super) fn read_events(page: &Value) -> Vec<ChannelItem> {
-    let entries = page["msg_list"].as_array().into_iter().flatten();
+    let entries = json_list(&page["msg_list"]);
     Vec::from_iter(entries.filter_map(|entry| match entry["origin"].as_u64() {
         Some(FROM_CUSTOMER) => Some(ChannelItem::Message(read_message(entry))),
         Some(FROM_STAFF_IN_WECOM) => Some(ChannelItem::Echo(read_message(entry))),
