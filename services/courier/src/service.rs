@@ -2,6 +2,7 @@
 
 use crate::assignment::AssignmentSubject;
 use crate::assistant::AssistantSubject;
+use crate::channels::ChannelEngine;
 use crate::delayed_rules::DelayedRuleService;
 use crate::follow::{Follower, Subject};
 use crate::inbox::InboxSubject;
@@ -10,6 +11,7 @@ use crate::mail::outgoing::OutgoingMailService;
 use crate::push::PushSubject;
 use crate::reports::ReportSumRenewal;
 use crate::search::SearchService;
+use crate::voice::VoiceSubject;
 use crate::webhooks::WebhookService;
 use crate::{CourierContext, CourierDeps, CourierSettings, CourierStartError};
 use frontdesk_rpc::{CourierCalls, ShardHost};
@@ -37,21 +39,25 @@ pub fn start_courier(
 
     let delayed_rules = Arc::new(DelayedRuleService::new(&context)?);
 
+    let channels = Arc::new(ChannelEngine::new(&context)?);
+
     let subjects: Vec<Arc<dyn Subject>> = vec![
         Arc::new(AssignmentSubject(context.clone())),
         webhooks.clone(),
         Arc::new(PushSubject { context: context.clone(), sender: webhooks.sender.clone() }),
         Arc::new(AssistantSubject { context: context.clone(), sender: webhooks.sender.clone() }),
+        Arc::new(VoiceSubject { context: context.clone(), client: webhooks.sender.client.clone() }),
         search.clone(),
         Arc::new(ReportSumRenewal(context.clone())),
         Arc::new(InboxSubject(context.clone())),
         outgoing_mail.clone(),
         incoming_mail.clone(),
+        channels.clone(),
         delayed_rules,
     ];
     let follower = Follower::start_following(&context, subjects, owned_shards);
     let notices = follower.clone();
-    let calls = CourierCalls { notices, webhooks, search, outgoing_mail, incoming_mail };
+    let calls = CourierCalls { notices, webhooks, search, outgoing_mail, incoming_mail, channels };
     Ok(RunningCourier { calls, follower })
 }
 

@@ -10,6 +10,7 @@ mod attachments;
 mod audit;
 mod backups;
 mod blocks;
+mod channels;
 mod config_history;
 mod configuration;
 mod conversation_links;
@@ -81,6 +82,7 @@ pub const DESK_SCHEMAS: &[Schema] = &[
     schema!("conversation_links"),
     schema!("images"),
     schema!("inbox"),
+    schema!("mail_server"),
     schema!("models"),
     schema!("seen_origins"),
     schema!("setup"),
@@ -99,6 +101,7 @@ const FEATURES: &[fn(&mut api::Handlers)] = &[
     audit::api::add_handlers,
     backups::add_handlers,
     blocks::add_handlers,
+    channels::add_handlers,
     configuration::api::add_handlers,
     conversations::add_handlers,
     copilot::add_handlers,

@@ -12,6 +12,7 @@ use super::rule_state::FiredRule;
 use super::snooze::WakesOn;
 use super::state::{Conversation, ConversationPhase};
 use super::unserved::ContactStatus;
+use crate::assistant::is_only_hello;
 use crate::ids::{ClientMsgId, QueueId, Seq};
 use crate::messages::escape_markdown;
 use crate::principal::Participant;
@@ -121,7 +122,8 @@ impl<'a> RuleReaction<'a> {
             self.run_actions(ActionSource::Rule(rule.trigger), &rule.actions);
         }
         // All rules are selected before any action, so that none depends on what another does.
-        let causes = events.iter().filter_map(RuleCause::from_event);
+        let causes =
+            events.iter().filter(|e| !e.body.is_old_mail()).filter_map(RuleCause::from_event);
         let rules: Vec<&Rule> = causes.flat_map(|cause| self.select_rules(cause)).collect();
         if let Command::RaiseAlarm(alarm) = command {
             self.record_courier_actions(alarm.kind.as_str(), RuleTrigger::Alarm, &alarm.actions);
@@ -236,6 +238,11 @@ impl<'a> RuleReaction<'a> {
     fn is_needless_menu(&self, rule: &Rule, action: &RuleAction) -> bool {
         let conversation = &*self.conversation;
         let is_needless = match rule.trigger {
+            // Nobody can start in a messenger without writing.
+            RuleTrigger::Started if conversation.is_in_messenger() => {
+                !is_only_hello(&conversation.preview) && rule.conditions.visit.text.is_empty()
+            }
+            _ if conversation.is_in_messenger() => false,
             RuleTrigger::Started if !conversation.phase.is_live() => true,
             RuleTrigger::Started => {
                 conversation.has_preview() && rule.conditions.visit.text.is_empty()

@@ -1,7 +1,9 @@
 //! Masks the numbers of payment cards. A text keeps its length, so it stays within its limits. An
 //! ordinary message costs one count of its digits.
 
+use crate::channels::is_messenger;
 use crate::conversation::{Command, StartRequest};
+use crate::mail::facts::ORIGINAL;
 use std::sync::Arc;
 
 const MIN_CARD_DIGITS: usize = 14;
@@ -104,9 +106,17 @@ impl Command {
             Self::Answer { answer, .. } => {
                 [&mut answer.value, &mut answer.comment].into_iter().for_each(mask_card_numbers);
             }
+            Self::RecordActivity(activity) if activity.spoken_words().is_some() => {
+                mask_card_numbers(&mut activity.text);
+                activity.data.get_mut("words").into_iter().for_each(mask_card_numbers);
+            }
             Self::ReceiveMessage(received) => {
                 mask_card_numbers(&mut received.text);
-                received.origin.data.values_mut().for_each(mask_card_numbers);
+                // Ids and times may look like card numbers. A messenger's data has nothing else.
+                let is_text =
+                    |key: &str| key != ORIGINAL && !is_messenger(&received.origin.channel);
+                let facts = received.origin.data.iter_mut().filter(|(key, _)| is_text(key));
+                facts.for_each(|(_, value)| mask_card_numbers(value));
                 received.start.iter_mut().for_each(mask_start_request);
             }
             _ => {}

@@ -10,13 +10,14 @@ pub const BUDGET_USED_UP: &str = "today's budget of model calls is used up";
 pub struct ModelSettings {
     pub chat: Option<ModelEndpoint>,
     pub embeddings: Option<ModelEndpoint>,
-    /// Requests to both models together, from midnight in UTC.
+    pub speech: Option<ModelEndpoint>,
+    /// Requests to all models together, from midnight in UTC.
     pub daily_calls: u32,
 }
 
 impl Default for ModelSettings {
     fn default() -> Self {
-        Self { chat: None, embeddings: None, daily_calls: 2_000 }
+        Self { chat: None, embeddings: None, speech: None, daily_calls: 2_000 }
     }
 }
 
@@ -33,6 +34,7 @@ impl ModelSettings {
         match job {
             ModelJob::Chat => &mut self.chat,
             ModelJob::Embeddings => &mut self.embeddings,
+            ModelJob::Speech => &mut self.speech,
         }
     }
 }
@@ -41,6 +43,7 @@ impl ModelSettings {
 pub enum ModelJob {
     Chat,
     Embeddings,
+    Speech,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

@@ -14,7 +14,7 @@ use crate::error::DeskError;
 use crate::service::DeskService;
 use async_trait::async_trait;
 use frontdesk_core::customers::{CustomerFacts, CustomerRecord};
-use frontdesk_core::ids::{ConversationId, SiteId};
+use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_proto::convert::customer_record_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, Clock, Sessions, VisitorData};
@@ -60,13 +60,28 @@ impl VisitorData for VisitorDataService {
         let mut record = self.load_complete_customer(site, customer_id).await?;
         record.note.clear();
         let found = self.select_conversations(site, &record).await?;
+        let mut kept_out_mails = Vec::new();
+        for &visitor in &record.visitors {
+            let mails = self.desk.store.list_kept_out_mails_of(site, visitor).await;
+            kept_out_mails.extend(mails.map_err(DeskError::from)?);
+        }
         let first_page = v1::ExportCustomerPage {
+            kept_out_mails,
             customer: Some(customer_record_to_proto(&record)),
             withheld_conversation_ids: found.unreadable.iter().map(ToString::to_string).collect(),
             ..Default::default()
         };
         let readable = found.all.into_keys().filter(|id| !found.unreadable.contains(id));
         Ok((first_page, readable.collect()))
+    }
+
+    async fn remove_unsent_message(
+        &self,
+        site: &SiteId,
+        conversation: ConversationId,
+        seq: Seq,
+    ) -> Result<(), ApiError> {
+        Ok(self.remove_message(site, conversation, seq).await?)
     }
 
     async fn learn_customer_facts(

@@ -1,7 +1,7 @@
 // Changes and sends the draft of a conversation. A text leaves the draft only for the outbox, and
 // can come back from there.
 
-import type { OutboxEntry } from "@frontdesk/client/staff";
+import { createRandomId, type OutboxEntry } from "@frontdesk/client/staff";
 import { takeDraft } from "../store/chat-drafts";
 import type { ChatProps } from "../store/chat-props";
 import type { ComposerMode } from "../store/staff-chat";
@@ -46,6 +46,15 @@ export async function sendDraft(
   }
   void store.originals.sendWithOriginal(id, chat.id, request);
   saveDraft(props);
+}
+
+/** The draft stays as it is. */
+export async function sendTemplate(props: ChatProps, text: string): Promise<boolean> {
+  if ((await prepareReply(props)) === false) return false;
+  const clientMsgId = `template:${createRandomId()}`;
+  const send = { conversationId: props.chat.id, clientMsgId, text };
+  void props.store.originals.sendWithOriginal(clientMsgId, props.chat.id, { send });
+  return true;
 }
 
 export async function sendAgain(props: ChatProps, { id, request }: OutboxEntry): Promise<void> {

@@ -2,11 +2,13 @@
 // so that nobody writes to the wrong people.
 
 import { EarIcon, LockIcon, ReplyIcon } from "lucide-preact";
+import type { RenderableProps } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { UploadListView, type UploadTexts } from "../../ui/file-upload";
 import type { UploadList } from "../../ui/uploads";
 import { AgentAvatar } from "../agents/agent-avatar";
 import { keysLabel, useCommands } from "../app/commands";
+import { lazyComponent } from "../app/lazy";
 import { useCopilot } from "../copilot/use-copilot";
 import { Button } from "../kit";
 import type { ChatProps } from "../store/chat-props";
@@ -22,6 +24,7 @@ import { SuggestionList } from "./suggestion-list";
 import { t } from "./texts";
 import "./composer.css";
 
+const MailCopies = lazyComponent(async () => (await import("../mail/mail-copies")).MailCopies);
 const MODES = {
   reply: { Icon: ReplyIcon, key: "r" },
   note: { Icon: LockIcon, key: "n" },
@@ -67,7 +70,10 @@ export function StaffComposer(props: ChatProps) {
     <>
       {copilot.panels}
       <div class="composer" data-mode={mode} {...createFileHandlers(props)}>
-        <ComposerModes {...props} focus={() => controls.current?.focus()} />
+        <ComposerModes {...props} focus={() => controls.current?.focus()}>
+<ReplyDestination {...props} insert={(text) => field.insert(text, { beginsWord: true })} />
+</ComposerModes>
+        {mode === "reply" && chat.wroteByMail && store.welcome?.sendsMail && <MailCopies {...props} />}
         <SuggestionList
           label={t("colleagues")}
           suggestions={mentions}
@@ -126,7 +132,7 @@ function SendButton({ chat, keys, send }: { chat: StaffChat; keys: string; send(
   );
 }
 
-function ComposerModes({ focus, ...props }: ChatProps & { focus(): void }) {
+function ComposerModes({ focus, children, ...props }: RenderableProps<ChatProps & { focus(): void }>) {
   const { chat } = props;
   const write = (mode: ComposerMode) => {
     chooseMode(props, mode);
@@ -170,7 +176,7 @@ function ComposerModes({ focus, ...props }: ChatProps & { focus(): void }) {
           </Button>
         ))}
       </fieldset>
-      <ReplyDestination {...props} />
+{children}
     </div>
   );
 }

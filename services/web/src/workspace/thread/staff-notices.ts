@@ -1,5 +1,6 @@
 // Describes the events of a conversation for the staff. Pure.
 
+import { readDelivery } from "../channels/deliveries";
 import type {
   AlarmKind,
   ConversationEvent,
@@ -36,7 +37,10 @@ export function ruleActionsText(actions: readonly string[] = []): string {
 /** False for events that only repeat another one. A transfer, for example, consists of three. */
 export function isShownAsNotice(event: ConversationEvent, previous?: ConversationEvent): boolean {
   const { offered, released, queued, alarmRaised, rated, contactProvided } = event;
+  if (event.activity?.kind === "mail_copies") return false;
+  if (event.activity?.data?.cc) return true;
   return !(
+    (event.activity?.data?.content === "copy" && event.activity.data.state === "sent") ||
     ((rated || contactProvided) && previous?.message?.answer && previous.at === event.at) ||
     // The timer of a rule.
     (alarmRaised && !alarmRaised.actions?.length) ||
@@ -46,6 +50,8 @@ export function isShownAsNotice(event: ConversationEvent, previous?: Conversatio
     event.started ||
     offered ||
     // The message itself shows it.
+    event.activity?.kind === "transcription" ||
+    readDelivery(event) ||
     (event.activity?.data?.content === "answers" && event.activity.data.state === "sent") ||
     event.dueTimesChanged ||
     released?.reason === "RELEASED_REASON_TRANSFERRED" ||

@@ -1,5 +1,8 @@
 // One message, note or whisper. People's words stand out, and automatic messages are quiet.
 
+import { channelTitle } from "../channels/site-channels";
+import { DeliveryLabel } from "../channels/delivery-label";
+import { findDelivery, isMessenger } from "../channels/deliveries";
 import type { Answer, OutboxEntry } from "@frontdesk/client/staff";
 import { CheckCheckIcon, CheckIcon, ClockIcon, LockIcon, ZapIcon } from "lucide-preact";
 import { emptyStars, filledStars, formatTimeOfDay } from "../../ui/format";
@@ -25,6 +28,7 @@ import { t } from "./texts";
 const TranslatedMessage = lazyComponent(
   async () => (await import("../copilot/translation")).TranslatedMessage,
 );
+const MailDetails = lazyComponent(async () => (await import("../mail/mail-details")).MailDetails);
 const DELIVERY_ICONS = { waiting: ClockIcon, sent: CheckIcon, read: CheckCheckIcon };
 
 interface ThreadMessageProps extends ChatProps {
@@ -36,7 +40,7 @@ interface ThreadMessageProps extends ChatProps {
 }
 
 export function ThreadMessage(props: ThreadMessageProps) {
-  const { store, chat, line } = props;
+  const { line } = props;
   const origin = line.event?.message?.origin;
   const content = line.erased ? <em>{t("erased")}</em> : <MessageContent line={line} />;
   return (
@@ -56,7 +60,7 @@ export function ThreadMessage(props: ThreadMessageProps) {
               <LockIcon /> {t(`label.${line.messageKind}`)}
             </span>
           )}
-          <span class="visually-hidden">{line.ours ? staffName(line) : chat.visitorName}: </span>
+          <span class="visually-hidden">{line.ours ? staffName(line) : writerName(props)}: </span>
           {origin?.channel === "email" && <IncomingMailHeading origin={origin} />}
           {props.isTranslated && line.text ? (
             <TranslatedMessage {...props}>{content}</TranslatedMessage>
@@ -64,8 +68,9 @@ export function ThreadMessage(props: ThreadMessageProps) {
             content
           )}
           {line.attachments.map((attachment) => (
-            <StaffAttachment key={attachment.id} store={store} attachment={attachment} />
+            <StaffAttachment key={attachment.id} {...props} attachment={attachment} />
           ))}
+          {origin?.channel === "email" && <MailDetails origin={origin} />}
           {origin?.sender && <OriginWarnings origin={origin} />}
         </div>
         <MakeArticleLink {...props} />
@@ -76,16 +81,19 @@ export function ThreadMessage(props: ThreadMessageProps) {
   );
 }
 
+const writerName = ({ chat, line }: ThreadMessageProps) =>
+  line.event?.message?.origin?.data?.colleague ?? chat.visitorName;
 const isAutomatic = ({ by }: MessageLine) => by.kind === "PARTICIPANT_KIND_SYSTEM";
 const staffName = (line: MessageLine) =>
   isAutomatic(line) ? line.by.name || t("automaticMessage") : agentName(line.by);
 
-function WriterFace({ store, chat, line }: ThreadMessageProps) {
+function WriterFace(props: ThreadMessageProps) {
+  const { store, line } = props;
   if (isAutomatic(line)) return <ZapIcon />;
   return line.ours ? (
     <AgentAvatar store={store} agent={line.by} size="sm" />
   ) : (
-    <Avatar name={chat.visitorName} size="sm" />
+    <Avatar name={writerName(props)} size="sm" />
   );
 }
 
@@ -97,12 +105,14 @@ function MessageMeta({ store, chat, line, isLinked, answerMails }: ThreadMessage
       .find(({ id }) => id === line.outboxEntryId);
     return entry && <RefusedMessage store={store} chat={chat} entry={entry} />;
   }
-  if (!line.lastInGroup && !isLinked && status !== "waiting") return null;
+  const source = event?.message?.origin?.channel;
+  const delivery = event && findDelivery(chat.events, event);
+  if (!line.lastInGroup && !isLinked && status !== "waiting" && !delivery?.problem) return null;
   const mailOutcome =
     event?.message && line.ours && findMailOfMessage(answerMails, event.seq)?.outcome;
   const saysMore =
     status === "waiting" || (line.messageKind === "message" && !(mailOutcome && status === "sent"));
-  const StatusIcon = status && saysMore && DELIVERY_ICONS[status];
+  const StatusIcon = status && saysMore && !delivery && DELIVERY_ICONS[status];
   return (
     <p class="message-meta">
       {line.ours && line.by.id !== store.me.id && <span>{staffName(line)}</span>}
@@ -114,6 +124,8 @@ function MessageMeta({ store, chat, line, isLinked, answerMails }: ThreadMessage
           {t("inLinked", { reference: chat.ticket.reference })}
         </a>
       )}
+      {isMessenger(source) && <span>{channelTitle(source)}</span>}
+      {delivery && <DeliveryLabel {...delivery} />}
       {mailOutcome && <OutgoingMailLabel outcome={mailOutcome} />}
       {StatusIcon && (
         <span
