@@ -81,16 +81,17 @@ impl ChannelHistory {
     /// Adjacent texts share a part if the platform counts parts. A begun delivery stays as it is.
     fn count_joined(&self, answers: &[&Event], records: &[DeliveryRecord]) -> usize {
         let begun = records.iter().find(|r| r.state == Sending && r.first_seq == answers[0].seq);
-        let is_joined = |pair: &&[&Event]| match (begun, &pair[0].body) {
-            (Some(begun), _) => pair[1].seq <= begun.seq,
+        let is_joined = |next: &usize| match (begun, &answers[next - 1].body) {
+            (Some(begun), _) => answers[*next].seq <= begun.seq,
             (None, EventBody::Message { attachments, question: None, .. }) => {
                 self.limits.allowance.is_some()
                     && attachments.is_empty()
-                    && is_by_person(pair[0]) == is_by_person(pair[1])
+                    && is_by_person(answers[0]) == is_by_person(answers[*next])
+                    && self.limits.cut_into_parts(&answers[..=*next]).len() == 1
             }
             (None, _) => false,
         };
-        1 + answers.windows(2).take_while(is_joined).count()
+        1 + (1..answers.len()).take_while(is_joined).count()
     }
 
     fn step_for_messages(

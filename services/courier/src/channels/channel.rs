@@ -21,6 +21,8 @@ use tokio::time::{sleep, timeout};
 pub(super) const UNREADABLE_SECRETS: &str = "cannot read the channel's settings: enter them again";
 const CHECK_WHILE_BROKEN: Millis = Millis::from_secs(30);
 const CHECK_WHILE_WORKING: Millis = Millis::from_mins(60);
+/// Longer than the pause between two retries.
+const ALARM_TIME: Millis = Millis::from_secs(100);
 const TEST_DEADLINE: Duration = Duration::from_secs(20);
 const MIN_PULL_PAUSE: Millis = Millis::new(100);
 
@@ -209,7 +211,13 @@ impl Channel {
         clean_reason(if words.trim().is_empty() { "the platform gives no reason" } else { &words })
     }
 
+    /// For a failed send or pull, which may keep failing although the test passes.
     pub(super) async fn mark_broken(&self, words: &str) -> Result<(), ApiError> {
+        self.memory.noted_at.lock().insert(ChannelEntry::Fault, self.context.clock.now());
+        self.store_fault(words).await
+    }
+
+    async fn store_fault(&self, words: &str) -> Result<(), ApiError> {
         let (known, mut since) = self.read_entry(ChannelEntry::Fault).await?;
         if known == words {
             return Ok(());
@@ -232,11 +240,14 @@ impl Channel {
         let silence = PlatformError::Later("the platform does not answer".into(), None);
         let account = match timeout(TEST_DEADLINE, test).await.unwrap_or(Err(silence)) {
             Err(PlatformError::Later(..)) if is_routine => return Ok(()),
-            Err(error) => return self.mark_broken(&error.to_string()).await,
+            Err(error) => return self.store_fault(&error.to_string()).await,
             Ok(account) => clean_reason(&account),
         };
         self.write_entry(ChannelEntry::Account, &account, self.context.clock.now()).await?;
-        self.write_entry(ChannelEntry::Fault, "", Timestamp::ZERO).await?;
+        let failed_at = self.memory.noted_at.lock().get(&ChannelEntry::Fault).copied();
+        if !is_routine || failed_at.is_none_or(|at| at + ALARM_TIME < self.context.clock.now()) {
+            self.write_entry(ChannelEntry::Fault, "", Timestamp::ZERO).await?;
+        }
         let subscriber = subscriber_name(&self.config.name);
         self.context.cursors.retry_now(&self.site.id, &subscriber, None).await.map(drop)
     }
@@ -294,7 +305,7 @@ impl Channel {
             let pull = |platform| async move { self.adapter.pull(&platform, cursor, hint).await };
             let page = self.call_platform(pull).await?;
             if !page.items.is_empty() {
-                self.receive_items(page.items).await?;
+                self.receive_items(page.items, true).await?;
             }
             if page.cursor != *cursor {
                 self.write_entry(ChannelEntry::Cursor, &page.cursor, Timestamp::ZERO).await?;

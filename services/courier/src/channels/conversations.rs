@@ -97,17 +97,18 @@ impl CourierContext {
     }
 
     /// Submits a message that names `files`. The sweep removes those of a refused or repeated one.
+    /// Returns false for a repeat.
     pub(crate) async fn append_message(
         &self,
         conversation: ConversationId,
         origin: Origin,
         command: Command,
         files: &StoredFiles,
-    ) -> Result<(), ApiError> {
+    ) -> Result<bool, ApiError> {
         files.change_state(self, Uploaded, Sending).await?;
         let result = self.submit_command(conversation, origin, command).await;
         let state = match &result {
-            Err(error) if error.is_retryable() => return result.map(drop),
+            Err(error) if error.is_retryable() => return Err(error.clone()),
             Err(ApiError::NotFound(_)) => {
                 return Err(ApiError::unavailable("the visitor has signed in meanwhile"));
             }
@@ -132,7 +133,7 @@ impl CourierContext {
         if let Err(error) = files.change_state(self, Sending, state).await {
             tracing::debug!(%conversation, %error, "failed to change a file's state, leaving it");
         }
-        result.map(drop)
+        Ok(!matches!(result?, CommandOutcome::Sent { duplicate: true, .. }))
     }
 }
 

@@ -19,7 +19,7 @@ use tokio::time::{Instant, timeout_at};
 
 /// In `MessageOrigin::data`: the files that are still to be fetched, as JSON.
 pub(super) const LATE_FILES_KEY: &str = "late_files";
-const LATE_FILE_TIME: Duration = Duration::from_secs(90);
+const LATE_FILE_TIME: Duration = Duration::from_secs(45);
 const LATE_FILE_PATIENCE: Millis = Millis::from_mins(24 * 60);
 const MAX_REFERENCE_BYTES: usize = 4_096;
 

@@ -48,16 +48,22 @@ fn check_id(id: &str, max_bytes: usize) -> Result<(), ApiError> {
 }
 
 impl Channel {
-    /// After an error, the platform must send all items again.
-    pub(super) async fn receive_items(&self, items: Vec<ChannelItem>) -> Result<(), ApiError> {
-        let deadline = Instant::now() + PLATFORM_TIME;
-        let mut result = self.note_time(ChannelEntry::LastReceived).await;
+    /// After an error, the platform must send all items again. Nobody waits for pulled items, so each
+    /// gets its own time.
+    pub(super) async fn receive_items(
+        &self,
+        items: Vec<ChannelItem>,
+        is_pulled: bool,
+    ) -> Result<(), ApiError> {
+        let start = Instant::now();
+        self.note_time(ChannelEntry::LastReceived).await?;
         for item in items {
+            let deadline = (if is_pulled { Instant::now() } else { start }) + PLATFORM_TIME;
             match self.receive_item(item, deadline).await {
                 Ok(()) => count_item("handled"),
                 Err(error) if error.is_retryable() => {
                     count_item("postponed");
-                    result = Err(error);
+                    return Err(error);
                 }
                 Err(error) => {
                     count_item("dropped");
@@ -71,7 +77,7 @@ impl Channel {
                 }
             }
         }
-        result
+        Ok(())
     }
 
     async fn receive_item(&self, item: ChannelItem, deadline: Instant) -> Result<(), ApiError> {
@@ -122,10 +128,7 @@ impl Channel {
         let (sender, known) =
             (self.sender_id(&message.sender), self.find_thread(&message.sender).await?);
         let visitor = known.map_or(sender, |thread| thread.visitor);
-        let removal = self.removal_id(&message.sender, &message.id);
-        if context.is_blocked(site, visitor).await?
-            || context.store.has_channel_removal(site, removal).await?
-        {
+        if context.is_blocked(site, visitor).await? || self.is_taken_back(message).await? {
             return Ok(None);
         }
         let summary = match known {
@@ -170,7 +173,7 @@ impl Channel {
         };
         let requester =
             Requester::of_mail(self.site.id.clone()).with_person(thread.visitor.as_uuid());
-        if self.budgets.spend_budget(Resource::ChannelMessages, &requester, 1).is_err() {
+        if self.budgets.spend_budget(Resource::ChannelMessages, &requester, 0).is_err() {
             return self.report_flood(thread.conversation).await;
         }
         let mut origin = self.describe_origin(&message);
@@ -202,7 +205,15 @@ impl Channel {
         };
         let author = visitor_origin(&self.site.id, thread.visitor, &name);
         let command = Command::ReceiveMessage(received.into());
-        self.context.append_message(thread.conversation, author, command, &files.stored).await
+        // Anybody who has seen a signed request can repeat it, so a repeat costs the sender nothing.
+        if self.context.append_message(thread.conversation, author, command, &files.stored).await? {
+            self.budgets.spend_budget_afterwards(Resource::ChannelMessages, &requester, 1);
+        }
+        // The removal may have come during the download.
+        if !message.files.is_empty() && self.is_taken_back(&message).await? {
+            self.remove_message(&message.sender, &message.id).await?;
+        }
+        Ok(())
     }
 
     /// A refusal would make the platform repeat the flood, so the staff gets a notice each hour.
@@ -285,6 +296,7 @@ impl Channel {
         self.context
             .append_message(thread.conversation, Origin::Client(app), send, &files.stored)
             .await
+            .map(drop)
     }
 
     async fn receive_alias(&self, old: &str, new: &str) -> Result<(), ApiError> {
@@ -317,6 +329,11 @@ impl Channel {
     fn removal_id(&self, customer: &str, id: &str) -> String {
         let original = id.split(":edit:").next().unwrap_or(id);
         hash_fields(&[self.config.name.as_bytes(), customer.as_bytes(), original.as_bytes()])
+    }
+
+    async fn is_taken_back(&self, message: &IncomingMessage) -> Result<bool, ApiError> {
+        let removal = self.removal_id(&message.sender, &message.id);
+        self.context.store.has_channel_removal(&self.site.id, removal).await
     }
 
     async fn remove_message(&self, customer: &str, id: &str) -> Result<(), ApiError> {

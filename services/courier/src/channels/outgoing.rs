@@ -240,7 +240,7 @@ fn choose_template(
     templates.sort_by_key(|template| template.text.len());
     let plain = markdown_to_text(filled);
     let found = templates.into_iter().rev().find_map(|ChannelTemplate { name, language, text }| {
-        let pairs = match_template(&text, &plain).or_else(|| match_template(&text, filled))?;
+        let pairs = match_template(&text, filled).or_else(|| match_template(&text, &plain))?;
         let parameters = pairs.into_iter().map(|(name, value)| TemplateParameter { name, value });
         Some(PartContent::Template { name, language, parameters: parameters.collect() })
     });

@@ -140,7 +140,7 @@ impl Channels for ChannelEngine {
             return Err(ApiError::unavailable(UNREADABLE_SECRETS));
         }
         match channel.adapter.receive(&channel.setup(), &request) {
-            Ok(hook) => channel.receive_items(hook.items).await.map(|()| hook.answer),
+            Ok(hook) => channel.receive_items(hook.items, false).await.map(|()| hook.answer),
             Err(HookRefusal::Malformed) => {
                 Err(ApiError::InvalidArgument("the request is malformed".into()))
             }

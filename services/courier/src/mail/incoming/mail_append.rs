@@ -76,8 +76,8 @@ impl MailReceiver {
         let origin = visitor_origin(&site.id, author, &mail.sender_name);
         let command = Command::ReceiveMessage(Box::new(received));
         match self.context.append_message(conversation, origin, command, &files).await {
-            Ok(()) if existing.is_some() => Ok(MailReceipt::Continued(conversation)),
-            Ok(()) => Ok(MailReceipt::Started(conversation)),
+            Ok(_) if existing.is_some() => Ok(MailReceipt::Continued(conversation)),
+            Ok(_) => Ok(MailReceipt::Started(conversation)),
             Err(error) if error.is_retryable() => Err(error),
             Err(error) => Ok(MailReceipt::Refused(error.to_string())),
         }
