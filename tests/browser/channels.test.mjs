@@ -112,11 +112,11 @@ test("Ada writes by Telegram, gets an article, and is handed over", async () => 
 test("she goes on by mail and rates the answer, and Sam sees one customer", async () => {
   await insertLink("by mail");
   await click(sam, "Send");
-  const link = new URL((await findRequest("mailto:")).text);
+  const [, address, code] = /(\S+@\S+) .* (\S+)$/.exec((await findRequest("this code")).text);
   const { apiKey } = await call("CreateApiKey", { bot: "postman", scopes: ["API_KEY_SCOPE_MAIL"] });
   const mail = `Authentication-Results: mx.demo.example; dmarc=pass header.from=customer.example
-From: ada@customer.example\nTo: ${link.pathname}\nSubject: ${link.searchParams.get("subject")}
-Message-ID: <card@customer.example>\n\nHappy birthday, Bob`;
+From: ada@customer.example\nTo: ${address}\nSubject: Card
+Message-ID: <card@customer.example>\n\nHappy birthday, Bob\n${code}`;
   await post(`${frontdesk.listen}/v1/mail`, { "Content-Type": "message/rfc822", Authorization: `Bearer ${apiKey}` }, mail);
   await sam.page.locator(".customer-address", { hasText: "ada@customer.example" }).waitFor();
   await pickConversation(sam, "Happy birthday");
@@ -160,7 +160,7 @@ test("after WhatsApp's window a reply waits, and a template goes out", async () 
 
 test("a link joins the messenger to the customer's account, after a sign-in and a click", async () => {
   const jwt = signJwt((await frontdesk.ctl("identity", "create-secret")).trim(), { sub: "1", email: "bo@shop.example" });
-  await ada.page.goto(`${frontdesk.demo}#frontdesk-link=${(await insertLink("a code")).trim()}`);
+  await ada.page.goto(`${frontdesk.demo}#frontdesk-link=${(await insertLink("messenger")).match(/fd-\w+/)}`);
   await ada.page.getByText("Please sign in").waitFor();
   await ada.page.evaluate((jwt) => window.frontdesk("identify", jwt), jwt);
   await click(ada, "Connect");

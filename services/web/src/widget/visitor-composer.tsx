@@ -90,7 +90,11 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
           onPaste={(event) => addFiles(event.clipboardData?.files)}
         />
         {!hasContent && canRecord(store) && (
-          <IconButton Icon={MicIcon} label={texts.recordVoice} onClick={() => setVoice("recording")} />
+          <IconButton
+            Icon={MicIcon}
+            label={texts.recordVoice}
+            onClick={() => setVoice("recording")}
+          />
         )}
         <button
           type="submit"

@@ -86,7 +86,13 @@ export function ProfileDialog({ store, close }: ProfileDialogProps) {
         <LoadFailure {...savedSignature} />
         {store.welcome?.sendsMail && (
           <Labeled label={t("signature")} help={t("signatureHelp")}>
-            <textarea rows={3} maxLength={500} disabled={!savedSignature.data} value={signature ?? savedSignature.data?.text} onInput={(event) => setSignature(event.currentTarget.value)} />
+            <textarea
+              rows={3}
+              maxLength={500}
+              disabled={!savedSignature.data}
+              value={signature ?? savedSignature.data?.text}
+              onInput={(event) => setSignature(event.currentTarget.value)}
+            />
           </Labeled>
         )}
         <div class="account-links">

@@ -1,9 +1,9 @@
 // The lines above every page: a lost connection, a new version, and a status that gets no chats.
 
-import { ChannelAlarm } from "../channels/channel-alarm";
 import { XIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { useStore } from "../../ui/observable-store";
+import { ChannelAlarm } from "../channels/channel-alarm";
 import { Button, IconButton, Notice } from "../kit";
 import { useQuery, useWorkspace } from "../store/use-workspace";
 import { t as common } from "../texts";

@@ -11,7 +11,9 @@ export const isMessenger = (channel = "") => !/^(|email|form)$/.test(channel);
 export function findMessenger(events: readonly ConversationEvent[]): string | undefined {
   const last = events.findLast(
     ({ message, by }) =>
-      message?.origin ?? message?.delivery ?? (by?.kind === "PARTICIPANT_KIND_VISITOR" && message?.text),
+      message?.origin ??
+      message?.delivery ??
+      (by?.kind === "PARTICIPANT_KIND_VISITOR" && message?.text),
   )?.message;
   const channel = (last?.origin ?? last?.delivery)?.channel;
   return isMessenger(channel) ? channel : undefined;
@@ -23,10 +25,14 @@ export function readDelivery({ activity }: ConversationEvent) {
 }
 
 /** Undefined if the message does not go to a messenger. An echo has come from there. */
-export function findDelivery(events: readonly ConversationEvent[], { seq, message }: ConversationEvent) {
+export function findDelivery(
+  events: readonly ConversationEvent[],
+  { seq, message }: ConversationEvent,
+) {
   if (!isMessenger(message?.delivery?.channel) || message?.clientMsgId?.startsWith("echo:")) return;
   const reports = events
-    .flatMap((event) => readDelivery(event) ?? [])
+    .map(readDelivery)
+    .filter((one) => one !== undefined)
     .filter((one) => Number(one.first_seq ?? one.seq) <= seq && seq <= Number(one.seq))
     .sort((a, b) => RISING_STATES.indexOf(a.state) - RISING_STATES.indexOf(b.state));
   return reports.at(-1) ?? {};

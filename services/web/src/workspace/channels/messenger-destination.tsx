@@ -20,7 +20,7 @@ export function MessengerDestination(props: DestinationProps) {
   const [channel, title] = [findChannel(name), channelTitle(name)];
   const [isChecked, setChecked] = useState(false);
   const [showsTemplates, setShowsTemplates] = useState(false);
-  const deliveries = chat.events.flatMap((event) => readDelivery(event) ?? []);
+  const deliveries = chat.events.map(readDelivery).filter((one) => one !== undefined);
   const deps = [deliveries.length, chat.events.findLast((event) => event.message)?.seq];
   const request = channel && { conversationId: chat.id };
   const limits = useQuery("GetReplyWindow", request, { deps }).data ?? {};
@@ -40,7 +40,10 @@ export function MessengerDestination(props: DestinationProps) {
         {problem || facts.filter(Boolean).join(" · ")}
       </p>
       {limits.hasTemplates && (
-        <Button class={`${warns ? "secondary" : "ghost"} small`} onClick={() => setShowsTemplates(true)}>
+        <Button
+          class={`${warns ? "secondary" : "ghost"} small`}
+          onClick={() => setShowsTemplates(true)}
+        >
           {t("template")}
         </Button>
       )}
@@ -55,10 +58,14 @@ function CustomerLinkMenu({ store, chat, insert }: DestinationProps) {
     label: t(`link.${way}`),
     run: () =>
       store.attempt(async () => {
-        const text = (await store.call("CreateCustomerLink", { conversationId: chat.id }))[way];
-        if (text) insert(text);
+        const link = await store.call("CreateCustomerLink", { conversationId: chat.id });
+        // Messengers do not open the subject of a `mailto:` link.
+        const address = link.mailUrl?.split(/[:?]/)[1] ?? "";
+        if (link[way]) insert(t(`invitation.${way}`, { ...link, address }));
         else store.showToast(t(way === "mailUrl" ? "needsMail" : "needsWebSite"));
       }),
   }));
-  return <Menu label={t("continueElsewhere")} class="icon-button small" Icon={Link2Icon} items={items} />;
+  return (
+    <Menu label={t("continueElsewhere")} class="icon-button small" Icon={Link2Icon} items={items} />
+  );
 }

@@ -14,13 +14,19 @@ export function describeWindow({ closesAt = "", messagesLeft: count }: ReplyWind
     return { text: t("replyWaits", { reason }), warns: true };
   }
   const formatTime = leftMs < HOUR_MS ? shortWaitText : formatWaitingTime;
-  const facts = [count && t("messagesLeft", { count }), closesAt && t("timeLeft", { time: formatTime(leftMs) })];
+  const facts = [
+    count && t("messagesLeft", { count }),
+    closesAt && t("timeLeft", { time: formatTime(leftMs) }),
+  ];
   return { text: facts.filter(Boolean).join(" · "), warns: leftMs < HOUR_MS / 4 || count === 1 };
 }
 
 /** Empty while the length does not matter. The server sends the text without its Markdown. */
 export function describeLength(limits: ReplyWindow, markdown: string): string {
-  const text = markdown.trim().replace(/\]\(/g, " (").replace(/\\(.)|[*`[]/gs, "$1");
+  const text = markdown
+    .trim()
+    .replace(/\]\(/g, " (")
+    .replace(/\\(.)|[*`[]/gs, "$1");
   const length = limits.countsBytes ? new Blob([text]).size : text.length;
   if (!limits.countsSmsSegments || !text) {
     const count = Math.ceil(length / (limits.maxTextLength ?? length));
@@ -28,5 +34,7 @@ export function describeLength(limits: ReplyWindow, markdown: string): string {
   }
   const sms = new SegmentedMessage(text);
   const [count, [character]] = [sms.segmentsCount, sms.getNonGsmCharacters()];
-  return count > 1 && character ? t("shortSegments", { count, character }) : t("segments", { count });
+  return count > 1 && character
+    ? t("shortSegments", { count, character })
+    : t("segments", { count });
 }

@@ -1,7 +1,13 @@
 // The site's channels, with the name and the icon that every page shows for them.
 
 import type { SiteChannel } from "@frontdesk/client/api";
-import { ClipboardListIcon, MailIcon, MessageCircleIcon, PlugIcon, SmartphoneIcon } from "lucide-preact";
+import {
+  ClipboardListIcon,
+  MailIcon,
+  MessageCircleIcon,
+  PlugIcon,
+  SmartphoneIcon,
+} from "lucide-preact";
 import type { StaffStore } from "../store/staff-store";
 import { t } from "./texts";
 import "./channels.css";

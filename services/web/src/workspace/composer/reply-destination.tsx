@@ -1,9 +1,9 @@
 // Says where the composer's text goes, and warns if it may reach nobody.
 
-import { findMessenger } from "../channels/deliveries";
 import { LockIcon, MailIcon, MessageCircleIcon, TriangleAlertIcon } from "lucide-preact";
 import { useCurrentTime } from "../../ui/observable-store";
 import { lazyComponent } from "../app/lazy";
+import { findMessenger } from "../channels/deliveries";
 import type { ChatProps } from "../store/chat-props";
 import type { StaffChat } from "../store/staff-chat";
 import { listAnswerMails } from "../tickets/mail-status";

@@ -71,9 +71,14 @@ export function StaffComposer(props: ChatProps) {
       {copilot.panels}
       <div class="composer" data-mode={mode} {...createFileHandlers(props)}>
         <ComposerModes {...props} focus={() => controls.current?.focus()}>
-<ReplyDestination {...props} insert={(text) => field.insert(text, { beginsWord: true })} />
-</ComposerModes>
-        {mode === "reply" && chat.wroteByMail && store.welcome?.sendsMail && <MailCopies {...props} />}
+          <ReplyDestination
+            {...props}
+            insert={(text) => field.insert(text, { beginsWord: true })}
+          />
+        </ComposerModes>
+        {mode === "reply" && chat.wroteByMail && store.welcome?.sendsMail && (
+          <MailCopies {...props} />
+        )}
         <SuggestionList
           label={t("colleagues")}
           suggestions={mentions}
@@ -132,7 +137,11 @@ function SendButton({ chat, keys, send }: { chat: StaffChat; keys: string; send(
   );
 }
 
-function ComposerModes({ focus, children, ...props }: RenderableProps<ChatProps & { focus(): void }>) {
+function ComposerModes({
+  focus,
+  children,
+  ...props
+}: RenderableProps<ChatProps & { focus(): void }>) {
   const { chat } = props;
   const write = (mode: ComposerMode) => {
     chooseMode(props, mode);
@@ -176,7 +185,7 @@ function ComposerModes({ focus, children, ...props }: RenderableProps<ChatProps 
           </Button>
         ))}
       </fieldset>
-{children}
+      {children}
     </div>
   );
 }

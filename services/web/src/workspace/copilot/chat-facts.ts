@@ -46,10 +46,24 @@ export const draftLanguage = (chat: StaffChat) =>
 export const isQuestion = (event: ConversationEvent) =>
   isVisitorMessage(event) && Boolean(event.message?.text) && !event.message?.answer;
 
+/** The events, with the words of each voice message as its text. */
+export function addSpokenWords(events: ConversationEvent[]): ConversationEvent[] {
+  return events.map((event) => {
+    const words = event.message?.attachments?.map(({ id }) => findTranscription(events, id)?.words);
+    const text = words && [event.message?.text, ...words].join(" ").trim();
+    return text ? { ...event, message: { ...event.message, text } } : event;
+  });
+}
+
+export const findTranscription = (events: ConversationEvent[], fileId: string) =>
+  events.find(
+    ({ activity }) => activity?.kind === "transcription" && activity.data?.attachment_id === fileId,
+  )?.activity?.data;
+
 /** The questions since the agent's last reply, or else the last one. */
 export function listOpenQuestions({ events }: StaffChat, agentId: string | undefined): string[] {
   const replySeq = events.findLast(({ message, by }) => message && by?.id === agentId)?.seq ?? 0;
-  return events
+  return addSpokenWords(events)
     .filter(isQuestion)
     .filter((event, index, all) => event.seq > replySeq || index === all.length - 1)
     .slice(-5)

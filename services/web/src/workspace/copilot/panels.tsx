@@ -9,7 +9,13 @@ import { Button, IconButton, LoadFailure, Loading } from "../kit";
 import { TEXTS_LANGUAGE } from "../page-language";
 import { isStaffMember, isVisitorMessage } from "../store/staff-chat";
 import { useQuery } from "../store/use-workspace";
-import { cutText, draftLanguage, isQuestion, listOpenQuestions } from "./chat-facts";
+import {
+  addSpokenWords,
+  cutText,
+  draftLanguage,
+  isQuestion,
+  listOpenQuestions,
+} from "./chat-facts";
 import { ModelProblem, useModelAnswer } from "./model-answer";
 import { t } from "./texts";
 import type { CopilotProps } from "./use-copilot";
@@ -82,7 +88,7 @@ export function SuggestedReply({ store, chat, insert, close }: CopilotProps) {
 export function Summary(props: CopilotProps & { upToSeq?: number }) {
   const { chat, hasModel, close } = props;
   const [openedAtSeq] = useState(chat.events.at(-1)?.seq ?? 0);
-  const messages = chat.events.filter(
+  const messages = addSpokenWords(chat.events).filter(
     ({ message, seq }) => message?.text && seq <= (props.upToSeq ?? openedAtSeq),
   );
   const text = writeTranscript(messages);

@@ -1,12 +1,12 @@
 // A conversation's tags, priority, fields and SLA targets. Staff can change them in every state.
 
-import { channelTitle } from "../channels/site-channels";
 import type { ApiRequest } from "@frontdesk/client/api";
 import type { FieldDefinition } from "@frontdesk/client/staff";
 import { CopyIcon, PlusIcon, TagIcon, XIcon } from "lucide-preact";
 import { useRef } from "preact/hooks";
 import { useCurrentTime } from "../../ui/observable-store";
 import { useCommands } from "../app/commands";
+import { channelTitle } from "../channels/site-channels";
 import { Badge, Button, Picker, RatingBadge } from "../kit";
 import type { StaffChat } from "../store/staff-chat";
 import { useStaffStore, useWorkspace } from "../store/use-workspace";
@@ -66,9 +66,7 @@ export function ConversationProperties({ chat }: { chat: StaffChat }) {
         <FieldProperty key={field.name} field={field} {...editor} />
       ))}
       <Property name={t("queue")}>{store.queueTitle(chat.queue)}</Property>
-      <Property name={t("channel")}>
-        {chat.channel && channelTitle(chat.channel)}
-      </Property>
+      <Property name={t("channel")}>{chat.channel && channelTitle(chat.channel)}</Property>
       <Property name={t("started")}>
         {chat.startedAt > 0 && formatMoment(chat.startedAt, now)}
       </Property>

@@ -42,7 +42,11 @@ function ColumnSections({ id, chat }: { id: string; chat: StaffChat }) {
     return () => clearTimeout(timer);
   }, []);
   const told = chat.events.findLast(
-    (event) => event.contactProvided ?? event.customerIdentified ?? event.started ?? event.activity?.kind === "customer_linked",
+    (event) =>
+      event.contactProvided ??
+      event.customerIdentified ??
+      event.started ??
+      event.activity?.kind === "customer_linked",
   );
   const { customer, error, isMissing, reload } = useCustomer(id, told?.at);
   return (

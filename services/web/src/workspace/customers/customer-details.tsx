@@ -1,9 +1,9 @@
 // A customer's record, edited in place. The customer's page and the inbox both show it.
 
-import { channelTitle } from "../channels/site-channels";
 import type { Customer, CustomerAddress } from "@frontdesk/client/api";
 import { BadgeCheckIcon, CircleHelpIcon, PlusIcon, Trash2Icon } from "lucide-preact";
 import { useState } from "preact/hooks";
+import { channelTitle } from "../channels/site-channels";
 import { Labeled, Menu, Popover, Segments } from "../kit";
 import { useStaffStore } from "../store/use-workspace";
 import { type CustomerEdits, saveCustomer } from "./customer-actions";

@@ -1,8 +1,8 @@
 // A customer's conversations and ratings.
 
-import { ChannelIcon } from "../channels/site-channels";
 import type { SearchHit } from "@frontdesk/client/api";
 import { conversationHref, routeHref } from "../app/router";
+import { ChannelIcon } from "../channels/site-channels";
 import { Badge, Button, Card, LoadFailure, Loading, RatingBadge } from "../kit";
 import { PAGE_LANGUAGE } from "../page-language";
 import { usePagedAnswer } from "../search/paged-answer";

@@ -1,8 +1,8 @@
 // The conditions that the filter offers, and their words.
 
-import { channelTitle, listChannelNames } from "../channels/site-channels";
 import type { ConversationState } from "@frontdesk/client/staff";
 import { agentName } from "../agents/agent-name";
+import { channelTitle, listChannelNames } from "../channels/site-channels";
 import { customerCache } from "../customers/customer-name";
 import { PAGE_LANGUAGE } from "../page-language";
 import type { StaffStore } from "../store/staff-store";

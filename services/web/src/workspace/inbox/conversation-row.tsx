@@ -3,10 +3,7 @@
 
 import "./conversation-row.css";
 import type { ConversationState } from "@frontdesk/client/staff";
-import {
-  FlagIcon,
-  PencilIcon,
-} from "lucide-preact";
+import { FlagIcon, PencilIcon } from "lucide-preact";
 import type { ComponentChildren } from "preact";
 import { useMemo } from "preact/hooks";
 import { AgentAvatar } from "../agents/agent-avatar";

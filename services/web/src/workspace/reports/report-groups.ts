@@ -1,7 +1,7 @@
 // Turns a breakdown of the statistics into named groups, in the order in which the page shows them.
 
-import { channelTitle } from "../channels/site-channels";
 import type { GetStatisticsResponse, StatisticsRow } from "@frontdesk/client/api";
+import { channelTitle } from "../channels/site-channels";
 import { PAGE_LANGUAGE } from "../page-language";
 import type { StaffStore } from "../store/staff-store";
 import { listDays, type ReportPeriod } from "./report-period";

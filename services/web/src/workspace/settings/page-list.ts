@@ -58,7 +58,11 @@ const GROUPS = {
     page("sites", GlobeIcon, async () => (await import("./sites/sites-page")).SitesPage),
     page("mail", MailIcon, async () => (await import("./mail/mail-page")).MailPage),
     page("kept-out", MailXIcon, async () => (await import("./mail/kept-out-page")).KeptOutPage),
-    page("channels", MessagesSquareIcon, async () => (await import("./channels/channels-page")).ChannelsPage),
+    page(
+      "channels",
+      MessagesSquareIcon,
+      async () => (await import("./channels/channels-page")).ChannelsPage,
+    ),
     page("keys", KeyRoundIcon, async () => (await import("./sites/api-keys-page")).ApiKeysPage),
     page(
       "webhooks",
@@ -124,7 +128,8 @@ export function pageOfSection(section: string): string {
 
 /** A supervisor gets the one page that works without the document. */
 export function listPageGroups(role: { isAdministrator: boolean; isSupervisor: boolean }) {
-  const mayOpen = (path: string) => (["blocked", "kept-out"].includes(path) ? role.isSupervisor : role.isAdministrator);
+  const mayOpen = (path: string) =>
+    ["blocked", "kept-out"].includes(path) ? role.isSupervisor : role.isAdministrator;
   const groups = Object.entries(GROUPS).map(([name, pages]) => ({
     title: t.optional(`group.${name}`),
     pages: pages.filter(({ path }) => mayOpen(path)),

@@ -3,17 +3,20 @@
 import type { Attachment } from "@frontdesk/client/staff";
 import { useState } from "preact/hooks";
 import { AttachmentView } from "../../ui/attachment-view";
+import { findTranscription } from "../copilot/chat-facts";
 import { Dialog } from "../kit";
 import { PAGE_LANGUAGE } from "../page-language";
 import type { ChatProps } from "../store/chat-props";
 import { t } from "./texts";
 
-export function StaffAttachment({ store, chat, attachment }: ChatProps & { attachment: Attachment }) {
+export function StaffAttachment({
+  store,
+  chat,
+  attachment,
+}: ChatProps & { attachment: Attachment }) {
   const [enlargedUrl, setEnlargedUrl] = useState<string>();
   const name = attachment.name ?? "";
-  const transcription = chat.events.find(
-    ({ activity }) => activity?.kind === "transcription" && activity.data?.attachment_id === attachment.id,
-  )?.activity?.data;
+  const transcription = findTranscription(chat.events, attachment.id);
   return (
     <>
       <AttachmentView
@@ -25,7 +28,9 @@ export function StaffAttachment({ store, chat, attachment }: ChatProps & { attac
       />
       {transcription && (
         <p class="transcription">
-          <span class="message-kind-label">{t(transcription.words ? "transcription" : "noTranscription")}</span>
+          <span class="message-kind-label">
+            {t(transcription.words ? "transcription" : "noTranscription")}
+          </span>
           <bdi>{transcription.words}</bdi>
         </p>
       )}

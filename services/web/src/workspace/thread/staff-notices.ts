@@ -1,6 +1,5 @@
 // Describes the events of a conversation for the staff. Pure.
 
-import { readDelivery } from "../channels/deliveries";
 import type {
   AlarmKind,
   ConversationEvent,
@@ -9,6 +8,7 @@ import type {
 } from "@frontdesk/client/staff";
 import { emptyStars, filledStars } from "../../ui/format";
 import { isAssistantStep } from "../../ui/thread-lines";
+import { readDelivery } from "../channels/deliveries";
 import { t } from "./texts";
 
 /** Returns the name under which people know a queue. */

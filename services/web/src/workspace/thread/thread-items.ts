@@ -59,6 +59,7 @@ export function standsOut(event: ConversationEvent): boolean {
   return (
     Boolean(rated ?? contactProvided?.text ?? (transferred ?? agentInvited)?.note) ||
     Boolean(event.activity?.data?.cc) ||
+    event.activity?.kind === "channel_flood" ||
     getMailOutcome(event) === "failed"
   );
 }

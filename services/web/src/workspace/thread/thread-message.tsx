@@ -1,8 +1,5 @@
 // One message, note or whisper. People's words stand out, and automatic messages are quiet.
 
-import { channelTitle } from "../channels/site-channels";
-import { DeliveryLabel } from "../channels/delivery-label";
-import { findDelivery, isMessenger } from "../channels/deliveries";
 import type { Answer, OutboxEntry } from "@frontdesk/client/staff";
 import { CheckCheckIcon, CheckIcon, ClockIcon, LockIcon, ZapIcon } from "lucide-preact";
 import { emptyStars, filledStars, formatTimeOfDay } from "../../ui/format";
@@ -14,6 +11,9 @@ import { agentName } from "../agents/agent-name";
 import { runCommand } from "../app/commands";
 import { lazyComponent } from "../app/lazy";
 import { conversationHref } from "../app/router";
+import { findDelivery, isMessenger } from "../channels/deliveries";
+import { DeliveryLabel } from "../channels/delivery-label";
+import { channelTitle } from "../channels/site-channels";
 import { editAgain, sendAgain } from "../composer/drafting";
 import { MakeArticleLink } from "../copilot/make-article";
 import { Avatar, Button } from "../kit";

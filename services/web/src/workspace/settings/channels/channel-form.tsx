@@ -6,7 +6,15 @@ import { useState } from "preact/hooks";
 import { kindTitle } from "../../channels/site-channels";
 import { languageName } from "../../page-language";
 import { useStaffStore } from "../../store/use-workspace";
-import { Card, FieldRow, Notice, SelectField, SwitchField, TextField, useQueueOptions } from "../kit";
+import {
+  Card,
+  FieldRow,
+  Notice,
+  SelectField,
+  SwitchField,
+  TextField,
+  useQueueOptions,
+} from "../kit";
 import { VISITOR_LANGUAGES } from "../kit/languages";
 import { openSettings } from "../routing";
 import { t } from "./texts";
@@ -32,7 +40,9 @@ export function ChannelForm(props: RenderableProps<ChannelProps>) {
   const { saved } = props;
   const { kind, settings = [] } = props.kind;
   const store = useStaffStore();
-  const [changes, setChanges] = useState<ApiRequest<"SetChannel">>(saved ? {} : { title: kindTitle(kind) });
+  const [changes, setChanges] = useState<ApiRequest<"SetChannel">>(
+    saved ? {} : { title: kindTitle(kind) },
+  );
   const [saving, setSaving] = useState<"running" | Error>();
   const [name] = useState(saved?.name ?? chooseName(props));
   const save = async () => {
@@ -60,7 +70,9 @@ export function ChannelForm(props: RenderableProps<ChannelProps>) {
       {...{ name, ...setting }}
       value={changes.settings?.[name] ?? saved?.settings?.[name]}
       isStored={saved?.storedSecrets?.includes(name)}
-      onChange={(value) => setChanges({ ...changes, settings: { ...changes.settings, [name]: value } })}
+      onChange={(value) =>
+        setChanges({ ...changes, settings: { ...changes.settings, [name]: value } })
+      }
     />
   );
   const automatic = { value: "", label: t("automatic") };
@@ -90,13 +102,17 @@ export function ChannelForm(props: RenderableProps<ChannelProps>) {
   );
 }
 
-function SettingField(props: ChannelSetting & { value?: string; isStored?: boolean; onChange(value: string): void }) {
+function SettingField(
+  props: ChannelSetting & { value?: string; isStored?: boolean; onChange(value: string): void },
+) {
   const { name = "", type, value, isStored, onChange } = props;
   // The setting of a new adapter works before somebody has translated it.
   const help = settingLabel(name) === name ? props.description : t.optional(`help.${name}`);
   const labels = { label: settingLabel(name), help };
   if (type === "switch")
-    return <SwitchField {...labels} value={value === "true"} onChange={(on) => onChange(`${!!on}`)} />;
+    return (
+      <SwitchField {...labels} value={value === "true"} onChange={(on) => onChange(`${!!on}`)} />
+    );
   return (
     <TextField
       {...labels}

@@ -46,7 +46,9 @@ function Steps({ text = "" }) {
   return (
     <ol class="channel-steps">
       {text.split("\n").map((step) => (
-        <li key={step}>{step.split("`").map((part, index) => (index % 2 ? <b key={part}>{part}</b> : part))}</li>
+        <li key={step}>
+          {step.split("`").map((part, index) => (index % 2 ? <b key={part}>{part}</b> : part))}
+        </li>
       ))}
     </ol>
   );
@@ -54,7 +56,8 @@ function Steps({ text = "" }) {
 
 function ValuesToPaste({ kind: { kind, settings = [] }, saved }: SavedProps) {
   const url = `${saved.webhookUrl ?? ""}${kind === "twilio" ? TWILIO_RETRIES : ""}`;
-  const isReachable = url.startsWith("https:") || kind === "generic" || saved.settings?.polling === "true";
+  const isReachable =
+    url.startsWith("https:") || kind === "generic" || saved.settings?.polling === "true";
   const warning = !isReachable && <Notice tone="warning">{t("needsHttps")}</Notice>;
   // Frontdesk registers both values at Telegram itself.
   if (kind === "telegram") return warning;
@@ -91,7 +94,9 @@ function StateCard({ saved, reload }: SavedProps) {
       {t("test")}
     </Button>
   );
-  const received = lastReceivedAt ? t("lastReceived", { time: describeTime(lastReceivedAt) }) : t("isSilent");
+  const received = lastReceivedAt
+    ? t("lastReceived", { time: describeTime(lastReceivedAt) })
+    : t("isSilent");
   return (
     <Card title={t("connection")} description={received} actions={button}>
       {error ? (

@@ -21,11 +21,18 @@ export function ChannelsPage({ rest }: { rest: string }) {
   useEffect(() => () => void reloadChannels(store), []);
   const channels = list.data?.channels ?? [];
   const saved = channels.find(({ name }) => name === rest);
-  const kind = kinds.data?.kinds?.find(({ kind }) => kind === saved?.kind || rest === `new.${kind}`);
-  if (kind && list.data) return <ChannelPage key={rest} {...{ kind, saved, channels }} reload={list.reload} />;
+  const kind = kinds.data?.kinds?.find(
+    ({ kind }) => kind === saved?.kind || rest === `new.${kind}`,
+  );
+  if (kind && list.data)
+    return <ChannelPage key={rest} {...{ kind, saved, channels }} reload={list.reload} />;
   return (
     <Page title={common("page.channels")} description={t("description")}>
-      {kinds.isLoading || list.isLoading ? <Loading /> : <LoadFailure {...(list.error ? list : kinds)} />}
+      {kinds.isLoading || list.isLoading ? (
+        <Loading />
+      ) : (
+        <LoadFailure {...(list.error ? list : kinds)} />
+      )}
       {channels.length > 0 && (
         <Card>
           <ul class="card-rows">

@@ -1,8 +1,8 @@
 // The conditions of a rule or a route: a field for each one in use, and a menu that adds another.
 
-import { listChannelNames } from "../../channels/site-channels";
 import { Trash2Icon } from "lucide-preact";
 import { useState } from "preact/hooks";
+import { listChannelNames } from "../../channels/site-channels";
 import type { DocumentPath } from "../document/document-path";
 import {
   CheckboxGroup,
@@ -184,7 +184,12 @@ function ConditionField(
         />
       );
     case "channel":
-      return <StringListField {...list} help={t("channelHelp", { names: listChannelNames().join(", ") })} />;
+      return (
+        <StringListField
+          {...list}
+          help={t("channelHelp", { names: listChannelNames().join(", ") })}
+        />
+      );
     default:
       return <StringListField {...list} />;
   }
