@@ -1,9 +1,11 @@
 """The engine's promises that do not depend on a platform."""
 
+import os
+import subprocess
 import threading
 
-from fake_platform import File, Request
-from harness import PICTURE, wait_until
+from fake_platform import REFUSAL_TEXT, File, Request
+from harness import ENVIRONMENT, PICTURE, wait_until
 from platforms.generic import Generic
 
 
@@ -71,3 +73,16 @@ def test_code_joins_two_customers_once(connect, frontdesk):
     owner.channel.find_customer("eve", "Stolen")
     addresses = {address["address"] for address in find_record(owner)["addresses"]}
     assert addresses == {owner.sender, same.sender}
+
+
+def test_terminal_shows_the_platforms_error_and_repairs_the_channel(connect, frontdesk):
+    def run(*words, typed=""):
+        command = [os.environ["FRONTDESK_BIN"], "ctl", "--url", frontdesk.url, "channels", *words]
+        variables = ENVIRONMENT | {"FRONTDESK_TOKEN": frontdesk.token}
+        return subprocess.run(command, input=typed, env=variables, capture_output=True, text=True)
+
+    channel = connect(Generic)
+    channel.platform.revoke_token()
+    assert REFUSAL_TEXT in run("test", channel.name).stderr
+    assert run("set", channel.name, "secret", typed=channel.platform.token).returncode == 0
+    assert "working" in run("list").stdout and "`bot_token`" in run("kinds").stdout

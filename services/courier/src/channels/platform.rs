@@ -216,7 +216,7 @@ impl PlatformAnswer {
         match self.status {
             200..300 => Ok(()),
             408 | 429 | 500.. => Err(PlatformError::Later(words, pause)),
-            300..400 | 401 | 403..=405 => Err(PlatformError::Broken(words)),
+            300..=399 | 401 | 403..=405 => Err(PlatformError::Broken(words)),
             _ => Err(PlatformError::Never(words)),
         }
     }

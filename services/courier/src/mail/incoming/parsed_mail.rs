@@ -10,7 +10,6 @@ use crate::channels::files::NewFile;
 use crate::mail::is_reply_marker_line;
 use bytes::Bytes;
 use frontdesk_core::conversation::{MAX_ATTACHMENTS, MAX_NAME_CHARS};
-use frontdesk_core::files::file_name::clean_file_name;
 use frontdesk_core::mail::MailAddress;
 use frontdesk_core::site::language::Language;
 use frontdesk_core::time::Timestamp;
