@@ -25,7 +25,7 @@ const INTERACTIVE_DEADLINE: Duration = Duration::from_secs(10);
 pub(super) const NO_SMTP_SERVER: &str = "the operator has set no SMTP server (courier.smtp_url)";
 
 pub(super) enum MailTransport {
-    Smtp(SmtpServer),
+    Smtp(Box<SmtpServer>),
     DevMailbox(DevMailbox),
     Missing,
 }

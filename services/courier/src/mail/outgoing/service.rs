@@ -55,7 +55,7 @@ impl OutgoingMailService {
             SmtpServer::from_settings(settings).map_err(CourierStartError::InvalidSetting)?;
         settings.check_public_url()?;
         let transport = match server {
-            Some(server) => MailTransport::Smtp(server),
+            Some(server) => MailTransport::Smtp(Box::new(server)),
             None if is_dev => MailTransport::DevMailbox(DevMailbox::default()),
             None => MailTransport::Missing,
         };
