@@ -57,6 +57,7 @@ class Frontdesk:
         if not self.token:
             account = next(one for one in ready["agents"] if one["role"] == "administrator")
             login = {"site": "demo", "email": account["email"], "password": account["password"]}
+            self.login = login
             self.token = self.call("POST", "/v1/auth:signIn", login)["token"]
         return self
 

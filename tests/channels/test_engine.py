@@ -77,8 +77,9 @@ def test_code_joins_two_customers_once(connect, frontdesk):
 
 def test_terminal_shows_the_platforms_error_and_repairs_the_channel(connect, frontdesk):
     def run(*words, typed=""):
-        command = [os.environ["FRONTDESK_BIN"], "ctl", "--url", frontdesk.url, "channels", *words]
-        variables = ENVIRONMENT | {"FRONTDESK_TOKEN": frontdesk.token}
+        command = [os.environ["FRONTDESK_BIN"], "ctl", "channels", *words]
+        command += ["--target", frontdesk.url, "--email", frontdesk.login["email"]]
+        variables = ENVIRONMENT | {"FRONTDESK_PASSWORD": frontdesk.login["password"]}
         return subprocess.run(command, input=typed, env=variables, capture_output=True, text=True)
 
     channel = connect(Generic)
