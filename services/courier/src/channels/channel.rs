@@ -214,15 +214,15 @@ impl Channel {
     /// For a failed send or pull, which may keep failing although the test passes.
     pub(super) async fn mark_broken(&self, words: &str) -> Result<(), ApiError> {
         self.memory.noted_at.lock().insert(ChannelEntry::Fault, self.context.clock.now());
-        self.store_fault(words).await
+        self.store_fault(words, true).await
     }
 
-    async fn store_fault(&self, words: &str) -> Result<(), ApiError> {
-        let (known, mut since) = self.read_entry(ChannelEntry::Fault).await?;
+    /// An administrator who tests a channel sees the fault, so the log does not need it.
+    async fn store_fault(&self, words: &str, is_logged: bool) -> Result<(), ApiError> {
+        let (known, since) = self.read_entry(ChannelEntry::Fault).await?;
         if known == words {
             return Ok(());
-        } else if known.is_empty() {
-            since = self.context.clock.now();
+        } else if known.is_empty() && is_logged {
             tracing::error!(
                 event = "channel.broken",
                 site = %self.site.id,
@@ -230,6 +230,7 @@ impl Channel {
                 "a channel is broken and its messages wait; `ctl channels list` shows the reason"
             );
         }
+        let since = if known.is_empty() { self.context.clock.now() } else { since };
         self.write_entry(ChannelEntry::Fault, words, since).await
     }
 
@@ -240,7 +241,7 @@ impl Channel {
         let silence = PlatformError::Later("the platform does not answer".into(), None);
         let account = match timeout(TEST_DEADLINE, test).await.unwrap_or(Err(silence)) {
             Err(PlatformError::Later(..)) if is_routine => return Ok(()),
-            Err(error) => return self.store_fault(&error.to_string()).await,
+            Err(error) => return self.store_fault(&error.to_string(), is_routine).await,
             Ok(account) => clean_reason(&account),
         };
         self.write_entry(ChannelEntry::Account, &account, self.context.clock.now()).await?;

@@ -21,7 +21,7 @@ use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::messages::escape_markdown;
 use frontdesk_core::principal::{Origin, Principal, UserRole};
 use frontdesk_rpc::{ApiError, with_deadline};
-use frontdesk_telemetry::metric_catalog::COURIER_CHANNEL_ITEMS;
+use frontdesk_telemetry::metric_catalog;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 use uuid::Uuid;
@@ -32,7 +32,7 @@ const ECHO_FILE_TIME: Duration = Duration::from_secs(10);
 const MAX_ID_BYTES: usize = 500;
 
 pub(super) fn count_item(outcome: &'static str) {
-    COURIER_CHANNEL_ITEMS.with_labels([outcome]).increment(1);
+    metric_catalog::COURIER_CHANNEL_ITEMS.with_labels([outcome]).increment(1);
 }
 
 fn clean_line(text: &str, max_chars: usize) -> String {

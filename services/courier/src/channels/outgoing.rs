@@ -25,7 +25,7 @@ use frontdesk_core::messages::markdown_to_text;
 use frontdesk_core::principal::Origin;
 use frontdesk_core::time::Millis;
 use frontdesk_rpc::{ApiError, EventPageQuery};
-use frontdesk_telemetry::metric_catalog::COURIER_CHANNEL_DELIVERIES;
+use frontdesk_telemetry::metric_catalog;
 
 const EVENTS_PER_PAGE: u32 = 200;
 /// A platform that stays away for so long raises the alarm.
@@ -112,7 +112,7 @@ impl Channel {
         conversation: ConversationId,
         record: &DeliveryRecord,
     ) -> Result<(), ApiError> {
-        COURIER_CHANNEL_DELIVERIES.with_labels([record.state.into()]).increment(1);
+        metric_catalog::COURIER_CHANNEL_DELIVERIES.with_labels([record.state.into()]).increment(1);
         let command = Command::RecordActivity(record.to_activity(&self.config.name).into());
         self.context.submit_command(conversation, Origin::System, command).await.map(drop)
     }

@@ -32,7 +32,7 @@ fn write(chat: &mut ChatWithRules, text: &str) -> Vec<String> {
 }
 
 fn reply(chat: &mut ChatWithRules, text: &str) {
-    chat.run_command(&agent_origin(1), &send_command(text, text));
+    chat.run_command(&supervisor_origin(), &send_command(text, text));
 }
 
 /// Takes all steps that are due, and describes the parts and the states other than `sending`.
@@ -70,7 +70,7 @@ fn lost_answer_reopens_the_conversation_and_a_lost_survey_does_not() {
     let mut chat = start(vec![asking_rule(RuleTrigger::Resolved, "stars")], "Hello");
     reply(&mut chat, "Done");
     for is_resolved in [false, true] {
-        chat.run_command(&agent_origin(1), &Command::Resolve);
+        chat.run_command(&supervisor_origin(), &Command::Resolve);
         chat.now_secs += 7 * 86_400;
         assert!(deliver(&mut chat).contains(&"failed".into()));
         assert_eq!(chat.conversation.is_resolved(), is_resolved);
@@ -112,7 +112,7 @@ fn only_a_fitting_answer_leaves_the_conversation_resolved() {
     ] {
         let mut chat = start(vec![asking_rule(RuleTrigger::Resolved, question)], "Hello");
         reply(&mut chat, "Done");
-        chat.run_command(&agent_origin(1), &Command::Resolve);
+        chat.run_command(&supervisor_origin(), &Command::Resolve);
         chat.run_command(&visitor_origin(), &command);
         assert_eq!(chat.conversation.is_resolved(), is_answer, "{command:?}");
     }
