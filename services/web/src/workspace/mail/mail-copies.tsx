@@ -14,7 +14,9 @@ function findRecipients({ events, ticket }: StaffChat) {
   const mailAt = events.findLastIndex(({ message }) => message?.origin);
   const origin = events[mailAt]?.message?.origin;
   const colleague = splitAddresses(origin?.data?.colleague && origin.sender);
-  const choice = events.slice(mailAt + 1).findLast(({ activity }) => activity?.kind === "mail_copies");
+  const choice = events
+    .slice(mailAt + 1)
+    .findLast(({ activity }) => activity?.kind === "mail_copies");
   const chosen = choice ? splitAddresses(choice.activity?.data?.cc) : colleague;
   const all = new Set([...colleague, ...splitAddresses(origin?.data?.cc)]);
   for (const address of [ticket.mailAddress.toLowerCase(), ...chosen]) all.delete(address);

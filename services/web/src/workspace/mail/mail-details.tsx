@@ -16,12 +16,17 @@ export function MailDetails({ origin }: { origin: MessageOrigin }) {
   const [isUnfolded, setUnfolded] = useState(false);
   const { folded, original, cc, sent_by: address, sent_at: sentAt, machine } = origin.data ?? {};
   const download = async () => saveBlob(await store.downloadFile(original ?? ""), "original.eml");
-  const date = sentAt && new Date(Number(sentAt)).toLocaleDateString(PAGE_LANGUAGE, { dateStyle: "medium" });
+  const date =
+    sentAt && new Date(Number(sentAt)).toLocaleDateString(PAGE_LANGUAGE, { dateStyle: "medium" });
   return (
     <div class="mail-details">
       <div class="cluster">
         {folded && (
-          <Button class="ghost small" aria-expanded={isUnfolded} onClick={() => setUnfolded(!isUnfolded)}>
+          <Button
+            class="ghost small"
+            aria-expanded={isUnfolded}
+            onClick={() => setUnfolded(!isUnfolded)}
+          >
             <EllipsisIcon /> {t("quotedText")}
           </Button>
         )}

@@ -25,7 +25,13 @@ export function KeptOutPage() {
         <LoadFailure {...call} />
         {!call.data && !call.error && <Loading />}
         {call.data && !mails && <EmptyState title={t("nothingKeptOut")} Icon={MailXIcon} />}
-        {mails && <ul class="row-list">{mails.map((mail) => <MailRow key={mail.id} mail={mail} />)}</ul>}
+        {mails && (
+          <ul class="row-list">
+            {mails.map((mail) => (
+              <MailRow key={mail.id} mail={mail} />
+            ))}
+          </ul>
+        )}
         {page && <a href={routeHref(["settings", "kept-out"], { page })}>{t("olderMails")}</a>}
       </Card>
     </Page>
@@ -39,12 +45,18 @@ function MailRow({ mail: { reason = "", ...mail } }: { mail: KeptOutMail }) {
         <summary>
           <span class="row-text">
             <strong dir="auto">{mail.subject || t("noSubject")}</strong>
-            <span class="muted">{[mail.sender, formatMailTime(mail.receivedAt)].filter(Boolean).join(" · ")}</span>
+            <span class="muted">
+              {[mail.sender, formatMailTime(mail.receivedAt)].filter(Boolean).join(" · ")}
+            </span>
           </span>
-          <Badge tone={HARMLESS_REASONS.includes(reason) ? "neutral" : "warning"}>{t.optional(`reason.${reason}`)}</Badge>
+          <Badge tone={HARMLESS_REASONS.includes(reason) ? "neutral" : "warning"}>
+            {t.optional(`reason.${reason}`)}
+          </Badge>
         </summary>
         <p dir="auto">{mail.text}</p>
-        {mail.conversationId && <a href={conversationHref(mail.conversationId)}>{t("openConversation")}</a>}
+        {mail.conversationId && (
+          <a href={conversationHref(mail.conversationId)}>{t("openConversation")}</a>
+        )}
       </details>
     </li>
   );

@@ -22,7 +22,9 @@ export function MailboxCard({ onlyProblems }: { onlyProblems?: boolean }) {
       {isMissing && <p class="muted">{t("noMailbox")}</p>}
       {error && <ProblemText>{t("mailboxError", { error })}</ProblemText>}
       {readAt && <p class="muted">{t("readAt", { time: formatMailTime(readAt) })}</p>}
-      {postponedCount > 0 && <Notice tone="warning">{t("postponed", { number: postponedCount })}</Notice>}
+      {postponedCount > 0 && (
+        <Notice tone="warning">{t("postponed", { number: postponedCount })}</Notice>
+      )}
     </Card>
   );
 }
