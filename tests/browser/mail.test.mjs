@@ -158,7 +158,7 @@ test("the agent unfolds a quotation, gets the original, and replies to all", asy
   await page.getByRole("log").getByText("A new lamp.").waitFor();
   assert.equal(await copy.count(), 0);
   await post("reply-from-cc");
-  await copy.waitFor();
+  await page.getByRole("button", { name: "Reply to all: ivo.brandt@example.com" }).waitFor();
   await expectAccessible(agent);
 });
 

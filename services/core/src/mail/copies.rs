@@ -2,7 +2,7 @@
 //! incoming mail. A forged mail can therefore add no reader by its `Cc`.
 
 use super::MailAddress;
-use super::facts::{CC, COLLEAGUE};
+use super::facts::CC;
 use crate::conversation::{Activity, Event, EventBody};
 use crate::ids::ClientMsgId;
 
@@ -26,13 +26,12 @@ pub fn mail_copies_activity(id: ClientMsgId, given: &[String]) -> Result<Activit
     Ok(Activity::for_staff(id, ACTIVITY_KIND, &[(CC, &list)], &format!("Cc: {list}")))
 }
 
-/// For the answer that follows `events`. Without a choice, a colleague gets the answer to their mail.
+/// For the answer that follows `events`. A colleague needs the choice too, because a forger can
+/// put an own address in Cc and then reply from it.
 pub fn recipients_of_copy(events: &[Event]) -> Vec<MailAddress> {
     let latest = events.iter().rev().find_map(|event| match &event.body {
         EventBody::Activity(choice) if &*choice.kind == ACTIVITY_KIND => Some(choice.value(CC)),
-        EventBody::Message { origin: Some(origin), .. } => {
-            Some(if origin.fact(COLLEAGUE).is_empty() { "" } else { &*origin.sender })
-        }
+        EventBody::Message { origin: Some(_), .. } => Some(""),
         _ => None,
     });
     split_addresses(latest.unwrap_or_default())

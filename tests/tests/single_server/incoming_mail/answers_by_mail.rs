@@ -44,9 +44,10 @@ async fn reply_to_all_has_signature_and_file_and_gives_the_colleague_no_secret()
     let copy_id = bracketed_value(&copy, "Message-ID");
     let headers = format!("In-Reply-To: <{copy_id}>\nCc: mara.quill@example.com\n");
     poster.expect_outcome("continued", &compose_mail(ivo, "1@x", &headers, "When?")).await;
+    caller.call_json("SetMailCopies", json!({ "conversationId": id, "addresses": [ivo] })).await;
     caller.call_json("CreateMessage", json!({ "conversationId": id, "text": "Monday" })).await;
     assert!(mail.wait_for_mails("ivo.brandt", 2).await[1].contains("Monday"));
-    poster.post_sample("continued", "wrapped-attribution").await;
+    poster.post_sample("continued", "reply-from-cc").await;
     caller.call_json("CreateMessage", json!({ "conversationId": id, "text": "Private" })).await;
     assert!(!mail.wait_for_mails("mara.quill", 3).await[2].contains(ivo));
 }

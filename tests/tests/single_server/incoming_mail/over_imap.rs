@@ -275,7 +275,8 @@ async fn oauth_opens_both_servers_and_the_status_shows_a_refusal() {
         .with_setting("courier.smtp_url", mail.smtp_url().replace("//", "//support@"))
         .with_setting("courier.mail_oauth.token_endpoint", format!("{provider}/token"))
         .with_setting("courier.mail_oauth.client_id", "desk")
-        .with_setting("courier.mail_oauth.refresh_token", "1//r");
+        .with_setting("courier.mail_oauth.refresh_token", "1//r")
+        .expect_log_event("mail.mailbox_away");
     let server = options.start_server().await;
     let supervisor = Supervisor::sign_in(&server).await;
     let caller = server.caller(&supervisor.token);

@@ -5,6 +5,7 @@ import { useState } from "preact/hooks";
 import { useStore } from "../../ui/observable-store";
 import { ChannelAlarm } from "../channels/channel-alarm";
 import { Button, IconButton, Notice } from "../kit";
+import { MailboxAlarm } from "../mail/mailbox-alarm";
 import { useQuery, useWorkspace } from "../store/use-workspace";
 import { t as common } from "../texts";
 import { pageVersion } from "./page-version";
@@ -30,6 +31,7 @@ export function Banners() {
         </Notice>
       )}
       <ChannelAlarm />
+      <MailboxAlarm />
       {welcome && !connectionWarning.visible && <StatusBanner />}
     </div>
   );

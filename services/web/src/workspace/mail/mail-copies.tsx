@@ -17,14 +17,14 @@ function findRecipients({ events, ticket }: StaffChat) {
   const choice = events
     .slice(mailAt + 1)
     .findLast(({ activity }) => activity?.kind === "mail_copies");
-  const chosen = choice ? splitAddresses(choice.activity?.data?.cc) : colleague;
+  const chosen = splitAddresses(choice?.activity?.data?.cc);
   const all = new Set([...colleague, ...splitAddresses(origin?.data?.cc)]);
   for (const address of [ticket.mailAddress.toLowerCase(), ...chosen]) all.delete(address);
-  return { chosen, missing: [...all] };
+  return { chosen, missing: [...all], missesWriter: colleague.some((one) => all.has(one)) };
 }
 
 export function MailCopies({ store, chat }: ChatProps) {
-  const { chosen, missing } = findRecipients(chat);
+  const { chosen, missing, missesWriter } = findRecipients(chat);
   const choose = async (addresses: string[]) => {
     // The pressed button disappears.
     document.querySelector<HTMLElement>(".composer-field")?.focus();
@@ -54,7 +54,11 @@ export function MailCopies({ store, chat }: ChatProps) {
         </Button>
       ))}
       {missing.length > 0 && (
-        <Button class="ghost small" onClick={() => choose([...chosen, ...missing])}>
+        <Button
+          class="ghost small"
+          data-warns={missesWriter}
+          onClick={() => choose([...chosen, ...missing])}
+        >
           <ReplyAllIcon />
           <span class="truncated">{t("replyToAll", { addresses: missing.join(", ") })}</span>
         </Button>
