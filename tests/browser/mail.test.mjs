@@ -151,7 +151,6 @@ test("the agent unfolds a quotation, gets the original, and replies to all", asy
   const copy = page.getByRole("button", { name: "Remove ivo.brandt@example.com from Cc" });
   await copy.waitFor();
   await sendAgentMessage(agent, "Which colour do you want?");
-  await openMail("ivo.brandt@example.com");
   await page.getByRole("log").getByText("Cc: ivo.brandt@example.com").waitFor();
   await post("answers-inside-outlook-quote");
   await click(agent, "Quoted text");

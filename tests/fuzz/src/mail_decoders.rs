@@ -61,7 +61,16 @@ Hi
 --a--
 ";
 
+const SIGNED: &str = "From: Löw, Ada <ada@customer.example>
+Reply-To: bob@customer.example
+Date: Tue, 05 Mar 2024 10:00:00 +0000
+Content-Type: application/pkcs7-mime
+Content-Transfer-Encoding: base64
+
+BgkqhkiG9w0BBwGggCSABIELCi9wb3J0YWwvI2EAAA==
+";
+
 pub(crate) fn mail_fuzz_targets() -> Vec<FuzzTarget> {
-    let samples = [REPLY, HTML, BOUNCE];
+    let samples = [REPLY, HTML, BOUNCE, SIGNED];
     vec![new_fuzz_target("incoming-mail", samples, frontdesk_courier::fuzz_incoming_mail)]
 }

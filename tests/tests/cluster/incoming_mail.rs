@@ -51,5 +51,11 @@ async fn posted_mail_becomes_one_conversation_with_its_file() {
     let file = text_at(&found, "/events/1/event/message/attachments/0/id").expect("no file");
     let path = format!("/v1/attachments/{file}");
     assert_eq!(request_until_ok(&http, &token, (Method::GET, &path), "").await, "%PDF-1");
+
+    let away = "From: ada@customer.test\nAuto-Submitted: auto-replied\n\nI am away";
+    request_until_ok(&http, &api_key, (Method::POST, "/v1/mail"), away).await;
+    let kept_out = request_until_ok(&http, &token, (Method::GET, "/v1/keptOutMails"), "").await;
+    assert!(kept_out.contains("I am away"), "{kept_out}");
+    request_until_ok(&http, &token, (Method::GET, "/v1/mailServer/mailbox"), "").await;
     cluster.stop();
 }

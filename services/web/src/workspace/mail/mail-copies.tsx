@@ -25,6 +25,8 @@ function findRecipients({ events, ticket }: StaffChat) {
 
 export function MailCopies({ store, chat }: ChatProps) {
   const { chosen, missing, missesWriter } = findRecipients(chat);
+  // An imported conversation has no mail to reply to.
+  if (!chat.events.some(({ message }) => message?.origin ?? message?.delivery)) return null;
   const choose = async (addresses: string[]) => {
     // The pressed button disappears.
     document.querySelector<HTMLElement>(".composer-field")?.focus();

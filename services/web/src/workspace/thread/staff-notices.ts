@@ -37,9 +37,8 @@ export function ruleActionsText(actions: readonly string[] = []): string {
 /** False for events that only repeat another one. A transfer, for example, consists of three. */
 export function isShownAsNotice(event: ConversationEvent, previous?: ConversationEvent): boolean {
   const { offered, released, queued, alarmRaised, rated, contactProvided } = event;
-  if (event.activity?.kind === "mail_copies") return false;
-  if (event.activity?.data?.cc) return true;
   return !(
+    event.activity?.kind === "mail_copies" ||
     (event.activity?.data?.content === "copy" && event.activity.data.state === "sent") ||
     ((rated || contactProvided) && previous?.message?.answer && previous.at === event.at) ||
     // The timer of a rule.

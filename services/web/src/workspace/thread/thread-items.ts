@@ -53,12 +53,11 @@ export function createThreadItems(
   return foldEvents(arrangeThreadLines(lines));
 }
 
-/** A person's words, recipients in Cc and a lost mail never fold. */
+/** A person's words and a lost mail never fold. */
 export function standsOut(event: ConversationEvent): boolean {
   const { rated, contactProvided, transferred, agentInvited } = event;
   return (
     Boolean(rated ?? contactProvided?.text ?? (transferred ?? agentInvited)?.note) ||
-    Boolean(event.activity?.data?.cc) ||
     event.activity?.kind === "channel_flood" ||
     getMailOutcome(event) === "failed"
   );

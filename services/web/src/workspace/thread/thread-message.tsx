@@ -108,10 +108,9 @@ function MessageMeta({ store, chat, line, isLinked, answerMails }: ThreadMessage
   const source = event?.message?.origin?.channel;
   const delivery = event && findDelivery(chat.events, event);
   if (!line.lastInGroup && !isLinked && status !== "waiting" && !delivery?.problem) return null;
-  const mailOutcome =
-    event?.message && line.ours && findMailOfMessage(answerMails, event.seq)?.outcome;
+  const mail = event?.message && line.ours && findMailOfMessage(answerMails, event.seq);
   const saysMore =
-    status === "waiting" || (line.messageKind === "message" && !(mailOutcome && status === "sent"));
+    status === "waiting" || (line.messageKind === "message" && !(mail && status === "sent"));
   const StatusIcon = status && saysMore && !delivery && DELIVERY_ICONS[status];
   return (
     <p class="message-meta">
@@ -126,7 +125,7 @@ function MessageMeta({ store, chat, line, isLinked, answerMails }: ThreadMessage
       )}
       {isMessenger(source) && <span>{channelTitle(source)}</span>}
       {delivery && <DeliveryLabel {...delivery} />}
-      {mailOutcome && <OutgoingMailLabel outcome={mailOutcome} />}
+      {mail && <OutgoingMailLabel {...mail} />}
       {StatusIcon && (
         <span
           class="delivery-status"

@@ -2,7 +2,7 @@
 
 import type { MessageOrigin } from "@frontdesk/client";
 import { MailIcon, TriangleAlertIcon } from "lucide-preact";
-import type { MailOutcome } from "./mail-status";
+import type { AnswerMail } from "./mail-status";
 import { t } from "./texts";
 
 export function IncomingMailHeading({ origin }: { origin: MessageOrigin }) {
@@ -38,10 +38,12 @@ export function OriginWarnings({ origin }: { origin: MessageOrigin }) {
   );
 }
 
-export function OutgoingMailLabel({ outcome }: { outcome: MailOutcome }) {
+export function OutgoingMailLabel({ outcome, cc }: AnswerMail) {
+  if (!outcome) return null;
   return (
     <span class="mail-outcome" data-outcome={outcome}>
       <MailIcon /> {t(`outcome.${outcome}`)}
+      {cc && ` · ${t("sentWithCopy", { addresses: cc.replaceAll(" ", ", ") })}`}
     </span>
   );
 }

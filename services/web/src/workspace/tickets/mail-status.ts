@@ -10,6 +10,7 @@ export interface AnswerMail {
   firstSeq: number;
   seq: number;
   outcome: MailOutcome | undefined;
+  cc: string | undefined;
 }
 
 const OUTCOMES = new Map<string | undefined, MailOutcome>([
@@ -39,7 +40,12 @@ export function listAnswerMails(events: readonly ConversationEvent[]): AnswerMai
     const seq = Number(status.seq);
     // A bounce names only the last message of its mail.
     const firstSeq = mails.get(seq)?.firstSeq ?? Number(status.first_seq);
-    mails.set(seq, { firstSeq, seq, outcome: getMailOutcome(event) });
+    mails.set(seq, {
+      firstSeq,
+      seq,
+      outcome: getMailOutcome(event),
+      cc: status.cc ?? mails.get(seq)?.cc,
+    });
   }
   return [...mails.values()];
 }
@@ -55,7 +61,6 @@ export function activityText(event: ConversationEvent): string | undefined {
   const status = getMailStatus(event);
   if (!status)
     return activity && (t.optional(`activity.${activity.kind}`, activity.data) ?? activity.text);
-  if (status.cc) return t("sentWithCopy", { addresses: status.cc.replaceAll(" ", ", ") });
   const mail = t.optional(`mailKind.${status.content}`) ?? t("mail");
   const text = t.optional(`mailState.${status.state}`, { mail }) ?? mail;
   const reason = t.optional(`mailProblem.${status.problem}`);

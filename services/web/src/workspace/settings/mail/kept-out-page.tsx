@@ -1,7 +1,7 @@
 // Lists the mails that did not become messages, each with its reason and its text.
 
 import type { ApiResponse } from "@frontdesk/client/api";
-import { MailXIcon } from "lucide-preact";
+import { ChevronDownIcon, MailXIcon } from "lucide-preact";
 import { conversationHref, routeHref, useRoute } from "../../app/router";
 import { useQuery } from "../../store/use-workspace";
 import { Badge, Card, EmptyState, LoadFailure, Loading, Page } from "../kit";
@@ -52,6 +52,7 @@ function MailRow({ mail: { reason = "", ...mail } }: { mail: KeptOutMail }) {
           <Badge tone={HARMLESS_REASONS.includes(reason) ? "neutral" : "warning"}>
             {t.optional(`reason.${reason}`)}
           </Badge>
+          <ChevronDownIcon />
         </summary>
         <p dir="auto">{mail.text}</p>
         {mail.conversationId && (
