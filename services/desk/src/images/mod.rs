@@ -119,6 +119,6 @@ mod tests {
         let later = SystemClock.now() + UNUSED_IMAGE_LIFETIME + Millis::from_mins(1);
         desk.sweep_unused_images(&site, &[logo], later).await.unwrap();
         assert_eq!(count().await, 1);
-        assert_eq!(desk.store.find_image(ImageKey::Uploaded(logo)).await, Ok(Some(png(100))));
+        assert_eq!(desk.store.find_image(ImageKey::Uploaded(logo)).await, Ok(Some(png(1_000))));
     }
 }
