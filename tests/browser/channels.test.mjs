@@ -15,6 +15,7 @@ import { click, openFeature, pickConversation, sendAgentMessage } from "./suppor
 import { expectAccessibleAtAllSizes, findComposer } from "./support/workspace-fixture.mjs";
 
 const DESK = `
+queues: [{ name: general }]
 assistant: { enabled: true }
 mail: { sender_address: support@demo.example, addresses: [{ address: support@demo.example }] }
 rules: [{ name: survey, on: resolved, do: [{ ask: stars }] }]
