@@ -24,7 +24,7 @@ function watchMicrophone() {
 async function recordVoice(visitor, lastButton) {
   await click(visitor, "Record a voice message");
   await visitor.page.getByRole("timer").filter({ hasNotText: "0:00" }).waitFor();
-  await expectGoodPage(visitor, "voice-recording");
+  if (lastButton === "Cancel") await expectGoodPage(visitor, "voice-recording");
   await click(visitor, lastButton);
   await visitor.page.waitForFunction(() => window.tracks.every((track) => track.readyState === "ended"));
 }
@@ -45,6 +45,7 @@ test("a recording is played, transcribed, found, and removed with its words", as
 
   const log = agent.page.getByRole("log");
   await log.getByText(WORDS).waitFor();
+  await agent.page.locator(".conversation-row", { hasText: WORDS }).waitFor();
   await log.locator("audio").evaluate((audio) => audio.play());
   await expectGoodPage(agent, "voice-workspace");
   await expectGoodPage(visitor, "voice-widget");

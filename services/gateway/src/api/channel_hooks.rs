@@ -73,9 +73,11 @@ async fn use_customer_link(
     };
     let (site, visitor) = (&token.principal.site, VisitorId::from_uuid(token.principal.id));
     // The customer may never have chatted, and then has no record yet.
+    let email = Some(customer.email.trim()).filter(|email| email.contains('@'));
     let facts = CustomerFacts {
         name: customer.name.to_string(),
         external_id: customer.id.to_string(),
+        addresses: Vec::from_iter(email.map(|email| CustomerAddress::email(email, true))),
         ..CustomerFacts::nothing_about(visitor, shared.deps.clock.now())
     };
     let call = shared.deps.visitor_data.learn_customer_facts(site, facts);

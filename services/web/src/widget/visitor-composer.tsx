@@ -93,7 +93,8 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
           <IconButton
             Icon={MicIcon}
             label={texts.recordVoice}
-            onClick={() => setVoice("recording")}
+            // A double click on Send must not switch the microphone on.
+            onClick={({ detail }) => detail < 2 && setVoice("recording")}
           />
         )}
         <button

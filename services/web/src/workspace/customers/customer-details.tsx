@@ -43,25 +43,31 @@ export function CustomerDetails({ id, customer }: { id: string; customer: Custom
   const attributes = Object.entries(customer.attributes ?? {}).sort(([a], [b]) =>
     a.localeCompare(b),
   );
+  const emails = customer.addresses?.filter(({ channel }) => channel === "email") ?? [];
+  const others = customer.addresses?.filter(({ channel }) => channel !== "email");
   return (
     <div class="customer-details">
       <dl class="properties">
         <EditableProperty {...bind("name")} maxLength={80} />
         <Property name={t("email")}>
-          {customer.addresses?.map((address) => (
-            <AddressRow
-              key={`${address.channel} ${address.address}`}
-              address={address}
-              save={save}
-            />
+          {emails.map((address) => (
+            <AddressRow key={address.address} address={address} save={save} />
           ))}
           <InlineField
             label={t("addAddress")}
-            placeholder={t(customer.addresses?.length ? "addAnother" : "add")}
+            placeholder={t(emails.length ? "addAnother" : "add")}
             value=""
             save={async (address) => !address || save({ addAddresses: [{ address }] })}
           />
         </Property>
+        {others?.map((address) => (
+          <Property
+            key={`${address.channel} ${address.address}`}
+            name={channelTitle(address.channel)}
+          >
+            <AddressRow address={address} save={save} />
+          </Property>
+        ))}
         <EditableProperty {...bind("phone")} type="tel" />
         <EditableProperty {...bind("externalId")} />
         {attributes.map(([name, attribute]) => {
@@ -92,14 +98,13 @@ export function CustomerDetails({ id, customer }: { id: string; customer: Custom
 }
 
 function AddressRow({ address, save }: { address: CustomerAddress; save: Save }) {
-  const { proven = false, channel } = address;
+  const { proven = false } = address;
   const [mailbox, ...domain] = address.address?.split(/(?=@)/) ?? [];
   const remove = { removeAddresses: [address] };
   const toggleProof = { ...(proven && remove), addAddresses: [{ ...address, proven: !proven }] };
   return (
     <div class="customer-address" data-proven={proven}>
       <span>
-        {channel !== "email" && `${channelTitle(channel)}: `}
         {mailbox}
         <wbr />
         {domain}

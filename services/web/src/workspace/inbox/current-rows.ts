@@ -2,6 +2,7 @@
 // These functions correct their rows with the newer facts that this tab has.
 
 import type { ConversationEvent, ConversationState } from "@frontdesk/client/staff";
+import { findTranscription } from "../copilot/chat-facts";
 import { isVisitorMessage, type StaffChat } from "../store/staff-chat";
 import type { ListQuery } from "./list-query";
 
@@ -33,7 +34,11 @@ function describeEvents(row: ConversationState, chat: StaffChat): Partial<Conver
   const written = chat.events.findLast(
     (event) => isVisitorMessage(event) && !CLICKED_ANSWER.test(event.message?.answer?.kind ?? ""),
   );
-  const words = written?.message?.text || written?.message?.attachments?.[0]?.name;
+  const file = written?.message?.attachments?.[0];
+  const words =
+    written?.message?.text ||
+    (file && findTranscription(chat.events, file.id)?.words) ||
+    file?.name;
   const { waitingSince } = chat;
   const readSeq = Math.max(chat.ownReadSeq, row.agentReadSeq ?? 0);
   const isUnchanged = chat.events.at(-1)?.seq === row.headSeq;

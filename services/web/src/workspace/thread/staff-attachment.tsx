@@ -27,7 +27,7 @@ export function StaffAttachment({
         enlargePicture={setEnlargedUrl}
       />
       {transcription && (
-        <p class="transcription">
+        <p>
           <span class="message-kind-label">
             {t(transcription.words ? "transcription" : "noTranscription")}
           </span>

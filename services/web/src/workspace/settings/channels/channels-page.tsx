@@ -43,7 +43,7 @@ export function ChannelsPage({ rest }: { rest: string }) {
                 path={["channels"]}
                 leading={<ChannelIcon kind={channel.kind} />}
                 title={channel.title ?? ""}
-                summary={channel.account ?? kindTitle(channel.kind)}
+                summary={channel.error ?? channel.account ?? kindTitle(channel.kind)}
               >
                 <ChannelBadge {...channel} />
               </ItemRow>
