@@ -45,7 +45,7 @@ impl ParsedMail {
         }
     }
 
-    /// The people whom "reply to all" adds.
+    /// "Reply to all" adds these people.
     pub(super) fn other_recipients(&self, site: &MailSettings) -> Vec<&MailAddress> {
         let mut others = Vec::new();
         for to in &self.named_recipients {
