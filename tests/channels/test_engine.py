@@ -35,6 +35,14 @@ def test_removal_that_overtakes_its_message_keeps_it_out(connect):
     assert not customer.find_message("Oops")
 
 
+def test_answer_but_no_note_leaves_after_the_only_message_is_removed(connect, frontdesk):
+    customer = connect(Generic).new_customer()
+    frontdesk.call("DELETE", f"{customer.path}/messages/2")
+    frontdesk.call("POST", f"{customer.path}/notes", {"text": "Careless"})
+    customer.wait_for_delivery(customer.reply("Send no passwords"), "sent")
+    assert customer.sent_text() == "Send no passwords"
+
+
 def test_echo_starts_a_conversation_and_leaves_a_resolved_one_resolved(connect, frontdesk):
     channel = connect(Generic, window_minutes="")
     echoes = [{"type": "echo", "sender": "ada", "id": text, "text": text} for text in ["A", "B"]]
