@@ -4,7 +4,7 @@ import json
 import time
 from xml.etree.ElementTree import canonicalize, fromstring
 
-from fake_platform import File, Incoming, new_secret
+from fake_platform import File, Incoming, Request, new_secret
 from harness import PICTURE, wait_until
 from platforms.twilio import OWN_NUMBER, Twilio
 from twilio.request_validator import HMAC_SHA256, SIGNATURE_SETTINGS_HEADER
@@ -28,6 +28,12 @@ def test_signature_covers_the_public_address(connect):
     shared = fake.build_request(message, key=key, algorithm=HMAC_SHA256)
     shared.headers[SIGNATURE_SETTINGS_HEADER] = f"key=shared_1,algorithm={HMAC_SHA256}"
     channel.deliver(shared)
+
+
+def test_number_proves_nobody_and_a_large_form_is_not_parsed(connect):
+    customer = connect(Twilio).new_customer()
+    assert customer.messages()[0]["origin"]["senderCheck"] == "SENDER_CHECK_UNVERIFIED"
+    assert customer.channel.post(Request(b"a&" * 20_000)).status == 400
 
 
 def test_number_must_belong_to_the_account(connect):

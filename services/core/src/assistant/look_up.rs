@@ -1,6 +1,7 @@
 //! Finds the proven identity for a look-up, and puts its result into the team's template.
 //! A claimed identity must never pass.
 
+use crate::channels::is_messenger;
 use crate::conversation::{ConversationSummary, MessageOrigin, SenderCheck};
 use crate::messages::escape_markdown;
 use serde::Serialize;
@@ -28,6 +29,7 @@ impl<'s> ProvenIdentity<'s> {
             return Some(Self { external_id: Some(&customer.id), email });
         };
         let is_proven = origin.sender_check == SenderCheck::Verified
+            && !is_messenger(&origin.channel)
             && summary.mail_address.as_ref() == Some(&origin.sender);
         is_proven.then_some(Self { external_id: None, email: Some(&origin.sender) })
     }

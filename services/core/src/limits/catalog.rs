@@ -244,6 +244,8 @@ pub const LIMITS: &[Limit] = &[
     ),
     // Messengers.
     limit("person_channel_requests", Resource::ChannelRequests, Person, 128),
+    // Less than a channel's, so that a stranger's unsigned requests leave room for its platform.
+    limit("network_channel_requests", Resource::ChannelRequests, Network, 96),
     limit("site_channel_requests", Resource::ChannelRequests, Site, 256),
     limit("process_channel_requests", Resource::ChannelRequests, Process, 512),
     limit("person_channel_messages_per_hour", Resource::ChannelMessages, Person, 1_200),

@@ -26,11 +26,15 @@ pub fn mail_copies_activity(id: ClientMsgId, given: &[String]) -> Result<Activit
     Ok(Activity::for_staff(id, ACTIVITY_KIND, &[(CC, &list)], &format!("Cc: {list}")))
 }
 
+pub fn is_choice_of_copies(event: &Event) -> bool {
+    matches!(&event.body, EventBody::Activity(choice) if &*choice.kind == ACTIVITY_KIND)
+}
+
 /// For the answer that follows `events`. A colleague needs the choice too, because a forger can
 /// put an own address in Cc and then reply from it.
 pub fn recipients_of_copy(events: &[Event]) -> Vec<MailAddress> {
     let latest = events.iter().rev().find_map(|event| match &event.body {
-        EventBody::Activity(choice) if &*choice.kind == ACTIVITY_KIND => Some(choice.value(CC)),
+        EventBody::Activity(choice) if is_choice_of_copies(event) => Some(choice.value(CC)),
         EventBody::Message { origin: Some(_), .. } => Some(""),
         _ => None,
     });

@@ -18,6 +18,16 @@ pub(crate) trait Adapter: Send + Sync {
 
     fn limits(&self, channel: &ChannelSetup) -> ChannelLimits;
 
+    /// False if anybody can fake the sender.
+    fn proves_sender(&self) -> bool {
+        true
+    }
+
+    /// True if the signature can be checked only after parsing. Large requests are then refused.
+    fn parses_unsigned_body(&self) -> bool {
+        false
+    }
+
     /// Checks the signature first. An item that cannot be read must not spoil the others.
     fn receive(&self, channel: &ChannelSetup, request: &HookRequest) -> Result<Hook, HookRefusal>;
 

@@ -232,7 +232,10 @@ impl Channel {
             channel: self.config.name.as_str().into(),
             external_id: message.id.as_str().into(),
             sender: message.sender.as_str().into(),
-            sender_check: SenderCheck::Verified,
+            sender_check: match self.adapter.proves_sender() {
+                true => SenderCheck::Verified,
+                false => SenderCheck::Unverified,
+            },
             may_be_robot: false,
             data: time
                 .into_iter()

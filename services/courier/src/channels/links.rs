@@ -6,8 +6,10 @@ use super::is_same_secret;
 use crate::CourierContext;
 use crate::context::store_error_to_api_error;
 use crate::follow::EventBatch;
+use crate::mail::incoming::quoted_text::unquoted_lines;
 use frontdesk_core::conversation::{Activity, Command, CommandOutcome, EventBody, SenderCheck};
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId, VisitorId};
+use frontdesk_core::mail::facts::{COLLEAGUE, SUBJECT};
 use frontdesk_core::principal::Origin;
 use frontdesk_rpc::ApiError;
 use frontdesk_store::desk::{MAX_CUSTOMER_ATTEMPTS, empty_customer_record};
@@ -125,6 +127,13 @@ async fn spend_code(
     Ok(matches!(outcome, CommandOutcome::Sent { duplicate: false, .. }))
 }
 
+/// A reply repeats the subject and the text of a mail, in which a stranger may have put their code.
+fn find_own_code<'t>(subject: &'t str, text: &'t str) -> Option<&'t str> {
+    let subject = subject.starts_with(CODE_PREFIX).then_some(subject);
+    let mut lines = subject.into_iter().chain(unquoted_lines(text));
+    lines.find_map(|line| line[line.find(CODE_PREFIX)?..].get(..CODE_PREFIX.len() + CODE_LETTERS))
+}
+
 /// Uses the first code in each message whose sender is verified.
 pub(crate) async fn use_received_codes(
     context: &CourierContext,
@@ -133,19 +142,29 @@ pub(crate) async fn use_received_codes(
     let visitor = VisitorId::from_uuid(batch.summary.visitor.id);
     for event in &batch.events {
         let EventBody::Message { text, origin: Some(origin), .. } = &event.body else { continue };
-        let find_code = |text: &str| {
-            Some(
-                text[text.find(CODE_PREFIX)?..].get(..CODE_PREFIX.len() + CODE_LETTERS)?.to_owned(),
-            )
-        };
         if origin.sender_check == SenderCheck::Verified
-            && !origin.data.contains_key("colleague")
-            && let Some(code) = find_code(text).or_else(|| find_code(origin.data.get("subject")?))
-            && let Err(error) = use_customer_code(context, &batch.site.id, &code, visitor).await
+            && !origin.data.contains_key(COLLEAGUE)
+            && !origin.data.contains_key("machine")
+            && let Some(code) = find_own_code(origin.fact(SUBJECT), text)
+            && let Err(error) = use_customer_code(context, &batch.site.id, code, visitor).await
             && error.is_retryable()
         {
             return Err(error);
         }
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn quoted_code_does_not_count() {
+        let code = &format!("{CODE_PREFIX}{}", "a".repeat(CODE_LETTERS));
+        assert_eq!(find_own_code(code, "Hi"), Some(code.as_str()));
+        for quote in ["What?\n> ", "What?\n\nFrom: Eve\nSubject: "] {
+            assert_eq!(find_own_code(&format!("Re: {code}"), &format!("{quote}{code}")), None);
+        }
+    }
 }

@@ -21,6 +21,9 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use tokio::sync::watch;
 
+/// The longest SMS takes 15 KB in a form.
+const MAX_UNSIGNED_BYTES: usize = 32 * 1024;
+
 #[derive(Clone)]
 pub(crate) struct ChannelEngine {
     context: CourierContext,
@@ -138,6 +141,9 @@ impl Channels for ChannelEngine {
             return Ok(HookAnswer { file, ..HookAnswer::default() });
         } else if channel.values.is_empty() {
             return Err(ApiError::unavailable(UNREADABLE_SECRETS));
+        } else if channel.adapter.parses_unsigned_body() && request.body.len() > MAX_UNSIGNED_BYTES
+        {
+            return Err(ApiError::InvalidArgument("the body is too large".into()));
         }
         match channel.adapter.receive(&channel.setup(), &request) {
             Ok(hook) => channel.receive_items(hook.items, false).await.map(|()| hook.answer),

@@ -9,15 +9,15 @@ use frontdesk_tests::server::{ServerOptions, TestServer};
 use mail_parser::MessageParser;
 use serde_json::{Value, json};
 
-async fn start_servers() -> (MailServer, TestServer) {
+async fn start_servers(rules: &str) -> (MailServer, TestServer) {
     let mail = MailServer::start().await;
     let options = ServerOptions::default().with_setting("courier.smtp_url", mail.smtp_url());
-    (mail, start_shop(options, "").await)
+    (mail, start_shop(options, rules).await)
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn reply_to_all_has_signature_and_file_and_gives_the_colleague_no_secret() {
-    let (mail, server) = start_servers().await;
+    let (mail, server) = start_servers("").await;
     let (poster, supervisor) = (MailPoster::new(&server), Supervisor::sign_in(&server).await);
     let (caller, ivo) = (server.caller(&supervisor.token), "ivo.brandt@example.com");
     let id = poster.post_sample("started", "first-mail").await;
@@ -54,7 +54,7 @@ async fn reply_to_all_has_signature_and_file_and_gives_the_colleague_no_secret()
 
 #[tokio::test(flavor = "multi_thread")]
 async fn answer_takes_the_way_of_the_question_and_its_bounce_reopens() {
-    let (mail, server) = start_servers().await;
+    let (mail, server) = start_servers("").await;
     let (poster, supervisor) = (MailPoster::new(&server), Supervisor::sign_in(&server).await);
     for (sample, mailbox, from, bounce) in [
         ("form-with-reply-to", "nils.okafor", "support@example.com", "bounce-in-plain-text"),
@@ -74,4 +74,25 @@ async fn answer_takes_the_way_of_the_question_and_its_bounce_reopens() {
         }
         assert_eq!(supervisor.read_lines(&id).await[1..], ["Yes", "bounced: rejected", "reopened"]);
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn reply_to_relays_no_subject_starts_no_loop_and_locks_nobody_out() {
+    let rules = "rules: [{ name: thanks, on: started, do: [{ message: { en: Thanks } }] }]";
+    let (mail, server) = start_servers(rules).await;
+    let (poster, supervisor) = (MailPoster::new(&server), Supervisor::sign_in(&server).await);
+    for number in 0..20 {
+        let headers = "Reply-To: ada@example.com\nSubject: Cheap pills\n";
+        let spam = compose_mail("eve@evil.test", &format!("{number}@x"), headers, "Hi");
+        poster.expect_outcome("started", &spam).await;
+    }
+    let answer = mail.wait_for_mails("ada", 1).await.remove(0);
+    assert!(!answer.contains("Cheap pills"), "{answer}");
+    poster.expect_outcome("started", &compose_mail("ada@example.com", "own@x", "", "Hi")).await;
+
+    let ours = bracketed_value(&answer, "Message-ID");
+    let headers = format!("Reply-To: next@example.com\nIn-Reply-To: <{ours}>\n");
+    let robot = compose_mail("desk@example.com", "loop@x", &headers, "Received");
+    let id = poster.expect_outcome("started", &robot).await;
+    assert_eq!(supervisor.read_messages(&id).await.len(), 1);
 }

@@ -97,6 +97,9 @@ async fn first_mails_keep_their_customer_and_their_text() {
     server.caller(&supervisor.token).call_json("RemoveMessage", removal).await;
     let card = "4242 4242 4242 4242";
     poster.expect_outcome("started", &compose_mail("a@b.example", "card@x", "", card)).await;
+    let parts = format!("--b\n\n{card}\n--b\nContent-Type: text/html\n\nOther words\n--b--");
+    let header = "Content-Type: multipart/alternative; boundary=b\n";
+    poster.expect_outcome("started", &compose_mail("a@b.example", "two@x", header, &parts)).await;
     assert!(!is_in_data_folder(&server, "Paid: 49 EUR") && !is_in_data_folder(&server, card));
 }
 

@@ -143,7 +143,8 @@ impl Conversation {
         self.channel_state.iter_mut().for_each(|state| state.last_message = event.seq);
         if let Some(origin) = origin {
             let state = self.channel_state.get_or_insert_default();
-            if event.seq == OPENING_MESSAGE_SEQ {
+            // A name in a messenger may look like the mail address of somebody else.
+            if event.seq == OPENING_MESSAGE_SEQ && !is_messenger(&origin.channel) {
                 state.opening_sender = Some(origin.sender.clone());
             }
             state.reply_channel = Some(origin.channel.clone());

@@ -154,6 +154,9 @@ fn only_a_verified_sender_has_an_identity_for_look_ups() {
     assert_eq!(ProvenIdentity::of_asker(&summary, Some(&origin)), None);
     origin.sender_check = SenderCheck::Verified;
     assert!(ProvenIdentity::of_asker(&summary, Some(&origin)).is_some());
+    origin.channel = "forum".into();
+    assert_eq!(ProvenIdentity::of_asker(&summary, Some(&origin)), None);
+    assert!(!start_mail(|first| *first = origin).conversation.summary().is_address_proven);
 }
 
 #[test]

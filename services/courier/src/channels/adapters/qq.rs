@@ -55,6 +55,10 @@ impl Adapter for Qq {
         }
     }
 
+    fn parses_unsigned_body(&self) -> bool {
+        true
+    }
+
     fn receive(&self, channel: &ChannelSetup, request: &HookRequest) -> Result<Hook, HookRefusal> {
         let payload: Value = serde_json::from_slice(&request.body).unwrap_or_default();
         if payload["op"] == OP_ADDRESS_CHECK {

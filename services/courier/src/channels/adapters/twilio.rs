@@ -56,6 +56,14 @@ impl Adapter for Twilio {
         }
     }
 
+    fn proves_sender(&self) -> bool {
+        false
+    }
+
+    fn parses_unsigned_body(&self) -> bool {
+        true
+    }
+
     fn receive(&self, channel: &ChannelSetup, request: &HookRequest) -> Result<Hook, HookRefusal> {
         if !is_signed(channel, request) {
             return Err(HookRefusal::BadSignature);

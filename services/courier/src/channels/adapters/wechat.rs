@@ -52,6 +52,10 @@ impl Adapter for WeChat {
         }
     }
 
+    fn parses_unsigned_body(&self) -> bool {
+        true
+    }
+
     fn receive(&self, channel: &ChannelSetup, request: &HookRequest) -> Result<Hook, HookRefusal> {
         if request.is_get {
             return answer_address_check(channel, request);

@@ -56,6 +56,10 @@ impl Adapter for WeCom {
         }
     }
 
+    fn parses_unsigned_body(&self) -> bool {
+        true
+    }
+
     fn receive(&self, channel: &ChannelSetup, request: &HookRequest) -> Result<Hook, HookRefusal> {
         let content = open_envelope(channel, request, channel.setting("corp_id"))?;
         if request.is_get {

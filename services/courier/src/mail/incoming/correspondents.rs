@@ -1,6 +1,7 @@
 //! Decides who has written a mail: its sender, the person in `Reply-To`, or a colleague in Cc.
 //! Anybody can write these fields, so they must never prove an address.
 
+use super::automatic_mail::MailAuthor;
 use super::parsed_mail::ParsedMail;
 use super::receiver::{MailReceiver, PersonalMail};
 use super::thread_search::FoundThread;
@@ -25,13 +26,18 @@ impl ParsedMail {
         let Some((address, name)) = self.reply_to.take() else { return };
         let is_list = self.headers.values_of("list-id").next().is_some()
             && self.recipients.contains(&address);
-        let is_answered = |from| threads.iter().any(|thread| thread.has_address(from));
+        let is_answered =
+            |from: &MailAddress| threads.iter().any(|thread| thread.has_address(from));
         let keeps_from =
             self.from.as_ref().is_some_and(|from| *from == address || is_answered(from));
         if is_list || keeps_from || is_own_address(site, &address) {
             return;
         }
-        self.sent_by = Some(self.from.replace(address).map(String::from).unwrap_or_default());
+        // A robot with a new Reply-To in each answer would otherwise escape all limits of a sender.
+        if self.author == MailAuthor::Person && !threads.is_empty() && !is_answered(&address) {
+            self.author = MailAuthor::Machine;
+        }
+        self.sent_by = Some(self.from.replace(address).map_or("<>".into(), String::from));
         self.sender_name = name;
     }
 

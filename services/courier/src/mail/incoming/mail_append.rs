@@ -15,8 +15,7 @@ use frontdesk_core::conversation::{
 use frontdesk_core::ids::{ConversationId, VisitorId};
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::mail::copies::join_addresses;
-use frontdesk_core::mail::facts::{CC, COLLEAGUE, FOLDED, ORIGINAL, SENT_AT, SUBJECT, TO};
-use frontdesk_core::messages::mask_card_numbers;
+use frontdesk_core::mail::facts::{CC, COLLEAGUE, FOLDED, ORIGINAL, SENT_AT, SENT_BY, SUBJECT, TO};
 use frontdesk_core::text::cut_to_bytes;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{ApiError, AttachmentRecord, ConversationFilter, MailReceipt, with_deadline};
@@ -90,14 +89,10 @@ impl MailReceiver {
         mail: &ParsedMail,
     ) -> Result<Option<AttachmentRecord>, ApiError> {
         let FileIntake { site, visitor, conversation, budgets, need } = *intake;
-        let has_card = |text: &str| {
-            let mut masked = Arc::from(text);
-            mask_card_numbers(&mut masked);
-            *masked != *text
-        };
+        // The files that the parser has left out may be of any kind.
         let is_allowed = mail.files.iter().all(|file| site.privacy.accepts_file_name(&file.name))
-            && (site.privacy.keep_card_numbers
-                || !(has_card(&mail.subject) || has_card(&mail.whole_text)));
+            && (site.privacy.file_extensions.is_empty() || mail.omissions.is_empty())
+            && (site.privacy.keep_card_numbers || !mail.has_card_number);
         let requester = Requester::of_mail(site.id.clone()).with_person(visitor.as_uuid());
         let has_room = budgets.spend_budget(Resource::UploadBytes, &requester, 0).is_ok();
         let Some(content) = mail.original.clone().filter(|_| is_allowed && has_room) else {
@@ -143,7 +138,7 @@ fn build_received_message(
         (TO, addressed.map_or("", |incoming| incoming.address.as_str())),
         (CC, &join_addresses(mail.other_recipients(site))),
         (SENT_AT, &old_date.map(|date| date.as_millis().to_string()).unwrap_or_default()),
-        ("sent_by", mail.sent_by.as_deref().unwrap_or_default()),
+        (SENT_BY, mail.sent_by.as_deref().unwrap_or_default()),
         ("machine", if is_machine { "true" } else { "" }),
         ("omissions", &omissions),
     ];

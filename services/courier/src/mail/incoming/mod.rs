@@ -20,7 +20,7 @@ mod parsed_mail;
 #[cfg(test)]
 mod parsing_tests;
 mod postponed_mails;
-mod quoted_text;
+pub(crate) mod quoted_text;
 mod receiver;
 mod sender_check;
 mod store;

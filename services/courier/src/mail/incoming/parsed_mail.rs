@@ -11,12 +11,14 @@ use crate::mail::is_reply_marker_line;
 use bytes::Bytes;
 use frontdesk_core::conversation::{MAX_ATTACHMENTS, MAX_NAME_CHARS};
 use frontdesk_core::mail::MailAddress;
+use frontdesk_core::messages::mask_card_numbers;
 use frontdesk_core::site::language::Language;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::RawMail;
 use mail_parser::{Address, Message, MimeHeaders as _};
 use sha2::{Digest as _, Sha256};
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 const MAX_SUBJECT_BYTES: usize = 500;
 const MAX_MESSAGE_ID_BYTES: usize = 250;
@@ -47,7 +49,7 @@ pub(super) struct ParsedMail {
     pub(super) has_several_senders: bool,
     /// With its name.
     pub(super) reply_to: Option<(MailAddress, String)>,
-    /// The address in From, after `reply_to` has taken the place of `from`. May be empty.
+    /// The address in From, after `reply_to` has taken the place of `from`. May be `<>`.
     pub(super) sent_by: Option<String>,
     pub(super) sent_at: Option<Timestamp>,
     /// From To and Cc.
@@ -68,6 +70,8 @@ pub(super) struct ParsedMail {
     /// The rest of `whole_text`.
     pub(super) folded_text: String,
     pub(super) original: Option<Bytes>,
+    /// Also in an alternative that is not shown.
+    pub(super) has_card_number: bool,
     pub(super) files: Vec<NewFile>,
     pub(super) omissions: BTreeSet<MailOmission>,
     /// The reason in a permanent bounce.
@@ -98,6 +102,13 @@ pub(super) fn parse_mail(raw: &RawMail) -> Option<ParsedMail> {
     mail.whole_text = String::from_utf8_lossy(&text).into_owned();
     (mail.reply_text, mail.folded_text) =
         split_quoted_history(&mail.whole_text, is_reply_marker_line);
+    let unshown = leaves.other_alternatives.iter().map(|part| part.decode_text().0);
+    let mut texts = [mail.subject.clone(), mail.whole_text.clone()].into_iter().chain(unshown);
+    mail.has_card_number = texts.any(|text| {
+        let mut masked = Arc::from(text.as_str());
+        mask_card_numbers(&mut masked);
+        *masked != *text
+    });
     mail.original = source_without_secrets(&raw.bytes, &leaves).map(Bytes::from);
     if mail.author == MailAuthor::MailServer {
         mail.read_delivery_report(&leaves.parts);
@@ -167,6 +178,7 @@ fn read_header(header: &Message<'_>) -> ParsedMail {
         reply_text: String::new(),
         folded_text: String::new(),
         original: None,
+        has_card_number: false,
         files: Vec::new(),
         omissions: BTreeSet::new(),
         delivery_failure: None,

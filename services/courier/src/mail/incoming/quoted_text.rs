@@ -106,6 +106,14 @@ pub(super) fn split_quoted_history(text: &str, is_marker: fn(&str) -> bool) -> (
     }
 }
 
+/// The lines that the sender has written, and not quoted.
+pub(crate) fn unquoted_lines(text: &str) -> Vec<&str> {
+    let mut lines = Vec::from_iter(text.lines());
+    lines.truncate(find_unprefixed_history(&lines, |_| false).unwrap_or(lines.len()));
+    lines.retain(|line| !is_quoted(line));
+    lines
+}
+
 fn is_quoted(line: &str) -> bool {
     line.starts_with('>')
 }

@@ -24,6 +24,7 @@ use frontdesk_core::customers::mail_visitor_id;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_core::limits::{LimitScope, Requester, Resource};
 use frontdesk_core::mail::MailAddress;
+use frontdesk_core::messages::mask_card_numbers;
 use frontdesk_rpc::{ApiError, MailReceipt, RawMail, SiteConfig, with_deadline};
 use frontdesk_telemetry::metric_catalog;
 use std::sync::Arc;
@@ -255,8 +256,9 @@ impl MailReceiver {
             }
         }
         // Mail that anybody could have written must not use up the budget of a verified sender.
-        let spender = match sender.check {
-            SenderCheck::Verified => sender.visitor,
+        let spender = match (sender.check, &mail.sent_by) {
+            (SenderCheck::Verified, _) => sender.visitor,
+            (_, Some(relay)) => mail_visitor_id(&site.id, &format!("{from} by {relay}")),
             _ => sender_visitor_id(&site.id, from, SenderCheck::Failed),
         };
         let requester = Requester::of_mail(site.id.clone()).with_person(spender.as_uuid());
@@ -294,8 +296,9 @@ impl MailReceiver {
         }
         // A sender's words must not be stored in the conversation of another person.
         let is_senders_own = thread.is_address_proven && problem != MailProblem::OtherSender;
-        let detail = if is_senders_own { mail.subject.as_str() } else { "" };
-        let status = MailStatus::of_refused_mail(mail.mail_id()).with_problem(problem, detail);
+        let mut detail = Arc::from(if is_senders_own { mail.subject.as_str() } else { "" });
+        mask_card_numbers(&mut detail);
+        let status = MailStatus::of_refused_mail(mail.mail_id()).with_problem(problem, &detail);
         record_activity(&self.context, thread.id, status.to_activity()).await
     }
 }

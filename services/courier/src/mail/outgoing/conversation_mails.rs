@@ -16,7 +16,7 @@ use frontdesk_core::conversation::{
 };
 use frontdesk_core::ids::Seq;
 use frontdesk_core::mail::copies::{recipients_of_copy, split_addresses};
-use frontdesk_core::mail::facts::{CC, COLLEAGUE, SUBJECT, TO};
+use frontdesk_core::mail::facts::{CC, COLLEAGUE, SENT_BY, SUBJECT, TO};
 use frontdesk_core::mail::{MailAddress, MailClass};
 use frontdesk_core::messages::escape_markdown;
 use frontdesk_core::principal::ParticipantKind;
@@ -128,7 +128,9 @@ impl ConversationMails<'_> {
             draft.references.push(last_mail.external_id.to_string());
             let is_ours = |to: &MailAddress| self.site.mail.find_incoming_address(to).is_some();
             draft.addressed = last_mail.fact(TO).parse().ok().filter(is_ours);
-            if let Some(subject) = last_mail.data.get(SUBJECT) {
+            // A spammer could otherwise send a subject to anybody in Reply-To.
+            let may_repeat = mail.class == MailClass::Answer || last_mail.fact(SENT_BY).is_empty();
+            if let Some(subject) = last_mail.data.get(SUBJECT).filter(|_| may_repeat) {
                 draft.subject = reply_subject(subject);
             }
         }

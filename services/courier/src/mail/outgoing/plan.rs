@@ -8,6 +8,7 @@ use frontdesk_core::conversation::{
     Activity, ConversationSummary, Event, EventBody, OPENING_MESSAGE_SEQ,
 };
 use frontdesk_core::ids::Seq;
+use frontdesk_core::mail::copies::is_choice_of_copies;
 use frontdesk_core::mail::facts::CC;
 use frontdesk_core::mail::transcript::{may_mail_transcript, transcript_recipient};
 use frontdesk_core::mail::{MailClass, MailSettings};
@@ -72,7 +73,12 @@ pub(super) fn plan_mails(
         events.iter().flat_map(|event| plan_mails_of_event(summary, event)).collect();
     mails.retain(|mail| !events.iter().any(|e| finished_mail(e) == Some((mail.kind, mail.seq))));
     if summary.mail_address.is_some() {
-        mails.extend(collect_messages(&unseen_messages(summary, events), settings.unread_after));
+        let choices = Vec::from_iter(events.iter().filter(|event| is_choice_of_copies(event)));
+        let have_same_readers =
+            |a: &&Event, b: &&Event| !choices.iter().any(|one| (a.seq..b.seq).contains(&one.seq));
+        for messages in unseen_messages(summary, events).chunk_by(have_same_readers) {
+            mails.extend(collect_messages(messages, settings.unread_after));
+        }
     }
     mails.sort_by_key(|mail| mail.first_seq);
     mails

@@ -7,6 +7,7 @@ use frontdesk_core::conversation::{
     StartRequest,
 };
 use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_core::mail::copies::mail_copies_activity;
 use frontdesk_core::mail::transcript::decide_transcript_request;
 use frontdesk_core::mail::{MailClass, MailSettings};
 use frontdesk_core::principal::ParticipantKind::{self, Agent, Bot, System, Visitor};
@@ -99,6 +100,16 @@ fn unread_answers_of_ten_minutes_become_one_mail_without_notes() {
     chat.receive_mail();
     let reply = chat.write_at(Agent, 900);
     assert_eq!(chat.planned_ranges()[1], (late, reply, at_secs(903)));
+}
+
+#[test]
+fn change_of_the_copies_begins_a_new_mail() {
+    let mut chat = MailedChat::new();
+    chat.write_at(Agent, 200);
+    let choice = mail_copies_activity("c".parse().unwrap(), &[]).unwrap();
+    chat.append_event(Agent, EventBody::Activity(choice.into()), 200);
+    chat.write_at(Agent, 200);
+    assert_eq!(chat.planned_mails().len(), 2);
 }
 
 #[test]

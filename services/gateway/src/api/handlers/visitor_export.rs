@@ -59,6 +59,12 @@ async fn export_customer(
     Ok(AnswerStream { download: Some(download), ..AnswerStream::new(stream) })
 }
 
+/// Only the staff sees a transcription, but it has the customer's words.
+fn is_customers_data(event: &v1::Event) -> bool {
+    event.audience() == v1::Audience::Public
+        || matches!(&event.body, Some(v1::event::Body::Activity(a)) if a.kind == "transcription")
+}
+
 async fn send_conversation_pages(
     shared: &ApiState,
     conversation: ConversationId,
@@ -78,8 +84,9 @@ async fn send_conversation_pages(
     send(v1::ExportCustomerPage { conversation: Some(state), ..Default::default() }).await?;
     let mut next_page = Some(Seq::ZERO);
     while let Some(after) = next_page {
-        let call = shared.deps.sessions.scan_event_page(summary.id, Audience::Public, after);
-        let page = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+        let call = shared.deps.sessions.scan_event_page(summary.id, Audience::Internal, after);
+        let mut page = with_deadline(CALL_DEADLINE, "sessions", call).await?;
+        page.events.retain(is_customers_data);
         for events in page.events.chunks(EVENTS_PER_PAGE) {
             send(v1::ExportCustomerPage { events: events.to_vec(), ..Default::default() }).await?;
         }
