@@ -23,7 +23,7 @@ mod store;
 mod voice;
 mod webhooks;
 
-pub use channels::{fuzz_channel_request, list_channel_kinds};
+pub use channels::{decrypt_channel_values, fuzz_channel_request, list_channel_kinds};
 pub(crate) use context::CourierContext;
 pub use context::{CourierDeps, CourierStartError};
 pub use mail::incoming::{examine_mailbox, fuzz_incoming_mail};

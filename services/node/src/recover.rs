@@ -70,6 +70,11 @@ async fn recover_secrets(settings: &FrontdeskSettings) -> Result<(), RecoverErro
         for webhook in desk.reset_unreadable_webhook_secrets(&site, &current_operator()).await? {
             println!("The webhook {webhook} of the site {site} needs a new secret.");
         }
+        for channel in database.find_site(&site).await?.iter().flat_map(|s| &s.value.channels) {
+            if frontdesk_courier::decrypt_channel_values(&database, &site, channel).is_none() {
+                println!("Enter the settings of the channel {} of {site} again.", channel.name);
+            }
+        }
     }
     for account in desk.reset_unreadable_second_factors(current_operator()).await? {
         println!("{} of the site {} needs a new second factor.", account.email, account.site);
@@ -78,7 +83,7 @@ async fn recover_secrets(settings: &FrontdeskSettings) -> Result<(), RecoverErro
         println!("If you restored a backup without its key, also replace the identity secrets.");
     }
     database.expect_own_key().await?;
-    println!("All stored secrets are readable. The server needs no restart.");
+    println!("All other secrets are readable. The server needs no restart.");
     println!("Earlier backups need the old key. Save the new key, and make a backup now.");
     Ok(())
 }

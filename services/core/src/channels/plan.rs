@@ -58,6 +58,13 @@ impl ChannelHistory {
         waits_until.map_or(DeliveryStep::Done, DeliveryStep::WaitUntil)
     }
 
+    /// Gives up all unfinished answers after `cursor`.
+    pub fn records_of_failure(&self, cursor: Seq, problem: &str) -> Vec<DeliveryRecord> {
+        let answers = self.unfinished_answers(cursor, &self.delivery_records(Seq::ZERO));
+        let parts = answers.into_iter().filter_map(|one| self.plan_next_part(&[one], &[], one.at));
+        parts.map(|part| part.record.with_state(Failed, problem, "")).collect()
+    }
+
     fn unfinished_answers(&self, cursor: Seq, records: &[DeliveryRecord]) -> Vec<&Event> {
         let mut answers: Vec<&Event> = Vec::new();
         for event in self.events.iter().filter(|event| event.seq > cursor) {

@@ -87,6 +87,9 @@ pub enum Resource {
 
     /// Running requests of messengers' platforms. Each channel counts as a person.
     ChannelRequests,
+    /// Signed messages and receipts of platforms. Each such request gives its network one request,
+    /// one new socket and 0.5 ms of busy time back. Further ones count like any request.
+    SignedRequests,
     /// Messages from a messenger. Further ones are dropped, and the conversation says so.
     ChannelMessages,
 
@@ -145,6 +148,7 @@ impl Resource {
             Self::DailyMailStarts => rate(86_400, 1),
 
             Self::ChannelRequests => Counting::Held,
+            Self::SignedRequests => rate(1, 5),
             Self::ChannelMessages => rate(3_600, 1),
 
             Self::ExpensiveQueries => Counting::Held,
@@ -248,6 +252,7 @@ pub const LIMITS: &[Limit] = &[
     limit("network_channel_requests", Resource::ChannelRequests, Network, 96),
     limit("site_channel_requests", Resource::ChannelRequests, Site, 256),
     limit("process_channel_requests", Resource::ChannelRequests, Process, 512),
+    limit("network_signed_requests_per_second", Resource::SignedRequests, Network, 1_000),
     limit("person_channel_messages_per_hour", Resource::ChannelMessages, Person, 1_200),
     // Queries.
     limit("person_expensive_queries", Resource::ExpensiveQueries, Person, 2),

@@ -144,7 +144,7 @@ impl Hook {
 
     pub(crate) fn with_answer(self, media_type: &str, body: impl Into<Vec<u8>>) -> Self {
         let (media_type, body) = (media_type.into(), body.into());
-        Self { answer: HookAnswer { media_type, body, file: None }, ..self }
+        Self { answer: HookAnswer { media_type, body, ..HookAnswer::default() }, ..self }
     }
 }
 

@@ -249,6 +249,10 @@ impl Channel {
         if !is_routine || failed_at.is_none_or(|at| at + ALARM_TIME < self.context.clock.now()) {
             self.write_entry(ChannelEntry::Fault, "", Timestamp::ZERO).await?;
         }
+        // A retry from here resets the age of a failure, which the operator's alert needs.
+        if is_routine {
+            return Ok(());
+        }
         let subscriber = subscriber_name(&self.config.name);
         self.context.cursors.retry_now(&self.site.id, &subscriber, None).await.map(drop)
     }

@@ -14,9 +14,12 @@ pub(crate) mod links;
 mod outgoing;
 mod platform;
 mod receipts;
+mod removed;
 mod service;
 mod settings;
 mod store;
+#[cfg(test)]
+mod tests;
 
 use adapter::*;
 use frontdesk_core::channels::{ChannelLimits, TextLimit};
@@ -26,5 +29,6 @@ use items::*;
 use platform::*;
 
 pub use adapters::fuzzing::fuzz_channel_request;
+pub(crate) use removed::fail_new_answers;
 pub(crate) use service::ChannelEngine;
-pub use settings::list_channel_kinds;
+pub use settings::{decrypt_channel_values, list_channel_kinds};

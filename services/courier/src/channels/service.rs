@@ -4,6 +4,7 @@ use super::budgets::ChannelBudgets;
 use super::channel::{Channel, ChannelEntry, UNREADABLE_SECRETS};
 use super::incoming::count_item;
 use super::outgoing::ChannelSubscriber;
+use super::removed::fail_waiting_answers;
 use super::{ChannelTemplate, HookAnswer, HookRefusal, HookRequest, TextLimit, links, settings};
 use crate::context::store_error_to_api_error;
 use crate::follow::{FailureStreak, Subject, Subscriber};
@@ -73,7 +74,7 @@ impl ChannelEngine {
                     site: site.clone(),
                     config: config.clone(),
                     adapter: settings::find_adapter(&config.kind)?,
-                    values: settings::decrypt_values(&self.context, &site.id, config)
+                    values: settings::decrypt_channel_values(&self.context.store, &site.id, config)
                         .unwrap_or_default(),
                     memory: previous.map(|old| old.memory.clone()).unwrap_or_default(),
                 }))
@@ -116,6 +117,10 @@ impl Subject for ChannelEngine {
         site.channels.iter().cloned().map(subscribe).collect()
     }
 
+    async fn finish_subscriber(&self, site: &SiteId, name: &str) -> Result<(), ApiError> {
+        fail_waiting_answers(&self.context, site, name).await
+    }
+
     async fn run_for_site(&self, site: &SiteId) {
         let mut changes = self.site_channels(site).changes.subscribe();
         loop {
@@ -146,7 +151,10 @@ impl Channels for ChannelEngine {
             return Err(ApiError::InvalidArgument("the body is too large".into()));
         }
         match channel.adapter.receive(&channel.setup(), &request) {
-            Ok(hook) => channel.receive_items(hook.items, false).await.map(|()| hook.answer),
+            Ok(hook) => {
+                let answer = HookAnswer { has_signed_items: !hook.items.is_empty(), ..hook.answer };
+                channel.receive_items(hook.items, false).await.map(|()| answer)
+            }
             Err(HookRefusal::Malformed) => {
                 Err(ApiError::InvalidArgument("the request is malformed".into()))
             }

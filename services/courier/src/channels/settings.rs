@@ -10,6 +10,7 @@ use frontdesk_core::ids::SiteId;
 use frontdesk_core::webhooks::parse_webhook_url;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ChannelProblem, ChannelValues, encode_hex};
+use frontdesk_store::desk::DeskDatabase;
 
 const MAX_VALUE_BYTES: usize = 2_048;
 
@@ -47,13 +48,13 @@ fn encryption_context(site: &SiteId, config: &ChannelConfig) -> String {
 }
 
 /// `None` if the encryption key cannot read them.
-pub(super) fn decrypt_values(
-    context: &CourierContext,
+pub fn decrypt_channel_values(
+    store: &DeskDatabase,
     site: &SiteId,
     config: &ChannelConfig,
 ) -> Option<ChannelValues> {
     let sealed = BASE64.decode(&config.encrypted_values).ok()?;
-    let plain = context.store.decrypt_secret(&encryption_context(site, config), &sealed).ok()?;
+    let plain = store.decrypt_secret(&encryption_context(site, config), &sealed).ok()?;
     serde_json::from_slice(&plain).ok()
 }
 
@@ -65,7 +66,7 @@ pub(super) fn change_values(
 ) -> Result<ChannelConfig, ChannelProblem> {
     let unknown = || ("kind".to_owned(), "is not a kind of channel".to_owned());
     let profile = find_adapter(&config.kind).ok_or_else(unknown)?.profile();
-    let old = decrypt_values(context, site, &config).unwrap_or_default();
+    let old = decrypt_channel_values(&context.store, site, &config).unwrap_or_default();
     let plain = serde_json::json!(merge_values(profile.settings, &old, given)?).to_string();
     let sealed = context.store.encrypt_secret(&encryption_context(site, &config), plain.as_bytes());
     config.encrypted_values = BASE64.encode(sealed);

@@ -7,7 +7,7 @@ use frontdesk_core::time::Timestamp;
 use frontdesk_telemetry::metric_catalog;
 use std::sync::Arc;
 
-const SUBSCRIBER_KINDS: [&str; 4] = ["search", "mail", "rules", "webhook"];
+const SUBSCRIBER_KINDS: [&str; 5] = ["search", "mail", "rules", "webhook", "channel"];
 
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct LaneBacklog {

@@ -18,6 +18,11 @@ pub(crate) trait Subject: Send + Sync + 'static {
         Vec::new()
     }
 
+    /// Called before any subject's subscriber loses its cursors, and again after an error.
+    async fn finish_subscriber(&self, _site: &SiteId, _name: &str) -> Result<(), ApiError> {
+        Ok(())
+    }
+
     /// Runs while this courier owns the site. The future may be dropped at any time.
     async fn run_for_site(&self, _site: &SiteId) {}
 

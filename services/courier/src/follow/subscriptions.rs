@@ -10,7 +10,7 @@ use super::{Subject, Subscriber, SubscriberStart};
 use crate::context::store_error_to_api_error;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_store::desk::DeskStoreError;
+use frontdesk_rpc::ApiError;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use tokio::sync::watch;
@@ -59,29 +59,35 @@ impl SiteLanes {
         loop {
             let config = self.config.borrow_and_update().clone();
             let Err(error) = self.apply_config(&config).await else { return };
-            let pause = failures.record_failure("subscriptions", &store_error_to_api_error(error));
+            let pause = failures.record_failure("subscriptions", &error);
             tokio::time::sleep(pause).await;
         }
     }
 
-    async fn apply_config(&mut self, config: &Arc<SiteConfig>) -> Result<(), DeskStoreError> {
+    async fn apply_config(&mut self, config: &Arc<SiteConfig>) -> Result<(), ApiError> {
         let wanted = self.subscribers_by_name(config);
         let removed = self.running.extract_if(.., |name, _| !wanted.contains_key(name));
         let removed: Vec<_> = removed.map(|(_, (_, task))| task).collect();
         StoppableTask::stop_all(removed).await;
 
         let (store, id) = (self.site.context.store.clone(), self.site.id.clone());
-        let stored = store.list_subscriptions(&id).await?;
+        let stored = store.list_subscriptions(&id).await.map_err(store_error_to_api_error)?;
         for (name, subscriber) in &wanted {
             if stored.iter().all(|subscription| subscription.name != *name) {
                 let starts_at = resolve_start(subscriber.profile().start, &stored);
-                store.add_subscription(&id, name, starts_at, self.site.context.clock.now()).await?;
+                let add =
+                    store.add_subscription(&id, name, starts_at, self.site.context.clock.now());
+                add.await.map_err(store_error_to_api_error)?;
             }
         }
         self.start_or_update_lanes(wanted, config);
         for subscription in &stored {
             if !self.running.contains_key(&subscription.name) {
-                store.remove_subscription(&id, &subscription.name).await?;
+                for subject in self.subjects.iter() {
+                    subject.finish_subscriber(&id, &subscription.name).await?;
+                }
+                let remove = store.remove_subscription(&id, &subscription.name);
+                remove.await.map_err(store_error_to_api_error)?;
             }
         }
         Ok(())

@@ -59,7 +59,7 @@ impl InboxWriter {
             written.map(drop).map_err(store_error_to_api_error)
         };
         self.group.write(batch.summary.id, item, write_all).await?;
-        counted.and(linked)
+        counted.and(linked).and(crate::channels::fail_new_answers(&self.context, batch).await)
     }
 }
 

@@ -16,6 +16,8 @@ use tokio::time::Instant;
 
 /// Entries in the table of one rate. An entry takes about 80 bytes, so a full table takes 4 MB.
 const MAX_RATE_ENTRIES: usize = 50_000;
+const COST_OF_SIGNED_REQUEST: [(Resource, u64); 3] =
+    [(Resource::NewSockets, 1), (Resource::HttpRequests, 1), (Resource::BusyTime, 500)];
 
 pub(crate) struct Limiter {
     started_at: Instant,
@@ -119,6 +121,15 @@ impl Limiter {
         }
     }
 
+    /// A platform sends for all customers from one address, so it has a larger budget of its own.
+    pub(crate) fn refund_signed_request(&self, requester: &Requester) {
+        if self.spend(Resource::SignedRequests, requester, 1).is_ok() {
+            for (resource, amount) in COST_OF_SIGNED_REQUEST {
+                self.correct_spending(resource, requester, amount, 0);
+            }
+        }
+    }
+
     /// Holds an amount of a resource that is counted as held, until the permit is dropped.
     pub(crate) fn hold(
         &self,
@@ -212,6 +223,22 @@ mod tests {
         }
         assert_eq!(starts_per_minute[..10], [10; 10]);
         assert!(starts_per_minute[14] <= 2, "{starts_per_minute:?}");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn defaults_admit_500_signed_requests_a_second_but_not_any_number() {
+        let client = Requester::from_address([192, 0, 2, 1].into());
+        for (per_second, fits) in [(500, true), (2_000, false)] {
+            let (limiter, mut is_admitted) = (Limiter::new(&GatewaySettings::default()), true);
+            for _ in 0..per_second * 20 {
+                for (resource, amount) in COST_OF_SIGNED_REQUEST {
+                    is_admitted &= limiter.spend(resource, &client, amount).is_ok();
+                }
+                limiter.refund_signed_request(&client);
+                tokio::time::advance(Duration::from_secs(1) / per_second).await;
+            }
+            assert_eq!(is_admitted, fits);
+        }
     }
 
     #[test]

@@ -54,6 +54,9 @@ async fn serve_hook(
     let _place = shared.limiter.hold(Resource::ChannelRequests, &of_channel, 1)?;
     let call = shared.deps.courier.channels.answer_hook(&site, &channel, request);
     let answer = with_deadline(CHANNEL_DEADLINE, "courier", call).await?;
+    if answer.has_signed_items {
+        shared.limiter.refund_signed_request(&requester);
+    }
     match answer.file {
         Some(file) => serve_linked_file(&shared.pages, requester, &site, file).await,
         None if answer.body.is_empty() => Ok(StatusCode::OK.into_response()),

@@ -50,6 +50,8 @@ pub struct HookAnswer {
     pub body: Vec<u8>,
     /// The request was a signed link to this file, which the gateway sends instead.
     pub file: Option<AttachmentId>,
+    /// Success alone proves no signature: anybody can send QQ's check of the address.
+    pub has_signed_items: bool,
 }
 
 role_calls! {

@@ -38,9 +38,10 @@ impl Desk for DeskWithoutBlocks {
     }
 }
 
-#[tokio::test]
-async fn replies_share_a_linked_conversation_after_a_failure_and_after_an_erasure() {
-    let (temp, clock) = (tempfile::tempdir().unwrap(), TestClock::stopped_at(Timestamp::ZERO));
+pub(crate) fn build_context(
+    clock: Arc<TestClock>,
+) -> (CourierContext, FakeRoles, tempfile::TempDir) {
+    let temp = tempfile::tempdir().unwrap();
     let (roles, folder) = (FakeRoles::new(clock.clone()), DataFolder::lock(temp.path()).unwrap());
     let deps = CourierDeps {
         visitor_data: roles.desk.clone(),
@@ -53,7 +54,13 @@ async fn replies_share_a_linked_conversation_after_a_failure_and_after_an_erasur
         clock,
         owned_shards: ShardOwnership::owning_all_shards(),
     };
-    let (context, site) = (CourierContext::new(deps, CourierSettings::default()), demo_site());
+    (CourierContext::new(deps, CourierSettings::default()), roles, temp)
+}
+
+#[tokio::test]
+async fn replies_share_a_linked_conversation_after_a_failure_and_after_an_erasure() {
+    let (context, roles, _folder) = build_context(TestClock::stopped_at(Timestamp::ZERO));
+    let site = demo_site();
     context.store.put_site_if_unchanged(TestSite::default().config, 0).await.unwrap();
     let (chat, mut start) = (ConversationId::from_uuid(Uuid::now_v7()), start_request("sales"));
     start.attributes.insert("email".into(), ADA.into());

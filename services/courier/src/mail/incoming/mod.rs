@@ -8,7 +8,7 @@ mod imap_account;
 mod imap_connection;
 mod kept_out;
 #[cfg(test)]
-mod link_tests;
+pub(crate) mod link_tests;
 mod linked_conversations;
 mod mail_append;
 mod mail_headers;

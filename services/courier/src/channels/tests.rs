@@ -1,0 +1,54 @@
+//! Tests the engine's rules that need days to pass.
+
+use super::conversations::visitor_origin;
+use super::{ChannelEngine, ChannelItem, IncomingMessage, links};
+use crate::mail::incoming::link_tests::build_context;
+use frontdesk_core::channels::ChannelConfig;
+use frontdesk_core::conversation::Command;
+use frontdesk_core::ids::AttachmentId;
+use frontdesk_fakes::{TestClock, TestSite, at_second, demo_site};
+
+const DAY: u64 = 86_400;
+
+#[tokio::test]
+async fn codes_expire_and_a_week_ends_a_conversation_but_not_the_check_for_repeats() {
+    let (clock, site, mut config) =
+        (TestClock::stopped_at(at_second(0)), demo_site(), TestSite::default().config);
+    let (context, roles, _folder) = build_context(clock.clone());
+    config.channels.push(ChannelConfig {
+        name: "own".into(),
+        kind: "generic".into(),
+        ..Default::default()
+    });
+    context.store.put_site_if_unchanged(config, 0).await.unwrap();
+    let channel = ChannelEngine::new(&context).unwrap().find_channel(&site, "own").await.unwrap();
+    let write = async |second, id: &str| {
+        clock.set(at_second(second));
+        let (sender, id, text) = ("ada".into(), id.into(), "Hello".into());
+        let message = IncomingMessage { sender, id, text, ..Default::default() };
+        channel.receive_items(vec![ChannelItem::Message(message)], false).await.unwrap();
+        let thread = channel.find_thread("ada").await.unwrap().unwrap();
+        let history = channel.read_latest_history(thread.conversation).await.unwrap();
+        (thread, history.received_messages().count())
+    };
+    let (old, _) = write(0, "first").await;
+    let ada = visitor_origin(&site, old.visitor, "");
+    roles.sessions.apply_command(old.conversation, &ada, &Command::Resolve).unwrap();
+    assert_eq!(write(7 * DAY - 1, "first").await, (old, 1));
+    for (id, count) in [("first", 0), ("second", 1), ("first", 1)] {
+        let (new, stored) = write(7 * DAY, id).await;
+        assert_eq!(
+            (new.visitor, new.earlier, stored),
+            (old.visitor, Some(old.conversation), count)
+        );
+    }
+
+    let code = links::create_customer_code(&context, &site, old.conversation);
+    let file = links::create_file_code(&context, &site, AttachmentId::from_uuid(uuid::Uuid::max()));
+    for age in [DAY - 1, DAY, 30 * DAY - 1, 30 * DAY] {
+        clock.set(at_second(7 * DAY + age));
+        let used = links::use_customer_code(&context, &site, &code, old.visitor).await;
+        assert_eq!(used.is_ok(), age < DAY);
+        assert_eq!(links::open_file_link(&context, &site, &file).is_ok(), age < 30 * DAY);
+    }
+}
