@@ -5,6 +5,7 @@ Usage: channel_bench.py BUILD [RATE [SECONDS [cluster]]]
 
 import asyncio
 import json
+import os
 import sys
 import time
 from pathlib import Path
@@ -54,6 +55,7 @@ def count_stored_messages(api):
     while token is not None:
         page = api.call(f"conversations?channel=telegram&pageSize=100&pageToken={token}")
         for conversation in page.get("conversations", []):
+            time.sleep(0.004)
             events = api.call(f"conversations/{conversation['conversationId']}/events")["events"]
             count += sum("origin" in event.get("message", {}) for event in events)
         token = page.get("nextPageToken") or None
@@ -62,7 +64,9 @@ def count_stored_messages(api):
 
 def main(build, rate=500, seconds=30, cluster=None):
     rate, total = int(rate), ACTIVE_CUSTOMERS + int(rate) * int(seconds)
-    with running_server(Path(build), CLUSTER if cluster else ONE_PROCESS, extra_agents=0) as server:
+    # Only the count at the end needs more than the default limits.
+    os.environ["FRONTDESK_GATEWAY__LIMITS__PERSON_REQUESTS_PER_SECOND"] = "500"
+    with running_server(Path(build), CLUSTER if cluster else ONE_PROCESS, 0, default_limits=True) as server:
         api = Caller(server, next(one for one in server.announcement["agents"] if one["role"] == "administrator"))
         # Nothing is sent, so no platform listens.
         settings = {"bot_token": "1:unused", "secret_token": SECRET, "api_url": "http://127.0.0.1:1"}

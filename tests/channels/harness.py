@@ -39,9 +39,10 @@ def wait_until(check, describe=lambda: ""):
 
 
 class Frontdesk:
-    def __init__(self, folder, command=("dev", "--empty")):
+    def __init__(self, folder, command=("dev", "--empty"), **settings):
         self.folder, self.log, self.url = folder, folder / "log", "http://127.0.0.1:0"
         self.command, self.token = command, ""
+        self.environment = ENVIRONMENT | {f"FRONTDESK_{name}": settings[name] for name in settings}
 
     def __enter__(self):
         options = ["--data", self.folder / "data", "--output", "json"]
@@ -49,7 +50,7 @@ class Frontdesk:
         command = [os.environ["FRONTDESK_BIN"], *self.command, *options]
         with open(self.log, "ab") as log:
             streams = {"stdout": subprocess.PIPE, "stderr": log}
-            self.process = subprocess.Popen(command, env=ENVIRONMENT, **streams)
+            self.process = subprocess.Popen(command, env=self.environment, **streams)
         line = self.process.stdout.readline()
         assert line, self.log.read_text()
         ready = json.loads(line)

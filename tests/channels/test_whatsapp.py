@@ -34,7 +34,9 @@ def test_late_receipt_lowers_no_state(connect):
         customer.wait_for_delivery(seq, "sent")
         status = {"recipient_user_id": customer.sender, "errors": [{"title": REFUSAL_TEXT}]}
         status["biz_opaque_callback_data"] = customer.sent()[-1].raw["biz_opaque_callback_data"]
-        notify(customer, statuses=[status | {"status": state}, status | {"status": "sent"}])
+        notify(
+            customer, statuses=[status | {"status": one} for one in [state, "delivered", "sent"]]
+        )
         assert customer.wait_for_delivery(seq, state) == customer.deliveries(seq)[-1]
     assert customer.deliveries(seq)[-1]["reason"] == REFUSAL_TEXT
 

@@ -294,6 +294,14 @@ groups:
         description: >-
           Reading the IMAP mailbox has been failing for {{ $duration }}. New mails wait there, and nobody sees them.
           Check the IMAP server and the log of the couriers.
+      - alert: FrontdeskChannelFails
+        expr: max(frontdesk_courier_failing_seconds{ {{- $m -}} ,kind="channel"}) > 900
+        for: 1m
+        severity: critical
+        summary: A channel has not delivered an answer for 15 minutes
+        description: >-
+          A messenger's platform has not accepted an answer for {{ $duration }}. Customers wait for it.
+          Read the platform's reason on the channel's page.
       - alert: FrontdeskWebhookStuck
         expr: sum(frontdesk_courier_stuck_conversations{ {{- $m -}} ,kind="webhook"}) > 0
         for: 1m
@@ -303,11 +311,14 @@ groups:
           A receiver has refused events for three days, so Frontdesk no longer retries {{ $count }} conversations.
           Repair the receiver. Then retry or skip these events.
       - alert: FrontdeskCourierBehind
-        expr: max by (kind) (frontdesk_courier_lag_seconds{ {{- $m -}} }) > 300
+        # A platform that hangs also causes a lag, but has its own alert.
+        expr: >-
+          max by (kind) (frontdesk_courier_lag_seconds{ {{- $m -}} }) > 300
+          unless max by (kind) (frontdesk_courier_failing_seconds{ {{- $m -}} ,kind="channel"}) > 900
         for: 15m
         severity: warning
         summary: The courier is behind
         description: >-
-          Events wait {{ $duration }} for mail, search, rules or a webhook. Check whether a receiver or the
+          Events wait {{ $duration }} for mail, search, rules, a channel or a webhook. Check whether a receiver or the
           database is slow.
 {{- end }}
