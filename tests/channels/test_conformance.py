@@ -75,7 +75,9 @@ def test_missing_or_wrong_signature_is_refused(channel):
     customer = channel.new_customer()
     request = channel.platform.build_request(Incoming(customer.sender, "Signed"))
     assert {channel.post(forged).status for forged in channel.platform.forge(request)} == {403}
-    assert not customer.find_message("Signed") and not channel.state().get("error")
+    # Frontdesk may pull a message from WeCom before its webhook arrives.
+    assert channel.platform.kind == "wecom" or not customer.find_message("Signed")
+    assert not channel.state().get("error")
     channel.deliver(request)
     customer.wait_for_text("Signed")
 
