@@ -68,7 +68,7 @@ def main(build, rate=500, seconds=30, cluster=None):
     os.environ["FRONTDESK_GATEWAY__LIMITS__PERSON_REQUESTS_PER_SECOND"] = "500"
     with running_server(Path(build), CLUSTER if cluster else ONE_PROCESS, 0, default_limits=True) as server:
         api = Caller(server, next(one for one in server.announcement["agents"] if one["role"] == "administrator"))
-        # Nothing is sent, so no platform listens.
+        # Nothing is sent, so no platform listens. The server logs a broken channel, which still receives.
         settings = {"bot_token": "1:unused", "secret_token": SECRET, "api_url": "http://127.0.0.1:1"}
         api.call("channels/telegram", kind="telegram", settings=settings)
         asyncio.run(post_updates(api.address, range(ACTIVE_CUSTOMERS), 50))
