@@ -70,7 +70,10 @@ impl ChannelLimits {
             }
             texts.push(markdown_to_text(&match asked_question(event) {
                 Some(ask) if !buttons.is_empty() => ask.prompt.to_string(),
-                Some(ask) if ask.kind == QuestionKind::Stars => format!("{text} (1-5)"),
+                // In some countries 1 is the best mark. A real star would make an SMS dearer.
+                Some(ask) if ask.kind == QuestionKind::Stars => {
+                    format!("{text} (1 = \\* ... 5 = \\*\\*\\*\\*\\*)")
+                }
                 Some(ask) if ask.kind == QuestionKind::Score => format!("{text} (0-10)"),
                 _ => text.to_string(),
             }));

@@ -147,7 +147,8 @@ impl RuleReaction<'_> {
     /// A visitor's message that the assistant does not take ends the quick replies.
     pub(super) fn pass_message_to_assistant(&mut self, message: &Event, rules: &[&Rule]) {
         let EventBody::Message { text, question, .. } = &message.body else { return };
-        let goes_on = self.conversation.is_with_assistant() && self.conversation.is_in_messenger();
+        let goes_on = self.conversation.is_with_assistant() && self.conversation.is_in_messenger()
+            || self.conversation.has_skipped_menu();
         if !self.conversation.is_in_quick_replies() && !goes_on {
             return self.hand_over_to_team(false);
         }

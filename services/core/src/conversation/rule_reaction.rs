@@ -13,6 +13,7 @@ use super::snooze::WakesOn;
 use super::state::{Conversation, ConversationPhase};
 use super::unserved::ContactStatus;
 use crate::assistant::is_only_hello;
+use crate::assistant::texts::HANDING_OVER;
 use crate::ids::{ClientMsgId, QueueId, Seq};
 use crate::messages::escape_markdown;
 use crate::principal::Participant;
@@ -147,6 +148,12 @@ impl<'a> RuleReaction<'a> {
     fn react_to_answer(&mut self, answer: &GivenAnswer, rules: &[&Rule]) {
         if answer.choice() == Some(PERSON_CHOICE) {
             self.leave_quick_replies();
+            // Only the widget shows a place in the queue.
+            if self.conversation.is_in_messenger() {
+                let text = built_in_text(&HANDING_OVER, &self.conversation.language);
+                let notice = self.conversation.event_for_rule_message(text, None);
+                self.append_event(ActionSource::Answer, notice);
+            }
         }
         let question = self.engine.and_then(|e| e.site_rules().find_question(&answer.question));
         let actions = question.map_or(&[][..], |q| q.actions_for_answer(&answer.input.value));

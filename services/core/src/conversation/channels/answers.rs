@@ -10,6 +10,14 @@ use crate::rules::QuestionKind;
 const MIN_PHONE_DIGITS: usize = 5;
 
 impl Conversation {
+    /// Whether the customer's second message has ignored the menu that their hello got.
+    pub(in crate::conversation) fn has_skipped_menu(&self) -> bool {
+        self.is_in_messenger()
+            && self.assignee().is_none()
+            && self.channel_state.as_ref().is_some_and(|state| state.unanswered_messages == 2)
+            && self.open_question().is_some_and(|(_, ask)| ask.kind == QuestionKind::Choice)
+    }
+
     /// `None` if the message does not fit the question.
     pub(super) fn events_for_received_answer(
         &self,
@@ -33,7 +41,8 @@ impl Conversation {
         let (value, comment) = match ask.kind {
             _ if !is_latest && !self.is_resolved() => return None,
             QuestionKind::Stars | QuestionKind::Score => {
-                text.split_once('\n').unwrap_or((text, ""))
+                let (number, comment) = text.split_once('\n').unwrap_or((text, ""));
+                (number.trim().trim_end_matches(['!', '.', '！', '。', '★', '⭐']), comment)
             }
             _ if !is_messenger(&received.origin.channel) => return None,
             QuestionKind::Choice => (&*ask.find_typed_choice(text)?.value, ""),

@@ -102,10 +102,19 @@ fn hello_gets_the_menu_a_question_the_assistant_and_a_placeholder_neither() {
 }
 
 #[test]
+fn customer_gets_a_reply_after_leaving_the_menu() {
+    for (text, reply) in [("My money?", "assistant_asked"), ("Talk to a person", "to our team")] {
+        let lines = write(&mut start(vec![asking_rule(RuleTrigger::Started, "topic")], "Hi"), text);
+        assert!(lines.last().unwrap().contains(reply), "{lines:?}");
+    }
+}
+
+#[test]
 fn only_a_fitting_answer_leaves_the_conversation_resolved() {
     for (question, command, is_answer) in [
         ("stars", message_command("a", "4"), true),
         ("stars", message_command("a", "4 cups are missing"), false),
+        ("stars", message_command("a", "5!"), true),
         ("stars", mail_command("a"), false),
         ("offers", message_command("a", "Yes"), true),
         ("text", message_command("a", "A new problem"), false),
