@@ -131,7 +131,7 @@ Message-ID: <card@customer.example>\n\nHappy birthday, Bob\n${code}`;
   await expectInThread("Sent by mail");
   const conversation = sam.page.url();
   await click(sam, "Resolve");
-  await retryUntilPassing(async () => assert.match(await (await fetch(frontdesk.mailbox)).text(), /How did we do/));
+  await retryUntilPassing(async () => assert.match(await (await fetch(frontdesk.mailbox)).text(), /How did we do.*from 1 \(worst\) to 5/s));
   await ada.page.goto(frontdesk.mailbox);
   await ada.page.getByLabel("Reply as ada@customer.example").fill("5");
   await click(ada, "Reply");

@@ -49,6 +49,10 @@ pub(crate) struct Arrival<'a> {
 impl Arrival<'_> {
     pub(crate) fn to_start_request(&self, site: &SiteConfig) -> StartRequest {
         let Self { channel, queue, language, text, now } = *self;
+        // Few mails name their language, and an unknown one gets English texts.
+        let has_english = site.languages.iter().any(|one| one.as_str() == "en");
+        let of_site = site.languages.first().filter(|_| language.is_empty() && !has_english);
+        let language = of_site.map_or(language, |first| first.as_str());
         let (attributes, calendars) = (&BTreeMap::new(), &site.calendars);
         let visit = VisitContext { page: "", language, attributes, text, channel, now, calendars };
         let route = choose_route(&site.routes, &visit).route.filter(|_| queue.is_none());

@@ -64,7 +64,8 @@ pub(super) fn change_values(
     mut config: ChannelConfig,
     given: &ChannelValues,
 ) -> Result<ChannelConfig, ChannelProblem> {
-    let unknown = || ("kind".to_owned(), "is not a kind of channel".to_owned());
+    let kinds = Vec::from_iter(super::adapters::ADAPTERS.iter().map(|one| one.profile().kind));
+    let unknown = || ("kind".to_owned(), format!("must be one of {}", kinds.join(", ")));
     let profile = find_adapter(&config.kind).ok_or_else(unknown)?.profile();
     let old = decrypt_channel_values(&context.store, site, &config).unwrap_or_default();
     let plain = serde_json::json!(merge_values(profile.settings, &old, given)?).to_string();

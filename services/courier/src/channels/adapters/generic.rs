@@ -32,7 +32,7 @@ impl Adapter for Generic {
             ("allowance", Optional(""), "The number of answers after a customer's message."),
             ("takes_files", Switch, "Your adapter sends files. Otherwise they go as links."),
         ];
-        AdapterProfile { kind: "generic", title: "Own adapter", settings }
+        AdapterProfile { kind: "generic", title: "Custom channel", settings }
     }
 
     fn limits(&self, channel: &ChannelSetup) -> ChannelLimits {

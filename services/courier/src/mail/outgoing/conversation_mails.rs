@@ -12,7 +12,7 @@ use crate::channels::files::read_file;
 use crate::mail::MAIL_CHANNEL;
 use crate::mail::status::{MailKind, MailProblem};
 use frontdesk_core::conversation::{
-    Activity, Attachment, ConversationSummary, Event, EventBody, SUBJECT_ATTRIBUTE,
+    Activity, Attachment, ConversationSummary, Event, EventBody, QuestionPart, SUBJECT_ATTRIBUTE,
 };
 use frontdesk_core::ids::Seq;
 use frontdesk_core::mail::copies::{recipients_of_copy, split_addresses};
@@ -20,7 +20,7 @@ use frontdesk_core::mail::facts::{CC, COLLEAGUE, SENT_BY, SUBJECT, TO};
 use frontdesk_core::mail::{MailAddress, MailClass};
 use frontdesk_core::messages::escape_markdown;
 use frontdesk_core::principal::ParticipantKind;
-use frontdesk_core::rules::fill_in_name;
+use frontdesk_core::rules::{QuestionKind, fill_in_name};
 use frontdesk_core::site::SiteConfig;
 use frontdesk_core::site::opening_hours::NamedTimeZone;
 use frontdesk_rpc::{ApiError, with_deadline};
@@ -34,6 +34,15 @@ pub(super) struct ConversationMails<'a> {
     pub(super) mailer: &'a Mailer,
     pub(super) site: &'a SiteConfig,
     pub(super) summary: &'a ConversationSummary,
+}
+
+fn asked_scale(event: &Event) -> Option<[&'static str; 2]> {
+    let EventBody::Message { question: Some(part), .. } = &event.body else { return None };
+    match &**part {
+        QuestionPart::Ask(ask) if ask.kind == QuestionKind::Stars => Some(["1", "5"]),
+        QuestionPart::Ask(ask) if ask.kind == QuestionKind::Score => Some(["0", "10"]),
+        _ => None,
+    }
 }
 
 impl ConversationMails<'_> {
@@ -124,6 +133,14 @@ impl ConversationMails<'_> {
         }
         draft.content.heading =
             if is_first { draft.subject.clone() } else { texts.answers_heading.into() };
+        // A reply from an unproven address starts a linked conversation, and rates nothing.
+        let scale = events.iter().find_map(asked_scale).filter(|_| self.summary.is_address_proven);
+        if let Some([min, max]) = scale {
+            draft.content.reply_hint = texts.scale_hint.replace("{min}", min).replace("{max}", max);
+            if draft.content.messages.len() == 1 {
+                draft.content.heading = texts.survey_heading.into();
+            }
+        }
         if let Some(last_mail) = last_mail {
             draft.references.push(last_mail.external_id.to_string());
             let is_ours = |to: &MailAddress| self.site.mail.find_incoming_address(to).is_some();

@@ -23,6 +23,7 @@ pub(super) struct MailContent {
     pub(super) introduction: String,
     pub(super) messages: Vec<ShownMessage>,
     pub(super) button: Option<MailLink>,
+    pub(super) reply_hint: String,
     pub(super) footer_lines: Vec<String>,
     /// Markdown. A mail with a signature looks like a letter: it has no heading and no frame.
     pub(super) signature: Option<String>,
@@ -54,7 +55,8 @@ pub(super) struct MailLayout<'a> {
 impl MailContent {
     pub(super) fn with_heading(texts: &'static MailTexts, heading: String) -> Self {
         let (introduction, messages, footer_lines) = (String::new(), Vec::new(), Vec::new());
-        Self { texts, heading, introduction, messages, button: None, footer_lines, signature: None }
+        let (button, reply_hint, signature) = (None, texts.reply_hint.into(), None);
+        Self { texts, heading, introduction, messages, button, reply_hint, footer_lines, signature }
     }
 }
 
@@ -77,7 +79,7 @@ impl MailLayout<'_> {
         }
         blocks.extend(content.signature.as_deref().map(markdown_to_text));
         blocks.extend(content.button.iter().map(|link| format!("{}:\n{}", link.label, link.url)));
-        blocks.extend((is_framed && self.can_be_answered).then(|| texts.reply_hint.to_owned()));
+        blocks.extend((is_framed && self.can_be_answered).then(|| content.reply_hint.clone()));
         let mut footer = vec![format!("-- \n{}", self.site.title)];
         footer.extend(content.footer_lines.iter().cloned());
         footer.extend(self.unsubscribe_url.map(|url| format!("{}: {url}", texts.unsubscribe)));
@@ -176,7 +178,7 @@ impl MailLayout<'_> {
                     }
                 }
                 @if self.can_be_answered {
-                    p style="margin:14px 0 0;font-size:14px;color:#60646c" { (texts.reply_hint) }
+                    p style="margin:14px 0 0;font-size:14px;color:#60646c" { (content.reply_hint) }
                 }
             }
         }
