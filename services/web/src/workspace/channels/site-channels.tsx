@@ -1,6 +1,6 @@
 // The site's channels, with the name and the icon that every page shows for them.
 
-import type { SiteChannel } from "@frontdesk/client/api";
+import type { CustomerAddress, SiteChannel } from "@frontdesk/client/api";
 import {
   ClipboardListIcon,
   MailIcon,
@@ -39,6 +39,10 @@ export const kindTitle = (kind = "") => t.optional(`kind.${kind}`) ?? kind;
 
 /** An imported or removed channel is often named after its kind. */
 export const channelTitle = (name?: string) => findChannel(name)?.title || kindTitle(name || "web");
+
+/** A messenger's id tells a reader nothing, so the messenger's name stands for it. */
+export const addressTitle = ({ channel = "email", address }: CustomerAddress = {}) =>
+  channel === "email" ? address : channelTitle(channel);
 
 export function ChannelIcon(props: { name?: string; kind?: string }) {
   const kind = props.kind ?? findChannel(props.name)?.kind ?? props.name ?? "";

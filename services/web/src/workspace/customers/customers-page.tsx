@@ -6,6 +6,7 @@ import { CircleHelpIcon, PlusIcon, SearchXIcon, UsersIcon } from "lucide-preact"
 import { useRef, useState } from "preact/hooks";
 import { useCommands } from "../app/commands";
 import { navigate, routeHref, usePageTitle, useRoute } from "../app/router";
+import { addressTitle, ChannelIcon } from "../channels/site-channels";
 import { Avatar, Button, EmptyState, LoadFailure, Loading, Page, SearchField, Table } from "../kit";
 import { usePagedAnswer } from "../search/paged-answer";
 import { NewCustomerDialog } from "./customer-dialogs";
@@ -69,7 +70,7 @@ function CustomerList({ query }: { query: string }) {
           <Table label={title}>
             <thead>
               <tr>
-                {(["name", "email", ...columns, "added"] as const).map((column) => (
+                {(["name", "contact", ...columns, "added"] as const).map((column) => (
                   <th key={column}>{t(column)}</th>
                 ))}
               </tr>
@@ -100,7 +101,8 @@ function CustomerList({ query }: { query: string }) {
 
 function CustomerRow({ customer, columns }: { customer: Customer; columns: OptionalColumn[] }) {
   const name = getRecordName(customer);
-  const [first, ...others] = customer.addresses ?? [];
+  const { addresses = [] } = customer;
+  const first = addresses.find(({ channel }) => channel === "email") ?? addresses[0];
   return (
     <tr>
       <th scope="row">
@@ -111,7 +113,8 @@ function CustomerRow({ customer, columns }: { customer: Customer; columns: Optio
       </th>
       <td>
         <span class="customer-address">
-          <span class="truncated">{first?.address}</span>
+          {first && <ChannelIcon name={first.channel} />}
+          <span class="truncated">{addressTitle(first)}</span>
           {first && !first.proven && (
             <CircleHelpIcon
               role="img"
@@ -119,7 +122,7 @@ function CustomerRow({ customer, columns }: { customer: Customer; columns: Optio
               data-tooltip={t("notVerified")}
             />
           )}
-          {others.length > 0 && <span class="badge">+{others.length}</span>}
+          {addresses.length > 1 && <span class="badge">+{addresses.length - 1}</span>}
         </span>
       </td>
       {columns.map((column) => (

@@ -5,6 +5,7 @@ import { UserPlusIcon } from "lucide-preact";
 import { AgentAvatar } from "../agents/agent-avatar";
 import { agentStatusName } from "../agents/agent-status-menu";
 import { conversationHref } from "../app/router";
+import { channelTitle } from "../channels/site-channels";
 import { getCustomerName } from "../customers/customer-name";
 import { formatWaitingTime } from "../durations";
 import { Avatar, Badge, OptionList, Popover } from "../kit";
@@ -35,6 +36,7 @@ export function LiveRow(props: LiveRowProps) {
   ];
   const facts = [
     store.queueTitle(state.queue),
+    state.channel && state.channel !== "web" && channelTitle(state.channel),
     state.language && languageName(state.language),
     state.inQuickReplies
       ? t(state.withAssistant ? "withAssistant" : "stateQuickReplies")

@@ -5,6 +5,7 @@ import { ArrowRightIcon, SearchIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { type Command, keysLabel, listCommands } from "../app/commands";
 import { conversationHref, navigate, routeHref } from "../app/router";
+import { addressTitle } from "../channels/site-channels";
 import { getCustomerName, getRecordName } from "../customers/customer-name";
 import { Avatar, Dialog, OptionList, type PickerOption } from "../kit";
 import { useSettingsCommands } from "../settings/settings-commands";
@@ -70,7 +71,7 @@ function useFoundLinks(text: string): PickerOption[] {
     ...((customers.status === "loaded" && customers.pages[0]?.customers) || []).map((customer) => ({
       ...person(getRecordName(customer)),
       value: routeHref(["customers", customer.customerId]),
-      hint: customer.name && customer.addresses?.[0]?.address,
+      hint: customer.name && addressTitle(customer.addresses?.[0]),
       group: t("customers"),
     })),
     ...((found.status === "loaded" && found.pages[0]?.hits) || []).map((hit) => ({

@@ -1,5 +1,6 @@
 // Finds conversations by words and filters, at `#/search/CONVERSATION?q=WORDS`. A result opens beside the list.
 
+import { addressTitle } from "../channels/site-channels";
 import "../inbox/inbox.css";
 import "./search.css";
 import type { ApiResponse } from "@frontdesk/client/api";
@@ -140,7 +141,7 @@ function SearchResults({ answer }: { answer: SearchAnswer }) {
                   <HitExcerpt hit={hit} />
                 </span>
                 <small>
-                  {[hit.addresses?.[0]?.address, reference].filter(Boolean).join(" · ")}
+                  {[addressTitle(hit.addresses?.[0]), reference].filter(Boolean).join(" · ")}
                 </small>
               </ConversationRow>
             </li>

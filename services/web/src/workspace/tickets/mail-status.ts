@@ -28,7 +28,10 @@ export function getMailStatus({ activity }: ConversationEvent) {
 }
 
 export function getMailOutcome(event: ConversationEvent): MailOutcome | undefined {
-  return OUTCOMES.get(getMailStatus(event)?.state);
+  const status = getMailStatus(event);
+  // Few customers in a messenger have an address, so a rule that finds none is no failure.
+  const isSkipped = status?.content === "template" && status.problem === "no_address";
+  return isSkipped ? undefined : OUTCOMES.get(status?.state);
 }
 
 /** Each in its latest state. The newest comes last. */
