@@ -30,7 +30,7 @@ export function getMailStatus({ activity }: ConversationEvent) {
 export function getMailOutcome(event: ConversationEvent): MailOutcome | undefined {
   const status = getMailStatus(event);
   // Few customers in a messenger have an address, so a rule that finds none is no failure.
-  const isSkipped = status?.content === "template" && status.problem === "no_address";
+  const isSkipped = status?.content === "rule" && status.problem === "no_address";
   return isSkipped ? undefined : OUTCOMES.get(status?.state);
 }
 
