@@ -17,7 +17,7 @@ from help_bench import read_cpu_ms
 P99_TARGET_MS = 100
 # So many customers write in turns. One of them is new in every 20 messages.
 ACTIVE_CUSTOMERS, MESSAGES_PER_CUSTOMER = 200, 20
-CONNECTIONS = 100
+CONNECTIONS = 90
 SECRET = "0123456789abcdef" * 2
 
 

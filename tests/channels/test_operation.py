@@ -31,7 +31,7 @@ def test_answers_of_a_removed_channel_fail(connect, frontdesk):
 def test_blocked_sender_is_dropped_until_the_block_ends(connect, frontdesk):
     customer = connect(Generic).new_customer()
     block = {"conversationId": customer.conversation_id, "reason": "Spam", "duration": "600s"}
-    visitor = frontdesk.call("POST", "/v1/blocks", block)["visitorId"]
+    visitor = frontdesk.call("POST", "/v1/blocks", block)["visitor"]["id"]
     customer.write("Blocked")
     frontdesk.call("DELETE", f"/v1/blocks/{visitor}")
     wait_until(lambda: customer.write("Sorry") and customer.find_message("Sorry"))
