@@ -124,7 +124,8 @@ fn limit_of_zero_refuses_everything() {
 
 #[test]
 fn default_budgets_are_nested() {
-    for limit in LIMITS {
+    // A channel counts as a person, but all networks share it.
+    for limit in LIMITS.iter().filter(|limit| limit.resource != Resource::ChannelRequests) {
         for pair in LimitSettings::default().resource_limits(limit.resource).windows(2) {
             assert!(pair[0].scope < pair[1].scope, "{pair:?}");
             let is_network = pair[0].scope == LimitScope::Network;
