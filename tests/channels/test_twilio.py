@@ -69,8 +69,10 @@ def test_call_is_forwarded_only_in_opening_hours(connect, frontdesk):
     assert "<Hangup" in ring(channel, action, DialCallStatus="completed")
     assert "<Record" in ring(channel, action, DialCallStatus="no-answer")
     queues = json.loads(frontdesk.call("GET", "/v1/configuration")["json"])["queues"]
-    closed = [queue | {"hours": "never"} for queue in queues]
-    with frontdesk.configured({"calendars": [{"name": "never", "zone": "UTC"}], "queues": closed}):
+    closed = [queue | {"hours": "later"} for queue in queues]
+    day = time.strftime("%a", time.gmtime(time.time() + 3 * 86_400)).lower()
+    calendar = {"name": "later", "zone": "UTC", "week": {day: ["09:00-17:00"]}}
+    with frontdesk.configured({"calendars": [calendar], "queues": closed}):
         wait_until(lambda: "<Record" in ring(channel))
 
 

@@ -101,6 +101,8 @@ class Twilio(Platform):
         """A page has two messages. The time is not filtered."""
         start = int(request.query.get("PageToken", 0))
         if not start:
+            if request.query["To"] != OWN_NUMBER:
+                return Response({"messages": []})
             since = datetime.fromisoformat(request.query["DateSent>"])
             options = {"to": OWN_NUMBER, "date_sent_after": since, "page_size": 200}
             assert_same_call(request, request.query, lambda messages: messages.page(**options))
