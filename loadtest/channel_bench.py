@@ -64,6 +64,7 @@ def count_stored_messages(api):
 
 def main(build, rate=500, seconds=30, cluster=None):
     rate, total = int(rate), ACTIVE_CUSTOMERS + int(rate) * int(seconds)
+    os.environ["FRONTDESK_COURIER__PUBLIC_URL"] = "https://desk.shop.example"
     # Only the count at the end needs more than the default limits.
     os.environ["FRONTDESK_GATEWAY__LIMITS__PERSON_REQUESTS_PER_SECOND"] = "500"
     with running_server(Path(build), CLUSTER if cluster else ONE_PROCESS, 0, default_limits=True) as server:
