@@ -7,8 +7,6 @@ use frontdesk_core::time::Timestamp;
 use frontdesk_telemetry::metric_catalog;
 use std::sync::Arc;
 
-const SUBSCRIBER_KINDS: [&str; 5] = ["search", "mail", "rules", "webhook", "channel"];
-
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct LaneBacklog {
     /// As of the lane's last round.
@@ -24,7 +22,7 @@ pub(super) fn count_batch(kind: &'static str, outcome: &'static str) {
 pub(super) fn publish_backlog_gauges(sites: &[Arc<FollowedSite>], now: Timestamp) {
     let lanes: Vec<_> = sites.iter().flat_map(|site| site.lanes()).collect();
     let age = |time: Option<Timestamp>| now.since(time.unwrap_or(now)).to_duration().as_secs_f64();
-    for kind in SUBSCRIBER_KINDS {
+    for &kind in metric_catalog::SUBSCRIBER_KIND.values {
         let of_kind = lanes.iter().filter(|lane| lane.profile.kind == kind);
         let backlogs: Vec<_> = of_kind.map(|lane| lane.backlog()).collect();
         let oldest_due = backlogs.iter().filter_map(|b| b.oldest_due).min();

@@ -75,9 +75,9 @@ pub(super) const REDIS_CONNECTION_SIDE: MetricLabel =
 
 pub(super) const SHARD_ROLE: MetricLabel =
     define_metric_label("shard_role", &["sessions", "queueing", "routing", "courier"]);
-pub(super) const SUBSCRIBER_KIND: MetricLabel = define_metric_label(
+pub const SUBSCRIBER_KIND: MetricLabel = define_metric_label(
     "kind",
-    &["inbox", "search", "mail", "push", "rules", "webhook", "channel", "assistant"],
+    &["inbox", "search", "mail", "push", "rules", "webhook", "channel", "assistant", "voice"],
 );
 pub(super) const CHANNEL_ITEM_OUTCOME: MetricLabel =
     define_metric_label("outcome", &["handled", "postponed", "dropped", "forged"]);
