@@ -36,7 +36,7 @@ pub(super) struct ConversationMails<'a> {
     pub(super) summary: &'a ConversationSummary,
 }
 
-fn asked_scale(event: &Event) -> Option<[&'static str; 2]> {
+pub(super) fn asked_scale(event: &Event) -> Option<[&'static str; 2]> {
     let EventBody::Message { question: Some(part), .. } = &event.body else { return None };
     match &**part {
         QuestionPart::Ask(ask) if ask.kind == QuestionKind::Stars => Some(["1", "5"]),

@@ -1,6 +1,7 @@
 //! Decides which mails the new events of a conversation cause, and when. The same events always
 //! give the same mails, so a repeated mail has the same Message-ID.
 
+use super::conversation_mails::asked_scale;
 use crate::mail::MAIL_CHANNEL;
 use crate::mail::status::{MailKind, MailState, MailStatus, finished_mail};
 use frontdesk_core::channels::is_messenger;
@@ -183,6 +184,9 @@ fn collect_messages(mut messages: &[&Event], unread_after: Millis) -> Vec<Planne
             (MailKind::Answers, MailClass::Answer)
         } else if collected.iter().any(|event| event.by.kind == ParticipantKind::Bot) {
             (MailKind::Answers, MailClass::BotAnswer)
+        } else if collected.iter().any(|event| asked_scale(event).is_some()) {
+            // An acknowledgement may have used the hour's only automatic reply.
+            (MailKind::AutoReply, MailClass::BotAnswer)
         } else {
             (MailKind::AutoReply, MailClass::AutoReply)
         };

@@ -3,8 +3,8 @@
 use super::plan::{PlannedMail, mail_retry_delay, plan_mails};
 use crate::mail::status::{MailKind, MailProblem, MailState};
 use frontdesk_core::conversation::{
-    Command, Conversation, ConversationSummary, Event, EventBody, FiredRule, MessageDelivery,
-    StartRequest,
+    AskedQuestion, Command, Conversation, ConversationSummary, Event, EventBody, FiredRule,
+    MessageDelivery, QuestionPart, StartRequest,
 };
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::mail::copies::mail_copies_activity;
@@ -12,7 +12,7 @@ use frontdesk_core::mail::transcript::decide_transcript_request;
 use frontdesk_core::mail::{MailClass, MailSettings};
 use frontdesk_core::principal::ParticipantKind::{self, Agent, Bot, System, Visitor};
 use frontdesk_core::principal::{Origin, Participant, Principal, UserRole};
-use frontdesk_core::rules::{RuleAction, RuleTrigger};
+use frontdesk_core::rules::{QuestionKind, RuleAction, RuleTrigger};
 use frontdesk_core::time::Timestamp;
 use uuid::Uuid;
 
@@ -155,6 +155,24 @@ fn messages_of_rules_are_mailed_only_in_reply_to_a_mail() {
     let kinds: Vec<_> = chat.planned_mails().iter().map(|m| (m.kind, m.class)).collect();
     let auto_reply = (MailKind::AutoReply, MailClass::AutoReply);
     assert_eq!(kinds, [auto_reply, (MailKind::Rule, MailClass::Unrequested)]);
+}
+
+#[test]
+fn survey_does_not_count_as_the_hours_automatic_reply() {
+    let mut chat = MailedChat::new();
+    chat.delivery = Some(MessageDelivery { channel: crate::mail::MAIL_CHANNEL.into() });
+    chat.write_at(System, 900);
+    let EventBody::Message { question, .. } = &mut chat.events.last_mut().unwrap().body else {
+        panic!("the last event is no message")
+    };
+    *question = Some(Box::new(QuestionPart::Ask(AskedQuestion {
+        question: "stars".parse().unwrap(),
+        kind: QuestionKind::Stars,
+        prompt: "How was it?".into(),
+        choices: vec![],
+        before_queue: false,
+    })));
+    assert_eq!(chat.planned_mails()[0].class, MailClass::BotAnswer);
 }
 
 #[test]
