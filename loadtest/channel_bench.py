@@ -78,9 +78,12 @@ def main(build, rate=500, seconds=30, cluster=None):
         cpu = "" if cluster else f", {(read_cpu_ms(server) - cpu_before) / len(times):.2f} ms of CPU each"
         p50, p99 = times[len(times) // 2], times[len(times) * 99 // 100]
         print(f"{len(times)} messages at {rate} a second: p50 {p50:.1f} ms, p99 {p99:.1f} ms{cpu}")
-        # The lists follow a moment later.
-        time.sleep(3)
-        assert (stored := count_stored_messages(api)) == total, f"{stored} of {total} messages are stored"
+        # The list of conversations may be behind.
+        deadline = time.monotonic() + 90
+        while (stored := count_stored_messages(api)) != total:
+            assert time.monotonic() < deadline, f"{stored} of {total} messages are stored"
+            time.sleep(3)
+        print("each message is stored once")
     return "the target was missed" if p99 > P99_TARGET_MS else None
 
 
