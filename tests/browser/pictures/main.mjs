@@ -13,6 +13,7 @@ const FOLDER = fileURLToPath(new URL("../../../services/docs/pictures/", import.
 const QUESTIONS = `${FOLDER}../../web/src/workspace/settings/rules/five-questions.json`;
 const SCREEN = { width: 1440, height: 800 };
 const PAGES = {
+  articles: "#/articles",
   customers: "#/customers/external_id=C-2041",
   live: "#/live",
   reports: "#/reports",
