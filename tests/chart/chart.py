@@ -312,6 +312,7 @@ ALL_SETTINGS = {
         "smtp_ca_file": "/tls/mail/ca.crt",
         "imap_ca_file": "/tls/mail/ca.crt",
         "imap_poll_secs": 10,
+        "mail_oauth": {"token_endpoint": "https://login.example/token", "client_id": "desk", "scope": "mail"},
         "trust_authentication_results": True,
         "webhook_allowed_networks": ["10.40.0.0/16"],
         "webhook_proxy_url": "http://proxy.internal:3128",
