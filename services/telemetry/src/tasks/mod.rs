@@ -4,11 +4,13 @@
 //!
 //! No decision may depend on these measurements, and no lock may be held while a task runs.
 
+mod pacing;
 mod panics;
 mod task_statistics;
 #[cfg(test)]
 mod tests;
 
+pub use pacing::{CallGatherer, Pacer};
 pub use panics::install_panic_logger;
 pub use task_statistics::TaskGroupStatistics;
 

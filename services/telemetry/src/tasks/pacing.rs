@@ -1,0 +1,90 @@
+//! Gathers work into batches while a process is busy, because wake-ups, system calls and commits
+//! cost more than the work itself. A quiet process never waits here.
+
+use std::time::Duration;
+use tokio::sync::{mpsc, oneshot};
+use tokio::time::{Instant, sleep_until};
+use tokio_util::task::AbortOnDropHandle;
+
+/// Turns that may follow each other at once after a pause, so one person's steps never wait.
+const FREE_TURNS: u32 = 8;
+const MAX_GATHERED_CALLS: usize = 512;
+
+/// Allows one turn for each interval, on average.
+#[derive(Debug)]
+pub struct Pacer {
+    interval: Duration,
+    /// When the turns so far would have ended, at one for each interval.
+    busy_until: Instant,
+}
+
+impl Pacer {
+    pub fn new(interval: Duration) -> Self {
+        Self { interval, busy_until: Instant::now() }
+    }
+
+    /// Waits at most one interval. A cancelled wait takes no turn.
+    pub async fn wait_for_turn(&mut self) {
+        let now = Instant::now();
+        let wait = self.busy_until.saturating_duration_since(now + self.interval * FREE_TURNS);
+        if !wait.is_zero() {
+            sleep_until(now + wait).await;
+        }
+        self.busy_until = self.busy_until.max(now) + self.interval;
+    }
+
+    /// Waits for an item and for a turn; a full batch needs no turn. Returns `None` once the
+    /// channel is closed. A cancelled call may lose an item.
+    pub async fn next_batch<T>(
+        &mut self,
+        items: &mut mpsc::Receiver<T>,
+        limit: usize,
+    ) -> Option<Vec<T>> {
+        let mut batch = vec![items.recv().await?];
+        if items.len() + 1 < limit {
+            self.wait_for_turn().await;
+        }
+        batch.extend(std::iter::from_fn(|| items.try_recv().ok()).take(limit - 1));
+        Some(batch)
+    }
+}
+
+/// Answers the calls of many tasks in batches, one batch at a time.
+#[derive(Debug)]
+pub struct CallGatherer<Q, A, E> {
+    calls: mpsc::Sender<(Q, oneshot::Sender<Result<A, E>>)>,
+    _task: AbortOnDropHandle<()>,
+}
+
+impl<Q: Send + 'static, A: Send + 'static, E: Clone + Send + 'static> CallGatherer<Q, A, E> {
+    /// `answer_batch` returns one answer for each request, in order. It needs its own deadline.
+    pub fn start<F: Future<Output = Result<Vec<A>, E>> + Send>(
+        task_name: &'static str,
+        interval: Duration,
+        mut answer_batch: impl FnMut(Vec<Q>) -> F + Send + 'static,
+    ) -> Self {
+        let (calls, mut waiting) = mpsc::channel(MAX_GATHERED_CALLS);
+        let task = super::spawn(task_name, async move {
+            let mut pacer = Pacer::new(interval);
+            while let Some(batch) = pacer.next_batch(&mut waiting, MAX_GATHERED_CALLS).await {
+                let (requests, callers): (Vec<Q>, Vec<oneshot::Sender<_>>) =
+                    batch.into_iter().unzip();
+                let answers: Vec<_> = match answer_batch(requests).await {
+                    Ok(answers) => answers.into_iter().map(Ok).collect(),
+                    Err(error) => callers.iter().map(|_| Err(error.clone())).collect(),
+                };
+                for (caller, answer) in callers.into_iter().zip(answers) {
+                    let _ = caller.send(answer);
+                }
+            }
+        });
+        Self { calls, _task: AbortOnDropHandle::new(task) }
+    }
+
+    /// Returns `None` if `answer_batch` has panicked or left the answer out.
+    pub async fn call(&self, request: Q) -> Option<Result<A, E>> {
+        let (caller, answer) = oneshot::channel();
+        self.calls.send((request, caller)).await.ok()?;
+        answer.await.ok()
+    }
+}
