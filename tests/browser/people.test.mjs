@@ -92,6 +92,8 @@ test("a chat goes on after a new name, picture and password", async () => {
   await expectOwnName(kim, "Kim N.");
   await sendAgentMessage(kim, "How can I help?");
   await visitor.page.getByRole("log").getByText("How can I help?").waitFor();
+  // The page repeats a call that was on its way with the old token.
+  expectOnlyRefusal(kim, 401);
 });
 
 test("the agent blocks the visitor, and the supervisor lifts the block", async () => {

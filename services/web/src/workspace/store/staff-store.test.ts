@@ -1,4 +1,4 @@
-import type { ConversationState, Participant } from "@frontdesk/client/staff";
+import { type ConversationState, HttpError, type Participant } from "@frontdesk/client/staff";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { type FakeChatServer, runPendingPromises } from "../../fuzz/client-test-helpers";
 import { resolveConversation } from "../thread/actions/conversation-changes";
@@ -35,6 +35,17 @@ async function createStore(
 
 beforeEach(() => {
   server = installFakeBrowser();
+});
+
+it("repeats a call whose token a new password has ended", async () => {
+  const store = await createStore();
+  store.session.call = vi.fn().mockRejectedValueOnce(new HttpError(401)).mockResolvedValue({});
+  const answer = store.call("ListViews", {});
+  await store.changeOwnAccount(async () => {
+    await runPendingPromises();
+    Object.assign(store.session, { currentToken: "new" });
+  });
+  expect(await answer).toEqual({});
 });
 
 it("does not keep Resolve for the next connection", async () => {

@@ -86,6 +86,7 @@ export class StaffStore extends ObservableStore {
   readonly #frameListeners = new Set<(frame: ServerFrame) => void>();
   #connectionToken: string | undefined;
   #toastTimer: ReturnType<typeof setTimeout> | undefined;
+  #accountChange: Promise<unknown> | undefined;
   #teamLoadedAtMs = 0;
   #definitionsTag: string | undefined;
 
@@ -202,9 +203,11 @@ export class StaffStore extends ObservableStore {
     try {
       return await this.session.call(name, request);
     } catch (error) {
-      const isChangingAccount = this.client.state.connection === "idle";
-      if (error instanceof HttpError && error.status === 401 && !isChangingAccount)
-        this.session.dropRefusedToken(token);
+      if (!(error instanceof HttpError && error.status === 401)) throw error;
+      // A new password ends the token of a call that is on its way.
+      await this.#accountChange;
+      if (this.session.currentToken !== token) return this.call(name, request);
+      this.session.dropRefusedToken(token);
       throw error;
     }
   }
@@ -279,7 +282,9 @@ export class StaffStore extends ObservableStore {
    */
   async changeOwnAccount<Result>(change: () => Promise<Result>): Promise<Result> {
     this.client.disconnect();
-    return change().finally(() => this.ended.aborted || this.client.connect());
+    const changed = change();
+    this.#accountChange = changed.catch(() => undefined);
+    return changed.finally(() => this.ended.aborted || this.client.connect());
   }
 
   /** Signs all tabs out, and deletes the drafts. */
