@@ -5,12 +5,18 @@ import re
 import shutil
 import socket
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from fake_platform import Incoming, Request, send_request
 from harness import ENVIRONMENT, Channel, Frontdesk, wait_until
 from platforms.generic import Generic
 from platforms.qq import QQ
+
+
+def test_many_channels_are_saved_at_once(connect):
+    with ThreadPoolExecutor(20) as pool:
+        assert len(list(pool.map(connect, [Generic] * 20))) == 20
 
 
 def test_answers_of_a_removed_channel_fail(connect, frontdesk):

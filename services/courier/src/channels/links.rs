@@ -12,7 +12,7 @@ use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::mail::facts::{COLLEAGUE, SUBJECT};
 use frontdesk_core::principal::Origin;
 use frontdesk_rpc::ApiError;
-use frontdesk_store::desk::{MAX_CUSTOMER_ATTEMPTS, empty_customer_record};
+use frontdesk_store::desk::{ChangeAttempts, empty_customer_record};
 use uuid::Uuid;
 
 const CODE_PREFIX: &str = "fd-";
@@ -88,7 +88,8 @@ pub(super) async fn use_customer_code(
     let id = ConversationId::from_uuid(CodeSigner(context, site, "customer").verify_code(code)?);
     let summary = context.find_summary(id).await?.filter(|s| !s.erased).ok_or_else(no_link)?;
     let (both, now) = ([VisitorId::from_uuid(summary.visitor.id), visitor], context.clock.now());
-    for attempt in 0..MAX_CUSTOMER_ATTEMPTS {
+    let mut attempts = ChangeAttempts::default();
+    while attempts.wait_for_next().await {
         let known = context.store.find_customers_of_visitors(site, &both).await;
         let known = known.map_err(store_error_to_api_error)?;
         let old =
@@ -102,7 +103,7 @@ pub(super) async fn use_customer_code(
         if old.iter().all(|record| !record.external_id.is_empty())
             || old.iter().any(|record| record.is_being_erased)
             || merged.find_exceeded_limit().is_some()
-            || attempt == 0 && !spend_code(context, id, code).await?
+            || attempts.is_first() && !spend_code(context, id, code).await?
         {
             return Err(no_link());
         }

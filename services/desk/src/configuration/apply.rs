@@ -3,7 +3,7 @@
 
 use super::change_lines::describe_changes;
 use super::checks::TakenMailAddresses;
-use super::history::{self, CurrentConfig, MAX_COMMIT_ATTEMPTS};
+use super::history::{self, CurrentConfig};
 use super::read_document::{CheckedDocument, DocumentBase, read_document};
 use super::{accounts_of_document, export};
 use crate::accounts::password::Password;
@@ -19,7 +19,7 @@ use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::site::SiteDocument;
 use frontdesk_rpc::{AgentAccount, ApiError, Clock as _, SiteConfig, SystemClock};
-use frontdesk_store::desk::Versioned;
+use frontdesk_store::desk::{ChangeAttempts, Versioned};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -42,7 +42,8 @@ impl DeskService {
         options: ApplyOptions,
         author: Option<AuditAuthor>,
     ) -> Result<ApplySiteConfigResult, DeskError> {
-        for _ in 0..MAX_COMMIT_ATTEMPTS {
+        let mut attempts = ChangeAttempts::default();
+        while attempts.wait_for_next().await {
             let current = Arc::new(self.load_current_config(site, None).await?);
             let version = current.history_entry.version.number;
             if let Some(expected) = options.expected_version.filter(|number| *number != version) {

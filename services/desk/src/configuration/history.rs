@@ -13,7 +13,7 @@ use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{AgentAccount, Clock as _, SiteConfig, SystemClock};
-use frontdesk_store::desk::{DeskStoreError, Versioned};
+use frontdesk_store::desk::{ChangeAttempts, DeskStoreError, Versioned};
 
 /// Limits for the history of a site.
 const MAX_VERSIONS: u32 = 500;
@@ -21,8 +21,6 @@ const MAX_HISTORY_BYTES: u32 = 32 * 1024 * 1024;
 /// Limits for the change lines of a version. Its document is always complete.
 const MAX_CHANGE_LINES: usize = 200;
 const MAX_CHANGE_LINE_BYTES: usize = 500;
-/// An attempt fails only because another change has succeeded, so the next one needs no pause.
-pub(super) const MAX_COMMIT_ATTEMPTS: usize = 10;
 
 /// The configuration in force, read from the store.
 pub(super) struct CurrentConfig {
@@ -51,7 +49,8 @@ impl DeskService {
         id: &SiteId,
         author: Option<ConfigAuthor>,
     ) -> Result<CurrentConfig, DeskError> {
-        for _ in 0..MAX_COMMIT_ATTEMPTS {
+        let mut attempts = ChangeAttempts::default();
+        while attempts.wait_for_next().await {
             // The site comes first. Its version then proves that the later reads belong to it.
             let site = self.store.find_site(id).await?.ok_or(DeskError::NotFound("site"))?;
             let newest = self.store.find_config_version(id, None).await?;

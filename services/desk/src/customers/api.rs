@@ -14,7 +14,7 @@ use frontdesk_core::messages::mask_card_numbers;
 use frontdesk_proto::convert::customer_record_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, Desk as _, resolve_page_limit};
-use frontdesk_store::desk::{MAX_CUSTOMER_ATTEMPTS, empty_customer_record};
+use frontdesk_store::desk::{ChangeAttempts, empty_customer_record};
 use serde_json::json;
 use std::sync::Arc;
 
@@ -76,7 +76,8 @@ async fn create_customer(
     let mut edits =
         v1::UpdateCustomerRequest { name, external_id, phone, note, ..Default::default() };
     (edits.add_addresses, edits.attributes) = (request.addresses, request.attributes);
-    for _ in 0..MAX_CUSTOMER_ATTEMPTS {
+    let mut attempts = ChangeAttempts::default();
+    while attempts.wait_for_next().await {
         if let Some(created) = call.desk.store.find_customer(call.site(), visitor).await? {
             return Ok(customer_record_to_proto(&created));
         }
@@ -98,7 +99,8 @@ async fn update_customer(
         let id = request.customer_id.strip_prefix(EXTERNAL_ID_PREFIX).ok_or(unsuitable)?;
         request.external_id.get_or_insert(id.to_owned());
     }
-    for _ in 0..MAX_CUSTOMER_ATTEMPTS {
+    let mut attempts = ChangeAttempts::default();
+    while attempts.wait_for_next().await {
         let old = match load_visible_customer(&call, &request.customer_id).await {
             Err(error) if error == NO_CUSTOMER && request.allow_missing => {
                 empty_customer_record(visitor, call.author.at)
@@ -116,7 +118,8 @@ async fn merge_customer(
     call: Call,
     request: v1::MergeCustomerRequest,
 ) -> Result<v1::Customer, DeskError> {
-    for _ in 0..MAX_CUSTOMER_ATTEMPTS {
+    let mut attempts = ChangeAttempts::default();
+    while attempts.wait_for_next().await {
         let kept = load_visible_customer(&call, &request.customer_id).await?;
         let other = load_visible_customer(&call, &request.other_customer_id).await?;
         if !kept.visitors.is_disjoint(&other.visitors) {

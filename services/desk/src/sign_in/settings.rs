@@ -7,10 +7,7 @@ use frontdesk_core::audit::AuditEntry;
 use frontdesk_core::identity::sign_in_settings::SignInSettings;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::site::SiteConfig;
-use frontdesk_store::desk::DeskStoreError;
-
-/// An attempt fails only because another change has succeeded, so the next one needs no pause.
-const MAX_CHANGE_ATTEMPTS: usize = 10;
+use frontdesk_store::desk::{ChangeAttempts, DeskStoreError};
 
 impl DeskService {
     /// Reads the settings from the store, not from a cache.
@@ -37,7 +34,8 @@ impl DeskService {
         site: &SiteId,
         change: impl Fn(&mut SiteConfig) -> Result<(T, AuditEntry), DeskError> + Send,
     ) -> Result<T, DeskError> {
-        for _ in 0..MAX_CHANGE_ATTEMPTS {
+        let mut attempts = ChangeAttempts::default();
+        while attempts.wait_for_next().await {
             let stored = self.store.find_site(site).await?.ok_or(DeskError::NotFound("site"))?;
             let mut config = stored.value.clone();
             let (result, entry) = change(&mut config)?;

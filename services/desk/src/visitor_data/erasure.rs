@@ -13,7 +13,7 @@ use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, AttachmentFilter, Desk as _};
 use frontdesk_store::attachments::measure_file_operation;
-use frontdesk_store::desk::MAX_CUSTOMER_ATTEMPTS;
+use frontdesk_store::desk::ChangeAttempts;
 
 impl VisitorDataService {
     /// Erases a customer, after writing `author` to the audit log. Without `author` it only counts.
@@ -55,7 +55,8 @@ impl VisitorDataService {
         let mut marked = CustomerRecord::new(counted.id, now);
         (marked.visitors, marked.is_being_erased) = (counted.visitors.clone(), true);
         let visitors = Vec::from_iter(counted.visitors.iter().copied());
-        for _ in 0..MAX_CUSTOMER_ATTEMPTS {
+        let mut attempts = ChangeAttempts::default();
+        while attempts.wait_for_next().await {
             let old = store.find_customers_of_visitors(site, &visitors).await?;
             let old = Vec::from_iter(old.into_values());
             if old.iter().any(|record| record.visitors != counted.visitors) {

@@ -5,6 +5,7 @@
 //! The store does not validate values. Text with NUL must be stored as JSON, because PostgreSQL
 //! refuses it. A search for such text finds nothing.
 
+mod change_attempts;
 mod customers;
 mod dialect;
 mod encryption;
@@ -18,7 +19,8 @@ mod statement;
 mod tests;
 mod value;
 
-pub use customers::{MAX_CUSTOMER_ATTEMPTS, empty_customer_record};
+pub use change_attempts::ChangeAttempts;
+pub use customers::empty_customer_record;
 pub use dialect::SqlText;
 pub use encryption::UnreadableSecret;
 pub use inbox::inbox_row_statements;

@@ -3,7 +3,9 @@
 
 mod lists;
 
-use super::{DeskDatabase, DeskStoreError, Statement, StoreResult, as_json, as_list};
+use super::{
+    ChangeAttempts, DeskDatabase, DeskStoreError, Statement, StoreResult, as_json, as_list,
+};
 use crate::sql;
 use frontdesk_core::conversation::{ConversationSummary, Event};
 use frontdesk_core::customers::{CustomerFacts, CustomerRecord};
@@ -12,8 +14,6 @@ use frontdesk_core::search::terms_of_customer;
 use frontdesk_core::time::Timestamp;
 use std::collections::BTreeMap;
 
-/// Each failed attempt means that another change of the same customer has succeeded.
-pub const MAX_CUSTOMER_ATTEMPTS: usize = 16;
 const CUSTOMER: &str = "customer";
 const UNERASED_CONVERSATION: &str = "conversation";
 
@@ -89,7 +89,8 @@ impl DeskDatabase {
         facts: &CustomerFacts,
     ) -> StoreResult<Option<CustomerRecord>> {
         let visitors = facts.named_visitors(site);
-        for _ in 0..MAX_CUSTOMER_ATTEMPTS {
+        let mut attempts = ChangeAttempts::default();
+        while attempts.wait_for_next().await {
             let known = self.find_customers_of_visitors(site, &visitors).await?;
             let own = known.get(&facts.visitor).cloned();
             let mut known = Vec::from_iter(known.into_values());
