@@ -255,6 +255,14 @@ impl Desk for DeskService {
         Ok(self.store.read_mail_signature(site, agent).await.map_err(DeskError::from)?)
     }
 
+    async fn are_visitors_blocked(
+        &self,
+        visitors: Vec<(SiteId, VisitorId)>,
+        now: Timestamp,
+    ) -> Result<Vec<bool>, ApiError> {
+        Ok(self.store.are_visitors_blocked(&visitors, now).await.map_err(DeskError::from)?)
+    }
+
     async fn is_visitor_blocked(
         &self,
         site: &SiteId,

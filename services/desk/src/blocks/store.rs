@@ -4,7 +4,7 @@ use crate::store::DeskStore;
 use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::limits::visitor_block::VisitorBlockRecord;
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::desk::{Row, StoreResult, as_json};
+use frontdesk_store::desk::{Row, StoreResult, as_json, as_list};
 use frontdesk_store::sql;
 
 const SELECT_CURRENT: &str = "SELECT site, visitor, created_at, ends_at, details
@@ -45,6 +45,20 @@ impl DeskStore {
     ) -> StoreResult<Option<VisitorBlockRecord>> {
         let select = sql!("{SELECT_CURRENT} AND visitor = $3", site, now, visitor);
         self.fetch_optional(select, read_block).await
+    }
+
+    pub(crate) async fn are_visitors_blocked(
+        &self,
+        visitors: &[(SiteId, VisitorId)],
+        now: Timestamp,
+    ) -> StoreResult<Vec<bool>> {
+        const SELECT: &str = "SELECT site, visitor FROM visitor_blocks
+            WHERE site = ANY($1) AND visitor = ANY($2) AND ends_at > $3";
+        let (sites, ids): (Vec<_>, Vec<_>) = visitors.iter().cloned().unzip();
+        let select = sql!("{SELECT}", as_list(&sites), as_list(&ids), now);
+        let blocked: Vec<(SiteId, VisitorId)> =
+            self.fetch_all(select, |row| Ok((row.read()?, row.read()?))).await?;
+        Ok(visitors.iter().map(|visitor| blocked.contains(visitor)).collect())
     }
 
     pub(crate) async fn list_visitor_blocks(

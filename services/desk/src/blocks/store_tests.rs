@@ -48,6 +48,9 @@ async fn visitor_blocks_end_and_are_removed(desk: &mut TestStore) {
         Ok(vec![long.clone(), old.clone()])
     );
     assert_eq!(desk.list_visitor_blocks(&one, at(0), 1).await, Ok(vec![long.clone()]));
+    let asked = [("one", &short), ("one", &long), ("two", &long)];
+    let asked = asked.map(|(site, block)| (site_id(site), block.visitor));
+    assert_eq!(desk.are_visitors_blocked(&asked, at(100)).await, Ok(vec![false, true, false]));
 
     let of_visitor = VisitorBlockRemoval::OfVisitor(long.visitor);
     assert_eq!(desk.remove_visitor_blocks(&site_id("two"), of_visitor).await, Ok(()));

@@ -33,6 +33,7 @@ pub(crate) struct IdentityState {
     /// Signs staff in with an OpenID provider, if one is set.
     pub(crate) oidc: Option<Arc<OidcClient>>,
     pub(crate) refused_pages: RefusedPages,
+    block_checks: visitor_blocks::BlockChecks,
 }
 
 impl IdentityState {
@@ -41,7 +42,9 @@ impl IdentityState {
         token_issuer: TokenIssuer,
         oidc: Option<Arc<OidcClient>>,
     ) -> Arc<Self> {
-        Arc::new(Self { admission, token_issuer, oidc, refused_pages: RefusedPages::default() })
+        let block_checks = visitor_blocks::start_block_checks(admission.clone());
+        let refused_pages = RefusedPages::default();
+        Arc::new(Self { admission, token_issuer, oidc, refused_pages, block_checks })
     }
 }
 

@@ -205,6 +205,9 @@ role_calls! {
             => any_desk_route().changing_site(site);
 
         /// Not cached. Gateways ask when a conversation is opened, never for a message.
+        async fn are_visitors_blocked(visitors: Vec<(SiteId, VisitorId)>, now: Timestamp)
+            -> Vec<bool> => any_desk_route();
+
         async fn is_visitor_blocked(&site: SiteId, visitor: VisitorId, now: Timestamp) -> bool
             => any_desk_route();
 

@@ -76,3 +76,21 @@ fn statistics_reveal_stuck_and_busy_tasks() {
     );
     assert_eq!((statistics.polls, statistics.busy_seconds), (2, 8.005));
 }
+
+#[tokio::test(start_paused = true)]
+async fn calls_are_gathered_only_while_they_are_frequent() {
+    let interval = Duration::from_millis(100);
+    let count_batch = |calls: Vec<()>| async move { Ok::<_, ()>(vec![calls.len(); calls.len()]) };
+    let gatherer = &CallGatherer::start("test.gatherer", interval, count_batch);
+    let call_after = |pause| async move {
+        tokio::time::sleep(pause).await;
+        gatherer.call(()).await.unwrap().unwrap()
+    };
+    for (pause, batch_size) in [(interval * 2, 1), (interval / 10, 2)] {
+        let mut sizes = (0, 0);
+        for _ in 0..20 {
+            sizes = tokio::join!(call_after(pause), call_after(pause + interval / 10));
+        }
+        assert_eq!(sizes, (batch_size, batch_size));
+    }
+}
