@@ -1,7 +1,7 @@
 //! Serves the roles of this process to other processes.
 
 use crate::calls::RoleService;
-use crate::commands::command_service;
+use crate::commands::{command_service, sessions_service};
 use crate::direct_deliveries::direct_delivery_service;
 use crate::remote::{conversation_observer_service, stream_queue_changes};
 use crate::{
@@ -44,7 +44,7 @@ impl LocalRoles {
 
     pub fn add_sessions(mut self, sessions_role: Arc<dyn Sessions>) -> Self {
         self.routes = self.routes.add_service(command_service(sessions_role.clone()));
-        self.add_service(role_service!(sessions_role, Sessions))
+        self.add_service(sessions_service(sessions_role))
     }
 
     /// A process may have this role or routing, not both.

@@ -11,6 +11,7 @@ mod codec;
 mod declare;
 mod route;
 mod service;
+mod shared_stream;
 mod trace;
 
 pub(crate) use client::{RpcMethod, call_once};
@@ -18,6 +19,7 @@ pub(crate) use codec::{decode_json, encode_json};
 pub(crate) use declare::role_calls;
 pub(crate) use route::{CallRoute, CallTarget, ChangedSite};
 pub(crate) use service::{RoleService, receive_updates};
+pub(crate) use shared_stream::SharedStreams;
 pub use trace::{CallTraceLabels, answer_traced_call, send_traced_call};
 
 /// Limit for one message between processes. Answers to calls may be longer, see `answer_parts`.

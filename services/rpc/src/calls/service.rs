@@ -2,6 +2,7 @@
 
 use super::answer_parts::{AnswerAssembler, split_into_parts};
 use super::client::RpcMethod;
+use super::shared_stream::{SHARED_STREAM_METHOD, answer_shared_stream};
 use super::trace::{CallTraceLabels, answer_traced_call};
 use super::{MAX_MESSAGE_BYTES, codec};
 use bytes::Bytes;
@@ -32,7 +33,7 @@ use tower::{Service, service_fn};
 const FOLLOW_METHOD: &str = "follow";
 
 /// Answers one call, given its method name and encoded request.
-type AnswerCallFn =
+pub(super) type AnswerCallFn =
     dyn Fn(String, Bytes) -> BoxFuture<'static, Result<Bytes, ApiError>> + Send + Sync;
 /// Starts a stream of encoded updates.
 type OpenUpdateStreamFn = dyn Fn() -> BoxStream<'static, Result<Bytes, Status>> + Send + Sync;
@@ -91,6 +92,13 @@ impl RoleService {
                 std::future::ready(Ok::<_, Status>(Response::new(open_stream())))
             });
             return grpc.server_streaming(streaming, request).await;
+        }
+        if call == SHARED_STREAM_METHOD {
+            let streaming = service_fn(|calls: Request<Streaming<Bytes>>| {
+                let answers = answer_shared_stream(self.answer_call.clone(), calls.into_inner());
+                std::future::ready(Ok::<_, Status>(Response::new(answers)))
+            });
+            return grpc.streaming(streaming, request).await;
         }
         let answer = service_fn(|request: Request<Bytes>| {
             let (service, call) = (&self, call.clone());

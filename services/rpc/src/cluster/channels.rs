@@ -1,7 +1,9 @@
 //! Keeps one gRPC channel for each address. A channel reconnects by itself; keep-alive pings detect
 //! a dead peer.
 
+use crate::calls::{RpcMethod, SharedStreams, call_once};
 use crate::tls::TlsIdentity;
+use bytes::Bytes;
 use frontdesk_proto::ApiError;
 use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
@@ -28,7 +30,7 @@ const WINDOW_BYTES: u32 = 4 * 1024 * 1024;
 type OpenChannelFn = Box<dyn Fn(Endpoint) -> Channel + Send + Sync>;
 
 pub struct ChannelPool {
-    channels: Mutex<HashMap<Arc<str>, Channel>>,
+    channels: Mutex<HashMap<Arc<str>, (Channel, SharedStreams)>>,
     open_channel: OpenChannelFn,
 }
 
@@ -55,9 +57,36 @@ impl ChannelPool {
 
     /// Returns the channel to `host:port`. It connects when first used.
     pub fn channel_to(&self, address: &str) -> Result<Channel, ApiError> {
+        self.with_channel(address, |channel, _| channel.clone())
+    }
+
+    /// Sends a call to `host:port`, without repeating it.
+    pub(crate) async fn call_process(
+        &self,
+        address: &str,
+        method: RpcMethod,
+        request: Bytes,
+        deadline: Duration,
+    ) -> Result<Bytes, ApiError> {
+        if !SharedStreams::can_carry(&request, deadline) {
+            return Box::pin(call_once(self.channel_to(address)?, method, request, deadline)).await;
+        }
+        let answer = self.with_channel(address, |channel, streams| {
+            streams.queue_call(channel, method, request, deadline)
+        })?;
+        let closed = |_| ApiError::unavailable("the other process closed the connection");
+        crate::with_deadline(deadline, "the other process", async { answer.await.map_err(closed)? })
+            .await
+    }
+
+    fn with_channel<T>(
+        &self,
+        address: &str,
+        action: impl FnOnce(&Channel, &mut SharedStreams) -> T,
+    ) -> Result<T, ApiError> {
         let mut open = self.channels.lock();
-        if let Some(channel) = open.get(address) {
-            return Ok(channel.clone());
+        if let Some((channel, streams)) = open.get_mut(address) {
+            return Ok(action(channel, streams));
         }
         if open.len() >= MAX_CHANNELS {
             // Channels that are still needed are created again. Most others belong to nodes that no
@@ -65,8 +94,9 @@ impl ChannelPool {
             open.clear();
         }
         let channel = (self.open_channel)(configure_endpoint(address)?);
-        open.insert(Arc::from(address), channel.clone());
-        Ok(channel)
+        let (channel, streams) =
+            open.entry(address.into()).or_insert((channel, SharedStreams::default()));
+        Ok(action(channel, streams))
     }
 }
 

@@ -12,7 +12,6 @@ mod voters;
 
 pub use channels::ChannelPool;
 pub use process_client::ProcessClient;
-pub(crate) use routed_calls::retry_call;
 pub use view::ClusterView;
 pub use voter_clocks::VoterClocks;
 pub use voters::VoterClient;

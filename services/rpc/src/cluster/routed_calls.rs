@@ -4,15 +4,14 @@
 use super::ClusterClient;
 use crate::calls::{CallRoute, CallTarget, RpcMethod, call_once, decode_json, encode_json};
 use bytes::Bytes;
-use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_proto::ApiError;
 use futures::future::join_all;
 use rand::RngExt as _;
+use rand::seq::IteratorRandom as _;
 use serde::de::DeserializeOwned;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
-use tonic::transport::Channel;
 
 /// Time reserved for a second attempt, because the first process may have just died.
 const SECOND_ATTEMPT_TIME: Duration = Duration::from_secs(2);
@@ -22,27 +21,6 @@ const MAX_RETRY_TIME: Duration = Duration::from_secs(4);
 const RETRY_PAUSE: Duration = Duration::from_millis(60);
 
 impl ClusterClient {
-    /// The channel to the live owner of a shard.
-    pub(crate) fn channel_to_shard_owner(
-        &self,
-        role: NodeRole,
-        shard: ShardId,
-    ) -> Result<Channel, ApiError> {
-        let view = self.watch_cluster_view().borrow().clone();
-        let owner = view.shard_owner(role, shard).ok_or_else(|| no_live_node_error(role))?;
-        self.channel_pool().channel_to(&owner.address)
-    }
-
-    /// The channel to a live node of a role; each call picks another node.
-    fn channel_to_any_node(&self, role: NodeRole) -> Result<Channel, ApiError> {
-        let view = self.watch_cluster_view().borrow().clone();
-        let all: Vec<_> = view.nodes_with_role(role).collect();
-        if all.is_empty() {
-            return Err(no_live_node_error(role));
-        }
-        self.channel_pool().channel_to(&all[rand::rng().random_range(0..all.len())].address)
-    }
-
     /// Sends a call to the processes that its route selects.
     pub(crate) async fn send_call<T: DeserializeOwned>(
         &self,
@@ -50,26 +28,37 @@ impl ClusterClient {
         method: RpcMethod,
         request: Bytes,
     ) -> Result<T, ApiError> {
+        decode_json(&self.send_encoded_call(route, method, request).await?)
+    }
+
+    pub(crate) async fn send_encoded_call(
+        &self,
+        route: CallRoute,
+        method: RpcMethod,
+        request: Bytes,
+    ) -> Result<Bytes, ApiError> {
         let CallRoute { target, deadline, .. } = route;
-        if let CallTarget::EveryNode(role) = target {
-            return decode_json(
-                &self.send_call_to_every_node(role, method, request, deadline).await?,
-            );
-        }
-        let answer = retry_call(deadline, |left| {
-            let channel = match target {
-                CallTarget::ShardOwner(role, shard) => self.channel_to_shard_owner(role, shard),
-                CallTarget::AnyNode(role) | CallTarget::EveryNode(role) => {
-                    self.channel_to_any_node(role)
-                }
-                CallTarget::ConnectedProcess => {
-                    Err(ApiError::Internal(format!("no process was selected for {method:?}")))
-                }
+        let (role, shard) = match target {
+            CallTarget::ShardOwner(role, shard) => (role, Some(shard)),
+            CallTarget::AnyNode(role) => (role, None),
+            CallTarget::EveryNode(role) => {
+                return self.send_call_to_every_node(role, method, request, deadline).await;
+            }
+            CallTarget::ConnectedProcess => {
+                return Err(ApiError::Internal(format!("no process was selected for {method:?}")));
+            }
+        };
+        let request = &request;
+        let answer = retry_call(deadline, |left| async move {
+            let view = self.watch_cluster_view().borrow().clone();
+            let node = match shard {
+                Some(shard) => view.shard_owner(role, shard),
+                None => view.nodes_with_role(role).choose(&mut rand::rng()),
             };
-            let request = request.clone();
-            async move { call_once(channel?, method, request, left).await }
+            let address = &node.ok_or_else(|| no_live_node_error(role))?.address;
+            self.channel_pool().call_process(address, method, request.clone(), left).await
         });
-        decode_json(&answer.await?)
+        answer.await
     }
 
     async fn send_call_to_every_node(
@@ -94,7 +83,7 @@ impl ClusterClient {
 }
 
 /// Repeats a call while the other process is unavailable or does not own the shard.
-pub(crate) async fn retry_call<T, F>(
+async fn retry_call<T, F>(
     deadline: Duration,
     mut attempt_call: impl FnMut(Duration) -> F,
 ) -> Result<T, ApiError>

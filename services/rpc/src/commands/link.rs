@@ -11,6 +11,7 @@ use frontdesk_proto::convert::{error_from_rpc_status, trace_context_to_proto};
 use frontdesk_proto::internal::command_service_client::CommandServiceClient;
 use frontdesk_proto::internal::{OpenLinkRequest, OwnerReply, OwnerReplyBatch, OwnerRequest};
 use frontdesk_telemetry::slow_steps::MessageStep;
+use frontdesk_telemetry::tasks::Pacer;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,6 +26,8 @@ const MAX_QUEUED_CALLS: usize = 8_192;
 const MAX_CALLS_PER_MESSAGE: usize = 256;
 /// Messages that may wait for the network.
 const MAX_QUEUED_MESSAGES: usize = 16;
+/// Time between the messages of a busy link, unless they are full.
+const SEND_INTERVAL: Duration = Duration::from_millis(4);
 /// Limit for opening the stream.
 const OPEN_DEADLINE: Duration = Duration::from_secs(2);
 /// Interval for dropping calls whose callers have given up.
@@ -97,7 +100,16 @@ impl OwnerLink {
             opened.map_err(|_| ApiError::unavailable("the owner did not answer in time"))?;
         let mut answers = opened.map_err(|s| error_from_rpc_status(&s))?.into_inner();
         let mut sweep = tokio::time::interval(SWEEP_INTERVAL);
+        let mut pacer = Pacer::new(SEND_INTERVAL);
         loop {
+            let is_full = self.unsent_calls.len() + self.calls.len() >= MAX_CALLS_PER_MESSAGE;
+            let turn = async {
+                let permit = out.reserve().await;
+                if !is_full {
+                    pacer.wait_for_turn().await;
+                }
+                permit
+            };
             tokio::select! {
                 biased;
                 batch = answers.message() => match batch.map_err(|s| error_from_rpc_status(&s))? {
@@ -107,7 +119,7 @@ impl OwnerLink {
                 Some(shard) = self.recalled_shards.recv() => self.requeue_calls_of_shard(shard),
                 // The permit comes first, so that a call taken from the queue is certain to be
                 // sent.
-                permit = out.reserve(), if self.has_unsent_calls() => {
+                permit = turn, if self.has_unsent_calls() => {
                     let permit = permit
                         .map_err(|_| ApiError::unavailable("the owner closed the connection"))?;
                     permit.send(self.pack_next_message());

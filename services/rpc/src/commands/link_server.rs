@@ -2,7 +2,7 @@
 //! as they complete.
 
 use super::messages;
-use crate::calls::{MAX_MESSAGE_BYTES, answer_traced_call};
+use crate::calls::{MAX_MESSAGE_BYTES, RoleService};
 use crate::{ApiError, Sessions};
 use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;
@@ -10,17 +10,18 @@ use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::CommandOutcome;
 use frontdesk_core::ids::{ConversationId, Epoch};
 use frontdesk_proto::convert::{
-    decode_command_envelope, error_to_failure, error_to_rpc_status, trace_context_from_proto,
+    decode_command_envelope, error_to_failure, trace_context_from_proto,
 };
 use frontdesk_proto::internal::command_service_server::{CommandService, CommandServiceServer};
 use frontdesk_proto::internal::{
-    EventPage, GatewayAttachRequest, MessageStored, OpenLinkRequest, OwnerReply, OwnerReplyBatch,
+    GatewayAttachRequest, MessageStored, OpenLinkRequest, OwnerReply, OwnerReplyBatch,
     OwnerRequest, ReadEventPageRequest, owner_reply, owner_request,
 };
 use frontdesk_telemetry::tasks;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use futures::stream::{FuturesUnordered, StreamExt as _};
+use prost::Message as _;
 use std::sync::Arc;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
@@ -43,6 +44,20 @@ pub(crate) fn command_service(
         .max_decoding_message_size(MAX_MESSAGE_BYTES)
 }
 
+pub(crate) fn sessions_service(sessions: Arc<dyn Sessions>) -> RoleService {
+    RoleService::new(<dyn Sessions>::SERVICE, move |call, request| {
+        let sessions = sessions.clone();
+        async move {
+            if call != super::READ_EVENTS_METHOD.name {
+                return sessions.answer_call(&call, &request).await;
+            }
+            let query = ReadEventPageRequest::decode(request).map_err(messages::decoding_error)?;
+            let page = sessions.read_event_page(messages::event_page_query_from_proto(query)?);
+            Ok(messages::event_page_to_proto(page.await?).encode_to_vec().into())
+        }
+    })
+}
+
 struct CommandLinkServer {
     sessions: Arc<dyn Sessions>,
 }
@@ -62,19 +77,6 @@ impl CommandService for CommandLinkServer {
             serve_link(self.sessions.clone(), request.into_inner(), out),
         );
         Ok(Response::new(ReceiverStream::new(stream)))
-    }
-
-    async fn read_event_page(
-        &self,
-        request: Request<ReadEventPageRequest>,
-    ) -> Result<Response<EventPage>, Status> {
-        let (metadata, _, query) = request.into_parts();
-        let read = async {
-            let query = messages::event_page_query_from_proto(query)?;
-            Ok(messages::event_page_to_proto(self.sessions.read_event_page(query).await?))
-        };
-        let read = async { read.await.map_err(|e: ApiError| error_to_rpc_status(&e)) };
-        answer_traced_call(&metadata, super::READ_EVENTS_LABELS, read).await
     }
 }
 
@@ -98,7 +100,9 @@ async fn serve_link(
                 {
                     replies.push(more);
                 }
-                if out.send(Ok(OwnerReplyBatch { replies })).await.is_err() {
+                // Nobody waits for the answer to a detach.
+                replies.retain(|reply| reply.call_number != 0);
+                if !replies.is_empty() && out.send(Ok(OwnerReplyBatch { replies })).await.is_err() {
                     return;
                 }
             }

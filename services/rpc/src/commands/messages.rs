@@ -12,7 +12,7 @@ use frontdesk_proto::convert::{
 use frontdesk_proto::internal;
 
 /// The sender is a process of this cluster, so a malformed message is a bug.
-pub(super) fn decoding_error(error: ConvertError) -> ApiError {
+pub(super) fn decoding_error(error: impl std::fmt::Display) -> ApiError {
     ApiError::Internal(format!("cannot decode a message from another process: {error}"))
 }
 

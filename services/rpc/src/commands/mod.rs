@@ -13,10 +13,9 @@ mod messages;
 mod queued_call;
 mod shard_queue;
 
-pub(crate) use link_server::command_service;
+pub(crate) use link_server::{command_service, sessions_service};
 
-use crate::calls::{CallRoute, CallTraceLabels, RpcMethod, send_traced_call};
-use crate::cluster::retry_call;
+use crate::calls::{CallRoute, RpcMethod};
 use crate::{
     ApiError, ClusterClient, ClusterTasks, CommandEnvelope, CommandReplyFuture, ConversationOwner,
     EventPage, EventPageQuery, GatewayAttachReply, GatewayAttachRequest,
@@ -26,11 +25,10 @@ use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::ids::{ConversationId, NodeId};
-use frontdesk_core::presence::NodeRole;
-use frontdesk_proto::convert::{encode_command_envelope, error_from_rpc_status};
-use frontdesk_proto::internal::command_service_client::CommandServiceClient;
+use frontdesk_proto::convert::encode_command_envelope;
 use frontdesk_proto::internal::{GatewayDetachRequest, OwnerHint};
 use frontdesk_telemetry::{tasks, traces};
+use prost::Message;
 use queued_call::{LinkRequest, QueuedCall};
 use serde::de::DeserializeOwned;
 use shard_queue::ShardQueues;
@@ -39,11 +37,9 @@ use std::time::Duration;
 use tokio::sync::{broadcast, oneshot};
 use tokio::time::Instant;
 
-/// The names of a `read_event_page` call in traces.
-const READ_EVENTS_LABELS: CallTraceLabels<'static> =
-    CallTraceLabels { span_name: "sessions.call", role: "sessions", call: "read_event_page" };
-/// Time limit for reading a page, including all attempts.
-const READ_EVENTS_DEADLINE: Duration = Duration::from_secs(4);
+/// The only call of `Sessions` whose request and answer are Protobuf.
+const READ_EVENTS_METHOD: RpcMethod =
+    RpcMethod { service: <dyn crate::Sessions>::SERVICE, name: "read_event_page" };
 /// Longest time that a command waits for an owner. A node counts as dead after 3 s, and the new
 /// owners need a moment. A client waits 10 s.
 const MAX_OWNER_WAIT: Duration = Duration::from_secs(8);
@@ -147,19 +143,10 @@ impl ConversationOwner for RemoteSessions {
     }
 
     async fn read_event_page(&self, query: EventPageQuery) -> Result<EventPage, ApiError> {
-        let shard = ShardId::of_conversation(query.conversation);
-        let query = messages::event_page_query_to_proto(&query);
-        let page = retry_call(READ_EVENTS_DEADLINE, |left| {
-            let query = query.clone();
-            async move {
-                let channel = self.cluster.channel_to_shard_owner(NodeRole::Sessions, shard)?;
-                let mut client = CommandServiceClient::new(channel);
-                let send = |request| async move { client.read_event_page(request).await };
-                let page = send_traced_call(READ_EVENTS_LABELS, query, left, send).await;
-                page.map_err(|status| error_from_rpc_status(&status))
-            }
-        });
-        Ok(messages::event_page_from_proto(page.await?))
+        let route = CallRoute::to_conversation_owner(query.conversation);
+        let query = messages::event_page_query_to_proto(&query).encode_to_vec();
+        let page = self.cluster.send_encoded_call(route, READ_EVENTS_METHOD, query.into()).await?;
+        Message::decode(page).map(messages::event_page_from_proto).map_err(messages::decoding_error)
     }
 
     fn send_hint_to_gateways(

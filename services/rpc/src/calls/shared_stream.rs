@@ -1,0 +1,208 @@
+//! Carries many short calls on one gRPC stream, because a request of its own costs more than most
+//! calls do. A slow call never delays another one.
+
+use super::RpcMethod;
+use super::service::AnswerCallFn;
+use bytes::Bytes;
+use frontdesk_proto::ApiError;
+use frontdesk_proto::convert::{error_from_failure, error_from_rpc_status, error_to_failure};
+use frontdesk_proto::internal::{RoleAnswer, RoleAnswerBatch, RoleCall, RoleCallBatch};
+use frontdesk_proto::raw_codec::RawCodec;
+use frontdesk_telemetry::{tasks, traces};
+use futures::{Stream, StreamExt as _};
+use parking_lot::Mutex;
+use prost::Message;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{mpsc, oneshot};
+use tokio::task::JoinSet;
+use tokio::time::{sleep, timeout};
+use tokio_stream::wrappers::ReceiverStream;
+use tonic::transport::Channel;
+use tonic::{Request, Status, Streaming};
+
+pub(super) const SHARED_STREAM_METHOD: &str = "answer_calls";
+/// A stream takes calls for this time. A process that stops waits for the end of its streams.
+const STREAM_LIFETIME: Duration = Duration::from_secs(1);
+/// Longer calls need their own request, so that their work ends when the caller leaves.
+const MAX_SHARED_DEADLINE: Duration = Duration::from_secs(5);
+const MAX_SHARED_REQUEST_BYTES: usize = 256 * 1024;
+const MAX_CALLS_PER_MESSAGE: usize = 256;
+/// Beyond this number, the stream's flow control slows the sender.
+const MAX_RUNNING_CALLS: usize = 16_384;
+
+type AnswerSender = oneshot::Sender<Result<Bytes, ApiError>>;
+type UnsentCall = (RoleCall, AnswerSender);
+type WaitingCallers = Mutex<BTreeMap<u64, AnswerSender>>;
+
+/// The current stream to each service of one process.
+#[derive(Default)]
+pub(crate) struct SharedStreams(BTreeMap<&'static str, mpsc::Sender<UnsentCall>>);
+
+impl SharedStreams {
+    pub(crate) fn can_carry(request: &Bytes, deadline: Duration) -> bool {
+        deadline <= MAX_SHARED_DEADLINE
+            && request.len() <= MAX_SHARED_REQUEST_BYTES
+            && traces::current_trace_context().is_none()
+    }
+
+    pub(crate) fn queue_call(
+        &mut self,
+        channel: &Channel,
+        method: RpcMethod,
+        request: Bytes,
+        deadline: Duration,
+    ) -> oneshot::Receiver<Result<Bytes, ApiError>> {
+        let (caller, answer) = oneshot::channel();
+        let deadline_ms = deadline.as_millis() as u64;
+        let call = RoleCall { number: 0, name: method.name.into(), request, deadline_ms };
+        if let Some(Ok(place)) = self.0.get(method.service).map(mpsc::Sender::try_reserve) {
+            place.send((call, caller));
+            return answer;
+        }
+        let (stream, calls) = mpsc::channel(MAX_RUNNING_CALLS);
+        let _ = stream.try_send((call, caller));
+        self.0.insert(method.service, stream);
+        // The task ends with the deadline of its last call.
+        let running = run_stream(channel.clone(), method.service, calls);
+        tasks::spawn(
+            "cluster.call_stream",
+            timeout(STREAM_LIFETIME + MAX_SHARED_DEADLINE, running),
+        );
+        answer
+    }
+}
+
+async fn run_stream(channel: Channel, service: &'static str, calls: mpsc::Receiver<UnsentCall>) {
+    let ((out, messages), callers) = (mpsc::channel(1), WaitingCallers::default());
+    let sending = async {
+        send_calls(calls, out, &callers).await;
+        std::future::pending().await
+    };
+    let ended = tokio::select! {
+        biased;
+        never = sending => never,
+        ended = receive_answers(channel, service, messages, &callers) => ended,
+    };
+    if let Err(status) = ended {
+        for caller in callers.into_inner().into_values() {
+            let _ = caller.send(Err(error_from_rpc_status(&status)));
+        }
+    }
+}
+
+async fn send_calls(
+    mut unsent: mpsc::Receiver<UnsentCall>,
+    out: mpsc::Sender<Bytes>,
+    callers: &WaitingCallers,
+) {
+    let (mut lifetime, mut number) = (std::pin::pin!(sleep(STREAM_LIFETIME)), 0);
+    while let Ok(place) = out.reserve().await {
+        let mut taken = Vec::new();
+        tokio::select! {
+            biased;
+            () = &mut lifetime, if !unsent.is_closed() => unsent.close(),
+            count = unsent.recv_many(&mut taken, MAX_CALLS_PER_MESSAGE) => if count == 0 { return },
+        }
+        let mut calls = Vec::new();
+        for (call, caller) in taken.into_iter().filter(|(_, caller)| !caller.is_closed()) {
+            number += 1;
+            callers.lock().insert(number, caller);
+            calls.push(RoleCall { number, ..call });
+        }
+        if !calls.is_empty() {
+            place.send(RoleCallBatch { calls }.encode_to_vec().into());
+        }
+    }
+}
+
+async fn receive_answers(
+    channel: Channel,
+    service: &'static str,
+    messages: mpsc::Receiver<Bytes>,
+    callers: &WaitingCallers,
+) -> Result<(), Status> {
+    let path = RpcMethod { service, name: SHARED_STREAM_METHOD }.uri_path();
+    let path = path.map_err(|e| Status::internal(e.to_string()))?;
+    let mut client = tonic::client::Grpc::new(channel).max_decoding_message_size(usize::MAX);
+    client.ready().await.map_err(|e| Status::unavailable(e.to_string()))?;
+    let request = Request::new(ReceiverStream::new(messages));
+    let mut batches = client.streaming(request, path, RawCodec::default()).await?.into_inner();
+    while let Some(batch) = batches.message().await? {
+        let batch = RoleAnswerBatch::decode(batch).map_err(|e| Status::internal(e.to_string()))?;
+        for RoleAnswer { number, answer, failure } in batch.answers {
+            if let Some(caller) = callers.lock().remove(&number) {
+                let _ = caller.send(failure.map(error_from_failure).map_or(Ok(answer), Err));
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Runs each call in a task of its own. Dropping the stream of answers ends them.
+pub(super) fn answer_shared_stream(
+    answer_call: Arc<AnswerCallFn>,
+    batches: Streaming<Bytes>,
+) -> impl Stream<Item = Result<Bytes, Status>> {
+    let state = (answer_call, batches.fuse(), JoinSet::new());
+    let answers = futures::stream::unfold(state, |(answer_call, mut batches, mut running)| async {
+        loop {
+            tokio::select! {
+                biased;
+                Some(ended) = running.join_next() => if let Ok(answer) = ended {
+                    return Some((answer, (answer_call, batches, running)));
+                },
+                Some(batch) = batches.next(), if running.len() < MAX_RUNNING_CALLS => {
+                    for call in RoleCallBatch::decode(batch.ok()?).ok()?.calls {
+                        let answering = answer_in_time(answer_call.clone(), call);
+                        tasks::spawn_in_set(&mut running, "cluster.call", answering);
+                    }
+                }
+                else => return None,
+            }
+        }
+    });
+    let batches = answers.ready_chunks(MAX_CALLS_PER_MESSAGE);
+    batches.map(|answers| Ok(RoleAnswerBatch { answers }.encode_to_vec().into()))
+}
+
+async fn answer_in_time(answer_call: Arc<AnswerCallFn>, call: RoleCall) -> RoleAnswer {
+    let (deadline, number) = (Duration::from_millis(call.deadline_ms), call.number);
+    let answering = answer_call(call.name, call.request);
+    let answer = crate::with_deadline(deadline, "the other process", answering).await;
+    let failure = answer.as_ref().err().map(error_to_failure);
+    RoleAnswer { number, answer: answer.unwrap_or_default(), failure }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{ChannelPool, calls::RoleService};
+    use tonic::service::Routes;
+    use tonic::transport::{Server, server::TcpIncoming};
+
+    #[tokio::test]
+    async fn slow_call_delays_no_other_and_outlasts_its_stream() {
+        let answer = |name: String, request| async move {
+            sleep(STREAM_LIFETIME * 2 * u32::from(name == "slow")).await;
+            if name == "moved" { Err(ApiError::OwnedByOtherNode) } else { Ok(request) }
+        };
+        let routes = RoleService::new("test.Echo", answer).add_to_routes(Routes::default());
+        let incoming = TcpIncoming::bind("127.0.0.1:0".parse().unwrap()).unwrap();
+        let (address, pool) = (incoming.local_addr().unwrap().to_string(), ChannelPool::new(None));
+        let call = |name: &'static str| {
+            let method = RpcMethod { service: "test.Echo", name };
+            pool.call_process(&address, method, name.into(), MAX_SHARED_DEADLINE)
+        };
+        let calling = async {
+            let calls = futures::stream::iter(["slow", "moved"].map(call));
+            let answers: Vec<_> = calls.buffer_unordered(2).collect().await;
+            assert_eq!(answers, [Err(ApiError::OwnedByOtherNode), Ok("slow".into())]);
+            assert_eq!(call("later").await, Ok("later".into()));
+        };
+        let server = Server::builder().add_routes(routes);
+        server.serve_with_incoming_shutdown(incoming, calling).await.unwrap();
+        assert!(call("stopped").await.unwrap_err().is_retryable());
+    }
+}
