@@ -27,8 +27,12 @@ use open_connections::connection_table::ConnectionTable;
 use open_connections::revoked_sessions::watch_revoked_sessions;
 use std::ops::Deref;
 use std::sync::Arc;
+use std::time::Duration;
 use supervisor_board::BoardWatchers;
+use tokio::time::Instant;
 use transports::{frames_route, websocket_upgrade};
+
+const PING_TICK: Duration = Duration::from_millis(50);
 
 pub(crate) struct LiveState {
     pub(crate) identity: Arc<IdentityState>,
@@ -38,6 +42,7 @@ pub(crate) struct LiveState {
     supervisor_boards: BoardWatchers,
     pollers: PollerTable,
     metrics: GatewayMetrics,
+    first_ping_tick: Instant,
 }
 
 impl LiveState {
@@ -51,6 +56,7 @@ impl LiveState {
             supervisor_boards: BoardWatchers::default(),
             pollers: PollerTable::default(),
             metrics: GatewayMetrics::new(),
+            first_ping_tick: Instant::now(),
         });
         // Subscribe before the first connection, so that no event is missed.
         let deliveries = live.deps.bus.subscribe_as_gateway(live.deps.node_id.clone());
@@ -74,6 +80,12 @@ impl LiveState {
         if self.stopping.is_cancelled() {
             outbox.request_close(CloseCode::Draining);
         }
+    }
+
+    /// Many open chats have more pings than messages, so the pings of a tick share one wake-up.
+    fn next_ping_time(&self, now: Instant) -> Instant {
+        let since_tick = (now - self.first_ping_tick).as_nanos() % PING_TICK.as_nanos();
+        now + self.settings.ping_interval() - Duration::from_nanos(since_tick as u64)
     }
 
     /// Asks all connections to end.

@@ -1,6 +1,7 @@
 //! Polls the event sources of a connection, and decides when to write.
 
 use super::{ClientConnection, ConnectionEnd, ConnectionEvent, ConnectionStage};
+use crate::live::requests::request_conversation_id;
 use crate::live::transports::ClientTransport;
 use frontdesk_core::principal::UserRole;
 use frontdesk_proto::v1::client_frame::Request;
@@ -94,6 +95,7 @@ impl<C: ClientTransport> ClientConnection<C> {
     fn poll_client_request(&mut self, cx: &mut Context<'_>) -> Poll<ConnectionEvent> {
         let busy = self.ordered_request.is_some()
             || self.running_requests.len() >= self.max_running_requests()
+            || self.must_wait_for_accept()
             || !self.outbox.has_room();
         if busy {
             return Poll::Pending;
@@ -113,6 +115,15 @@ impl<C: ClientTransport> ClientConnection<C> {
                 Poll::Ready(ConnectionEvent::Ended(ConnectionEnd::Refused(Box::new(refusal))))
             }
         }
+    }
+
+    /// An accept takes several commits, so requests about other conversations may overtake it.
+    fn must_wait_for_accept(&self) -> bool {
+        let next = self.backlog.front().and_then(|frame| frame.request.as_ref());
+        next.filter(|request| !matches!(request, Request::Pong(_))).is_some_and(|request| {
+            let id = request_conversation_id(request);
+            self.running_accepts.iter().any(|(_, accepted)| id.is_none_or(|id| id == accepted))
+        })
     }
 
     /// The limit that applies to the next request.

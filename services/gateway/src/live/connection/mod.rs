@@ -167,6 +167,8 @@ struct ClientConnection<C> {
     /// A request that must be started before all later ones.
     ordered_request: Option<BoxFuture<'static, OrderedRequestResult>>,
     running_requests: RunningRequests,
+    /// The request id and the conversation of each unanswered `AcceptOffer`.
+    running_accepts: Vec<(u32, String)>,
     catch_up_queue: CatchUpQueue,
     /// Set while the client is not read because it has exceeded a limit.
     reading_resumes_at: Option<Instant>,
@@ -195,12 +197,13 @@ impl<C: ClientTransport> ClientConnection<C> {
             backlog: VecDeque::new(),
             ordered_request: None,
             running_requests: RunningRequests::default(),
+            running_accepts: Vec::new(),
             catch_up_queue: CatchUpQueue::default(),
             reading_resumes_at: None,
             unfinished_batch_permit: None,
             deadline_timer: Box::pin(tokio::time::sleep_until(deadline)),
             last_received_at: now,
-            next_ping_at: now + shared.settings.ping_interval(),
+            next_ping_at: shared.next_ping_time(now),
             bytes_written_when_blocked: None,
             write_blocked_since: None,
             is_half_closed: false,
@@ -383,7 +386,7 @@ impl<C: ClientTransport> ClientConnection<C> {
             _ if now >= self.last_received_at + 2 * interval => CloseCode::ClientSilent,
             _ => {
                 if now >= self.next_ping_at {
-                    self.next_ping_at = now + interval;
+                    self.next_ping_at = self.shared.next_ping_time(now);
                     if let Some(end) = self.check_write_stall() {
                         return Some(end);
                     }

@@ -23,6 +23,8 @@ const ACKNOWLEDGEMENT_SAMPLE_INTERVAL: u8 = 16;
 
 impl<C: ClientTransport> ClientConnection<C> {
     pub(super) fn send_reply(&mut self, request_reply: RequestReply) {
+        let answered = (request_reply.id, request_reply.conversation.as_ref());
+        self.running_accepts.retain(|(id, conversation)| (*id, Some(conversation)) != answered);
         match request_reply.answer {
             Ok(Some(frame)) if request_reply.id != 0 => {
                 self.send_frame(&v1::ServerFrame { id: request_reply.id, frame: Some(frame) });

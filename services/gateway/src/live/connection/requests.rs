@@ -188,6 +188,9 @@ impl<C: ClientTransport> ClientConnection<C> {
         let conversation = conversation_for_error(id, &request);
         let span = self.begin_request_span(requests::request_name(&request));
         let is_traced = span.is_some();
+        if let Request::AcceptOffer(accept) = &request {
+            self.running_accepts.push((id, accept.conversation_id.clone()));
+        }
         let to_reply = move |answer| RequestReply { id, answer, conversation, is_traced };
         let execution = match span {
             None => requests::handle_request(&open.client, request),

@@ -1,7 +1,7 @@
 //! Tests of guests and supervisors over real sockets, with fakes of the other roles.
 
 use super::tests::{assign_to_agent, send_message_request};
-use crate::testing::{GatewayFixture, TestClient, test_agent_id, test_supervisor_id};
+use crate::testing::{Fault, GatewayFixture, TestClient, test_agent_id, test_supervisor_id};
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::{self, ErrorCode, client_frame::Request, server_frame::Frame};
 
@@ -46,6 +46,21 @@ async fn next_matching_frame(client: &mut TestClient, wanted: impl Fn(&Frame) ->
             return frame;
         }
     }
+}
+
+#[tokio::test]
+async fn slow_accept_delays_only_its_own_conversation() {
+    let mut chat = StaffChatFixture::start().await;
+    chat.fixture.calls.inject("accept_offer", Fault::Hang);
+    let offered = uuid::Uuid::now_v7().to_string();
+    let accept = v1::AcceptOffer { conversation_id: offered.clone(), offer_id: offered.clone() };
+    chat.agent.send_request(90, Request::AcceptOffer(accept)).await;
+    chat.agent.send_request(91, send_message_request(&chat.conversation_id, "a", "hi")).await;
+    chat.agent.send_request(92, send_message_request(&offered, "b", "hi")).await;
+    let is_answer = |frame: &Frame| matches!(frame, Frame::Sent(_) | Frame::Error(_));
+    assert!(matches!(next_matching_frame(&mut chat.agent, is_answer).await, Frame::Sent(_)));
+    let next = next_matching_frame(&mut chat.agent, is_answer);
+    assert!(tokio::time::timeout(std::time::Duration::from_millis(100), next).await.is_err());
 }
 
 #[tokio::test]

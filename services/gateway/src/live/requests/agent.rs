@@ -47,12 +47,12 @@ pub(super) fn accept_offer(
     let id: ConversationId = r.conversation_id.parse()?;
     let offer: OfferId = r.offer_id.parse()?;
     let client = client.clone();
-    Ok(RequestExecution::ordered(async move {
+    Ok(RequestExecution::Concurrent(Box::pin(async move {
         let call = client.shared.deps.routing.accept_offer(client.principal(), id, offer);
         with_deadline(COMMAND_DEADLINE, "routing", call).await?;
         // The notice of the assignment may have arrived first. Then the connection follows already.
         common::ensure_following_and_return_state(&client, id).await
-    }))
+    })))
 }
 
 pub(super) fn decline_offer(
