@@ -93,6 +93,8 @@ impl SubscriptionQueue {
                 return item;
             }
             self.item_added.notified().await;
+            // One commit wakes many shards. They run first, so the receiver wakes only once.
+            tokio::task::yield_now().await;
         }
     }
 }

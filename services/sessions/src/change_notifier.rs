@@ -5,7 +5,7 @@
 use crate::metrics::SessionsMetrics;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_rpc::{ConversationObserver, FairReceiver, FairSender, fair_channel};
-use frontdesk_telemetry::tasks;
+use frontdesk_telemetry::tasks::{self, Pacer};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::JoinHandle;
@@ -17,6 +17,8 @@ const MAX_QUEUED_CHANGES: usize = 8_192;
 const MAX_CHANGES_PER_NOTIFICATION: usize = 256;
 /// The time limit of one notification.
 const NOTIFICATION_TIMEOUT: Duration = Duration::from_secs(5);
+/// While changes keep coming, those of this time share a notification.
+const NOTIFICATION_INTERVAL: Duration = Duration::from_millis(50);
 
 #[derive(Clone)]
 pub(crate) struct ChangeNotifier {
@@ -55,15 +57,20 @@ async fn notify_observers(
     observers: Vec<Arc<dyn ConversationObserver>>,
 ) {
     let mut batch = Vec::with_capacity(MAX_CHANGES_PER_NOTIFICATION);
+    let mut pacer = Pacer::new(NOTIFICATION_INTERVAL);
     while let Some(first) = queued_changes.recv().await {
+        // After a full batch, more changes wait already.
+        if batch.len() < MAX_CHANGES_PER_NOTIFICATION {
+            pacer.wait_for_turn().await;
+        }
+        batch.clear();
         let waiting = std::iter::from_fn(|| queued_changes.try_recv());
         batch.extend(std::iter::once(first).chain(waiting).take(MAX_CHANGES_PER_NOTIFICATION));
-        for observer in &observers {
-            let result = tokio::time::timeout(
-                NOTIFICATION_TIMEOUT,
-                observer.observe_changed_conversations(batch.clone()),
-            )
-            .await;
+        let notifications = observers.iter().map(|observer| {
+            let notification = observer.observe_changed_conversations(batch.clone());
+            tokio::time::timeout(NOTIFICATION_TIMEOUT, notification)
+        });
+        for result in futures::future::join_all(notifications).await {
             match result {
                 Ok(Ok(())) => {}
                 Ok(Err(error)) => warn!(
@@ -77,6 +84,5 @@ async fn notify_observers(
                 ),
             }
         }
-        batch.clear();
     }
 }

@@ -146,24 +146,23 @@ impl SessionsService {
         if !summary.phase.is_live() {
             return Ok(summary);
         }
-        for audience in [Audience::Internal, Audience::Public] {
-            let query = RecordPageQuery {
-                conversation: summary.id,
-                audience,
-                exclusive_start: Seq::ZERO,
-                limit: 1,
-                max_bytes: MAX_PAGE_BYTES,
-                backwards: true,
-            };
-            let page = with_journal_timeout(self.journal.read_record_page(query)).await?;
-            let Some(last) = page.records.last() else { continue };
-            match audience {
-                Audience::Internal => summary.head_seq = last.seq,
-                Audience::Public => summary.public_head_seq = last.seq,
-            }
-            if let Ok(event) = decode_event(&last.payload, last.previous_public_seq) {
-                summary.last_event_at = summary.last_event_at.max(event.at);
-            }
+        let query = RecordPageQuery {
+            conversation: summary.id,
+            audience: Audience::Internal,
+            exclusive_start: Seq::ZERO,
+            limit: 1,
+            max_bytes: MAX_PAGE_BYTES,
+            backwards: true,
+        };
+        let page = with_journal_timeout(self.journal.read_record_page(query)).await?;
+        let Some(last) = page.records.last() else { return Ok(summary) };
+        summary.head_seq = last.seq;
+        summary.public_head_seq = match last.audience {
+            Audience::Internal => last.previous_public_seq,
+            Audience::Public => last.seq,
+        };
+        if let Ok(event) = decode_event(&last.payload, last.previous_public_seq) {
+            summary.last_event_at = summary.last_event_at.max(event.at);
         }
         Ok(summary)
     }

@@ -13,8 +13,11 @@ use tokio::sync::Notify;
 
 /// Conversations of one site for which notices may wait: about 500 KiB.
 const MAX_WAITING_NOTICES: usize = 8_192;
-/// Notices are collected for this time, so that the courier stores many in one transaction.
-const PAUSE_AFTER_SENDING: Duration = Duration::from_millis(25);
+/// The pause after sending grows with the load, so that the courier stores many notices in one
+/// transaction.
+const PAUSE_PER_NOTICE: Duration = Duration::from_millis(10);
+const SHORTEST_PAUSE: Duration = Duration::from_millis(25);
+const LONGEST_PAUSE: Duration = Duration::from_millis(250);
 
 #[derive(Default)]
 pub(crate) struct CourierNotifier {
@@ -62,6 +65,7 @@ impl CourierNotifier {
         loop {
             self.new_notices.notified().await;
             let waiting = std::mem::take(&mut self.state.lock().waiting);
+            let pause = PAUSE_PER_NOTICE * waiting.values().map(HashMap::len).sum::<usize>() as u32;
             let courier = &courier;
             let calls = waiting.into_iter().map(|(site, notices)| async move {
                 let sent = courier.notice_new_heads(&site, notices.into_values().collect()).await;
@@ -70,7 +74,7 @@ impl CourierNotifier {
                 }
             });
             join_all(calls).await;
-            tokio::time::sleep(PAUSE_AFTER_SENDING).await;
+            tokio::time::sleep(pause.clamp(SHORTEST_PAUSE, LONGEST_PAUSE)).await;
         }
     }
 }

@@ -32,7 +32,10 @@ impl SessionsService {
             max_bytes: MAX_PAGE_BYTES,
             backwards: query.backwards,
         };
-        let mut page = with_journal_timeout(self.journal.read_record_page(read)).await?;
+        let mut page = match self.first_records.find_page(&read, durable_head) {
+            Some(page) => page,
+            None => with_journal_timeout(self.journal.read_record_page(read)).await?,
+        };
         if !query.backwards && !page.has_more {
             let last_read = page.records.last().map_or(query.exclusive_start, |record| record.seq);
             if last_read < durable_head {

@@ -13,6 +13,7 @@ mod erasure;
 mod error;
 mod event_pages;
 mod event_scan;
+mod first_records;
 mod journal_calls;
 mod load_turns;
 mod mailboxes;

@@ -3,6 +3,7 @@
 use crate::change_notifier::ChangeNotifier;
 use crate::courier_notifier::CourierNotifier;
 use crate::error::SessionsStartError;
+use crate::first_records::FirstRecords;
 use crate::mailboxes::{MailboxRequest as _, PostError, ShardMailboxes};
 use crate::metrics::SessionsMetrics;
 use crate::open_conversation_limit::OpenConversationLimit;
@@ -61,6 +62,7 @@ pub struct SessionsService {
     pub(crate) epochs: ShardEpochs,
     pub(crate) open_conversation_limit: OpenConversationLimit,
     pub(crate) journal: Arc<dyn Journal>,
+    pub(crate) first_records: Arc<FirstRecords>,
     metrics: SessionsMetrics,
     shard_deps: Mutex<Option<ShardDeps>>,
     tasks: Mutex<SessionsTasks>,
@@ -101,6 +103,7 @@ impl SessionsService {
                 clock: deps.clock,
                 notifier,
                 courier_notifier: courier_notifier.clone(),
+                first_records: Arc::default(),
                 load_turns: Arc::default(),
                 metrics: metrics.clone(),
                 removed_gateways: removed_receiver,
@@ -114,6 +117,7 @@ impl SessionsService {
                 epochs: ShardEpochs::default(),
                 open_conversation_limit: OpenConversationLimit::new(),
                 journal: deps.journal,
+                first_records: shard_deps.first_records.clone(),
                 metrics,
                 shard_deps: Mutex::new(Some(shard_deps)),
                 tasks: Mutex::new(tasks),

@@ -47,6 +47,10 @@ impl SiteRulesReader {
         self.engines.get(site).map(Arc::as_ref)
     }
 
+    pub(crate) fn are_loaded(&self) -> bool {
+        self.updates.borrow().is_some()
+    }
+
     /// Lets the first conversations of a process see their rules. Ready at once afterwards.
     pub(crate) fn wait_for_first_load(&self) -> impl Future<Output = ()> + Send + use<> {
         let updates = self.updates.borrow().is_none().then(|| self.updates.clone());

@@ -6,6 +6,7 @@
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tasks of tests need no names"))]
 
 pub mod attachments;
+mod commit_pacing;
 mod commit_spans;
 #[cfg(any(test, feature = "conformance"))]
 pub mod conformance;

@@ -130,7 +130,8 @@ impl RedisPublisher {
                         return error;
                     }
                 }
-                () = self.publish_queue.message_ready.notified() => {}
+                // One commit wakes many shards. They run first, so their batches share a message.
+                () = self.publish_queue.message_ready.notified() => tokio::task::yield_now().await,
                 now = retry_timer.tick() => {
                     self.publish_queue.gateway_queues.lock().forget_unused_gateways(now);
                     self.count_dropped_batches();

@@ -50,6 +50,7 @@ pub enum VisitorConnection {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AlarmTracker {
     /// When the visitor wrote the oldest message that the staff has not answered.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub unanswered_since: Option<Timestamp>,
     /// When the staff last wrote to the visitor, since the start or reopening.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -58,14 +59,17 @@ pub struct AlarmTracker {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub was_put_aside: bool,
     /// When the visitor left, or was lost, before an agent had the conversation.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub abandoned_at: Option<Timestamp>,
     /// Set until an agent takes the transfer.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub pending_transfer: Option<Box<PendingTransfer>>,
     /// The time of the visitor's last action.
     pub last_visitor_action_at: Timestamp,
     /// Whether an agent has had the conversation since it began to wait.
     pub was_served: bool,
     /// Alarms whose cause still exists, oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub raised_alarms: Vec<RaisedAlarmWithTime>,
     /// Set while the conversation is in the quick replies, and therefore not in its queue.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -48,14 +48,19 @@ pub struct ConversationSummary {
     /// Minutes that are added to the queue's priority.
     pub extra_priority_minutes: i32,
     /// Agents who declined or missed an offer. They are asked again only after the others.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub excluded_agents: Vec<AgentId>,
     /// The target agent of a transfer, and the time until which no other agent may take it.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub reserved_for: Option<(Participant, Timestamp)>,
     /// For the next agent.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub transfer_note: Option<Arc<str>>,
     /// Skills that a transfer requires, besides those that the queue requires.
+    #[serde(default, skip_serializing_if = "Skills::is_empty")]
     pub transfer_skills: Skills,
     /// Staff members who take part besides the assigned agent.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub guests: Vec<Participant>,
     /// Agents with an unanswered invitation or mention.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -64,17 +69,22 @@ pub struct ConversationSummary {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub mentioned_agents: Vec<AgentId>,
     /// The responsible agent, in any phase.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub assignee: Option<Participant>,
     /// The assignee, or else the previous one.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub last_agent: Option<Participant>,
     /// 1–5.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rating: Option<u8>,
     /// The stored summary of a live conversation may have an older one.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub last_customer_message: Option<MessagePreview>,
     /// Sorted.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tags: Vec<Arc<str>>,
     /// Pre-chat attributes. Most lists and all notifications leave them out.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub attributes: BTreeMap<Arc<str>, Arc<str>>,
     /// The signed-in customer. Left out together with `attributes`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -82,6 +92,7 @@ pub struct ConversationSummary {
     /// BCP 47 tag or empty.
     pub language: Arc<str>,
     /// How the visitor came, if known.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub channel: Option<Arc<str>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub consent: Option<Consent>,

@@ -42,6 +42,9 @@ pub(super) struct Uncommitted {
     pub(super) refusal: Option<AppendRefusal>,
     /// Requests that wait until all appends have finished.
     pub(super) waiting_requests: VecDeque<ShardRequest>,
+    /// The conversation was started without a load, so the journal may have one with its id. No
+    /// other request runs until the journal has accepted the first append.
+    pub(super) is_assumed_new: bool,
     /// The number of answers in `draft` and `appends`.
     deferred_reply_count: usize,
 }
@@ -219,6 +222,7 @@ impl Uncommitted {
     /// depends on.
     pub(super) fn must_wait_for_appends(&self, has_late_append: bool) -> bool {
         self.refusal.is_some()
+            || self.is_assumed_new
             || !self.waiting_requests.is_empty()
             || (has_late_append && !self.appends.is_empty())
     }
@@ -245,6 +249,7 @@ impl Uncommitted {
             return None;
         }
         self.deferred_reply_count -= oldest_append.deferred_replies.len();
+        self.is_assumed_new = false;
         self.appends.pop_front()
     }
 

@@ -99,6 +99,7 @@ impl Shard {
             self.slow_commit_threshold =
                 self.statistics.record_slow_commit(id, duration, self.turn_started_at);
         }
+        append.events.iter().for_each(|e| self.deps.first_records.keep_record(id, &e.record));
         self.queue_events_for_gateways(id, &append.events);
         self.queue_courier_notice(id, &append.events, append.summary.is_some());
         if let Some(summary) = append.summary {

@@ -22,6 +22,7 @@ mod visitor_presence;
 use crate::actor_map::ActorMap;
 use crate::change_notifier::ChangeNotifier;
 use crate::courier_notifier::CourierNotifier;
+use crate::first_records::FirstRecords;
 use crate::load_turns::LoadTurns;
 use crate::mailboxes::MailboxReceiver;
 use crate::metrics::SessionsMetrics;
@@ -79,6 +80,7 @@ pub(crate) struct ShardDeps {
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) notifier: ChangeNotifier,
     pub(crate) courier_notifier: Arc<CourierNotifier>,
+    pub(crate) first_records: Arc<FirstRecords>,
     pub(crate) load_turns: Arc<LoadTurns>,
     pub(crate) metrics: SessionsMetrics,
     pub(crate) removed_gateways: watch::Receiver<RemovedGateways>,
@@ -195,20 +197,20 @@ impl Shard {
             let (can_accept, busy_sites) = (self.can_accept_requests(), self.find_busy_sites());
             tokio::select! {
                 biased;
-                Some(finished_append) = self.appends_in_flight.next() => {
+                Some(finished_append) = self.appends_in_flight.next(), if !self.appends_in_flight.is_empty() => {
                     self.turn_started_at = Instant::now();
                     self.handle_finished_appends(finished_append);
                 }
-                Some(finished_append) = self.late_appends.next() => {
+                Some(finished_append) = self.late_appends.next(), if !self.late_appends.is_empty() => {
                     self.turn_started_at = Instant::now();
                     self.handle_late_append(finished_append);
                 }
-                Some(load_result) = self.loads_in_flight.next() => {
+                Some(load_result) = self.loads_in_flight.next(), if !self.loads_in_flight.is_empty() => {
                     self.turn_started_at = Instant::now();
                     self.handle_load_result(load_result);
                 }
-                Some(()) = self.background_tasks.next() => continue,
-                Some(save_result) = self.cursor_saves.next() => {
+                Some(()) = self.background_tasks.next(), if !self.background_tasks.is_empty() => continue,
+                Some(save_result) = self.cursor_saves.next(), if !self.cursor_saves.is_empty() => {
                     self.handle_saved_cursors(save_result);
                     continue;
                 }

@@ -32,6 +32,7 @@ impl Shard {
         waiting_requests: VecDeque<ShardRequest>,
         mut unsettled_appends: UnsettledAppends,
     ) {
+        self.deps.first_records.forget_conversation(id);
         let last_published = self.unpublished_after.remove(&id);
         unsettled_appends.last_published =
             unsettled_appends.last_published.into_iter().chain(last_published).min();
@@ -93,7 +94,8 @@ impl Shard {
     /// are then answered; the others run again, in order.
     pub(super) fn reload_after_refusal(&mut self, id: ConversationId, uncommitted: Uncommitted) {
         self.deps.metrics.conversations_reloaded.increment(1);
-        let Uncommitted { draft, mut appends, refusal, waiting_requests, .. } = uncommitted;
+        let Uncommitted { draft, mut appends, refusal, waiting_requests, is_assumed_new, .. } =
+            uncommitted;
         // No command runs after a refusal, so `draft` should be empty. If it is not, its answers
         // depend on the last append.
         if let Some(last) = appends.back_mut() {
@@ -116,7 +118,10 @@ impl Shard {
             Some(AppendRefusal::OutdatedState) | None => Duration::ZERO,
         };
         let first = appends.front().and_then(|append| append.events.first());
-        let last_published = first.map(|e| Seq::new(e.record.seq.get() - 1));
+        // The history of a conversation that was wrongly assumed to be new is no news.
+        let has_existed = is_assumed_new && refusal == Some(AppendRefusal::OutdatedState);
+        let last_published =
+            first.filter(|_| !has_existed).map(|e| Seq::new(e.record.seq.get() - 1));
         if let Some(head) = last_published {
             self.remember_durable_head(id, head);
         }

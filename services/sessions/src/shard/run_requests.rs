@@ -14,7 +14,7 @@ use frontdesk_core::conversation::{
     AlarmKind, AppliedCommand, Command, CommandError, CommandOutcome, Conversation,
     ConversationSummary, DueQueueAlarm, EventBody,
 };
-use frontdesk_core::ids::ConversationId;
+use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::{Audience, Origin, Principal, UserRole};
 use frontdesk_core::tickets::ConversationReference;
 use frontdesk_core::time::Timestamp;
@@ -79,10 +79,37 @@ impl Shard {
                         "the conversation is not in memory".into(),
                     ));
                 }
+                request if self.may_start_without_load(id, &request) => {
+                    self.start_without_load(id, request, now)
+                }
                 request => {
                     self.start_loading(id, VecDeque::from([request]), UnsettledAppends::default())
                 }
             },
+        }
+    }
+
+    fn may_start_without_load(&self, id: ConversationId, request: &ShardRequest) -> bool {
+        let ShardRequest::Command(pending_command) = request else { return false };
+        matches!(pending_command.envelope.command, Command::Start(_))
+            && self.deps.site_rules.are_loaded()
+            && self.late_appends.is_empty()
+            && !self.attached_gateways.contains_key(&id)
+            && !self.unpublished_after.contains_key(&id)
+            && !self.durable_heads.contains_key(&id)
+    }
+
+    /// If the conversation exists after all, the journal refuses the append, which causes a load.
+    fn start_without_load(&mut self, id: ConversationId, start: ShardRequest, now: Timestamp) {
+        self.actors.finish_load(id, Some(Box::new(ActiveConversation::new(None, Seq::ZERO))));
+        self.deps.metrics.conversations_in_memory.increment(1.0);
+        self.run_request(id, start, now);
+        match self.actors.get_mut(id).and_then(|active| active.uncommitted.as_mut()) {
+            Some(uncommitted) => uncommitted.is_assumed_new = true,
+            None => {
+                self.actors.remove_actor(id);
+                self.deps.metrics.conversations_in_memory.decrement(1.0);
+            }
         }
     }
 

@@ -56,6 +56,7 @@ impl Shard {
         self.detach_removed_gateways();
         self.send_head_beacons();
         self.evict_idle_conversations();
+        self.deps.first_records.forget_old_conversations(self.turn_started_at);
         self.report_mailbox_depth(self.mailbox.depth());
     }
 

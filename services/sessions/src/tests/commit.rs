@@ -176,14 +176,35 @@ async fn loads_of_a_busy_site_do_not_delay_another_site() {
     let fixture = SessionsFixture::start().await;
     let shard = ShardId::of_conversation(conversation_id(0));
     let mut ids = (0..).map(conversation_id).filter(|id| ShardId::of_conversation(*id) == shard);
-    let mut start_next =
-        |visitor: &Principal| fixture.submit_command(ids.next().unwrap(), visitor, start_command());
+    let mut load_next = |visitor: &Principal| {
+        fixture.submit_command(ids.next().unwrap(), visitor, Command::Resolve)
+    };
     fixture.journal.lock_state().load_delay = std::time::Duration::from_millis(10);
-    let busy_replies: Vec<_> = (0..1_000).map(|_| start_next(&test_visitor(1))).collect();
+    let busy_replies: Vec<_> = (0..1_000).map(|_| load_next(&test_visitor(1))).collect();
     run_ready_tasks().await;
     let quiet_visitor = Principal { site: "quiet".parse().unwrap(), ..test_visitor(2) };
-    start_next(&quiet_visitor).await.unwrap();
+    load_next(&quiet_visitor).await.unwrap_err();
     let loads = fixture.journal.lock_state().load_count;
     assert!(loads <= crate::load_turns::MAX_JOURNAL_LOADS_PER_SITE + 1, "{loads}");
-    assert!(futures::future::join_all(busy_replies).await.iter().all(Result::is_ok));
+    let replies = futures::future::join_all(busy_replies).await;
+    assert!(replies.iter().all(|reply| matches!(reply, Err(ApiError::NotFound(_)))));
+}
+
+#[tokio::test(start_paused = true)]
+async fn start_cannot_take_over_a_conversation_that_is_not_in_memory() {
+    let (first_owner, id) = (SessionsFixture::start().await, conversation_id(1));
+    first_owner.submit_command(id, &test_visitor(1), start_command()).await.unwrap();
+    let fixture = first_owner.start_next_owner().await;
+    fixture.journal.hold_appends(true);
+    let started = fixture.submit_command(id, &test_visitor(2), start_command());
+    run_ready_tasks().await;
+    // Its append would expect exactly the stored head.
+    let sent = fixture.submit_command(id, &test_visitor(2), message_command("m1"));
+    run_ready_tasks().await;
+    fixture.journal.hold_appends(false);
+    for reply in [started.await, sent.await] {
+        assert!(matches!(reply, Err(ApiError::NotFound(_))), "{reply:?}");
+    }
+    assert_eq!(fixture.stored_event_count(id), 2);
+    assert!(fixture.observer.observed_summaries().is_empty());
 }

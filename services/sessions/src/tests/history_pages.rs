@@ -1,5 +1,6 @@
 //! Tests of reading pages of events, and of the right to read them.
 
+use crate::first_records::FIRST_RECORDS_LIFETIME;
 use crate::testing::*;
 use frontdesk_core::ids::Seq;
 use frontdesk_rpc::{ApiError, ConversationOwner as _, EventPageQuery, Sessions as _};
@@ -46,9 +47,12 @@ async fn history_pages_work_in_both_directions() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn unreadable_journal_returns_unavailable() {
+async fn only_a_new_conversation_is_readable_without_the_journal() {
     let (fixture, id, _) = SessionsFixture::with_chat().await;
     fixture.journal.lock_state().reads_to_fail = 1;
+    assert!(fixture.sessions.read_event_page(history_query(id, None)).await.is_ok());
+    assert_eq!(fixture.journal.lock_state().load_count, 0);
+    tokio::time::sleep(FIRST_RECORDS_LIFETIME * 2).await;
     let page = fixture.sessions.read_event_page(history_query(id, None)).await;
     assert!(matches!(page, Err(ApiError::Unavailable { .. })));
     assert!(fixture.sessions.read_event_page(history_query(id, None)).await.is_ok());

@@ -1,6 +1,7 @@
 //! Tests of a journal that has lost acknowledged events.
 
 use crate::SessionsSettings;
+use crate::first_records::FIRST_RECORDS_LIFETIME;
 use crate::testing::{SessionsFixture, history_query, test_agent, test_visitor};
 use frontdesk_core::conversation::{Command, ErasedReason};
 use frontdesk_core::ids::{ConversationId, OfferId, Seq};
@@ -43,6 +44,7 @@ async fn next_message_reveals_the_loss() {
 #[tokio::test(start_paused = true)]
 async fn short_page_reveals_the_loss() {
     let (fixture, id) = lose_events(4).await;
+    sleep(FIRST_RECORDS_LIFETIME * 2).await;
     assert_eq!(read_after(&fixture, id, 0).await.unwrap().events.len(), 4);
     sleep(Duration::from_secs(2)).await;
     assert_eq!(fixture.bus.published_journal_losses(), [4]);

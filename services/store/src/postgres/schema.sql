@@ -46,11 +46,9 @@ CREATE TABLE conversations (
 );
 
 CREATE INDEX conversations_of_site ON conversations (site, updated_at);
-CREATE INDEX conversations_of_visitor ON conversations (site, visitor, updated_at);
-CREATE INDEX conversations_of_agent ON conversations (site, agent, updated_at)
-    WHERE agent IS NOT NULL;
-CREATE INDEX conversations_resolved_by ON conversations (site, last_agent, updated_at)
-    WHERE phase = 3;
+CREATE INDEX conversations_of_visitor ON conversations (visitor, updated_at);
+CREATE INDEX conversations_of_agent ON conversations (agent, updated_at) WHERE agent IS NOT NULL;
+CREATE INDEX conversations_resolved_by ON conversations (last_agent, updated_at) WHERE phase = 3;
 CREATE INDEX conversations_waiting ON conversations (site, queue, waiting_since)
     WHERE phase < 2;
 CREATE INDEX conversations_open ON conversations (updated_at) WHERE phase < 3;

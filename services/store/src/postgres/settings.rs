@@ -39,7 +39,8 @@ pub struct PostgresSettings {
     pub append_connections: u8,
     /// The minimum time between two commits on a connection that stores messages, 0–255. Messages
     /// that arrive meanwhile share a commit, and a message after a longer pause does not wait. A
-    /// higher value saves CPU time and delays acknowledgements.
+    /// higher value saves CPU time and delays acknowledgements. Above about 500 messages a second,
+    /// a connection waits up to four times as long.
     pub commit_interval_ms: u8,
     /// Connections of each `sessions`, `gateway`, `desk` and `courier` process for everything else.
     pub other_connections: u8,

@@ -34,7 +34,7 @@ use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
 use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
-use frontdesk_telemetry::tasks;
+use frontdesk_telemetry::tasks::{self, CallGatherer};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use parking_lot::Mutex;
@@ -47,6 +47,10 @@ use uuid::Uuid;
 
 /// How long `close` waits for queued appends.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
+/// Each shard saves its read cursors once a second. Saves within this time share a commit.
+const CURSOR_SAVE_INTERVAL: Duration = Duration::from_millis(100);
+
+type CursorSave = Vec<(ConversationId, ReadCursors)>;
 
 const CLAIM_SHARDS: &str = "SELECT lost_shard, owner_epoch FROM claim_shards($1, $2)";
 /// After a failover, the owner may save the state of events that the database has lost. Such a
@@ -68,6 +72,7 @@ pub struct PostgresJournal {
     /// For long queries and the steps of erasures.
     long_query_pool: PostgresPool,
     append_queues: Vec<Arc<AppendQueue>>,
+    cursor_saves: CallGatherer<CursorSave, (), JournalError>,
     worker_tasks: Mutex<Vec<JoinHandle<()>>>,
 }
 
@@ -89,7 +94,10 @@ impl PostgresJournal {
                 AppendWorker::new(append_pool.clone(), worker_number).run_append_loop(queue),
             ));
         }
-        Ok(Self { pool, long_query_pool, append_queues, worker_tasks: Mutex::new(worker_tasks) })
+        let (cursor_pool, worker_tasks) = (pool.clone(), Mutex::new(worker_tasks));
+        let upsert = move |saves| upsert_read_cursors(cursor_pool.clone(), saves);
+        let cursor_saves = CallGatherer::start("journal.cursors", CURSOR_SAVE_INTERVAL, upsert);
+        Ok(Self { pool, long_query_pool, append_queues, cursor_saves, worker_tasks })
     }
 
     /// Accepts no more appends, and waits a few seconds for the queued ones. May be called
@@ -289,23 +297,26 @@ impl Journal for PostgresJournal {
         &self,
         cursors: Vec<(ConversationId, ReadCursors)>,
     ) -> Result<(), JournalError> {
-        // A statement may name each row only once.
-        let mut furthest: BTreeMap<ConversationId, ReadCursors> = BTreeMap::new();
-        for (id, cursors) in cursors {
-            let merged = furthest.entry(id).or_default();
-            merged.visitor = merged.visitor.max(cursors.visitor);
-            merged.agent = merged.agent.max(cursors.agent);
-        }
-        if furthest.is_empty() {
-            return Ok(());
-        }
-        let shards: Vec<i16> =
-            furthest.keys().map(|id| shard_column_of_conversation(*id)).collect();
-        let ids: Vec<Uuid> = furthest.keys().map(|id| id.as_uuid()).collect();
-        let visitors: Vec<i64> = furthest.values().map(|c| i64::from(c.visitor.get())).collect();
-        let agents: Vec<i64> = furthest.values().map(|c| i64::from(c.agent.get())).collect();
-        let saved =
-            self.pool.query_rows(UPSERT_READ_CURSORS, &[&shards, &ids, &visitors, &agents]).await;
-        saved.map(|_| ()).map_err(statement_error_to_journal_error)
+        let saved = self.cursor_saves.call(cursors).await;
+        saved.unwrap_or_else(|| Err(JournalError::Unavailable("the journal is closed".into())))
     }
+}
+
+async fn upsert_read_cursors(
+    pool: PostgresPool,
+    saves: Vec<CursorSave>,
+) -> Result<Vec<()>, JournalError> {
+    // A statement may name each row only once.
+    let mut furthest: BTreeMap<ConversationId, ReadCursors> = BTreeMap::new();
+    for &(id, cursors) in saves.iter().flatten() {
+        let merged = furthest.entry(id).or_default();
+        merged.visitor = merged.visitor.max(cursors.visitor);
+        merged.agent = merged.agent.max(cursors.agent);
+    }
+    let shards: Vec<i16> = furthest.keys().map(|id| shard_column_of_conversation(*id)).collect();
+    let ids: Vec<Uuid> = furthest.keys().map(|id| id.as_uuid()).collect();
+    let visitors: Vec<i64> = furthest.values().map(|c| i64::from(c.visitor.get())).collect();
+    let agents: Vec<i64> = furthest.values().map(|c| i64::from(c.agent.get())).collect();
+    let saved = pool.query_rows(UPSERT_READ_CURSORS, &[&shards, &ids, &visitors, &agents]).await;
+    saved.map(|_| vec![(); saves.len()]).map_err(statement_error_to_journal_error)
 }

@@ -53,28 +53,30 @@ const SELECT_HEADS: &str = "SELECT coalesce((SELECT e.seq FROM events e
         WHERE e.shard = c.shard AND e.conversation = c.id ORDER BY e.first_seq DESC LIMIT 1), 0)
     FROM unnest($1::smallint[], $2::uuid[]) WITH ORDINALITY AS c (shard, id, n) ORDER BY c.n";
 const SELECT_SUMMARY: &str = "SELECT summary FROM conversations WHERE shard = $1 AND id = $2";
+/// `site || ''` hides the index of the site. A plan that was made for a small table may otherwise
+/// read all conversations of the site.
 const SELECT_SUMMARIES_BY_VISITOR: &str = "SELECT summary FROM conversations
-    WHERE site = $1 AND visitor = $2 ORDER BY updated_at DESC LIMIT $3";
+    WHERE site || '' = $1 AND visitor = $2 ORDER BY updated_at DESC LIMIT $3";
 /// Finds the visitor's rows first. Otherwise the planner may read all open conversations.
 const SELECT_SUMMARIES_OPEN_BY_VISITOR: &str = "WITH own AS MATERIALIZED (SELECT summary, phase
-        FROM conversations WHERE site = $1 AND visitor = $2)
+        FROM conversations WHERE site || '' = $1 AND visitor = $2)
     SELECT summary FROM own WHERE phase < 3 LIMIT $3";
 const SELECT_SUMMARIES_BY_VISITOR_CHANGED_SINCE: &str = "SELECT summary FROM conversations
-    WHERE site = $1 AND visitor = $2 AND (updated_at, id) > ($3, $4)
+    WHERE site || '' = $1 AND visitor = $2 AND (updated_at, id) > ($3, $4)
     ORDER BY updated_at, id LIMIT $5";
 /// Live conversations come first, so that a full inbox never hides one.
 const SELECT_SUMMARIES_BY_AGENT: &str = "SELECT summary FROM conversations
-    WHERE site = $1 AND agent = $2 ORDER BY phase = 4, updated_at DESC LIMIT $3";
+    WHERE site || '' = $1 AND agent = $2 ORDER BY phase = 4, updated_at DESC LIMIT $3";
 const SELECT_SUMMARIES_BY_AGENT_WITH_RESOLVED: &str = "SELECT summary FROM (
-        SELECT summary, updated_at FROM conversations WHERE site = $1 AND agent = $2
+        SELECT summary, updated_at FROM conversations WHERE site || '' = $1 AND agent = $2
         UNION ALL
         SELECT summary, updated_at FROM conversations
-            WHERE site = $1 AND last_agent = $2 AND phase = 3) AS theirs
+            WHERE site || '' = $1 AND last_agent = $2 AND phase = 3) AS theirs
     ORDER BY updated_at DESC LIMIT $3";
 const SELECT_SUMMARIES_WAITING_IN_QUEUE: &str = "SELECT summary FROM conversations
     WHERE site = $1 AND queue = $2 AND phase < 2 ORDER BY waiting_since LIMIT $3";
 const SELECT_SUMMARIES_WITH_IDS: &str =
-    "SELECT summary FROM conversations WHERE site = $1 AND id = ANY($2) LIMIT $3";
+    "SELECT summary FROM conversations WHERE site || '' = $1 AND id = ANY($2) LIMIT $3";
 const SELECT_TIMERS: &str = "SELECT summary FROM conversations
     WHERE phase = 4 AND (timer_at, id) > ($1, $2) AND timer_at < $3 ORDER BY timer_at, id LIMIT $4";
 const SELECT_SUMMARIES_BY_SITE: &str =
@@ -293,7 +295,7 @@ pub(super) async fn list_conversation_summaries(
             | ConversationListQuery::OpenChangedSince { .. }
             | ConversationListQuery::ChangedSince { .. }
     );
-    if shows_read_cursors {
+    if shows_read_cursors && !list.is_empty() {
         add_read_cursors_to_summaries(pool, &mut list).await?;
     }
     Ok(list)

@@ -2,10 +2,11 @@
 //! up to the size of a group. The sites take turns, so the backlog of one does not delay another.
 
 use super::writer_jobs::WriterJob;
+use crate::commit_pacing::interval_after_group;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::limits::fair_queue::FairQueue;
 use parking_lot::{Condvar, Mutex};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// Waiting jobs. At 100,000 appends a second, this is 80 ms of work. That is longer than a slow
 /// sync, but too short for a client to notice an outage.
@@ -19,6 +20,7 @@ const MIN_JOB_BYTES: usize = MAX_WAITING_BYTES / MAX_WAITING_JOBS;
 pub(super) const MAX_GROUP_RECORDS: usize = 1024;
 /// Bytes of one group. This keeps its changed pages within a quarter of the page cache.
 pub(super) const MAX_GROUP_BYTES: usize = 8 * 1024 * 1024;
+const LONGEST_COMMIT_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Why a job was not queued.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -44,6 +46,7 @@ struct WriteQueueState {
     waiting_jobs: FairQueue<Option<SiteId>, WriterJob>,
     writer_sleeps: bool,
     closed: bool,
+    next_group_at: Instant,
 }
 
 impl Default for WriteQueueState {
@@ -52,6 +55,7 @@ impl Default for WriteQueueState {
             waiting_jobs: FairQueue::new(MAX_WAITING_BYTES),
             writer_sleeps: false,
             closed: false,
+            next_group_at: Instant::now(),
         }
     }
 }
@@ -85,6 +89,11 @@ impl WriteQueue {
         timeout: Option<Duration>,
     ) -> Option<usize> {
         let mut state = self.state.lock();
+        let due_at = state.next_group_at;
+        if !state.closed && Instant::now() < due_at {
+            // New jobs do not end this wait, because `writer_sleeps` is not set.
+            self.job_available.wait_until(&mut state, due_at);
+        }
         while state.waiting_jobs.is_empty() {
             if state.closed {
                 return None;
@@ -108,6 +117,11 @@ impl WriteQueue {
             records += job.record_count();
             bytes += job.estimated_memory_bytes();
             group.push(job);
+        }
+        if state.waiting_jobs.is_empty() {
+            let appends = group.iter().filter(|job| matches!(job, WriterJob::Append(_))).count();
+            state.next_group_at =
+                Instant::now() + interval_after_group(appends, LONGEST_COMMIT_INTERVAL);
         }
         Some(state.waiting_jobs.len())
     }

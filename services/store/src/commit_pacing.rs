@@ -1,0 +1,28 @@
+//! Decides how long a busy journal gathers appends. A commit and the wake-ups that follow it cost
+//! as much as dozens of messages. A single writer must never wait for others who do not come.
+
+use std::time::Duration;
+
+/// The interval grows from commit to commit once more than 500 appends arrive in a second.
+const INTERVAL_PER_APPEND: Duration = Duration::from_millis(2);
+/// A group of this size gains little from more appends.
+const LARGE_GROUP_APPENDS: usize = 256;
+
+/// The time from the start of a commit with so many appends to the start of the next.
+pub(crate) fn interval_after_group(appends: usize, longest: Duration) -> Duration {
+    match appends {
+        2..LARGE_GROUP_APPENDS => longest.min(INTERVAL_PER_APPEND * (appends as u32 - 1)),
+        _ => Duration::ZERO,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn neither_a_single_writer_nor_a_backlog_waits() {
+        let millis = |appends| interval_after_group(appends, Duration::from_millis(10)).as_millis();
+        assert_eq!([0, 1, 2, 4, 100, 1_000].map(millis), [0, 0, 2, 6, 10, 0]);
+    }
+}
