@@ -167,9 +167,9 @@ def fill_lists(database, conversations, customers):
     template = json.dumps(real | own | {"visitor": real["visitor"] | {"id": "%(visitor)s"}})
     summary = lambda c: (template % c._asdict()).replace("None", real["id"])
     # The journal lists them as resolved long ago, so that no role looks for their events.
-    columns = "id, site, visitor, queue, phase, waiting_since, updated_at, summary, "
+    columns = "id, site, visitor, phase, updated_at, summary, "
     columns += "padding" if isinstance(database, Sqlite) else "shard"
-    database.insert("conversations", columns, ((c.id, "demo", c.visitor, c.queue, 3, 0, 0, summary(c), 0) for c in conversations))
+    database.insert("conversations", columns, ((c.id, "demo", c.visitor, 3, 0, summary(c), 0) for c in conversations))
 
     def inbox_row(c):
         times = [c.at, c.at, c.at, c.at + DAY_MS, c.at * 1000]

@@ -66,7 +66,6 @@ const WARNINGS_DURING_FAULTS: &[AllowedWarning] = &[
     ("sessions.shard_fenced", "an owner that has lost its shard stops this way"),
     ("gateway.reattach_failed", "the owner is unavailable; the gateway retries"),
     ("sessions.observer_failed", "queueing or routing is unavailable; it reconciles later"),
-    ("sessions.observer_timed_out", "queueing or routing is unavailable; it reconciles later"),
     (
         "gateway.agent_conversations_failed",
         "a shard's owner is unavailable; they are listed again later",

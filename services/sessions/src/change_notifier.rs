@@ -4,11 +4,14 @@
 
 use crate::metrics::SessionsMetrics;
 use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_rpc::{ConversationObserver, FairReceiver, FairSender, fair_channel};
+use frontdesk_rpc::{ConversationObserver, FairReceiver, FairSender, fair_channel, with_deadline};
 use frontdesk_telemetry::tasks::{self, Pacer};
+use futures::future::{FutureExt as _, join_all};
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::JoinHandle;
+use tokio::time::{Instant, sleep_until};
 use tracing::warn;
 
 /// The maximum number of waiting changes of one site: 8 MiB at about 1 KiB each.
@@ -19,10 +22,12 @@ const MAX_CHANGES_PER_NOTIFICATION: usize = 256;
 const NOTIFICATION_TIMEOUT: Duration = Duration::from_secs(5);
 /// While changes keep coming, those of this time share a notification.
 const NOTIFICATION_INTERVAL: Duration = Duration::from_millis(50);
+const ENDING_RETRY_DELAY: Duration = Duration::from_secs(3);
 
 #[derive(Clone)]
 pub(crate) struct ChangeNotifier {
-    changes: FairSender<Arc<ConversationSummary>>,
+    /// One for each observer, so that a slow one does not delay the other.
+    queues: Vec<FairSender<Arc<ConversationSummary>>>,
 }
 
 impl ChangeNotifier {
@@ -30,11 +35,12 @@ impl ChangeNotifier {
     pub(crate) fn start_notifier(
         observers: Vec<Arc<dyn ConversationObserver>>,
     ) -> (Self, JoinHandle<()>) {
-        let (changes, queued_changes) = fair_channel(MAX_QUEUED_CHANGES);
-        (
-            Self { changes },
-            tasks::spawn("sessions.notifier", notify_observers(queued_changes, observers)),
-        )
+        let connect = |observer| {
+            let (queue, queued_changes) = fair_channel(MAX_QUEUED_CHANGES);
+            (queue, notify_observer(queued_changes, observer))
+        };
+        let (queues, loops): (_, Vec<_>) = observers.into_iter().map(connect).unzip();
+        (Self { queues }, tasks::spawn("sessions.notifier", join_all(loops).map(drop)))
     }
 
     pub(crate) fn queue_changed_summary(
@@ -46,43 +52,47 @@ impl ChangeNotifier {
             true => summary,
             false => Arc::new(Arc::unwrap_or_clone(summary).without_attributes()),
         };
-        if self.changes.try_send(Some(summary.site.clone()), summary).is_err() {
-            metrics.dropped_notifications.increment(1);
+        for queue in &self.queues {
+            if queue.try_send(Some(summary.site.clone()), summary.clone()).is_err() {
+                metrics.dropped_notifications.increment(1);
+            }
         }
     }
 }
 
-async fn notify_observers(
+async fn notify_observer(
     mut queued_changes: FairReceiver<Arc<ConversationSummary>>,
-    observers: Vec<Arc<dyn ConversationObserver>>,
+    observer: Arc<dyn ConversationObserver>,
 ) {
-    let mut batch = Vec::with_capacity(MAX_CHANGES_PER_NOTIFICATION);
-    let mut pacer = Pacer::new(NOTIFICATION_INTERVAL);
-    while let Some(first) = queued_changes.recv().await {
-        // After a full batch, more changes wait already.
-        if batch.len() < MAX_CHANGES_PER_NOTIFICATION {
-            pacer.wait_for_turn().await;
-        }
-        batch.clear();
-        let waiting = std::iter::from_fn(|| queued_changes.try_recv());
-        batch.extend(std::iter::once(first).chain(waiting).take(MAX_CHANGES_PER_NOTIFICATION));
-        let notifications = observers.iter().map(|observer| {
-            let notification = observer.observe_changed_conversations(batch.clone());
-            tokio::time::timeout(NOTIFICATION_TIMEOUT, notification)
-        });
-        for result in futures::future::join_all(notifications).await {
-            match result {
-                Ok(Ok(())) => {}
-                Ok(Err(error)) => warn!(
-                    event = "sessions.observer_failed",
-                    %error,
-                    "failed to report changes to queueing or routing, its next check finds them"
-                ),
-                Err(_) => warn!(
-                    event = "sessions.observer_timed_out",
-                    "queueing or routing did not accept changes in time, its next check finds them"
-                ),
+    let (mut pacer, mut was_full) = (Pacer::new(NOTIFICATION_INTERVAL), false);
+    // A reconciler lists only live conversations, so it finds a lost ending late.
+    let (mut lost_endings, mut retry_at) = (VecDeque::new(), Instant::now());
+    loop {
+        let batch: Vec<_> = tokio::select! {
+            biased;
+            () = async { sleep_until(retry_at).await }, if !lost_endings.is_empty() => {
+                lost_endings.drain(..lost_endings.len().min(MAX_CHANGES_PER_NOTIFICATION)).collect()
             }
+            first = queued_changes.recv() => {
+                let Some(first) = first else { return };
+                if !was_full {
+                    pacer.wait_for_turn().await;
+                }
+                let waiting = std::iter::from_fn(|| queued_changes.try_recv());
+                std::iter::once(first).chain(waiting).take(MAX_CHANGES_PER_NOTIFICATION).collect()
+            }
+        };
+        was_full = batch.len() == MAX_CHANGES_PER_NOTIFICATION;
+        let call = observer.observe_changed_conversations(batch.clone());
+        if let Err(error) = with_deadline(NOTIFICATION_TIMEOUT, "queueing or routing", call).await {
+            warn!(
+                event = "sessions.observer_failed",
+                %error,
+                "failed to report changes to queueing or routing, its next check finds them"
+            );
+            lost_endings.extend(batch.into_iter().filter(|summary| !summary.phase.is_live()));
+            lost_endings.truncate(MAX_QUEUED_CHANGES);
+            retry_at = Instant::now() + ENDING_RETRY_DELAY;
         }
     }
 }

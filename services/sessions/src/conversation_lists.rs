@@ -41,9 +41,6 @@ pub(crate) fn list_query_from_filter(
         ConversationFilter::OfAgent { agent, include_resolved } => {
             ConversationListQuery::OfAgent { site: require_site()?, agent, include_resolved }
         }
-        ConversationFilter::InQueue(queue) => {
-            ConversationListQuery::InQueue(require_site()?, queue)
-        }
         ConversationFilter::WithIds(ids) => ConversationListQuery::WithIds(require_site()?, ids),
         ConversationFilter::AllOfSite => ConversationListQuery::AllOfSite(require_site()?),
         ConversationFilter::AllOpen => ConversationListQuery::AllOpen,
@@ -90,9 +87,7 @@ impl SessionsService {
             iter(rows).map(|row| self.load_current_summary(row)).buffered(MAX_CONCURRENT_REFRESHES);
         let mut list: Vec<ConversationSummary> = refreshed.try_collect().await?;
         list.retain(|summary| still_matches_query(summary, &query));
-        if !matches!(query, ConversationListQuery::InQueue(..)) {
-            list.sort_by_key(|summary| Reverse(summary.last_activity_at()));
-        }
+        list.sort_by_key(|summary| Reverse(summary.last_activity_at()));
         Ok(list)
     }
 
@@ -182,13 +177,6 @@ fn still_matches_query(summary: &ConversationSummary, query: &ConversationListQu
         | ConversationListQuery::OpenOfVisitor(..)
         | ConversationListQuery::Tickets(..)
         | ConversationListQuery::OfVisitorChangedSince { .. } => true,
-        ConversationListQuery::InQueue(_, queue) => {
-            summary.queue == *queue
-                && matches!(
-                    summary.phase,
-                    ConversationPhase::Waiting | ConversationPhase::Offered { .. }
-                )
-        }
         ConversationListQuery::OfAgent { agent, include_resolved, .. } => {
             let is_agent = |participant: Option<&Participant>| {
                 participant.and_then(Participant::agent_id) == Some(*agent)

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_core::ids::{AgentId, ConversationId, Epoch, QueueId, Seq, SiteId, VisitorId};
+use frontdesk_core::ids::{AgentId, ConversationId, Epoch, Seq, SiteId, VisitorId};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::tickets::{TicketFilter, TicketPosition};
@@ -172,8 +172,8 @@ pub struct StoredConversation {
     pub page_after_snapshot: RecordPage,
 }
 
-/// Selects conversations. Lists begin with the latest activity, but lists of waiting conversations
-/// begin with the longest wait. Snoozed conversations do not count as open here.
+/// Selects conversations. Lists begin with the latest activity. Snoozed conversations do not count
+/// as open here.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ConversationListQuery {
     OfVisitor(SiteId, VisitorId),
@@ -193,8 +193,6 @@ pub enum ConversationListQuery {
         /// Adds resolved conversations that the agent had last.
         include_resolved: bool,
     },
-    /// Conversations that wait in a queue or are offered from it.
-    InQueue(SiteId, QueueId),
     /// Those of these conversations that belong to a site, in any order.
     WithIds(SiteId, Vec<ConversationId>),
     /// All conversations of a site.

@@ -5,7 +5,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{
-    ConversationOpening, ConversationPhase, ConversationSummary, Event, has_room_to_open,
+    ConversationOpening, ConversationSummary, Event, has_room_to_open,
 };
 use frontdesk_core::ids::{ConversationId, NodeId, Seq, SiteId, VisitorId};
 use frontdesk_core::principal::{Audience, Principal, UserRole};
@@ -27,12 +27,9 @@ fn audience_of(reader: Option<&Principal>) -> Audience {
 }
 
 fn is_selected(summary: &ConversationSummary, filter: &ConversationFilter) -> bool {
-    let is_queued =
-        matches!(summary.phase, ConversationPhase::Waiting | ConversationPhase::Offered(_));
     match filter {
         ConversationFilter::OfVisitor(visitor) => summary.visitor.id == visitor.as_uuid(),
         ConversationFilter::OfAgent { agent, .. } => summary.working_agent() == Some(*agent),
-        ConversationFilter::InQueue(queue) => is_queued && summary.queue == *queue,
         ConversationFilter::WithIds(ids) => ids.contains(&summary.id),
         ConversationFilter::AllOfSite => true,
         ConversationFilter::AllOpen => summary.phase.is_live(),

@@ -11,9 +11,7 @@ use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{
     CommandEnvelope, CommandOutcome, ConversationOpening, ConversationSummary,
 };
-use frontdesk_core::ids::{
-    AgentId, ConversationId, Epoch, NodeId, QueueId, Seq, SiteId, VisitorId,
-};
+use frontdesk_core::ids::{AgentId, ConversationId, Epoch, NodeId, Seq, SiteId, VisitorId};
 use frontdesk_core::presence::NodeRole;
 use frontdesk_core::principal::{Audience, Principal};
 use frontdesk_core::rules::{MAX_COUNTED_CHATS, count_chats_up_to};
@@ -180,8 +178,6 @@ pub enum ConversationFilter {
         /// Include resolved conversations that this agent had last.
         include_resolved: bool,
     },
-    /// Conversations that wait in a queue or are offered from it.
-    InQueue(QueueId),
     /// Those of these conversations that belong to the site.
     WithIds(Vec<ConversationId>),
     /// All conversations of the site.

@@ -103,11 +103,14 @@ impl Bus for RecordingBus {
 
 /// Records the summaries that it receives.
 #[derive(Default)]
-pub(crate) struct RecordingObserver(Mutex<Vec<Arc<ConversationSummary>>>);
+pub(crate) struct RecordingObserver {
+    summaries: Mutex<Vec<Arc<ConversationSummary>>>,
+    pub(crate) next_refusal: Mutex<Option<ApiError>>,
+}
 
 impl RecordingObserver {
     pub(crate) fn observed_summaries(&self) -> Vec<Arc<ConversationSummary>> {
-        self.0.lock().unwrap().clone()
+        self.summaries.lock().unwrap().clone()
     }
 }
 
@@ -117,7 +120,8 @@ impl ConversationObserver for RecordingObserver {
         &self,
         changed: Vec<Arc<ConversationSummary>>,
     ) -> Result<(), ApiError> {
-        self.0.lock().unwrap().extend(changed);
+        self.next_refusal.lock().unwrap().take().map_or(Ok(()), Err)?;
+        self.summaries.lock().unwrap().extend(changed);
         Ok(())
     }
 }

@@ -208,3 +208,14 @@ async fn start_cannot_take_over_a_conversation_that_is_not_in_memory() {
     assert_eq!(fixture.stored_event_count(id), 2);
     assert!(fixture.observer.observed_summaries().is_empty());
 }
+
+#[tokio::test(start_paused = true)]
+async fn refused_notice_of_an_ending_is_repeated() {
+    let (fixture, id, visitor) = SessionsFixture::with_chat().await;
+    run_ready_tasks().await;
+    *fixture.observer.next_refusal.lock().unwrap() = Some(ApiError::unavailable("it is busy"));
+    fixture.submit_command(id, &visitor, Command::Resolve).await.unwrap();
+    tokio::time::sleep(std::time::Duration::from_secs(10)).await;
+    let observed = fixture.observer.observed_summaries();
+    assert_eq!(observed.iter().filter(|summary| !summary.phase.is_live()).count(), 1);
+}

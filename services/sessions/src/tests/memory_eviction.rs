@@ -198,7 +198,6 @@ async fn lists_omit_changed_conversations_and_sort_newest_first() {
         list.iter().map(|summary| summary.id).collect::<Vec<_>>()
     };
     assert_eq!(list(ConversationFilter::AllOfSite).await, [first, second]);
-    assert_eq!(list(ConversationFilter::InQueue("sales".parse().unwrap())).await, []);
     let of_agent = |n, include_resolved| ConversationFilter::OfAgent {
         agent: AgentId::from_uuid(test_agent(n).id),
         include_resolved,

@@ -8,7 +8,7 @@ use super::sample_data::{
 };
 use crate::journal::{Append, AppendOutcome, ConversationListQuery, Journal, ReadCursors};
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
-use frontdesk_core::ids::{ConversationId, QueueId, Seq};
+use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Participant;
 use frontdesk_core::time::Timestamp;
 use std::sync::Arc;
@@ -19,10 +19,6 @@ async fn list_conversation_ids(
 ) -> Vec<ConversationId> {
     let all = journal.list_conversation_summaries(query, 100).await.expect("readable");
     all.iter().map(|summary| summary.id).collect()
-}
-
-fn queue_id(name: &str) -> QueueId {
-    name.parse().expect("a queue")
 }
 
 fn on_second_site(summary: ConversationSummary) -> ConversationSummary {
@@ -145,39 +141,6 @@ pub async fn agent_list_has_current_and_optionally_resolved(subject: &mut dyn Jo
     let assignee = Some(me.clone());
     append_with_summary(&*journal, 1, ConversationSummary { assignee, ..mail }).await;
     assert_eq!(list_conversation_ids(&*journal, mine(false)).await, [offer, ended], "live first");
-}
-
-/// Conversations that wait in the queue or are offered from it, longest wait first.
-pub async fn queue_list_begins_with_longest_wait(subject: &mut dyn JournalSubject) {
-    let journal = subject.journal();
-    let [late, early, being_offered, in_other_queue, with_agent] =
-        [(); 5].map(|()| new_conversation_id());
-    let summary_waiting_since = |id, at, since, phase| ConversationSummary {
-        waiting_since: Timestamp::from_millis(since),
-        phase,
-        ..waiting_summary(id, visitor_id(1), at)
-    };
-    for summary in [
-        summary_waiting_since(late, 50, 9, ConversationPhase::Waiting),
-        summary_waiting_since(early, 40, 1, ConversationPhase::Waiting),
-        summary_waiting_since(being_offered, 60, 5, offered_phase(&sample_agent(1))),
-        summary_waiting_since(with_agent, 60, 2, assigned_phase(&sample_agent(1))),
-    ] {
-        append_with_summary(&*journal, 0, summary).await;
-    }
-    let sales = ConversationSummary {
-        queue: queue_id("sales"),
-        ..summary_waiting_since(in_other_queue, 1, 1, ConversationPhase::Waiting)
-    };
-    append_with_summary(&*journal, 0, sales).await;
-    let general = ConversationListQuery::InQueue(site_id("one"), queue_id("general"));
-    assert_eq!(
-        list_conversation_ids(&*journal, general.clone()).await,
-        [early, being_offered, late]
-    );
-    let assigned = summary_waiting_since(early, 70, 1, assigned_phase(&sample_agent(1)));
-    append_with_summary(&*journal, 1, assigned).await;
-    assert_eq!(list_conversation_ids(&*journal, general).await, [being_offered, late]);
 }
 
 /// In the order of their last change, page by page.

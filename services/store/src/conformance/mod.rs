@@ -86,7 +86,6 @@ macro_rules! journal_conformance {
             visitor_lists_are_paged_or_have_only_open_conversations,
             changed_conversations_are_paged_by_change_time,
             agent_list_has_current_and_optionally_resolved,
-            queue_list_begins_with_longest_wait,
             open_list_includes_all_sites,
             ticket_lists_are_paged_in_the_order_of_their_filter,
             snoozed_conversations_are_not_listed_as_open,

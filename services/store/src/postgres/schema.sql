@@ -34,11 +34,9 @@ CREATE TABLE conversations (
     id uuid NOT NULL,
     site text NOT NULL,
     visitor uuid NOT NULL,
-    queue text NOT NULL,
     phase smallint NOT NULL,
     agent uuid,
     last_agent uuid,
-    waiting_since bigint NOT NULL,
     updated_at bigint NOT NULL,
     timer_at bigint NOT NULL DEFAULT 0,
     summary text NOT NULL,
@@ -49,8 +47,6 @@ CREATE INDEX conversations_of_site ON conversations (site, updated_at);
 CREATE INDEX conversations_of_visitor ON conversations (visitor, updated_at);
 CREATE INDEX conversations_of_agent ON conversations (agent, updated_at) WHERE agent IS NOT NULL;
 CREATE INDEX conversations_resolved_by ON conversations (last_agent, updated_at) WHERE phase = 3;
-CREATE INDEX conversations_waiting ON conversations (site, queue, waiting_since)
-    WHERE phase < 2;
 CREATE INDEX conversations_open ON conversations (updated_at) WHERE phase < 3;
 CREATE INDEX conversations_timers ON conversations (timer_at, id) WHERE phase = 4;
 
@@ -119,8 +115,8 @@ CREATE FUNCTION append_group(
     e_batch integer[], e_first bigint[], e_last bigint[], e_public boolean[],
     e_key_hashes bytea[], e_records bytea[],
     k_batch integer[], k_hash bytea[], k_seq bigint[],
-    s_batch integer[], s_site text[], s_visitor uuid[], s_queue text[], s_phase smallint[],
-    s_agent uuid[], s_last_agent uuid[], s_waiting bigint[], s_updated bigint[], s_summary text[],
+    s_batch integer[], s_site text[], s_visitor uuid[], s_phase smallint[],
+    s_agent uuid[], s_last_agent uuid[], s_updated bigint[], s_summary text[],
     s_timer bigint[]
 ) RETURNS TABLE (batch integer, owner_epoch bigint, head bigint, duplicate_of bigint)
 LANGUAGE plpgsql
@@ -170,19 +166,17 @@ BEGIN
         AS e (batch, first_seq, seq, has_public_record, key_hashes, records);
 
     IF cardinality(s_batch) > 0 THEN
-        INSERT INTO conversations (shard, id, site, visitor, queue, phase, agent, last_agent,
-            waiting_since, updated_at, summary, timer_at)
-        SELECT b_shard[s.batch], b_conversation[s.batch], s.site, s.visitor, s.queue, s.phase,
-            s.agent, s.last_agent, s.waiting, s.updated, s.summary, s.timer
-        FROM unnest(s_batch, s_site, s_visitor, s_queue, s_phase, s_agent, s_last_agent,
-            s_waiting, s_updated, s_summary, s_timer)
-            AS s (batch, site, visitor, queue, phase, agent, last_agent, waiting, updated, summary,
-                timer)
+        INSERT INTO conversations (shard, id, site, visitor, phase, agent, last_agent,
+            updated_at, summary, timer_at)
+        SELECT b_shard[s.batch], b_conversation[s.batch], s.site, s.visitor, s.phase,
+            s.agent, s.last_agent, s.updated, s.summary, s.timer
+        FROM unnest(s_batch, s_site, s_visitor, s_phase, s_agent, s_last_agent,
+            s_updated, s_summary, s_timer)
+            AS s (batch, site, visitor, phase, agent, last_agent, updated, summary, timer)
         ON CONFLICT (id, shard) DO UPDATE SET
-            site = excluded.site, visitor = excluded.visitor, queue = excluded.queue,
+            site = excluded.site, visitor = excluded.visitor,
             phase = excluded.phase, agent = excluded.agent, last_agent = excluded.last_agent,
-            waiting_since = excluded.waiting_since, updated_at = excluded.updated_at,
-            summary = excluded.summary, timer_at = excluded.timer_at;
+            updated_at = excluded.updated_at, summary = excluded.summary, timer_at = excluded.timer_at;
     END IF;
 END $$;
 

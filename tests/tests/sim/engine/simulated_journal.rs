@@ -5,7 +5,7 @@ use super::simulated_time_and_randomness::elapsed_ms;
 use super::simulation_plan::SimulatedBug;
 use async_trait::async_trait;
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
+use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
 use frontdesk_store::conformance::JournalModel;
 use frontdesk_store::journal::{
@@ -145,9 +145,6 @@ impl SimulatedJournalData {
 
     fn list_summaries(&self, query: &ConversationListQuery) -> Vec<Arc<ConversationSummary>> {
         let is_open = |row: &ConversationSummary| row.phase.is_live();
-        let is_waiting = |row: &ConversationSummary| {
-            matches!(row.phase, ConversationPhase::Waiting | ConversationPhase::Offered(_))
-        };
         let is_wanted = |row: &&Arc<ConversationSummary>| match query {
             ConversationListQuery::OfVisitor(site, visitor) => {
                 row.site == *site && row.visitor.id == visitor.as_uuid()
@@ -165,9 +162,6 @@ impl SimulatedJournalData {
                     *include_resolved && row.last_agent.as_ref().is_some_and(is_this_agent);
                 row.site == *site && (row.working_agent() == Some(*agent) || was_last_agent)
             }
-            ConversationListQuery::InQueue(site, queue) => {
-                row.site == *site && row.queue == *queue && is_waiting(row)
-            }
             ConversationListQuery::WithIds(site, ids) => row.site == *site && ids.contains(&row.id),
             ConversationListQuery::AllOfSite(site) => row.site == *site,
             ConversationListQuery::ChangedSince { site, changed_since, after_id } => {
@@ -182,9 +176,6 @@ impl SimulatedJournalData {
         let mut rows: Vec<Arc<ConversationSummary>> =
             self.content.summaries.values().filter(is_wanted).cloned().collect();
         match query {
-            ConversationListQuery::InQueue(..) => {
-                rows.sort_by_key(|row| row.waiting_since);
-            }
             ConversationListQuery::ChangedSince { .. }
             | ConversationListQuery::OpenChangedSince { .. } => {
                 rows.sort_by_key(|row| (row.last_event_at, row.id))

@@ -46,11 +46,9 @@ struct SummaryColumns<'a> {
     batch_number: Vec<i32>,
     site: Vec<&'a str>,
     visitor: Vec<Uuid>,
-    queue: Vec<&'a str>,
     phase: Vec<i16>,
     agent: Vec<Option<Uuid>>,
     last_agent: Vec<Option<Uuid>>,
-    waiting_since: Vec<i64>,
     updated_at: Vec<i64>,
     json: Vec<&'a str>,
     timer_at: Vec<i64>,
@@ -90,7 +88,7 @@ impl<'a> AppendColumns<'a> {
         columns
     }
 
-    pub(super) fn as_query_params(&self) -> [&(dyn ToSql + Sync); 26] {
+    pub(super) fn as_query_params(&self) -> [&(dyn ToSql + Sync); 24] {
         let (e, k, s) = (&self.events, &self.late_keys, &self.summaries);
         [
             &self.locked_shards,
@@ -111,11 +109,9 @@ impl<'a> AppendColumns<'a> {
             &s.batch_number,
             &s.site,
             &s.visitor,
-            &s.queue,
             &s.phase,
             &s.agent,
             &s.last_agent,
-            &s.waiting_since,
             &s.updated_at,
             &s.json,
             &s.timer_at,
@@ -129,11 +125,9 @@ impl<'a> SummaryColumns<'a> {
         self.batch_number.push(batch_number);
         self.site.push(summary.site.as_str());
         self.visitor.push(summary.visitor.id);
-        self.queue.push(summary.queue.as_str());
         self.phase.push(i16::from(phase_code(&summary.phase)));
         self.agent.push(summary.working_agent().map(|id| id.as_uuid()));
         self.last_agent.push(summary.last_agent.as_ref().and_then(agent));
-        self.waiting_since.push(time_to_column(summary.waiting_since));
         self.updated_at.push(time_to_column(summary.last_event_at));
         self.json.push(json);
         let timer_at = timer_column(summary);

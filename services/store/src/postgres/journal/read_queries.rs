@@ -73,8 +73,6 @@ const SELECT_SUMMARIES_BY_AGENT_WITH_RESOLVED: &str = "SELECT summary FROM (
         SELECT summary, updated_at FROM conversations
             WHERE site || '' = $1 AND last_agent = $2 AND phase = 3) AS theirs
     ORDER BY updated_at DESC LIMIT $3";
-const SELECT_SUMMARIES_WAITING_IN_QUEUE: &str = "SELECT summary FROM conversations
-    WHERE site = $1 AND queue = $2 AND phase < 2 ORDER BY waiting_since LIMIT $3";
 const SELECT_SUMMARIES_WITH_IDS: &str =
     "SELECT summary FROM conversations WHERE site || '' = $1 AND id = ANY($2) LIMIT $3";
 const SELECT_TIMERS: &str = "SELECT summary FROM conversations
@@ -246,13 +244,6 @@ pub(super) async fn list_conversation_summaries(
                 SELECT_SUMMARIES_BY_AGENT
             };
             pool.query_rows(sql, &[&site.as_str(), &agent.as_uuid(), &limit]).await
-        }
-        ConversationListQuery::InQueue(site, queue) => {
-            pool.query_rows(
-                SELECT_SUMMARIES_WAITING_IN_QUEUE,
-                &[&site.as_str(), &queue.as_str(), &limit],
-            )
-            .await
         }
         ConversationListQuery::WithIds(site, ids) => {
             let ids: Vec<Uuid> = ids.iter().map(|id| id.as_uuid()).collect();

@@ -24,13 +24,11 @@ const SELECT_EPOCH: &str = "SELECT epoch FROM shards WHERE shard = ?1";
 const RAISE_EPOCH: &str = "INSERT INTO shards (shard, epoch) VALUES (?1, ?2)
     ON CONFLICT (shard) DO UPDATE SET epoch = excluded.epoch";
 const PUT_SUMMARY: &str = "INSERT INTO conversations
-    (id, site, visitor, queue, phase, agent, last_agent, waiting_since, updated_at, summary,
-        timer_at)
-    VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11)
-    ON CONFLICT (id) DO UPDATE SET visitor = excluded.visitor, queue = excluded.queue,
+    (id, site, visitor, phase, agent, last_agent, updated_at, summary, timer_at)
+    VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)
+    ON CONFLICT (id) DO UPDATE SET visitor = excluded.visitor,
         phase = excluded.phase, agent = excluded.agent, last_agent = excluded.last_agent,
-        waiting_since = excluded.waiting_since, updated_at = excluded.updated_at,
-        summary = excluded.summary, timer_at = excluded.timer_at";
+        updated_at = excluded.updated_at, summary = excluded.summary, timer_at = excluded.timer_at";
 const PUT_SNAPSHOT: &str = "INSERT INTO snapshots (conversation, seq, payload)
     VALUES (?1, ?2, ?3)
     ON CONFLICT (conversation) DO UPDATE SET seq = excluded.seq, payload = excluded.payload
@@ -274,11 +272,9 @@ impl<'w> GroupTransaction<'w> {
             summary.id.as_bytes(),
             summary.site.as_str(),
             summary.visitor.id.as_bytes(),
-            summary.queue.as_str(),
             phase,
             agent.as_ref().map(AgentId::as_bytes),
             last_agent.as_ref().map(AgentId::as_bytes),
-            summary.waiting_since.as_millis().cast_signed(),
             summary.last_event_at.as_millis().cast_signed(),
             json,
             timer_at,

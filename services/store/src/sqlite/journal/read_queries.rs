@@ -52,8 +52,6 @@ const SELECT_SUMMARIES_BY_AGENT_WITH_RESOLVED: &str = "SELECT summary FROM (
         SELECT summary, updated_at FROM conversations
             WHERE site = ?1 AND last_agent = ?2 AND phase = 3)
     ORDER BY updated_at DESC LIMIT ?3";
-const SELECT_SUMMARIES_WAITING_IN_QUEUE: &str = "SELECT summary FROM conversations
-    WHERE site = ?1 AND queue = ?2 AND phase < 2 ORDER BY waiting_since LIMIT ?3";
 /// The `+` keeps SQLite from reading the index of the whole site.
 const SELECT_SUMMARIES_WITH_IDS: &str = "SELECT summary FROM conversations
     WHERE +site = ?1 AND id IN (SELECT unhex(value, '-') FROM json_each(?2)) LIMIT ?3";
@@ -297,10 +295,6 @@ pub(super) fn list_conversation_summaries(
                 params![site.as_str(), agent.as_bytes(), limit],
             )
         }
-        ConversationListQuery::InQueue(site, queue) => query_summaries(
-            cached(SELECT_SUMMARIES_WAITING_IN_QUEUE)?,
-            params![site.as_str(), queue.as_str(), limit],
-        ),
         ConversationListQuery::WithIds(site, ids) => query_summaries(
             cached(SELECT_SUMMARIES_WITH_IDS)?,
             params![site.as_str(), serde_json::json!(ids).to_string(), limit],

@@ -52,11 +52,9 @@ CREATE TABLE conversations (
     id BLOB NOT NULL UNIQUE,
     site TEXT NOT NULL,
     visitor BLOB NOT NULL,
-    queue TEXT NOT NULL,
     phase INTEGER NOT NULL,
     agent BLOB,
     last_agent BLOB,
-    waiting_since INTEGER NOT NULL,
     updated_at INTEGER NOT NULL,
     timer_at INTEGER NOT NULL DEFAULT 0,
     padding BLOB NOT NULL DEFAULT (zeroblob(4096)),
@@ -69,8 +67,6 @@ CREATE INDEX conversations_of_agent ON conversations (site, agent, updated_at, i
     WHERE agent IS NOT NULL;
 CREATE INDEX conversations_resolved_by ON conversations (site, last_agent, updated_at, id)
     WHERE phase = 3;
-CREATE INDEX conversations_waiting ON conversations (site, queue, waiting_since, id)
-    WHERE phase < 2;
 CREATE INDEX conversations_open ON conversations (updated_at, id) WHERE phase < 3;
 CREATE INDEX conversations_timers ON conversations (timer_at, id) WHERE phase = 4;
 
