@@ -8,10 +8,8 @@ use crate::raft::{PresenceGroup, RaftTransport, VoterDisk};
 use async_trait::async_trait;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{Epoch, NodeId, SiteId};
-use frontdesk_core::presence::{
-    AgentKey, AgentView, NodeRole, PresenceAction, PresenceReply, RequestId,
-};
-use frontdesk_rpc::{ApiError, Clock, PresenceBackend, PresenceChange};
+use frontdesk_core::presence::{AgentKey, AgentView, NodeRole, PresenceAction, PresenceReply};
+use frontdesk_rpc::{ApiError, Clock, PresenceBackend, PresenceChange, ProposalSender};
 use frontdesk_telemetry::tasks;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
@@ -20,11 +18,11 @@ use std::sync::Arc;
 use std::time::Instant;
 use tokio::sync::broadcast;
 use tokio::task::JoinHandle;
-use uuid::Uuid;
 
 /// The presence role of this process. `shutdown` stops it.
 pub struct PresenceService {
     group: PresenceGroup,
+    proposals: ProposalSender,
     /// Expiry, metrics, placement and the watch over the disk. They must be stopped before the group.
     tasks: Mutex<Vec<JoinHandle<()>>>,
 }
@@ -96,7 +94,8 @@ impl PresenceService {
                     placement_loop::run_placement_loop(group.clone(), clock, ttl),
                 ));
             }
-            Ok(Arc::new(Self { group, tasks: Mutex::new(tasks) }))
+            let proposals = ProposalSender::start(Arc::new(group.clone()));
+            Ok(Arc::new(Self { group, proposals, tasks: Mutex::new(tasks) }))
         }
         .boxed()
     }
@@ -152,19 +151,17 @@ impl PresenceService {
 
 #[async_trait]
 impl PresenceBackend for PresenceService {
-    /// Creates a new request id. The group uses the same id for its retries.
     async fn propose_action(&self, action: PresenceAction) -> Result<PresenceReply, ApiError> {
         let name = action.action_name();
         let started = Instant::now();
-        let request = RequestId::from_uuid(Uuid::now_v7());
-        let answer = self.group.propose_action(request, action).await;
+        let answer = self.proposals.propose_action(action).await;
         let outcome = match &answer {
             Ok(PresenceReply::Refused(_)) => ProposalOutcome::Refused,
             Ok(_) => ProposalOutcome::Accepted,
             Err(_) => ProposalOutcome::Failed,
         };
         metrics::record_command(name, outcome, started.elapsed());
-        answer.map_err(ApiError::from)
+        answer
     }
 
     async fn find_agent_view(&self, key: AgentKey) -> Result<Option<AgentView>, ApiError> {

@@ -22,7 +22,7 @@ async fn single_voter_restores_state_after_restart() {
     let first = new_request_id();
     let reserved =
         group.propose_action(first, reserve_action(0)).await.expect("cannot propose the action");
-    assert!(matches!(reserved, PresenceReply::Agent(ref a) if a.used_slots == 1), "{reserved:?}");
+    assert_eq!(reserved, PresenceReply::Done);
     cluster.stop_voter(1).await;
     assert_eq!(
         group.propose_action(new_request_id(), reserve_action(1)).await,
@@ -90,9 +90,9 @@ async fn refused_action_returns_reply_and_changes_are_published() {
     let group = cluster.start_voter(1).await;
     let mut changes = group.subscribe_agent_changes();
     bring_agent_online(&group, 1).await;
-    propose(&group, reserve_action(0)).await;
-    let refused = propose(&group, reserve_action(1)).await;
-    assert_eq!(refused, PresenceReply::Refused(PresenceRefusal::NoRoom));
+    let proposals = [0, 1].map(|n| (new_request_id(), reserve_action(n)));
+    let replies = vec![PresenceReply::Done, PresenceReply::Refused(PresenceRefusal::NoRoom)];
+    assert_eq!(group.propose_actions(proposals.into()).await, Ok(replies));
     let mut loads = Vec::new();
     while let Ok(change) = changes.try_recv() {
         loads.push(change.agent.used_slots);
@@ -122,7 +122,7 @@ async fn three_voters_continue_after_leader_stops() {
         group.propose_action(new_request_id(), reserve_action(0)).await.ok()
     })
     .await;
-    assert!(matches!(reply, PresenceReply::Agent(ref a) if a.used_slots == 1), "{reply:?}");
+    assert_eq!(reply, PresenceReply::Done);
 
     // The old leader returns and receives the changes.
     let restarted = cluster.start_voter(leader).await;

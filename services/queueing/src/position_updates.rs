@@ -19,7 +19,12 @@ const MAX_EXACT_POSITION: u32 = 20;
 /// Otherwise each served visitor could cause 20,000 irrelevant updates.
 const MIN_CHANGE_DIVISOR: u64 = 20;
 
+/// Otherwise a long queue that moves fast would cause 20 updates for each served visitor.
+pub(crate) const MAX_UPDATES_AT_ONCE: usize = 500;
+
 struct SentPositionUpdate {
+    /// The value of `selection_count` at that time.
+    selection: u64,
     position: QueuePosition,
     /// The first estimate sent, to measure its accuracy later.
     first_estimate: Option<WaitEstimate>,
@@ -27,37 +32,42 @@ struct SentPositionUpdate {
 
 #[derive(Default)]
 pub(crate) struct PositionUpdateFilter {
+    selection_count: u64,
     last_updates: HashMap<ConversationId, SentPositionUpdate>,
 }
 
 impl PositionUpdateFilter {
     /// Receives the positions of all waiting conversations of a site. Returns those whose visitors
-    /// need an update, and forgets conversations that no longer wait.
+    /// need an update, and forgets conversations that no longer wait. If too many need one, the
+    /// front comes first, then those with the oldest update.
     pub(crate) fn select_updates(
         &mut self,
-        positions: Vec<(ConversationId, QueuePosition)>,
+        mut positions: Vec<(ConversationId, QueuePosition)>,
     ) -> Vec<(ConversationId, QueuePosition)> {
+        self.selection_count += 1;
         let mut previous_updates = std::mem::take(&mut self.last_updates);
-        let mut updates = Vec::new();
-        for (conversation, position) in positions {
-            let previous = previous_updates.remove(&conversation);
-            let first_sent = previous.as_ref().and_then(|sent| sent.first_estimate);
+        self.last_updates.reserve(previous_updates.len());
+        positions.retain(|(conversation, position)| {
+            let Some(sent) = previous_updates.remove(conversation) else { return true };
+            let sent = self.last_updates.entry(*conversation).or_insert(sent);
+            is_relevant_change(&sent.position, position)
+        });
+        if positions.len() > MAX_UPDATES_AT_ONCE {
+            positions.sort_by_cached_key(|(conversation, position)| {
+                let selection = self.last_updates.get(conversation).map(|sent| sent.selection);
+                (position.position > MAX_EXACT_POSITION, selection)
+            });
+            positions.truncate(MAX_UPDATES_AT_ONCE);
+        }
+        for (conversation, position) in positions.iter().cloned() {
             let estimate = position.estimated_wait.zip(position.estimated_wait_p90);
             let estimate = estimate.map(|(mean, upper)| WaitEstimate { mean, p90: upper });
-            let first_estimate = first_sent.or(estimate);
-            let sent_position = match previous {
-                Some(sent) if !is_relevant_change(&sent.position, &position) => sent.position,
-                _ => {
-                    updates.push((conversation, position.clone()));
-                    position
-                }
-            };
-            self.last_updates.insert(
-                conversation,
-                SentPositionUpdate { position: sent_position, first_estimate },
-            );
+            let first_estimate = self.first_sent_estimate(conversation).or(estimate);
+            let selection = self.selection_count;
+            let sent = SentPositionUpdate { selection, position, first_estimate };
+            self.last_updates.insert(conversation, sent);
         }
-        updates
+        positions
     }
 
     /// The first estimate that the visitor received.
@@ -155,6 +165,14 @@ mod tests {
         });
         // 20,000 × 0.95ⁿ = 20 after 135 updates, followed by one for each of the last 20 positions.
         assert!((100..250).contains(&sent.count()));
+    }
+
+    #[test]
+    fn long_queue_gets_its_updates_in_parts() {
+        let mut filter = PositionUpdateFilter::default();
+        let id = |n: u32| ConversationId::from_uuid(Uuid::from_u128(n.into()));
+        let queue: Vec<_> = (1..=700).map(|n| (id(n), position_at(n))).collect();
+        assert_eq!([(); 3].map(|()| filter.select_updates(queue.clone()).len()), [500, 200, 0]);
     }
 
     #[test]

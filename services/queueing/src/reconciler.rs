@@ -49,6 +49,9 @@ pub(crate) struct QueueingReconciler {
     reconcile_interval: Duration,
     reconcile_requests: mpsc::Receiver<ReconcileRequest>,
     is_ready: bool,
+    pager: OpenConversationPager,
+    /// Known as open, but not listed. They wait to be looked up.
+    missing: Vec<KnownOpenConversation>,
     /// Sites whose finished chats are known or being read.
     sites_with_history: HashSet<SiteId>,
     history_readers: VecDeque<FinishedChatReader>,
@@ -72,6 +75,8 @@ impl QueueingReconciler {
             reconcile_interval,
             reconcile_requests,
             is_ready: false,
+            pager: OpenConversationPager::default(),
+            missing: Vec::new(),
             sites_with_history,
             history_readers,
             abandoned_scans,
@@ -102,6 +107,7 @@ impl QueueingReconciler {
                     // This node may have owned these shards before, and have read their history.
                     let acquired = &request.acquired_shards;
                     self.retain_history(|site| !acquired.contains(&ShardId::of_site(site)));
+                    self.pager = OpenConversationPager::default();
                     let is_complete = self.reconcile_site_groups().await;
                     // Fails if the caller has given up, which is fine.
                     let _ = request.reply.send(is_complete);
@@ -276,40 +282,41 @@ impl QueueingReconciler {
         }
     }
 
-    async fn sync_queues_with_conversations(&self) -> Result<(), ApiError> {
-        self.send_all_agents_to_groups().await?;
+    async fn sync_queues_with_conversations(&mut self) -> Result<(), ApiError> {
         for site in self.site_configs.refresh_all_configs().await? {
             let index = self.groups.group_index(&site.id);
             self.send_to_group(index, SiteGroupMessage::UpdateSiteConfig(site)).await;
         }
+        let is_owned = |site: &SiteId| self.deps.owned_shards.owns_shard(ShardId::of_site(site));
+        if !self.site_configs.cached_sites().iter().any(is_owned) {
+            return Ok(());
+        }
+        // A failed check must not advance the pass.
+        let mut pager = self.pager.clone();
+        if pager.begin_check(self.deps.clock.now()) {
+            self.send_all_agents_to_groups().await?;
+        }
         // Read before the listing, so that conversations that open during the listing do not count
         // as missing.
         let known_open = self.list_known_open_conversations().await;
-        let mut listed = HashSet::new();
-        let mut pager = OpenConversationPager::start_paging();
         while let Some(page) = call_with_deadline(
             "sessions.changed",
             pager.fetch_next_conversations(self.deps.sessions.as_ref()),
         )
         .await?
         {
-            listed.extend(page.iter().map(|s| s.id));
             self.send_summaries_as(page, SiteGroupMessage::CompareWithJournal).await?;
         }
-        if !pager.is_complete() {
-            tracing::debug!(
-                "too many changes during the comparison, looking for ended conversations next time"
-            );
-            return Ok(());
+        let missing = known_open.into_iter().filter(|known| pager.is_missing(known.1));
+        let missing: HashSet<_> = missing.chain(self.missing.drain(..)).collect();
+        self.pager = pager;
+        if !missing.is_empty() {
+            // Excludes conversations that have changed in the meantime.
+            let still_known = self.list_known_open_conversations().await;
+            self.missing.extend(still_known.into_iter().filter(|known| missing.contains(known)));
         }
-        // Excludes conversations that have changed in the meantime.
-        let still_known: HashSet<KnownOpenConversation> =
-            self.list_known_open_conversations().await.into_iter().collect();
-        let missing = known_open.into_iter().filter(|known| !listed.contains(&known.1));
-        self.refresh_conversations_missing_from_list(
-            missing.filter(|known| still_known.contains(known)).take(MAX_MISSING_LOOKUPS).collect(),
-        )
-        .await
+        let next = self.missing.split_off(self.missing.len().saturating_sub(MAX_MISSING_LOOKUPS));
+        self.refresh_conversations_missing_from_list(next).await
     }
 
     async fn list_known_open_conversations(&self) -> Vec<KnownOpenConversation> {

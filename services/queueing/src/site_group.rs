@@ -434,6 +434,9 @@ impl SiteGroup {
             site.next_position_update =
                 Some(now + MIN_POSITION_UPDATE_INTERVAL.max((ended_at - now) * CHECK_PAUSE_FACTOR));
             metric_catalog::QUEUEING_POSITION_UPDATES.increment(updates.len() as u64);
+            if updates.len() == position_updates::MAX_UPDATES_AT_ONCE {
+                self.sites_with_stale_positions.insert(id);
+            }
             for (conversation, position) in updates {
                 self.sessions.send_hint_to_gateways(
                     conversation,

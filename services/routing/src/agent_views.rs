@@ -43,6 +43,10 @@ impl AgentViews {
         self.agents_by_site.get(site).into_iter().flat_map(HashMap::values)
     }
 
+    pub(crate) fn all_agents(&self) -> Vec<Arc<AgentView>> {
+        self.agents_by_site.values().flat_map(HashMap::values).cloned().collect()
+    }
+
     /// The gateways that the agent is connected to.
     pub(crate) fn connected_gateways(&self, site: &SiteId, agent: AgentId) -> Vec<NodeId> {
         let view = self.find_agent(site, agent);

@@ -2,6 +2,7 @@
 
 use crate::calls;
 use crate::saga::SagaRunner;
+use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::presence::{AgentStatus, AgentView, ReservationState};
@@ -12,11 +13,12 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 /// The state of both sides. The agents are read first.
+#[derive(Default)]
 pub(crate) struct ReconcileData {
     pub(crate) agents: Vec<Arc<AgentView>>,
     pub(crate) open_conversations: Vec<Arc<ConversationSummary>>,
-    /// Whether `open_conversations` contains every open conversation.
-    pub(crate) is_complete: bool,
+    /// In a long list, `open_conversations` are only a part of this pager's pass.
+    pub(crate) pager: OpenConversationPager,
 }
 
 /// A conversation whose state must be checked.
@@ -28,11 +30,25 @@ pub(crate) struct Inconsistency {
     pub(crate) agents_to_check: Vec<AgentId>,
 }
 
-pub(crate) async fn read_reconcile_data(saga: &SagaRunner) -> Result<ReconcileData, ApiError> {
+/// A pass begins with the agents from presence, and continues with the `known_agents`.
+pub(crate) async fn read_reconcile_data(
+    saga: &SagaRunner,
+    mut pager: OpenConversationPager,
+    known_agents: Vec<Arc<AgentView>>,
+) -> Result<ReconcileData, ApiError> {
     let deps = saga.deps();
-    let agents =
-        calls::fetch_list_with_deadline("presence.agents", deps.presence.list_agents(None)).await?;
-    let mut pager = OpenConversationPager::start_paging();
+    let is_owned = |site: &SiteId| deps.owned_shards.owns_shard(ShardId::of_site(site));
+    if !known_agents.is_empty() && !known_agents.iter().any(|agent| is_owned(&agent.site)) {
+        let sites = calls::fetch_list_with_deadline("desk.sites", deps.desk.list_site_configs());
+        if sites.await.is_ok_and(|sites| !sites.iter().any(|site| is_owned(&site.id))) {
+            return Ok(ReconcileData::default());
+        }
+    }
+    let agents = if pager.begin_check(saga.now()) {
+        calls::fetch_list_with_deadline("presence.agents", deps.presence.list_agents(None)).await?
+    } else {
+        known_agents
+    };
     // If a conversation appears twice, the later summary is the current one.
     let mut open_conversations = BTreeMap::new();
     while let Some(page) = calls::fetch_list_with_deadline(
@@ -44,7 +60,7 @@ pub(crate) async fn read_reconcile_data(saga: &SagaRunner) -> Result<ReconcileDa
         open_conversations.extend(page.into_iter().map(|summary| (summary.id, Arc::new(summary))));
     }
     let open_conversations = open_conversations.into_values().collect();
-    Ok(ReconcileData { agents, open_conversations, is_complete: pager.is_complete() })
+    Ok(ReconcileData { agents, open_conversations, pager })
 }
 
 /// Returns the contradictions between both sides. The data may be outdated, so each conversation
@@ -60,7 +76,7 @@ pub(crate) fn find_inconsistencies(
         for reservation in &agent.reservations {
             let is_named = match open_conversations.get(&reservation.conversation) {
                 Some(summary) => summary.assigned_or_offered_agent() == Some(agent.id),
-                None => !data.is_complete,
+                None => !data.pager.is_missing(reservation.conversation),
             };
             if !is_named && !matches!(reservation.state, ReservationState::WrapUp(_)) {
                 let inconsistency = get_or_insert_inconsistency(

@@ -3,6 +3,7 @@
 use crate::agent_notices::{self, RoutingNotice};
 use frontdesk_core::conversation::{ConversationPhase, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId, QueueId, Seq, SiteId};
+use frontdesk_core::presence::AgentView;
 use frontdesk_core::principal::Participant;
 use frontdesk_core::time::{Millis, Timestamp};
 use std::collections::{BTreeSet, HashMap};
@@ -102,6 +103,8 @@ pub(crate) struct RoutedConversations {
     with_extra_agents: BTreeSet<ConversationId>,
     /// The reverse index of `RoutedConversation::involved_agents`.
     by_agent: BTreeSet<(AgentId, ConversationId)>,
+    /// The revision of each agent whose view was found to have all held capacity.
+    fully_reserved_at: HashMap<AgentId, u64>,
     check_times: BTreeSet<(Timestamp, ConversationId)>,
 }
 
@@ -183,6 +186,9 @@ impl RoutedConversations {
         conversation: ConversationId,
         held: Option<HeldCapacity>,
     ) {
+        if let Some(held) = held {
+            self.fully_reserved_at.remove(&held.agent);
+        }
         self.remove_from_agent_index(conversation);
         if let Some(routed) = self.conversations.get_mut(&conversation) {
             let previous = routed.held_capacity.filter(|previous| previous.slots > 0);
@@ -192,6 +198,29 @@ impl RoutedConversations {
             });
         }
         self.add_to_agent_index(conversation);
+    }
+
+    /// Capacity that an agent holds and that its view does not show. It must stay cheap for an
+    /// unchanged agent, because each round asks about all agents.
+    pub(crate) fn list_unreserved_capacity(
+        &mut self,
+        view: &AgentView,
+    ) -> Vec<(ConversationId, HeldCapacity, &QueueId)> {
+        if self.fully_reserved_at.get(&view.id) == Some(&view.revision) {
+            return Vec::new();
+        }
+        let is_reserved = |c| view.reservations.iter().any(|r| r.conversation == c);
+        let with_capacity = |conversation| {
+            let routed = self.conversations.get(&conversation)?;
+            let held = routed.held_capacity.filter(|h| h.agent == view.id && h.slots > 0)?;
+            Some((conversation, held, &routed.queue))
+        };
+        let unreserved = self.conversation_ids_of_agent(view.id).filter(|c| !is_reserved(*c));
+        let unreserved: Vec<_> = unreserved.filter_map(with_capacity).collect();
+        if unreserved.is_empty() {
+            self.fully_reserved_at.insert(view.id, view.revision);
+        }
+        unreserved
     }
 
     /// Stops a conversation from being matched until this time.
@@ -325,16 +354,14 @@ impl RoutedConversations {
     }
 
     /// Conversations that an agent has, is offered, holds capacity for or is a guest in.
-    pub(crate) fn conversations_of_agent(
+    pub(crate) fn conversation_ids_of_agent(
         &self,
         agent: AgentId,
-    ) -> impl Iterator<Item = (ConversationId, &RoutedConversation)> {
+    ) -> impl Iterator<Item = ConversationId> {
         let range_start = (agent, ConversationId::from_uuid(Uuid::nil()));
         let index_entries =
             self.by_agent.range(range_start..).take_while(move |(other, _)| *other == agent);
-        index_entries.filter_map(|(_, conversation)| {
-            Some((*conversation, self.conversations.get(conversation)?))
-        })
+        index_entries.map(|(_, conversation)| *conversation)
     }
 
     pub(crate) fn all_conversations(

@@ -73,14 +73,16 @@ impl SiteMatcher {
 
     /// Returns the sites that need a round now. Changes during the preparation of a round are left
     /// for the next one. A site without room for more operations waits until some end.
-    pub(crate) fn take_dirty_sites(&mut self, operations: &OperationRunner) -> Vec<SiteId> {
+    pub(crate) fn sites_needing_round(
+        &self,
+        operations: &OperationRunner,
+    ) -> impl Iterator<Item = &SiteId> {
         let has_room = |site: &&SiteId| operations.max_new_offers(site) >= MIN_OFFERS_PER_ROUND;
-        let ready: Vec<SiteId> = self
-            .dirty_sites
-            .difference(&self.sites_in_preparation)
-            .filter(has_room)
-            .cloned()
-            .collect();
+        self.dirty_sites.difference(&self.sites_in_preparation).filter(has_room)
+    }
+
+    pub(crate) fn take_dirty_sites(&mut self, operations: &OperationRunner) -> Vec<SiteId> {
+        let ready: Vec<SiteId> = self.sites_needing_round(operations).cloned().collect();
         for site in &ready {
             self.dirty_sites.remove(site);
             self.sites_in_preparation.insert(site.clone());
@@ -150,7 +152,7 @@ impl SiteMatcher {
         &mut self,
         input: &MatchingInput,
         agent_views: &AgentViews,
-        conversations: &RoutedConversations,
+        conversations: &mut RoutedConversations,
         operations: &OperationRunner,
         now: Timestamp,
     ) -> (Vec<OfferPlan>, bool) {
@@ -237,7 +239,7 @@ impl SiteMatcher {
 fn build_agent_candidates(
     site: &SiteId,
     agent_views: &AgentViews,
-    conversations: &RoutedConversations,
+    conversations: &mut RoutedConversations,
     operations: &OperationRunner,
 ) -> Vec<AgentCandidate> {
     let mut offered_by_agent: HashMap<AgentId, Vec<(ConversationId, HeldCapacity, &QueueId)>> =
@@ -251,13 +253,9 @@ fn build_agent_candidates(
             |c: &ConversationId| view.reservations.iter().any(|r| r.conversation == *c);
         let offered = offered_by_agent.get(&view.id).into_iter().flatten().copied();
         let is_offered = |c: &ConversationId| offered.clone().any(|(other, ..)| other == *c);
-        let held = conversations
-            .conversations_of_agent(view.id)
-            .filter_map(|(c, routed)| Some((c, routed.held_capacity?, &routed.queue)));
-        let held = held.filter(|(c, held, _)| held.agent == view.id && !is_offered(c));
-        for (_, held, queue) in
-            held.chain(offered.clone()).filter(|(c, held, _)| held.slots > 0 && !is_reserved(c))
-        {
+        let held = conversations.list_unreserved_capacity(view).into_iter();
+        let held = held.filter(|(c, ..)| !is_offered(c));
+        for (_, held, queue) in held.chain(offered.clone().filter(|(c, ..)| !is_reserved(c))) {
             candidate.pending_slots += held.slots;
             candidate.pending_queues.push(queue.clone());
         }

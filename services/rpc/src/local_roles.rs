@@ -1,6 +1,7 @@
 //! Serves the roles of this process to other processes.
 
 use crate::calls::RoleService;
+use crate::cluster::WITH_AGENTS;
 use crate::commands::{command_service, sessions_service};
 use crate::direct_deliveries::direct_delivery_service;
 use crate::remote::{conversation_observer_service, stream_queue_changes};
@@ -16,9 +17,9 @@ use tokio::sync::mpsc;
 use tonic::service::Routes;
 
 /// Starts a stream of updates from the presence group. The first update is complete, later ones
-/// contain only changes.
+/// contain only changes. The argument says whether they include the agents.
 pub type GroupUpdateStreamFn =
-    dyn Fn() -> mpsc::Receiver<Result<ClusterUpdate, ApiError>> + Send + Sync;
+    dyn Fn(bool) -> mpsc::Receiver<Result<ClusterUpdate, ApiError>> + Send + Sync;
 
 /// Builds one gRPC service for each added role.
 #[derive(Default)]
@@ -52,7 +53,7 @@ impl LocalRoles {
         let observer = conversation_observer_service(queueing_role.clone());
         let changes = queueing_role.clone();
         let service = role_service!(queueing_role, Queueing)
-            .with_update_stream(move || stream_queue_changes(changes.clone()));
+            .with_update_stream(move |_| stream_queue_changes(changes.clone()));
         self.add_service(observer).add_service(service)
     }
 
@@ -96,7 +97,8 @@ impl LocalRoles {
 
     /// Adds a voter of the presence group and the stream of the group's updates.
     pub fn add_voter(self, voter: Arc<dyn Voter>, open_stream: Arc<GroupUpdateStreamFn>) -> Self {
-        self.add_service(role_service!(voter, Voter).with_update_stream(move || open_stream()))
+        let open_stream = move |request: Bytes| open_stream(request == WITH_AGENTS);
+        self.add_service(role_service!(voter, Voter).with_update_stream(open_stream))
     }
 
     /// Adds any other gRPC services.

@@ -6,6 +6,7 @@
 //! fixed order. The time comes with each command. The epoch of a shard is the log index of its
 //! assignment.
 
+mod agent_delta;
 mod agent_presence;
 mod agent_queue_limit;
 mod agent_view;
@@ -20,6 +21,7 @@ mod state;
 #[cfg(test)]
 mod tests;
 
+pub use agent_delta::AgentDelta;
 pub use agent_queue_limit::AgentQueueLimit;
 pub use agent_view::{AgentProfile, AgentStatus, AgentView, Reservation, ReservationState};
 pub use cluster_nodes::{ClusterNode, NodeRole, build_node_id, node_name};

@@ -340,7 +340,10 @@ fn choose_reply_content(action: &PresenceAction) -> ReplyContent {
         PresenceAction::Expire
         | PresenceAction::JoinNode { .. }
         | PresenceAction::DrainNode { .. }
-        | PresenceAction::RemoveNode { .. } => ReplyContent::Nothing,
+        | PresenceAction::RemoveNode { .. }
+        | PresenceAction::Reserve { .. }
+        | PresenceAction::Confirm { .. }
+        | PresenceAction::Release { .. } => ReplyContent::Nothing,
         PresenceAction::AssignShards { role, shards, .. }
         | PresenceAction::MoveShards { role, shards, .. } => ReplyContent::Shards(
             shards.iter().map(|s| RoleShard { role: *role, shard: *s }).collect(),
@@ -351,10 +354,7 @@ fn choose_reply_content(action: &PresenceAction) -> ReplyContent {
         PresenceAction::Connect { key, .. }
         | PresenceAction::Disconnect { key, .. }
         | PresenceAction::SetStatus { key, .. }
-        | PresenceAction::SetOnCall { key, .. }
-        | PresenceAction::Reserve { key, .. }
-        | PresenceAction::Confirm { key, .. }
-        | PresenceAction::Release { key, .. } => ReplyContent::Agent(key.clone()),
+        | PresenceAction::SetOnCall { key, .. } => ReplyContent::Agent(key.clone()),
     }
 }
 

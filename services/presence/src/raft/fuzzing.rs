@@ -32,7 +32,7 @@ pub fn fuzz_voter_request(bytes: &[u8]) -> bool {
         b'a' => is_valid_encoding::<AppendEntriesRequest<TypeConfig>>(body),
         b'v' => is_valid_encoding::<VoteRequest<TypeConfig>>(body),
         b't' => is_valid_encoding::<TransferLeaderRequest<TypeConfig>>(body),
-        b'p' => is_valid_encoding::<(RequestId, PresenceAction)>(body),
+        b'p' => is_valid_encoding::<Vec<(RequestId, PresenceAction)>>(body),
         b'h' => is_valid_encoding::<NodeId>(body),
         b'm' => is_valid_encoding::<MembershipChange>(body),
         b's' => is_valid_snapshot_encoding(body),
@@ -78,7 +78,7 @@ pub fn sample_requests() -> Vec<Vec<u8>> {
     };
     let vote = Vote::new(3, 1);
     vec![
-        tagged_request(b'p', encode_json(&(request, PresenceAction::Expire))),
+        tagged_request(b'p', encode_json(&[(request, PresenceAction::Expire)])),
         tagged_request(b'h', encode_json(&"gateway-1-1")),
         tagged_request(
             b'm',

@@ -9,8 +9,9 @@ use super::{
 };
 use crate::raft::node_liveness::NodeLiveness;
 use frontdesk_core::ids::NodeId;
-use frontdesk_core::presence::{PresenceAction, PresenceCommand, PresenceReply, RequestId};
-use frontdesk_rpc::{Clock, MembershipChange, VoterId};
+use frontdesk_core::presence::{PresenceCommand, PresenceReply};
+use frontdesk_rpc::{Clock, MembershipChange, PresenceProposal, VoterId};
+use futures::TryStreamExt as _;
 use openraft::ReadPolicy;
 use openraft::async_runtime::WatchReceiver;
 use openraft::errors::{
@@ -47,28 +48,18 @@ enum AnswerOrNotLeader<T> {
 }
 
 impl LocalVoter {
-    /// Asks the leader to carry out an action. Repeats the search until there is a leader.
-    pub(crate) async fn propose_action(
+    /// Asks the leader to carry out actions. Repeats the search until there is a leader.
+    pub(crate) async fn propose_actions(
         &self,
-        request: RequestId,
-        action: PresenceAction,
-    ) -> Result<PresenceReply, GroupError> {
-        let mut forwarded = None;
+        proposals: &[PresenceProposal],
+    ) -> Result<Vec<PresenceReply>, GroupError> {
         loop {
-            match self.propose_if_leader(request, action.clone()).await? {
+            match self.propose_if_leader(proposals.to_vec()).await? {
                 AnswerOrNotLeader::Answered(reply) => return Ok(reply),
                 AnswerOrNotLeader::NotLeader(Some(leader)) => {
-                    let body = match &mut forwarded {
-                        Some(body) => body,
-                        empty => empty.insert(
-                            encode_json(&(request, &action)).map_err(malformed_to_group_error)?,
-                        ),
-                    };
-                    let answer = self.ask_leader_or_default::<Option<PresenceReply>>(
-                        &leader,
-                        VoterRequestKind::Propose,
-                        body,
-                    );
+                    let body = encode_json(&proposals).map_err(malformed_to_group_error)?;
+                    let kind = VoterRequestKind::Propose;
+                    let answer = self.ask_leader_or_default::<Option<_>>(&leader, kind, &body);
                     if let Some(reply) = answer.await? {
                         return Ok(reply);
                     }
@@ -81,19 +72,21 @@ impl LocalVoter {
 
     async fn propose_if_leader(
         &self,
-        request: RequestId,
-        action: PresenceAction,
-    ) -> Result<AnswerOrNotLeader<PresenceReply>, GroupError> {
-        let command = PresenceCommand { request, proposed_at: self.clock.now(), action };
-        match self.raft.client_write(command).await {
-            Ok(written) => Ok(AnswerOrNotLeader::Answered(written.data)),
-            Err(RaftError::APIError(ClientWriteError::ForwardToLeader(forward))) => {
-                Ok(not_leader_from_forward(forward))
-            }
-            // For example a discarded entry. The request id makes a retry safe.
-            Err(RaftError::APIError(_)) => Ok(AnswerOrNotLeader::NotLeader(None)),
-            Err(RaftError::Fatal(fatal)) => Err(fatal_to_group_error(fatal)),
-        }
+        proposals: Vec<PresenceProposal>,
+    ) -> Result<AnswerOrNotLeader<Vec<PresenceReply>>, GroupError> {
+        let proposed_at = self.clock.now();
+        let to_command = |(request, action)| PresenceCommand { request, proposed_at, action };
+        let commands: Vec<_> = proposals.into_iter().map(to_command).collect();
+        let results = self.raft.client_write_many(commands).await.map_err(fatal_to_group_error)?;
+        let results: Vec<_> = results.try_collect().await.map_err(fatal_to_group_error)?;
+        let replies = results.into_iter().map(|result| match result {
+            Ok(written) => Ok(written.response),
+            Err(ClientWriteError::ForwardToLeader(to)) => Err(not_leader_from_forward(to)),
+            // For example a discarded entry. The request ids make a retry safe.
+            Err(_) => Err(AnswerOrNotLeader::NotLeader(None)),
+        });
+        let replies: Result<_, _> = replies.collect();
+        Ok(replies.map_or_else(|not_leader| not_leader, AnswerOrNotLeader::Answered))
     }
 
     /// Waits until this voter has applied everything that the leader had committed when it was
@@ -281,8 +274,8 @@ impl LocalVoter {
                 )
             }
             VoterRequestKind::Propose => {
-                let (request, action) = decode_json(body).map_err(malformed_to_group_error)?;
-                encode_json(&answer_to_option(self.propose_if_leader(request, action).await?))
+                let proposals = decode_json(body).map_err(malformed_to_group_error)?;
+                encode_json(&answer_to_option(self.propose_if_leader(proposals).await?))
             }
             VoterRequestKind::ReadIndex => {
                 encode_json(&answer_to_option(self.read_index_if_leader().await?))

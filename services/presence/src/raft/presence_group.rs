@@ -151,14 +151,24 @@ impl PresenceGroup {
         request: RequestId,
         action: PresenceAction,
     ) -> BoxFuture<'_, Result<PresenceReply, GroupError>> {
+        let replies = self.propose_actions(vec![(request, action)]);
+        async { replies.await?.pop().ok_or(GroupError::Stopped) }.boxed()
+    }
+
+    /// Like `propose_action`, with one write to the log for all actions.
+    pub fn propose_actions(
+        &self,
+        proposals: Vec<(RequestId, PresenceAction)>,
+    ) -> BoxFuture<'_, Result<Vec<PresenceReply>, GroupError>> {
         async move {
-            let Ok(_permit) = self.inner.proposal_permits.try_acquire() else {
+            let count = u32::try_from(proposals.len()).unwrap_or(u32::MAX);
+            let Ok(_permits) = self.inner.proposal_permits.try_acquire_many(count) else {
                 metric_catalog::RAFT_PROPOSALS_FAILED.increment(1);
                 return Err(GroupError::Overloaded);
             };
             let started = Instant::now();
             let deadline = self.inner.voter.settings.request_timeout;
-            let reply = timeout(deadline, self.inner.voter.propose_action(request, action)).await;
+            let reply = timeout(deadline, self.inner.voter.propose_actions(&proposals)).await;
             let reply = reply.unwrap_or(Err(GroupError::Timeout(deadline)));
             match &reply {
                 Ok(_) => metric_catalog::RAFT_PROPOSE_SECONDS.record(started.elapsed()),

@@ -10,7 +10,7 @@ use frontdesk_core::presence::{AgentKey, AgentView, PresenceAction, PresenceRepl
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{
     ApiError, Clock as _, ClusterView, LocalRoles, MembershipChange, PresenceGroupStatus,
-    SystemClock, Voter, VoterId,
+    PresenceProposal, SystemClock, Voter, VoterId,
 };
 use std::sync::Arc;
 
@@ -18,7 +18,9 @@ impl PresenceGroup {
     /// Adds this voter to the services for other processes.
     pub fn register_voter_services(&self, roles: LocalRoles) -> LocalRoles {
         let (raft, streamed_group) = (new_raft_service(self.clone()), self.clone());
-        let open_update_stream = Arc::new(move || stream_cluster_updates(streamed_group.clone()));
+        let open_update_stream = Arc::new(move |with_agents| {
+            stream_cluster_updates(streamed_group.clone(), with_agents)
+        });
         roles
             .add_voter(Arc::new(self.clone()), open_update_stream)
             .add_other_services(|routes| routes.add_service(raft))
@@ -34,6 +36,14 @@ impl Voter for PresenceGroup {
     ) -> Result<PresenceReply, ApiError> {
         self.check_disk_works()?;
         Ok(Self::propose_action(self, request, action).await?)
+    }
+
+    async fn propose_actions(
+        &self,
+        proposals: Vec<PresenceProposal>,
+    ) -> Result<Vec<PresenceReply>, ApiError> {
+        self.check_disk_works()?;
+        Ok(Self::propose_actions(self, proposals).await?)
     }
 
     async fn find_agent_view(&self, key: &AgentKey) -> Result<Option<AgentView>, ApiError> {

@@ -7,7 +7,6 @@ use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::presence::{AgentView, ReservationState};
 use frontdesk_rpc::ApiError;
 use frontdesk_telemetry::metric_catalog;
-use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -61,12 +60,9 @@ impl Router {
 
     /// Returns everything that an offline agent has or is offered, so that others get it.
     pub(super) fn repair_conversations_of_agent(&mut self, view: &AgentView) {
-        let routed = self
-            .conversations
-            .conversations_of_agent(view.id)
-            .filter(|(_, routed)| routed.site == view.site);
-        let mut conversations: Vec<ConversationId> =
-            routed.map(|(conversation, _)| conversation).collect();
+        let routed = &self.conversations;
+        let mut conversations: Vec<_> = routed.conversation_ids_of_agent(view.id).collect();
+        conversations.retain(|c| routed.find_conversation(*c).is_some_and(|r| r.site == view.site));
         let reserved =
             view.reservations.iter().filter(|r| !matches!(r.state, ReservationState::WrapUp(_)));
         conversations.extend(reserved.map(|r| r.conversation));
@@ -114,9 +110,15 @@ impl Router {
         for (conversation, inconsistency) in inconsistencies {
             self.start_repair(conversation, inconsistency.site, inconsistency.agents_to_check);
         }
-        if data.is_complete {
-            self.repair_conversations_missing_from_list(&data);
+        self.repair_conversations_missing_from_list(&data);
+        match &mut self.pager {
+            Some(pager) => *pager = data.pager,
+            None => self.reconcile_everything_now(),
         }
+    }
+
+    pub(super) fn reconcile_everything_now(&mut self) {
+        (self.pager, self.next_reconcile) = (None, Instant::now());
     }
 
     /// Whether a contradiction has disappeared according to later notifications. The two sides are
@@ -150,10 +152,9 @@ impl Router {
     /// Checks known conversations that are missing from the list of open ones. They were resolved
     /// without a notification, or are newer than the list.
     fn repair_conversations_missing_from_list(&mut self, data: &ReconcileData) {
-        let open: HashSet<_> = data.open_conversations.iter().map(|s| s.id).collect();
         let routed = self.conversations.all_conversations().map(|(conversation, _)| conversation);
         let missing: Vec<_> = routed
-            .filter(|c| !open.contains(c) && !self.operations.has_running_operation(*c))
+            .filter(|c| data.pager.is_missing(*c) && !self.operations.has_running_operation(*c))
             .collect();
         for conversation in missing {
             self.repair_known_conversation(conversation, vec![]);

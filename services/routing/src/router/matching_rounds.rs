@@ -88,7 +88,7 @@ impl Router {
         let (plans, has_more) = self.matcher.plan_offers(
             &input,
             &self.agent_views,
-            &self.conversations,
+            &mut self.conversations,
             &self.operations,
             now,
         );

@@ -18,8 +18,9 @@ use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::presence::AgentView;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_rpc::{FairReceiver, PresenceChange, RoutingExplanation};
+use frontdesk_rpc::{FairReceiver, OpenConversationPager, PresenceChange, RoutingExplanation};
 use frontdesk_telemetry::metric_catalog;
+use frontdesk_telemetry::tasks::Pacer;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::broadcast::error::RecvError;
@@ -31,6 +32,10 @@ use tokio_util::sync::CancellationToken;
 pub(crate) const MAILBOX_CAPACITY: usize = 1_024;
 /// Pause before repeating work that failed because another role was unavailable.
 const RETRY_PAUSE: Millis = Millis::from_secs(1);
+/// A round reads the queues and ranks all agents, however few conversations wait.
+const BUSY_ROUND_INTERVAL: Duration = Duration::from_millis(100);
+/// One conversation causes about ten rounds.
+const ROUNDS_WITHOUT_PAUSE: u32 = 64;
 /// How long a stop waits for running operations: the longest step of one operation.
 const STOP_TIMEOUT: Duration = Duration::from_secs(8);
 
@@ -76,6 +81,8 @@ pub(crate) struct Router {
     operations: OperationRunner,
     reconcile_interval: Duration,
     next_reconcile: Instant,
+    /// `None` if the next comparison must read everything.
+    pager: Option<OpenConversationPager>,
     /// Start of the running comparison, if there is one.
     reconcile_started_at: Option<Instant>,
     /// When to read the list of all queues again.
@@ -93,6 +100,7 @@ impl Router {
             operations: OperationRunner::new(saga.clone()),
             reconcile_interval: settings.reconcile_interval(),
             next_reconcile: Instant::now(),
+            pager: None,
             reconcile_started_at: None,
             list_queues_at: None,
             last_turn_at: saga.now(),
@@ -108,9 +116,11 @@ impl Router {
     ) {
         let mut agent_changes = self.saga.deps().presence.subscribe_presence_changes();
         let mut queue_changes = self.saga.deps().queueing.subscribe_queue_changes();
+        let mut rounds = Pacer::with_free_turns(BUSY_ROUND_INTERVAL, ROUNDS_WITHOUT_PAUSE);
         loop {
             self.end_waits_if_clock_was_set_back();
             let wake_time = self.next_wake_time();
+            let needs_round = self.matcher.sites_needing_round(&self.operations).next().is_some();
             tokio::select! {
                 () = stop.cancelled() => break,
                 message = mailbox.recv() => match message {
@@ -122,8 +132,8 @@ impl Router {
                 change = queue_changes.recv() => if !self.handle_queue_change(change) { break },
                 Some(result) = self.operations.next_result() => self.handle_task_result(result),
                 () = sleep_until(wake_time) => self.run_due_work(),
+                () = rounds.wait_for_turn(), if needs_round => self.start_matching_rounds(),
             }
-            self.start_matching_rounds();
         }
         drop((mailbox, shard_changes));
         self.wait_for_operations().await;
@@ -148,7 +158,7 @@ impl Router {
                     self.repair_if_inconsistent(summary.id);
                 }
             }
-            RouterMessage::ShardsAcquired => self.next_reconcile = Instant::now(),
+            RouterMessage::ShardsAcquired => self.reconcile_everything_now(),
             RouterMessage::ShardsReleased => self.forget_released_sites(),
             // On a refusal the caller has already been answered.
             RouterMessage::StartOperation(conversation, operation) => {
@@ -206,7 +216,7 @@ impl Router {
         match change {
             Ok(change) => self.update_agent(change.agent),
             // The reconciler reads all agents again.
-            Err(RecvError::Lagged(_)) => self.next_reconcile = Instant::now(),
+            Err(RecvError::Lagged(_)) => self.reconcile_everything_now(),
             Err(RecvError::Closed) => return false,
         }
         true
@@ -306,9 +316,10 @@ impl Router {
         }
         if self.reconcile_started_at.is_none() && self.next_reconcile <= Instant::now() {
             self.reconcile_started_at = Some(Instant::now());
-            let saga = self.saga.clone();
+            let (saga, agents) = (self.saga.clone(), self.agent_views.all_agents());
+            let pager = self.pager.get_or_insert_default().clone();
             self.operations.spawn_read(
-                async move { reconcile::read_reconcile_data(&saga).await },
+                async move { reconcile::read_reconcile_data(&saga, pager, agents).await },
                 RoutingTaskResult::ReconcileDataRead,
             );
             self.start_listing_queues();

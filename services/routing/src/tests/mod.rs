@@ -4,6 +4,7 @@ mod assignment;
 mod crashes;
 mod fixture;
 mod queue_rules;
+mod rush;
 mod setbacks;
 mod snooze;
 mod takeover;

@@ -57,7 +57,7 @@ pub use people::{
     WEAK_PASSWORD_PROBLEM,
 };
 pub use presence::{NewAgentConnection, Presence, PresenceChange, ReserveRequest};
-pub use presence_backend::{PresenceBackend, refusal_to_default_error};
+pub use presence_backend::{PresenceBackend, ProposalSender, refusal_to_default_error};
 pub use process::{ProcessCalls, ProcessInfo};
 pub use queueing::{
     QueueChange, QueueChangeSource, QueueKey, QueuePosition, QueueView, Queueing, WaitingEntry,
@@ -77,6 +77,7 @@ pub use sign_in::{
 pub use statistics::{QueueDayCounts, Statistics};
 pub use visitor_data::VisitorData;
 pub use voter::{
-    ClusterUpdate, MembershipChange, PresenceGroupStatus, Voter, VoterId, VoterStatus,
+    ClusterUpdate, MembershipChange, PresenceGroupStatus, PresenceProposal, Voter, VoterId,
+    VoterStatus,
 };
 pub use webhooks::{WebhookBacklog, Webhooks};

@@ -4,27 +4,47 @@
 use super::{ConversationPageStart, Sessions};
 use crate::ApiError;
 use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_core::time::Timestamp;
+use frontdesk_core::ids::ConversationId;
+use frontdesk_core::time::{Millis, Timestamp};
+use std::collections::HashSet;
 
 /// Conversations in a page: about 500 KiB, read and sent in about 20 ms.
 const CONVERSATIONS_PER_PAGE: u32 = 500;
 /// Paging ends after a million conversations, or it might never end on a busy system. A limit by
 /// time would hide conversations that were changed while the clock was ahead.
 const MAX_LISTED_CONVERSATIONS: usize = 1_000_000;
+/// A check reads so many conversations besides the recently changed ones.
+const OLD_CONVERSATIONS_PER_CHECK: usize = 5_000;
+/// A change whose commit takes longer may have to wait for the next pass.
+const COMMIT_ALLOWANCE: Millis = Millis::from_secs(5);
 
-/// Reads all open conversations of all sites, longest unchanged first, without their attributes. It
-/// returns every conversation that stays open throughout. One that changes may appear twice.
-#[derive(Debug)]
+/// Reads the open conversations of all sites for a reconciler, without their attributes. The first
+/// check reads all. Later ones read those that have changed since the last check, and continue a
+/// pass through the others. A conversation that changes may appear twice.
+#[derive(Debug, Clone, Default)]
 pub struct OpenConversationPager {
     next_page: Option<ConversationPageStart>,
     listed_count: usize,
-    is_complete: bool,
+    check_started_at: Timestamp,
+    /// Finished checks have read the changes before this time.
+    checked_until: Timestamp,
+    pass_started_at: Timestamp,
+    /// Where the next check continues the pass.
+    rest_of_pass: Option<ConversationPageStart>,
+    listed_in_pass: HashSet<ConversationId>,
 }
 
 impl OpenConversationPager {
-    pub fn start_paging() -> Self {
-        let first = ConversationPageStart { changed_since: Timestamp::ZERO, after_id: None };
-        Self { next_page: Some(first), listed_count: 0, is_complete: false }
+    /// Returns whether the check begins a new pass.
+    pub fn begin_check(&mut self, now: Timestamp) -> bool {
+        (self.check_started_at, self.listed_count) = (now, 0);
+        self.checked_until = self.checked_until.min(now);
+        let rest = self.rest_of_pass.take();
+        if rest.is_none() {
+            (self.pass_started_at, self.listed_in_pass) = (now, HashSet::new());
+        }
+        self.next_page = rest.or(Some(page_start_at(Timestamp::ZERO)));
+        rest.is_none()
     }
 
     /// Returns the next page; `None` after the last. Give each call its own deadline. After a
@@ -33,18 +53,39 @@ impl OpenConversationPager {
         &mut self,
         sessions: &dyn Sessions,
     ) -> Result<Option<Vec<ConversationSummary>>, ApiError> {
-        let Some(from) = self.next_page else { return Ok(None) };
+        let Some(from) = self.next_page else {
+            self.checked_until = self.check_started_at - COMMIT_ALLOWANCE;
+            return Ok(None);
+        };
         let page = sessions
             .list_changed_conversation_summaries(None, from, CONVERSATIONS_PER_PAGE)
             .await?;
-        self.is_complete = page.next_page.is_none();
         self.listed_count += page.summaries.len();
-        self.next_page = page.next_page.filter(|_| self.listed_count < MAX_LISTED_CONVERSATIONS);
+        self.listed_in_pass.extend(page.summaries.iter().map(|summary| summary.id));
+        self.next_page = page.next_page.and_then(|next| self.choose_next_page(next));
         Ok(Some(page.summaries))
     }
 
-    /// Whether the list was read to its end, so that no open conversation is missing.
-    pub fn is_complete(&self) -> bool {
-        self.is_complete
+    fn choose_next_page(&mut self, next: ConversationPageStart) -> Option<ConversationPageStart> {
+        if self.listed_count >= MAX_LISTED_CONVERSATIONS {
+            self.rest_of_pass.get_or_insert(next);
+            return None;
+        }
+        let is_old = next.changed_since < self.checked_until;
+        if is_old && self.listed_count >= OLD_CONVERSATIONS_PER_CHECK {
+            // The pass has listed later changes while they were recent.
+            self.rest_of_pass = (next.changed_since <= self.pass_started_at).then_some(next);
+            return Some(page_start_at(self.checked_until));
+        }
+        Some(next)
     }
+
+    /// After the last page of a check: whether a whole pass has ended without this conversation.
+    pub fn is_missing(&self, conversation: ConversationId) -> bool {
+        self.rest_of_pass.is_none() && !self.listed_in_pass.contains(&conversation)
+    }
+}
+
+fn page_start_at(changed_since: Timestamp) -> ConversationPageStart {
+    ConversationPageStart { changed_since, after_id: None }
 }

@@ -1,13 +1,12 @@
 //! Calls that a voter of the presence group answers.
 
-use super::PresenceChange;
 use crate::ClusterView;
 use crate::calls::{CallRoute, role_calls};
 use crate::cluster::VoterClient;
 use frontdesk_core::ids::{NodeId, SiteId};
 use frontdesk_core::presence::{
-    AgentKey, AgentView, ClusterNode, PresenceAction, PresenceReply, RequestId, RoleShard,
-    ShardPlacement,
+    AgentDelta, AgentKey, AgentView, ClusterNode, PresenceAction, PresenceReply, RequestId,
+    RoleShard, ShardPlacement,
 };
 use frontdesk_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -88,14 +87,10 @@ pub struct ClusterUpdate {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub placements: Vec<(RoleShard, ShardPlacement)>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub agents: Vec<Arc<AgentView>>,
+    pub agents: Vec<AgentDelta>,
 }
 
-impl ClusterUpdate {
-    pub(crate) fn take_agent_changes(&mut self) -> impl Iterator<Item = PresenceChange> {
-        std::mem::take(&mut self.agents).into_iter().map(|agent| PresenceChange { agent })
-    }
-}
+pub type PresenceProposal = (RequestId, PresenceAction);
 
 /// Covers all attempts of a proposal: an election takes about a second.
 const PROPOSE_DEADLINE: Duration = Duration::from_secs(5);
@@ -113,6 +108,10 @@ role_calls! {
         /// Asks the group to carry out an action. Repeating it with the same request id has no
         /// further effect.
         async fn propose_action(request: RequestId, action: PresenceAction) -> PresenceReply
+            => CallRoute::to_connected_process().with_deadline(PROPOSE_DEADLINE);
+
+        /// Like `propose_action`, with one write to the log for all actions.
+        async fn propose_actions(proposals: Vec<PresenceProposal>) -> Vec<PresenceReply>
             => CallRoute::to_connected_process().with_deadline(PROPOSE_DEADLINE);
 
         /// Linearizable.

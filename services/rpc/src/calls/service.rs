@@ -35,8 +35,8 @@ const FOLLOW_METHOD: &str = "follow";
 /// Answers one call, given its method name and encoded request.
 pub(super) type AnswerCallFn =
     dyn Fn(String, Bytes) -> BoxFuture<'static, Result<Bytes, ApiError>> + Send + Sync;
-/// Starts a stream of encoded updates.
-type OpenUpdateStreamFn = dyn Fn() -> BoxStream<'static, Result<Bytes, Status>> + Send + Sync;
+/// Starts a stream of encoded updates, given the subscriber's request.
+type OpenUpdateStreamFn = dyn Fn(Bytes) -> BoxStream<'static, Result<Bytes, Status>> + Send + Sync;
 
 #[derive(Clone)]
 pub(crate) struct RoleService {
@@ -60,7 +60,7 @@ impl RoleService {
     /// Adds a stream of changes for subscribers.
     pub(crate) fn with_update_stream<T: Serialize + Send + 'static>(
         self,
-        open_stream: impl Fn() -> mpsc::Receiver<Result<T, ApiError>> + Send + Sync + 'static,
+        open_stream: impl Fn(Bytes) -> mpsc::Receiver<Result<T, ApiError>> + Send + Sync + 'static,
     ) -> Self {
         let encode = |update: Result<T, ApiError>| match update
             .and_then(|update| codec::encode_json(&update))
@@ -68,7 +68,8 @@ impl RoleService {
             Ok(update) => stream_parts(update),
             Err(error) => tokio_stream::once(Err(error_to_rpc_status(&error))).boxed(),
         };
-        let open_stream = move || ReceiverStream::new(open_stream()).flat_map(encode).boxed();
+        let open_stream =
+            move |request| ReceiverStream::new(open_stream(request)).flat_map(encode).boxed();
         Self { open_update_stream: Some(Arc::new(open_stream)), ..self }
     }
 
@@ -88,8 +89,10 @@ impl RoleService {
         if let Some(open_stream) =
             self.open_update_stream.as_ref().filter(|_| call == FOLLOW_METHOD)
         {
-            let streaming = service_fn(|_: Request<Bytes>| {
-                std::future::ready(Ok::<_, Status>(Response::new(open_stream())))
+            let streaming = service_fn(|request: Request<Bytes>| {
+                std::future::ready(Ok::<_, Status>(Response::new(open_stream(
+                    request.into_inner(),
+                ))))
             });
             return grpc.server_streaming(streaming, request).await;
         }
@@ -146,6 +149,7 @@ where
 pub(crate) async fn receive_updates<T: DeserializeOwned>(
     channel: Channel,
     service: &'static str,
+    request: &'static str,
     silence_timeout: Duration,
     mut handle_update: impl FnMut(T),
 ) -> Result<(), ApiError> {
@@ -154,7 +158,7 @@ pub(crate) async fn receive_updates<T: DeserializeOwned>(
     let mut client = tonic::client::Grpc::new(channel);
     let opened = async {
         client.ready().await.map_err(|e| Status::unavailable(e.to_string()))?;
-        client.server_streaming(Request::new(Bytes::new()), path, RawCodec::default()).await
+        client.server_streaming(Request::new(Bytes::from(request)), path, RawCodec::default()).await
     };
     let opened = timeout(silence_timeout, opened).await.map_err(|_| silent())?;
     let mut stream: Streaming<Bytes> = opened.map_err(|s| error_from_rpc_status(&s))?.into_inner();

@@ -7,11 +7,14 @@ use crate::calls::receive_updates;
 use crate::{ClusterUpdate, PresenceChange, Voter};
 use frontdesk_proto::ApiError;
 use rand::RngExt as _;
+use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{broadcast, watch};
 use tonic::transport::Channel;
 
+/// The request of a process that needs the changes of agents.
+pub(crate) const WITH_AGENTS: &str = "agents";
 /// A stream that is silent for this long counts as dead. A live one sends something at least every
 /// second.
 const SILENCE_TIMEOUT: Duration = Duration::from_secs(4);
@@ -25,7 +28,9 @@ pub(super) async fn follow_presence_group(
     voters: Arc<VoterPool>,
     view_sender: watch::Sender<Arc<ClusterView>>,
     agent_changes: broadcast::Sender<PresenceChange>,
+    needs_agents: bool,
 ) {
+    let request = if needs_agents { WITH_AGENTS } else { "" };
     loop {
         let (voter_index, channel) = match voters.preferred_voter() {
             Ok(preferred) => preferred,
@@ -39,7 +44,7 @@ pub(super) async fn follow_presence_group(
                 continue;
             }
         };
-        let end = follow_voter(channel, &view_sender, &agent_changes).await;
+        let end = follow_voter(channel, request, &view_sender, &agent_changes).await;
         tracing::debug!(error = ?end.err(), "lost the updates of a voter, asking another one");
         voters.prefer_next_voter(voter_index);
         let pause = SWITCH_PAUSE.mul_f64(rand::rng().random_range(0.5..1.5));
@@ -49,13 +54,18 @@ pub(super) async fn follow_presence_group(
 
 async fn follow_voter(
     channel: Channel,
+    request: &'static str,
     view_sender: &watch::Sender<Arc<ClusterView>>,
     agent_changes: &broadcast::Sender<PresenceChange>,
 ) -> Result<(), ApiError> {
-    receive_updates(channel, <dyn Voter>::SERVICE, SILENCE_TIMEOUT, |mut update: ClusterUpdate| {
-        for change in update.take_agent_changes() {
+    let (service, mut known_agents) = (<dyn Voter>::SERVICE, HashMap::new());
+    receive_updates(channel, service, request, SILENCE_TIMEOUT, |update: ClusterUpdate| {
+        for delta in update.agents {
+            let id = delta.partial_view.id;
+            let agent = Arc::new(delta.apply_to_view(known_agents.get(&id).map(Arc::as_ref)));
+            known_agents.insert(id, agent.clone());
             // Fails if there are no listeners, which is fine.
-            let _ = agent_changes.send(change);
+            let _ = agent_changes.send(PresenceChange { agent });
         }
         if update.nodes.is_some() || !update.placements.is_empty() {
             view_sender.send_modify(|view| {

@@ -11,6 +11,7 @@ mod voter_clocks;
 mod voters;
 
 pub use channels::ChannelPool;
+pub(crate) use group_updates::WITH_AGENTS;
 pub use process_client::ProcessClient;
 pub use view::ClusterView;
 pub use voter_clocks::VoterClocks;
@@ -77,6 +78,8 @@ impl ClusterClient {
         let voter_clocks = VoterClocks::new(channels.clone(), settings.voter_addresses.clone());
         let clock = voter_clocks.own_clock();
         let is_gateway = settings.roles.contains(&NodeRole::Gateway);
+        let needs_agents = is_gateway
+            || settings.roles.iter().any(|r| matches!(r, NodeRole::Queueing | NodeRole::Routing));
         let delivery_key = is_gateway.then(|| DeliveryKey::from_bytes(rand::random()));
         let voter_pool = Arc::new(VoterPool::new(channels.clone(), settings.voter_addresses));
         let voter_client = VoterClient(VoterTarget::Any(voter_pool.clone()));
@@ -89,10 +92,11 @@ impl ClusterClient {
         let (view_sender, view) = watch::channel(Arc::new(ClusterView::default()));
         let (joined_sender, joined) = watch::channel(false);
         let (agent_changes, _) = broadcast::channel(AGENT_CHANGE_CAPACITY);
+        let changes = agent_changes.clone();
         // `ClusterTasks` owns these tasks and ends them in `stop_tasks`.
         let mut tasks = vec![tasks::spawn(
             "cluster.updates",
-            group_updates::follow_presence_group(voter_pool, view_sender, agent_changes.clone()),
+            group_updates::follow_presence_group(voter_pool, view_sender, changes, needs_agents),
         )];
         if !own_node.roles.is_empty() {
             tasks.push(tasks::spawn(
@@ -141,6 +145,11 @@ impl ClusterClient {
         self.joined.clone()
     }
 
+    pub(crate) fn has_role(&self, role: NodeRole) -> bool {
+        self.own_node.roles.contains(&role)
+    }
+
+    /// Only gateways, queueing and routing receive changes.
     pub fn subscribe_agent_changes(&self) -> broadcast::Receiver<PresenceChange> {
         self.agent_changes.subscribe()
     }

@@ -2,7 +2,8 @@
 //! once, because it keeps its request id.
 
 use crate::{
-    ApiError, ClusterClient, PresenceBackend, PresenceChange, Voter as _, refusal_to_default_error,
+    ApiError, ClusterClient, PresenceBackend, PresenceChange, ProposalSender, Voter as _,
+    refusal_to_default_error,
 };
 use async_trait::async_trait;
 use frontdesk_core::ids::SiteId;
@@ -14,18 +15,20 @@ use tokio::sync::broadcast;
 
 pub struct RemotePresence {
     cluster: Arc<ClusterClient>,
+    proposals: ProposalSender,
 }
 
 impl RemotePresence {
     pub fn new(cluster: Arc<ClusterClient>) -> Self {
-        Self { cluster }
+        let proposals = ProposalSender::start(Arc::new(cluster.any_voter_client().clone()));
+        Self { cluster, proposals }
     }
 }
 
 #[async_trait]
 impl PresenceBackend for RemotePresence {
     async fn propose_action(&self, action: PresenceAction) -> Result<PresenceReply, ApiError> {
-        self.cluster.propose_action(action).await
+        self.proposals.propose_action(action).await
     }
 
     async fn find_agent_view(&self, key: AgentKey) -> Result<Option<AgentView>, ApiError> {

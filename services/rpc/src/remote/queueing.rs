@@ -1,5 +1,5 @@
-//! A client for queueing. Calls go to the owner of the site; changes are received from every node
-//! of the role.
+//! A client for queueing. Calls go to the owner of the site; routing receives the changes of every
+//! node of the role.
 
 use super::RemoteConversationObserver;
 use crate::calls::{CallRoute, RpcMethod, receive_updates};
@@ -39,9 +39,10 @@ impl RemoteQueueing {
     pub fn start_client(cluster: Arc<ClusterClient>) -> (Arc<Self>, ClusterTasks) {
         let (changes, _) = broadcast::channel(CHANGE_CHANNEL_CAPACITY);
         let receiving = receive_changes_from_all_nodes(cluster.clone(), changes.clone());
-        let task = tasks::spawn("cluster.queue_changes", receiving);
+        let is_routing = cluster.has_role(NodeRole::Routing);
+        let task = is_routing.then(|| tasks::spawn("cluster.queue_changes", receiving));
         let observer = RemoteConversationObserver::new(cluster.clone(), NodeRole::Queueing);
-        (Arc::new(Self { cluster, observer, changes }), ClusterTasks(vec![task]))
+        (Arc::new(Self { cluster, observer, changes }), ClusterTasks(Vec::from_iter(task)))
     }
 
     pub(crate) async fn send_call<T: DeserializeOwned>(
@@ -97,7 +98,7 @@ async fn receive_changes_from_node(channel: Channel, changes: broadcast::Sender<
             }
         };
         let followed =
-            receive_updates(channel.clone(), <dyn Queueing>::SERVICE, SILENCE_TIMEOUT, receive)
+            receive_updates(channel.clone(), <dyn Queueing>::SERVICE, "", SILENCE_TIMEOUT, receive)
                 .await;
         if let Err(error) = followed {
             tracing::debug!(%error, "lost the stream of queue changes, connecting again");
@@ -128,6 +129,7 @@ const MAX_QUEUED_MESSAGES: usize = 16;
 const MAX_CHANGES_PER_MESSAGE: usize = 512;
 /// A receiver gets a message at least this often, so silence means that the stream is dead.
 const MAX_MESSAGE_INTERVAL: Duration = Duration::from_secs(1);
+const BUSY_MESSAGE_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Streams the changed queues of this process, starting with all active ones. The task ends when
 /// the receiver disconnects.
@@ -138,11 +140,13 @@ pub(crate) fn stream_queue_changes(
     let mut changes = queueing.subscribe_queue_changes();
     tasks::spawn("queueing.change_stream", async move {
         let mut changed = read_active_queues(&*queueing).await;
+        let mut pacer = tasks::Pacer::with_free_turns(BUSY_MESSAGE_INTERVAL, 32);
         loop {
             let failed = changed.is_err();
             if out.send(changed).await.is_err() || failed {
                 return;
             }
+            pacer.wait_for_turn().await;
             changed = tokio::select! {
                 () = out.closed() => return,
                 changed = collect_next_changes(&mut changes, &*queueing) => changed,

@@ -14,19 +14,24 @@ const MAX_GATHERED_CALLS: usize = 512;
 #[derive(Debug)]
 pub struct Pacer {
     interval: Duration,
+    free_turns: u32,
     /// When the turns so far would have ended, at one for each interval.
     busy_until: Instant,
 }
 
 impl Pacer {
     pub fn new(interval: Duration) -> Self {
-        Self { interval, busy_until: Instant::now() }
+        Self::with_free_turns(interval, FREE_TURNS)
+    }
+
+    pub fn with_free_turns(interval: Duration, free_turns: u32) -> Self {
+        Self { interval, free_turns, busy_until: Instant::now() }
     }
 
     /// Waits at most one interval. A cancelled wait takes no turn.
     pub async fn wait_for_turn(&mut self) {
         let now = Instant::now();
-        let wait = self.busy_until.saturating_duration_since(now + self.interval * FREE_TURNS);
+        let wait = self.busy_until.saturating_duration_since(now + self.interval * self.free_turns);
         if !wait.is_zero() {
             sleep_until(now + wait).await;
         }
@@ -63,12 +68,15 @@ impl<Q: Send + 'static, A: Send + 'static, E: Clone + Send + 'static> CallGather
         interval: Duration,
         mut answer_batch: impl FnMut(Vec<Q>) -> F + Send + 'static,
     ) -> Self {
-        let (calls, mut waiting) = mpsc::channel(MAX_GATHERED_CALLS);
+        let (calls, mut waiting) = mpsc::channel::<(Q, oneshot::Sender<_>)>(MAX_GATHERED_CALLS);
         let task = super::spawn(task_name, async move {
             let mut pacer = Pacer::new(interval);
             while let Some(batch) = pacer.next_batch(&mut waiting, MAX_GATHERED_CALLS).await {
                 let (requests, callers): (Vec<Q>, Vec<oneshot::Sender<_>>) =
-                    batch.into_iter().unzip();
+                    batch.into_iter().filter(|(_, caller)| !caller.is_closed()).unzip();
+                if requests.is_empty() {
+                    continue;
+                }
                 let answers: Vec<_> = match answer_batch(requests).await {
                     Ok(answers) => answers.into_iter().map(Ok).collect(),
                     Err(error) => callers.iter().map(|_| Err(error.clone())).collect(),

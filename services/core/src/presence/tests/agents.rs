@@ -215,9 +215,23 @@ fn offers_and_timeouts_continue_after_the_clock_was_ahead() {
     const AHEAD: u64 = 2 * 3_600_000;
     let mut log = PresenceLogFixture::with_online_agent(3);
     log.reserve_slots(AHEAD, 0, 1, AHEAD + 20_000);
-    assert!(matches!(log.reserve_slots(10_000, 1, 1, 50_000), PresenceReply::Agent(_)));
+    assert_eq!(log.reserve_slots(10_000, 1, 1, 50_000), PresenceReply::Done);
     assert_eq!(log.state.next_deadline(), Some(at(30_000)), "20 s were left");
     log.disconnect_agent(11_000, 0);
     log.expire_agents(41_000);
     assert_eq!((log.agent_view().status, log.agent_view().used_slots), (AgentStatus::Offline, 0));
+}
+
+#[test]
+fn delta_has_only_the_changed_reservations() {
+    let mut log = PresenceLogFixture::with_online_agent(9);
+    (0..9).for_each(|n| drop(log.reserve_slots(0, n, 1, 50_000)));
+    let known = log.agent_view().clone();
+    log.release_slots(1, 2, Millis::ZERO);
+    log.release_slots(1, 6, Millis::ZERO);
+    log.confirm_reservation(1, 4);
+    log.reserve_slots(1, 2, 1, 50_000);
+    let delta = AgentDelta::between_views(Some(&known), log.agent_view().clone());
+    assert_eq!(delta.partial_view.reservations.len(), 2);
+    assert_eq!(delta.apply_to_view(Some(&known)), *log.agent_view());
 }

@@ -83,7 +83,7 @@ fn expired_reservation_returns_only_below_limit() {
     reserve(&mut log, 10_001, 1, queue_limit("tax", Some(1)));
     assert!(is_queue_limit_reached(&log.confirm_reservation(10_002, 0)));
     log.release_slots(10_003, 1, Millis::ZERO);
-    assert!(matches!(log.confirm_reservation(10_004, 0), PresenceReply::Agent(_)));
+    assert_eq!(log.confirm_reservation(10_004, 0), PresenceReply::Done);
 }
 
 #[test]

@@ -1,0 +1,38 @@
+//! Tests that the work of routing stays bounded when there are many conversations.
+
+use super::fixture::*;
+use frontdesk_rpc::{Clock as _, OpenConversationPager};
+
+#[tokio::test(start_paused = true)]
+async fn steady_arrivals_share_rounds() {
+    let fixture = RoutingFixture::start();
+    (1_000..1_004).for_each(|agent| fixture.connect_agent(agent, 100));
+    for n in 1..=400 {
+        fixture.open_conversation(n);
+        tokio::time::sleep(std::time::Duration::from_millis(2)).await;
+    }
+    fixture.advance_seconds(1).await;
+    assert!((1..=400).all(|n| fixture.open_offer(n).is_some()));
+    assert!(fixture.roles.calls.count("list_waiting_conversations") < 90);
+}
+
+#[tokio::test(start_paused = true)]
+async fn check_reads_recent_changes_and_a_part_of_the_rest() {
+    let (fixture, mut pager) = (RoutingFixture::new(), OpenConversationPager::default());
+    let sessions = fixture.roles.sessions.as_ref();
+    *sessions.page_length.lock() = 5_000;
+    (1..=5_100).for_each(|n| fixture.open_conversation(n));
+    for (new, expected, ends_pass) in
+        [(9_001, 5_101, true), (9_002, 5_002, false), (9_003, 103, true)]
+    {
+        fixture.advance_seconds(10).await;
+        fixture.open_conversation(new);
+        pager.begin_check(fixture.clock.now());
+        let mut count = 0;
+        while let Some(page) = pager.fetch_next_conversations(sessions).await.unwrap() {
+            count += page.len();
+        }
+        assert_eq!((count, pager.is_missing(conversation_id(7_000))), (expected, ends_pass));
+        assert!(![1, 5_100, new].into_iter().any(|n| pager.is_missing(conversation_id(n))));
+    }
+}
