@@ -95,6 +95,8 @@ mod tests {
             conversation,
             head: Seq::new(head),
             changes_summary,
+            is_live: true,
+            may_concern_mail: false,
         };
         for site in [&prompt, &other] {
             notifier.queue_notice(site, notice(1, true));

@@ -4,12 +4,11 @@
 use crate::erasure::remove_content_from_page;
 use crate::journal_calls::{journal_error_to_api_error, with_journal_timeout};
 use crate::service::{MAX_PAGE_BYTES, SessionsService};
-use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, FollowedEvent, FollowedEventPage, ScannedEventPage};
-use frontdesk_store::journal::{Record, RecordPage, RecordPageQuery};
+use frontdesk_store::journal::{PageWithSummary, Record, RecordPageQuery};
 use prost::Message as _;
 use std::sync::Arc;
 
@@ -36,17 +35,24 @@ impl SessionsService {
         conversation: ConversationId,
         after: Seq,
     ) -> Result<FollowedEventPage, ApiError> {
-        let (page, summary) =
-            self.scan_page_and_summary(conversation, Audience::Internal, after).await?;
-        let to_event = |record: &Record| {
-            let previous_public_seq = record.previous_public_seq;
-            decode_wire_event(record).map(|event| FollowedEvent { previous_public_seq, event })
+        decode_followed_page(
+            self.scan_page_and_summary(conversation, Audience::Internal, after).await?,
+        )
+    }
+
+    /// See `Sessions::follow_event_pages`.
+    pub(crate) async fn read_followed_pages(
+        &self,
+        starts: &[(ConversationId, Seq)],
+    ) -> Result<Vec<Option<FollowedEventPage>>, ApiError> {
+        let queries = starts.iter().map(|&(id, after)| page_query(id, Audience::Internal, after));
+        let scan = self.journal.scan_pages_with_summaries(queries.collect());
+        let decode = |found: Option<PageWithSummary>| {
+            let (mut page, summary) = found?;
+            remove_content_from_page(&mut page, &summary).ok()?;
+            decode_followed_page((page, summary)).ok()
         };
-        Ok(FollowedEventPage {
-            summary: Arc::unwrap_or_clone(summary),
-            events: page.records.iter().map(to_event).collect::<Result<_, _>>()?,
-            has_more: page.has_more,
-        })
+        Ok(with_journal_timeout(scan).await?.into_iter().map(decode).collect())
     }
 
     /// Reads the summary last, so that it is at least as new as the events.
@@ -55,21 +61,37 @@ impl SessionsService {
         conversation: ConversationId,
         audience: Audience,
         after: Seq,
-    ) -> Result<(RecordPage, Arc<ConversationSummary>), ApiError> {
-        let query = RecordPageQuery {
-            conversation,
-            audience,
-            exclusive_start: after,
-            limit: MAX_PAGE_EVENTS,
-            max_bytes: MAX_PAGE_BYTES,
-            backwards: false,
-        };
+    ) -> Result<PageWithSummary, ApiError> {
+        let query = page_query(conversation, audience, after);
         let mut page = with_journal_timeout(self.journal.scan_record_page(query)).await?;
         let summary = with_journal_timeout(self.journal.load_conversation_summary(conversation));
         let summary = summary.await?.ok_or_else(|| ApiError::NotFound("conversation".into()))?;
         remove_content_from_page(&mut page, &summary).map_err(journal_error_to_api_error)?;
         Ok((page, summary))
     }
+}
+
+fn page_query(conversation: ConversationId, audience: Audience, after: Seq) -> RecordPageQuery {
+    RecordPageQuery {
+        conversation,
+        audience,
+        exclusive_start: after,
+        limit: MAX_PAGE_EVENTS,
+        max_bytes: MAX_PAGE_BYTES,
+        backwards: false,
+    }
+}
+
+fn decode_followed_page((page, summary): PageWithSummary) -> Result<FollowedEventPage, ApiError> {
+    let to_event = |record: &Record| {
+        let previous_public_seq = record.previous_public_seq;
+        decode_wire_event(record).map(|event| FollowedEvent { previous_public_seq, event })
+    };
+    Ok(FollowedEventPage {
+        summary: Arc::unwrap_or_clone(summary),
+        events: page.records.iter().map(to_event).collect::<Result<_, _>>()?,
+        has_more: page.has_more,
+    })
 }
 
 fn decode_wire_event(record: &Record) -> Result<v1::Event, ApiError> {

@@ -114,6 +114,13 @@ impl Sessions for SessionsService {
         self.read_followed_page(conversation, after).await
     }
 
+    async fn follow_event_pages(
+        &self,
+        starts: Vec<(ConversationId, Seq)>,
+    ) -> Result<Vec<Option<FollowedEventPage>>, ApiError> {
+        self.read_followed_pages(&starts).await
+    }
+
     async fn read_stored_heads(&self, ids: Vec<ConversationId>) -> Result<Vec<Seq>, ApiError> {
         with_journal_timeout(self.journal.scan_heads(&ids)).await
     }

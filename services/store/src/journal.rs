@@ -131,6 +131,9 @@ pub struct RecordPage {
     pub has_more: bool,
 }
 
+/// The summary is at least as new as the records.
+pub type PageWithSummary = (RecordPage, Arc<ConversationSummary>);
+
 /// Selects records.
 #[derive(Debug, Clone)]
 pub struct RecordPageQuery {
@@ -285,6 +288,15 @@ pub trait Journal: Send + Sync + 'static {
     /// queries have their own readers, so that they never delay the loading of a conversation.
     async fn scan_record_page(&self, query: RecordPageQuery) -> Result<RecordPage, JournalError> {
         self.read_record_page(query).await
+    }
+
+    /// Answers many forward queries for all audiences at once, in the same order. A journal may leave
+    /// out any page, such as a long or a damaged one. The caller then reads it separately.
+    async fn scan_pages_with_summaries(
+        &self,
+        queries: Vec<RecordPageQuery>,
+    ) -> Result<Vec<Option<PageWithSummary>>, JournalError> {
+        Ok(vec![None; queries.len()])
     }
 
     /// The heads of conversations, in the same order, as a part of a long query. A conversation

@@ -243,10 +243,13 @@ impl Conversation {
             | EventBody::GuestLeft { .. }
             | EventBody::ContactRequested { .. }
             | EventBody::ContactProvided(_)
-            | EventBody::RuleFired(_)
             | EventBody::MessageRemoved { .. }
             | EventBody::AlarmRaised(_) => {}
             EventBody::Activity(_) => self.has_activities = true,
+            // An activity will report the fate of the rule's mail.
+            EventBody::RuleFired(fired) => {
+                self.has_activities |= fired.mail_template.is_some() || fired.sends_transcript();
+            }
             EventBody::Message { text, .. } => {
                 if self.preview.is_empty() && event.by.id == self.visitor.id {
                     self.preview = truncate_preview(text);

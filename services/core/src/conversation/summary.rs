@@ -113,6 +113,11 @@ pub struct ConversationSummary {
 }
 
 impl Conversation {
+    /// See `ConversationSummary::may_concern_mail`.
+    pub fn may_concern_mail(&self) -> bool {
+        self.visitor_address().is_some() || self.has_activities || self.erased
+    }
+
     pub fn summary(&self) -> ConversationSummary {
         let address = self.visitor_address();
         ConversationSummary {
@@ -161,6 +166,11 @@ impl Conversation {
 }
 
 impl ConversationSummary {
+    /// False if no event so far can cause a mail. A request for a transcript is an activity.
+    pub fn may_concern_mail(&self) -> bool {
+        self.mail_address.is_some() || self.has_activities || self.erased
+    }
+
     /// The present and the last agent, the guests, and those who are invited or mentioned.
     pub fn involved_agents(&self) -> impl Iterator<Item = AgentId> {
         let asked = self.attention_requests.iter().map(|request| request.agent);

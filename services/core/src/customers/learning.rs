@@ -66,6 +66,11 @@ impl CustomerFacts {
         facts
     }
 
+    pub fn is_empty(&self) -> bool {
+        let texts = [&self.name, &self.external_id, &self.phone];
+        texts.iter().all(|text| text.is_empty()) && self.addresses.is_empty()
+    }
+
     /// The visitors whose records `learn_facts` needs.
     pub fn named_visitors(&self, site: &SiteId) -> Vec<VisitorId> {
         let proven = self.addresses.iter().filter(|address| address.is_proven);

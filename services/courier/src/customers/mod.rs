@@ -5,7 +5,7 @@ use crate::channels::links::use_received_codes;
 use crate::context::store_error_to_api_error;
 use crate::follow::EventBatch;
 use frontdesk_core::conversation::EventBody;
-use frontdesk_core::customers::CustomerRecord;
+use frontdesk_core::customers::{CustomerFacts, CustomerRecord};
 use frontdesk_core::ids::{Seq, VisitorId};
 use frontdesk_core::principal::Audience;
 use frontdesk_rpc::{ApiError, ConversationFilter};
@@ -22,6 +22,9 @@ pub(crate) async fn link_conversation(
     let start = batch.events.first().filter(|_| batch.cursor == Seq::ZERO);
     let began_as_same = start.is_some_and(|start| start.by.id == batch.summary.visitor.id);
     if !(start.is_some() || has_signed_in || has_contact) {
+        return Ok(());
+    }
+    if CustomerFacts::of_conversation(&batch.summary, &batch.events).is_empty() {
         return Ok(());
     }
     let linked = context.store.link_customer(&batch.summary, &batch.events).await;

@@ -3,10 +3,10 @@
 use super::followed_site::FollowedSite;
 use super::lane::LaneHandle;
 use super::metrics::count_batch;
-use super::pages::{ConversationPage, PageKey};
+use super::pages::{ConversationPage, PageKey, SHORT_PAGE_EVENTS};
 use super::records::{CursorUpdate, SubscriberCursor, Subscription};
 use super::stoppable_task::with_jitter;
-use super::{BatchOutcome, EventBatch, NextCall, SubscriberStart};
+use super::{BatchOutcome, EventBatch, NextCall, Pace, SubscriberStart};
 use frontdesk_core::conversation::Event;
 use frontdesk_core::ids::Seq;
 use frontdesk_core::time::{Millis, Timestamp};
@@ -37,11 +37,13 @@ pub(super) async fn call_subscriber(
         }
     };
     let (subscriber, config) = lane.subscriber_and_config();
+    let (earlier_events, events) = page.events.iter().cloned().partition(|e| e.seq <= cursor.seq);
     let batch = EventBatch {
         site: config,
         summary: page.summary.clone(),
         cursor: cursor.seq,
-        events: page.events.iter().filter(|event| event.seq > cursor.seq).cloned().collect(),
+        earlier_events,
+        events,
         has_more: page.has_more,
         attempts: cursor.attempts,
         failing_since: cursor.failing_since,
@@ -90,6 +92,12 @@ async fn read_from_cursor(
     let read =
         |after| site.pages.read_page(&subscription.name, PageKey { conversation, after, head });
     if cursor.generation >= subscription.generation {
+        if lane.profile.pace == Pace::ForLists && head.get() <= SHORT_PAGE_EVENTS {
+            let whole = read(Seq::ZERO).await?;
+            if !whole.has_more {
+                return Ok((cursor, whole));
+            }
+        }
         let page = read(cursor.seq).await?;
         return Ok((cursor, page));
     }

@@ -7,7 +7,7 @@ use super::lane::LaneHandle;
 use super::records::{CatchUp, CatchUpStage, Subscription};
 use crate::context::store_error_to_api_error;
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{ApiError, ConversationPageStart};
+use frontdesk_rpc::{ApiError, ConversationPageStart, HeadNotice};
 use std::sync::Arc;
 
 /// Takes one step and stores the new position. Returns whether there was progress.
@@ -57,7 +57,7 @@ async fn list_next_page(
         sessions.list_changed_conversation_summaries(list_of, from, CONVERSATIONS_PER_PAGE).await?;
     let own = page.summaries.iter().filter(|summary| summary.site == site.id);
     let wanted = own.filter(|summary| lists_changed || summary.phase.is_live());
-    let heads: Vec<_> = wanted.map(|summary| (summary.id, summary.head_seq)).collect();
+    let heads: Vec<_> = wanted.map(HeadNotice::of_summary).collect();
     site.raise_heads(std::slice::from_ref(lane), &heads).await?;
 
     let (stage, reached, after_id) = match page.next_page {

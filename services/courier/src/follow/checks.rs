@@ -1,12 +1,15 @@
 //! Finds the events of which no notice has arrived. Changed summaries are listed from a stored time
 //! on. Only live conversations get events without a summary, so only their heads are compared.
 
-use super::followed_site::{FollowedSite, lane_names};
+use super::followed_site::{FollowedSite, LaneGroup};
 use super::lane::LaneHandle;
+use super::records::RaisedHead;
 use super::stoppable_task::{FailureStreak, with_jitter};
 use crate::context::store_error_to_api_error;
+use frontdesk_core::ids::ConversationId;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_rpc::{ApiError, ConversationPageStart};
+use frontdesk_rpc::{ApiError, ConversationPageStart, HeadNotice};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
@@ -15,14 +18,18 @@ use tokio::time::{Instant, sleep, timeout};
 pub(super) const LATE_COMMIT_MARGIN: Millis = Millis::from_secs(60);
 /// The margin of a deep check. It covers clocks that were set back while no courier ran.
 const DEEP_MARGIN: Millis = Millis::from_mins(25 * 60);
-const DEEP_CHECK_INTERVAL: Duration = Duration::from_secs(60 * 60);
+/// Each deep check lists all conversations of a day again.
+const DEEP_CHECK_INTERVAL: Duration = Duration::from_secs(12 * 60 * 60);
 /// Delay of the first deep check, which must not hold up the start.
 const FIRST_DEEP_CHECK_DELAY: Duration = Duration::from_secs(5 * 60);
 /// Owners of conversations need up to 2 s to learn that a site wants all notices.
 const REQUESTED_CHECK_DELAY: Duration = Duration::from_secs(3);
-pub(super) const CONVERSATIONS_PER_PAGE: u32 = 500;
+pub(super) const CONVERSATIONS_PER_PAGE: u32 = 200;
 /// Limits a check to 5,000 conversations a second.
-const PAUSE_BETWEEN_PAGES: Duration = Duration::from_millis(100);
+const PAUSE_BETWEEN_PAGES: Duration = Duration::from_millis(40);
+/// Lists and search take the new messages of 100 live chats a second, in small steps.
+const BACKGROUND_PAUSE_PER_CHAT: Duration = Duration::from_millis(10);
+const BACKGROUND_CHATS_PER_PAGE: u32 = 64;
 
 /// Checks at once and then regularly. Never returns.
 pub(super) async fn run_checks(site: &FollowedSite) {
@@ -60,10 +67,10 @@ async fn check_site(
     // The stored time is too late if the clock was set back since.
     let from = checked_at.min(now - Millis::from(since_last_check));
     let margin = if is_deep { DEEP_MARGIN } else { LATE_COMMIT_MARGIN };
+    site.groups.iter().for_each(|group| group.live_check_request.notify_one());
     raise_changed_heads(site, &lanes, from - margin).await?;
-    let names = lane_names(&lanes);
+    let names = Vec::from_iter(lanes.iter().map(|lane| lane.profile.name.clone()));
     store.save_check_time(&site.id, &names, now).await.map_err(store_error_to_api_error)?;
-    raise_live_heads(site, &lanes).await?;
     for lane in &lanes {
         lane.set_counts(site.context.cursors.count(&site.id, &lane.profile.name).await?);
         // Another process may have changed cursors.
@@ -87,7 +94,7 @@ async fn raise_changed_heads(
         let (sessions, id) = (&site.context.sessions, Some(site.id.clone()));
         let page =
             sessions.list_changed_conversation_summaries(id, from, CONVERSATIONS_PER_PAGE).await?;
-        let heads: Vec<_> = page.summaries.iter().map(|s| (s.id, s.head_seq)).collect();
+        let heads: Vec<_> = page.summaries.iter().map(HeadNotice::of_summary).collect();
         site.raise_heads(lanes, &heads).await?;
         let Some(next_page) = page.next_page else { return Ok(()) };
         from = next_page;
@@ -95,22 +102,60 @@ async fn raise_changed_heads(
     }
 }
 
-async fn raise_live_heads(site: &FollowedSite, lanes: &[Arc<LaneHandle>]) -> Result<(), ApiError> {
-    let mut after = None;
+/// Never returns.
+pub(super) async fn run_live_checks(site: &FollowedSite, group: &LaneGroup) {
+    let (mut failures, mut after) = (FailureStreak::default(), None);
     loop {
-        let known =
-            site.context.store.list_live_cursor_heads(&site.id, after, CONVERSATIONS_PER_PAGE);
-        let known = known.await.map_err(store_error_to_api_error)?;
-        let Some(&(last, _)) = known.last() else { return Ok(()) };
-        let ids = known.iter().map(|&(id, _)| id).collect();
-        let heads = site.context.sessions.read_stored_heads(ids).await?;
-        let risen = known.iter().zip(heads).filter(|((_, known_head), head)| head > known_head);
-        let risen: Vec<_> = risen.map(|(&(id, _), head)| (id, head)).collect();
-        site.raise_heads(lanes, &risen).await?;
-        if known.len() < CONVERSATIONS_PER_PAGE as usize {
-            return Ok(());
+        match raise_live_heads(site, group, after).await {
+            Ok(next_page) => after = next_page,
+            Err(error) => {
+                sleep(failures.record_failure("check", &error)).await;
+                continue;
+            }
         }
-        after = Some(last);
-        sleep(PAUSE_BETWEEN_PAGES).await;
+        failures.reset();
+        if after.is_none() {
+            group.live_check_request.notified().await;
+        }
     }
+}
+
+/// Compares one page. Unless it is the last one, pauses and returns its last conversation.
+async fn raise_live_heads(
+    site: &FollowedSite,
+    group: &LaneGroup,
+    after: Option<ConversationId>,
+) -> Result<Option<ConversationId>, ApiError> {
+    let limit =
+        if group.is_background { BACKGROUND_CHATS_PER_PAGE } else { CONVERSATIONS_PER_PAGE };
+    let (lanes, mut known) = (site.lanes_of_group(group), BTreeMap::<_, Vec<_>>::new());
+    for lane in &lanes {
+        let name = lane.profile.name.as_str();
+        let page = site.context.store.list_live_cursor_heads(&site.id, name, after, limit).await;
+        for (conversation, head) in page.map_err(store_error_to_api_error)? {
+            known.entry(conversation).or_default().push((name, head));
+        }
+    }
+    if known.is_empty() {
+        return Ok(None);
+    }
+    let ids: Vec<_> = known.keys().take(limit as usize).copied().collect();
+    let next_page = ids.get(limit as usize - 1).copied();
+    let heads = site.context.sessions.read_stored_heads(ids).await?;
+    let (due_at, mut risen, mut pause) =
+        (site.context.clock.now(), Vec::new(), PAUSE_BETWEEN_PAGES);
+    for ((conversation, mut cursors), head) in known.into_iter().zip(heads) {
+        cursors.retain(|(_, known_head)| *known_head < head);
+        if group.is_background && !cursors.is_empty() {
+            pause += BACKGROUND_PAUSE_PER_CHAT;
+        }
+        for (subscriber, _) in cursors {
+            risen.push(RaisedHead { subscriber, conversation, head, due_at });
+        }
+    }
+    site.store_heads(risen).await?;
+    if next_page.is_some() {
+        sleep(pause).await;
+    }
+    Ok(next_page)
 }

@@ -24,7 +24,7 @@ use tokio::sync::{Notify, Semaphore, watch};
 /// Time between two looks at the versions of the sites.
 const SITE_POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Pages of events that all sites read at once.
-const MAX_CONCURRENT_READS: usize = 64;
+const MAX_CONCURRENT_READS: usize = 128;
 
 pub(crate) struct Follower {
     context: CourierContext,
@@ -176,7 +176,7 @@ impl Courier for Follower {
         // A site that has not started yet finds these events with its first check.
         let followed = self.running.lock().sites.get(site).map(|running| running.site.clone());
         if let Some(followed) = followed {
-            followed.queue_notices(notices);
+            followed.queue_notices(&notices);
         }
         Ok(())
     }

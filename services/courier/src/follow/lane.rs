@@ -29,6 +29,8 @@ const MAX_STARTED_CALLS: usize = 256;
 /// Pause after a round, so that the next one stores many cursors in one transaction.
 const PROMPT_PAUSE: Duration = Duration::from_millis(20);
 const LAZY_PAUSE: Duration = Duration::from_millis(150);
+/// In a rush, background lanes rest this long after a round: at most 850 conversations a second.
+const RUSH_PAUSE: Duration = Duration::from_millis(300);
 /// Another process may have started a replay.
 const MAX_SUBSCRIPTION_AGE: Duration = Duration::from_secs(2);
 /// Time that running calls get to finish when the lane stops.
@@ -130,8 +132,12 @@ impl Lane {
                 NextRound::WhenCallEnds => (false, None),
                 NextRound::AtTimer(timer) => (true, timer),
             };
-            let is_lazy = is_idle && handle.profile.pace == Pace::Lazy;
-            sleep(if is_lazy { LAZY_PAUSE } else { PROMPT_PAUSE }).await;
+            let pause = match handle.profile.pace {
+                pace if pace.is_background() && self.site.is_in_rush() => RUSH_PAUSE,
+                pace if is_idle && pace != Pace::Prompt => LAZY_PAUSE,
+                _ => PROMPT_PAUSE,
+            };
+            sleep(pause).await;
             tokio::select! {
                 biased;
                 Ok(()) = cursor_changes.changed() => self.handle_cursor_change(),

@@ -1,10 +1,10 @@
 //! Reads pages of events for the lanes of one site. Lanes that need the same page at about the same
-//! time share one read.
+//! time share one read, and short pages share one call.
 
 use frontdesk_core::conversation::{ConversationSummary, Event};
 use frontdesk_core::ids::{ConversationId, Seq};
-use frontdesk_proto::convert::event_from_proto;
-use frontdesk_rpc::{ApiError, FollowedEvent, Sessions};
+use frontdesk_rpc::{ApiError, FollowedEvent, FollowedEventPage, Sessions};
+use frontdesk_telemetry::tasks::CallGatherer;
 use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -13,7 +13,9 @@ use tokio::sync::{OnceCell, Semaphore};
 use tokio::time::Instant;
 
 /// Half of the reads of the process, so that one site cannot hold up the others.
-const MAX_CONCURRENT_READS_OF_SITE: usize = 32;
+const MAX_CONCURRENT_READS_OF_SITE: usize = 64;
+/// Half of a full page.
+pub(super) const SHORT_PAGE_EVENTS: u32 = 100;
 const MAX_SHARED_PAGES: usize = 512;
 const MAX_SHARING_TIME: Duration = Duration::from_secs(1);
 
@@ -52,6 +54,7 @@ impl SharedPages {
 
 pub(super) struct PageReader {
     sessions: Arc<dyn Sessions>,
+    short_reads: CallGatherer<(ConversationId, Seq), Option<FollowedEventPage>, ApiError>,
     site_permits: Semaphore,
     process_permits: Arc<Semaphore>,
     shared: Mutex<SharedPages>,
@@ -60,7 +63,13 @@ pub(super) struct PageReader {
 impl PageReader {
     pub(super) fn new(sessions: Arc<dyn Sessions>, process_permits: Arc<Semaphore>) -> Self {
         let site_permits = Semaphore::new(MAX_CONCURRENT_READS_OF_SITE);
-        Self { sessions, site_permits, process_permits, shared: Mutex::new(SharedPages::new()) }
+        let reader = sessions.clone();
+        let short_reads = CallGatherer::start("courier.pages", Duration::ZERO, move |starts| {
+            let reader = reader.clone();
+            async move { reader.follow_event_pages(starts).await }
+        });
+        let shared = Mutex::new(SharedPages::new());
+        Self { sessions, short_reads, site_permits, process_permits, shared }
     }
 
     pub(super) async fn read_page(
@@ -98,14 +107,19 @@ impl PageReader {
         // Nothing closes these semaphores.
         let _site_permit = self.site_permits.acquire().await;
         let _process_permit = self.process_permits.acquire().await;
-        let page = self.sessions.follow_event_page(key.conversation, key.after).await?;
-        let decode = |FollowedEvent { previous_public_seq, event }: FollowedEvent| {
-            event_from_proto(event, previous_public_seq)
-                .map_err(|error| ApiError::Internal(format!("cannot decode an event: {error}")))
+        let gathered = match key.head.get().saturating_sub(key.after.get()) {
+            ..=SHORT_PAGE_EVENTS => self.short_reads.call((key.conversation, key.after)).await,
+            _ => None,
         };
+        let page = match gathered {
+            Some(Ok(Some(page))) => page,
+            // One conversation may have failed the whole call.
+            _ => self.sessions.follow_event_page(key.conversation, key.after).await?,
+        };
+        let events = page.events.into_iter().map(FollowedEvent::into_event);
         Ok(Arc::new(ConversationPage {
             summary: Arc::new(page.summary),
-            events: page.events.into_iter().map(decode).collect::<Result<_, _>>()?,
+            events: events.collect::<Result<_, _>>()?,
             has_more: page.has_more,
         }))
     }

@@ -74,6 +74,16 @@ pub(crate) struct CursorUpdate {
     pub(crate) keeps_due_time: bool,
 }
 
+/// A head of which a subscriber may not know yet.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct RaisedHead<'n> {
+    pub(crate) subscriber: &'n str,
+    pub(crate) conversation: ConversationId,
+    pub(crate) head: Seq,
+    /// An earlier time of the cursor stays.
+    pub(crate) due_at: Timestamp,
+}
+
 /// Numbers of conversations. Each is counted at most once.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct CursorCounts {

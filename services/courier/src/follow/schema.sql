@@ -32,5 +32,5 @@ CREATE TABLE subscribers (
 CREATE INDEX due_cursors ON subscribers (site, subscriber, due_at) WHERE due_at IS NOT NULL;
 CREATE INDEX failed_cursors ON subscribers (site, subscriber, failing_since)
     WHERE failing_since IS NOT NULL;
-CREATE INDEX live_cursors ON subscribers (site, conversation) WHERE is_live;
+CREATE INDEX live_cursors ON subscribers (site, subscriber, conversation) WHERE is_live;
 CREATE INDEX erased_cursors ON subscribers (site, erased_at) WHERE erased_at IS NOT NULL;

@@ -6,14 +6,14 @@
 //! them in the order of their keys, so they cannot deadlock.
 
 use super::records::{
-    CatchUp, CursorCounts, CursorUpdate, SkipExtent, SubscriberCursor, Subscription,
+    CatchUp, CursorCounts, CursorUpdate, RaisedHead, SkipExtent, SubscriberCursor, Subscription,
 };
 use crate::store::CourierStore;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_store::desk::{Row, Statement, StoreResult, as_json, as_list};
 use frontdesk_store::sql;
-use std::collections::BTreeMap;
+use std::cmp::Reverse;
 use uuid::Uuid;
 
 /// Rows that one statement changes, so that other calls wait only for milliseconds.
@@ -131,34 +131,29 @@ impl CourierStore {
     pub(crate) async fn raise_cursor_heads(
         &self,
         site: &SiteId,
-        names: &[String],
-        heads: &[(ConversationId, Seq)],
-        now: Timestamp,
+        mut heads: Vec<RaisedHead<'_>>,
     ) -> StoreResult<()> {
-        for chunk in heads.chunks((ROWS_PER_STEP / names.len().max(1)).max(1)) {
-            let mut highest = BTreeMap::new();
-            for name in names {
-                for &(conversation, head) in chunk {
-                    let known = highest.entry((name, conversation)).or_insert(head);
-                    *known = head.max(*known);
-                }
-            }
+        heads.sort_by_key(|one| (one.subscriber, one.conversation, Reverse(one.head)));
+        heads.dedup_by_key(|one| (one.subscriber, one.conversation));
+        for chunk in heads.chunks(ROWS_PER_STEP) {
             let insert = sql!(
                 "INSERT INTO subscribers AS c (site, subscriber, conversation, head, due_at)
-                SELECT s.site, s.name, h.conversation, h.head, $5::bigint
+                SELECT s.site, s.name, h.conversation, h.head, h.due_at
                 FROM subscriptions AS s, (SELECT unnest($2::text[]) AS name,
-                    unnest($3::uuid[]) AS conversation, unnest($4::bigint[]) AS head) AS h
+                    unnest($3::uuid[]) AS conversation, unnest($4::bigint[]) AS head,
+                    unnest($5::bigint[]) AS due_at) AS h
                 WHERE s.site = $1 AND s.name = h.name /*postgres ORDER BY s.name, h.conversation*/
                 ON CONFLICT (site, subscriber, conversation) DO UPDATE
                 SET head = greatest(c.head, excluded.head),
                     due_at = CASE WHEN c.attempts > 0 AND c.generation >= {CURRENT_GENERATION}
-                        THEN c.due_at ELSE least(coalesce(c.due_at, $5), $5) END
+                        THEN c.due_at
+                        ELSE least(coalesce(c.due_at, excluded.due_at), excluded.due_at) END
                 WHERE c.head < excluded.head OR c.generation < {CURRENT_GENERATION}",
                 site,
-                as_list(highest.keys().map(|(name, _)| name)),
-                as_list(highest.keys().map(|(_, conversation)| conversation)),
-                as_list(highest.values()),
-                now,
+                as_list(chunk.iter().map(|one| one.subscriber)),
+                as_list(chunk.iter().map(|one| one.conversation)),
+                as_list(chunk.iter().map(|one| one.head)),
+                as_list(chunk.iter().map(|one| one.due_at)),
             );
             self.execute(insert).await?;
         }
@@ -206,29 +201,34 @@ impl CourierStore {
         &self,
         site: &SiteId,
         name: &str,
-        updates: Vec<CursorUpdate>,
+        mut updates: Vec<CursorUpdate>,
         now: Timestamp,
     ) -> StoreResult<()> {
+        updates.sort_by_key(|update| update.cursor.conversation);
+        let may_become_due =
+            |u: &CursorUpdate| (!u.keeps_due_time).then_some(u.cursor.conversation);
         let cursors = || updates.iter().map(|update| &update.cursor);
+        // An UPDATE needs a join, for which PostgreSQL may read all cursors of the subscriber.
         let update = sql!(
-            "UPDATE subscribers AS c SET seq = u.seq, head = greatest(c.head, u.head),
-                generation = u.generation, revision = c.revision + 1,
-                due_at = CASE WHEN NOT u.keeps_due_time
-                        AND (c.head > u.head OR u.generation < {CURRENT_GENERATION})
-                    THEN least(coalesce(u.due_at, $3), $3) ELSE u.due_at END,
-                attempts = u.attempts, failing_since = u.failing_since, last_error = u.last_error,
-                is_live = u.is_live, erased_at = u.erased_at
+            "INSERT INTO subscribers AS c (site, subscriber, {CURSOR_COLUMNS})
+            SELECT $1::text, $2::text, {CURSOR_COLUMNS}
             FROM (SELECT unnest($4::uuid[]) AS conversation, unnest($5::bigint[]) AS seq,
                 unnest($6::bigint[]) AS head, unnest($7::bigint[]) AS generation,
                 unnest($8::bigint[]) AS revision, unnest($9::bigint[]) AS due_at,
                 unnest($10::bigint[]) AS attempts, unnest($11::bigint[]) AS failing_since,
                 unnest($12::text[]) AS last_error, unnest($13::boolean[]) AS is_live,
-                unnest($14::bigint[]) AS erased_at, unnest($15::boolean[]) AS keeps_due_time) AS u
-            WHERE {OF_SUBSCRIBER} AND c.conversation = u.conversation AND c.revision = u.revision
-                /*sqlite AND c.conversation = $4*/
-                /*postgres AND c.conversation = ANY(ARRAY(SELECT conversation FROM subscribers
-                    WHERE {OF_SUBSCRIBER} AND conversation = ANY($4)
-                    ORDER BY conversation FOR NO KEY UPDATE))*/",
+                unnest($14::bigint[]) AS erased_at) AS u
+            WHERE revision = (SELECT revision FROM subscribers
+                WHERE {OF_SUBSCRIBER} AND conversation = u.conversation /*postgres FOR UPDATE*/)
+            ON CONFLICT (site, subscriber, conversation) DO UPDATE
+            SET seq = excluded.seq, head = greatest(c.head, excluded.head),
+                generation = excluded.generation, revision = c.revision + 1,
+                due_at = CASE WHEN c.conversation = ANY($15)
+                        AND (c.head > excluded.head OR excluded.generation < {CURRENT_GENERATION})
+                    THEN least(coalesce(excluded.due_at, $3), $3) ELSE excluded.due_at END,
+                attempts = excluded.attempts, failing_since = excluded.failing_since,
+                last_error = excluded.last_error, is_live = excluded.is_live,
+                erased_at = excluded.erased_at",
             site,
             name,
             now,
@@ -243,23 +243,25 @@ impl CourierStore {
             as_list(cursors().map(|cursor| &cursor.last_error)),
             as_list(cursors().map(|cursor| cursor.is_live)),
             as_list(cursors().map(|cursor| cursor.erased_at)),
-            as_list(updates.iter().map(|update| update.keeps_due_time)),
+            as_list(updates.iter().map(may_become_due)),
         );
         self.execute(update).await
     }
 
-    /// Live conversations, each with the lowest head of its cursors. Leaves out failed cursors.
+    /// The heads of live conversations, by their ids. Leaves out failed cursors.
     pub(crate) async fn list_live_cursor_heads(
         &self,
         site: &SiteId,
+        name: &str,
         after: Option<ConversationId>,
         limit: u32,
     ) -> StoreResult<Vec<(ConversationId, Seq)>> {
         let select = sql!(
-            "SELECT conversation, min(head) FROM subscribers /*sqlite INDEXED BY live_cursors*/
-            WHERE site = $1 AND is_live AND conversation > $2 AND attempts = 0
-            GROUP BY conversation ORDER BY conversation LIMIT $3",
+            "SELECT conversation, head FROM subscribers /*sqlite INDEXED BY live_cursors*/
+            WHERE {OF_SUBSCRIBER} AND is_live AND conversation > $3 AND attempts = 0
+            ORDER BY conversation LIMIT $4",
             site,
+            name,
             after.map_or(Uuid::nil(), ConversationId::as_uuid),
             limit,
         );

@@ -1,7 +1,7 @@
 //! Tests the tables of subscriptions and cursors on both databases.
 
 use super::records::{
-    CatchUp, CursorCounts, CursorUpdate, SkipExtent, SubscriberCursor, Subscription,
+    CatchUp, CursorCounts, CursorUpdate, RaisedHead, SkipExtent, SubscriberCursor, Subscription,
 };
 use crate::store::{CourierStore, TestStore};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
@@ -50,9 +50,16 @@ impl CursorTable {
     }
 
     async fn raise(&self, heads: &[(u128, u32)], now: u64) {
-        let heads: Vec<_> = heads.iter().map(|&(n, h)| (conversation_id(n), Seq::new(h))).collect();
-        let names = [NAME.to_owned(), "unknown".to_owned()];
-        let raised = self.desk.raise_cursor_heads(&self.site, &names, &heads, time(now)).await;
+        let heads = heads.iter().flat_map(|&(n, head)| {
+            let (conversation, head, due_at) = (conversation_id(n), Seq::new(head), time(now));
+            [NAME, "unknown"].map(|subscriber| RaisedHead {
+                subscriber,
+                conversation,
+                head,
+                due_at,
+            })
+        });
+        let raised = self.desk.raise_cursor_heads(&self.site, heads.collect()).await;
         assert_eq!(raised, Ok(()));
     }
 
@@ -144,7 +151,7 @@ async fn new_heads_make_cursors_due(desk: &mut TestStore) {
     desk.crash_and_reopen().await;
     let table = CursorTable { desk: desk.clone(), site };
     assert_eq!(table.schedule().await, [(4, 5, 30), (1, 1, 900)]);
-    let live = |after| table.desk.list_live_cursor_heads(&table.site, after, 10);
+    let live = |after| table.desk.list_live_cursor_heads(&table.site, NAME, after, 10);
     assert_eq!(live(None).await, Ok(vec![(conversation_id(1), Seq::new(1))]));
     assert_eq!(live(Some(conversation_id(1))).await, Ok(vec![]));
 

@@ -60,6 +60,19 @@ pub(crate) enum Pace {
     Prompt,
     /// Called at once when the summary changes, and otherwise with the next check.
     Lazy,
+    /// Like `Lazy`, but only from the moment at which a conversation may concern mail.
+    ForMail,
+    /// Like `Lazy`, but a few seconds later in a rush.
+    ForLists,
+    /// Like `ForLists`. In a rush, a live chat without an address waits for `LIVE_SEARCH_DELAY`.
+    ForSearch,
+}
+
+impl Pace {
+    /// No customer waits for such a subscriber, so it yields to the chats.
+    pub(super) fn is_background(self) -> bool {
+        matches!(self, Self::ForLists | Self::ForSearch)
+    }
 }
 
 /// The first events that a new subscriber gets.
@@ -78,6 +91,8 @@ pub(crate) struct EventBatch {
     /// At least as new as `events`. Its read positions may be outdated.
     pub(crate) summary: Arc<ConversationSummary>,
     pub(crate) cursor: Seq,
+    /// With `Pace::ForLists`, usually all events of a short conversation up to `cursor`.
+    pub(crate) earlier_events: Vec<Event>,
     /// The events after `cursor`, of all audiences. Empty if only a timer has fired.
     pub(crate) events: Vec<Event>,
     /// More events follow. They come at once if the new cursor is `last_seq`.

@@ -1,7 +1,7 @@
 //! The task of one site. It keeps the stored subscriptions and the running lanes in line with the
 //! site's configuration.
 
-use super::checks::run_checks;
+use super::checks::{run_checks, run_live_checks};
 use super::followed_site::FollowedSite;
 use super::lane::{LaneHandle, run_lane};
 use super::records::Subscription;
@@ -11,6 +11,7 @@ use crate::context::store_error_to_api_error;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::ApiError;
+use futures::future::{join, join_all};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use tokio::sync::watch;
@@ -32,7 +33,7 @@ pub(super) async fn follow_site(
     config: watch::Receiver<Arc<SiteConfig>>,
     stop: CancellationToken,
 ) {
-    let jobs = futures::future::join_all(subjects.iter().map(|job| job.run_for_site(&site.id)));
+    let jobs = join_all(subjects.iter().map(|job| job.run_for_site(&site.id)));
     let mut lanes = SiteLanes {
         site: site.clone(),
         subjects: subjects.clone(),
@@ -46,7 +47,9 @@ pub(super) async fn follow_site(
                 lanes.apply_latest_config().await;
             }
         };
-        tokio::join!(config_changes, site.store_notices(), run_checks(&site), jobs);
+        let groups =
+            site.groups.iter().map(|g| join(site.store_notices(g), run_live_checks(&site, g)));
+        tokio::join!(config_changes, join_all(groups), run_checks(&site), jobs);
     };
     stop.run_until_cancelled(following).await;
     let tasks: Vec<_> = lanes.running.into_values().map(|(_, task)| task).collect();

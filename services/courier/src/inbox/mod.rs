@@ -8,7 +8,7 @@ use crate::follow::{
     WriteGroup,
 };
 use async_trait::async_trait;
-use frontdesk_core::ids::SiteId;
+use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::inbox::InboxRow;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_core::time::Timestamp;
@@ -17,7 +17,7 @@ use frontdesk_store::desk::{ReportShare, inbox_row_statements, report_share_stat
 use std::sync::Arc;
 
 const SUBSCRIBER_NAME: &str = "inbox";
-const CONVERSATIONS_AT_ONCE: usize = 32;
+const CONVERSATIONS_AT_ONCE: usize = 64;
 
 pub(crate) struct InboxSubject(pub(crate) CourierContext);
 
@@ -58,7 +58,9 @@ impl InboxWriter {
             let written = self.context.store.transaction(statements).await;
             written.map(drop).map_err(store_error_to_api_error)
         };
-        self.group.write(batch.summary.id, item, write_all).await?;
+        if batch.cursor == Seq::ZERO || !batch.has_more {
+            self.group.write(batch.summary.id, item, write_all).await?;
+        }
         counted.and(linked).and(crate::channels::fail_new_answers(&self.context, batch).await)
     }
 }
@@ -69,7 +71,7 @@ impl Subscriber for InboxWriter {
         SubscriberProfile {
             name: SUBSCRIBER_NAME.to_owned(),
             kind: SUBSCRIBER_NAME,
-            pace: Pace::Lazy,
+            pace: Pace::ForLists,
             start: SubscriberStart::Beginning,
             max_concurrency: CONVERSATIONS_AT_ONCE,
         }

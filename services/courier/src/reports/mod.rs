@@ -6,8 +6,7 @@ use async_trait::async_trait;
 use frontdesk_core::conversation::{Event, EventBody};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::statistics::{RecordBuilder, compute_shares};
-use frontdesk_proto::convert::event_from_proto;
-use frontdesk_rpc::{ApiError, FollowedEvent};
+use frontdesk_rpc::ApiError;
 use frontdesk_store::desk::{DeskStoreError, ReportShare, StoreResult};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -33,11 +32,14 @@ pub(crate) async fn count_conversation(
     }
     let conversation = batch.summary.id;
     let (mut builder, mut head) = (RecordBuilder::new(conversation), Seq::ZERO);
+    if batch.earlier_events.len() == batch.cursor.get() as usize {
+        batch.earlier_events.iter().for_each(|event| builder.apply_event(event));
+        head = batch.cursor;
+    }
     while head < batch.cursor {
         let page = context.sessions.follow_event_page(conversation, head).await?;
-        for FollowedEvent { previous_public_seq, event } in page.events {
-            let event = event_from_proto(event, previous_public_seq)
-                .map_err(|error| ApiError::Internal(format!("cannot decode an event: {error}")))?;
+        for followed in page.events {
+            let event = followed.into_event()?;
             builder.apply_event(&event);
             head = event.seq;
         }

@@ -16,7 +16,7 @@ use frontdesk_rpc::ApiError;
 
 const SUBSCRIBER_NAME: &str = "search";
 /// They share one commit.
-const CONVERSATIONS_AT_ONCE: usize = 16;
+const CONVERSATIONS_AT_ONCE: usize = 32;
 /// A busy site always has a few conversations that wait for their turn.
 const MAX_PENDING_WHILE_COMPLETE: u64 = 100;
 
@@ -80,10 +80,13 @@ impl SearchIndexer {
         if has_removal {
             index.erase_index_entry(site, summary.id).await.map_err(store_error_to_api_error)?;
         }
-        let stored =
-            index.load_index_terms(site, summary.id).await.map_err(store_error_to_api_error)?;
-        let kept = if batch.cursor == Seq::ZERO { &[] } else { stored.as_slice() };
-        let mut terms = EntryTerms::from_stored_terms(site, kept);
+        let stored = match batch.cursor {
+            Seq::ZERO => Vec::new(),
+            _ => {
+                index.load_index_terms(site, summary.id).await.map_err(store_error_to_api_error)?
+            }
+        };
+        let mut terms = EntryTerms::from_stored_terms(site, &stored);
         terms.add_summary(summary);
         let mut next_page = has_removal.then_some(Seq::ZERO);
         while let Some(after) = next_page.filter(|after| *after < batch.cursor) {
@@ -112,7 +115,7 @@ impl Subscriber for SearchIndexer {
         SubscriberProfile {
             name: SUBSCRIBER_NAME.to_owned(),
             kind: SUBSCRIBER_NAME,
-            pace: Pace::Lazy,
+            pace: Pace::ForSearch,
             start: SubscriberStart::Beginning,
             max_concurrency: CONVERSATIONS_AT_ONCE,
         }

@@ -4,6 +4,7 @@ use super::{Channels, IncomingMail, OutgoingMail, Search, Webhooks};
 use crate::calls::{CallRoute, CallTarget, role_calls};
 use crate::cluster::ClusterClient;
 use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::presence::NodeRole;
 use serde::{Deserialize, Serialize};
@@ -22,13 +23,27 @@ pub struct HeadNotice {
     pub head: Seq,
     /// `false` if the new events are only plain messages.
     pub changes_summary: bool,
+    pub is_live: bool,
+    pub may_concern_mail: bool,
 }
 
 impl HeadNotice {
+    pub fn of_summary(summary: &ConversationSummary) -> Self {
+        Self {
+            conversation: summary.id,
+            head: summary.head_seq,
+            changes_summary: true,
+            is_live: summary.phase.is_live(),
+            may_concern_mail: summary.may_concern_mail(),
+        }
+    }
+
     /// Adds another notice about the same conversation.
     pub fn merge_with(&mut self, other: Self) {
         self.head = self.head.max(other.head);
         self.changes_summary |= other.changes_summary;
+        self.is_live &= other.is_live;
+        self.may_concern_mail |= other.may_concern_mail;
     }
 }
 

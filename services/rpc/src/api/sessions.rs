@@ -1,6 +1,7 @@
 //! The role `sessions`: it owns conversations, applies commands to them and stores their
 //! events.
 
+use super::incoming_mail::{decode_base64, encode_base64};
 use crate::ApiError;
 use crate::calls::{CallRoute, CallTarget, role_calls};
 use crate::commands::RemoteSessions;
@@ -9,7 +10,7 @@ use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{
-    CommandEnvelope, CommandOutcome, ConversationOpening, ConversationSummary,
+    CommandEnvelope, CommandOutcome, ConversationOpening, ConversationSummary, Event,
 };
 use frontdesk_core::ids::{AgentId, ConversationId, Epoch, NodeId, Seq, SiteId, VisitorId};
 use frontdesk_core::presence::NodeRole;
@@ -19,9 +20,11 @@ use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::statistics::ConversationRecord;
 use frontdesk_core::tickets::{TicketFilter, TicketPosition};
 use frontdesk_core::time::Timestamp;
+use frontdesk_proto::convert::event_from_proto;
 use frontdesk_proto::v1;
 use futures::future::{BoxFuture, FutureExt as _};
-use serde::{Deserialize, Serialize};
+use prost::Message as _;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
@@ -154,7 +157,24 @@ pub struct ScannedEventPage {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct FollowedEvent {
     pub previous_public_seq: Seq,
+    /// Travels as Protobuf, which is much cheaper than its JSON.
+    #[serde(serialize_with = "serialize_event", deserialize_with = "deserialize_event")]
     pub event: v1::Event,
+}
+
+impl FollowedEvent {
+    pub fn into_event(self) -> Result<Event, ApiError> {
+        event_from_proto(self.event, self.previous_public_seq)
+            .map_err(|error| ApiError::Internal(format!("cannot decode an event: {error}")))
+    }
+}
+
+fn serialize_event<S: Serializer>(event: &v1::Event, serializer: S) -> Result<S::Ok, S::Error> {
+    encode_base64(&event.encode_to_vec(), serializer)
+}
+
+fn deserialize_event<'de, D: Deserializer<'de>>(deserializer: D) -> Result<v1::Event, D::Error> {
+    v1::Event::decode(decode_base64(deserializer)?.as_slice()).map_err(serde::de::Error::custom)
 }
 
 /// Events of all audiences in ascending order, for the courier.
@@ -361,6 +381,10 @@ role_calls! {
         /// Like `scan_event_page`, with the events of all audiences and the summary.
         async fn follow_event_page(conversation: ConversationId, after: Seq) -> FollowedEventPage
             => any_sessions_node_route();
+
+        /// Like `follow_event_page`, in the same order. `None`: the page needs a call of its own.
+        async fn follow_event_pages(starts: Vec<(ConversationId, Seq)>)
+            -> Vec<Option<FollowedEventPage>> => any_sessions_node_route();
 
         /// The stored heads of at most 1,000 conversations, in the same order.
         async fn read_stored_heads(conversations: Vec<ConversationId>) -> Vec<Seq>

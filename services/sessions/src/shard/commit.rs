@@ -121,7 +121,13 @@ impl Shard {
             && let Some(conversation) = self.actors.get(id).and_then(|a| a.conversation.as_ref())
             && let Some(last) = events.last()
         {
-            let notice = HeadNotice { conversation: id, head: last.record.seq, changes_summary };
+            let notice = HeadNotice {
+                conversation: id,
+                head: last.record.seq,
+                changes_summary,
+                is_live: conversation.phase().is_live(),
+                may_concern_mail: changes_summary && conversation.may_concern_mail(),
+            };
             notifier.queue_notice(conversation.site(), notice);
         }
     }

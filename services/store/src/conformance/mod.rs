@@ -75,6 +75,7 @@ macro_rules! journal_conformance {
             forward_pages_begin_after_cursor,
             backward_pages_end_before_cursor,
             heads_are_scanned_in_the_given_order,
+            pages_scanned_together_equal_single_ones,
             public_pages_omit_internal_records,
             pages_end_at_byte_limit,
             conversation_without_events_is_not_loaded,

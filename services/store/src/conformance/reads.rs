@@ -2,12 +2,12 @@
 
 use super::JournalSubject;
 use super::sample_data::{
-    all_records_query, append_first_records, append_records, internal_record, new_conversation_id,
-    page_seqs, public_record, read_page,
+    all_records_query, append_first_records, append_records, append_with_summary, internal_record,
+    new_conversation_id, page_seqs, public_record, read_page, waiting_summary,
 };
 use crate::journal::{Journal, ReadCursors, RecordPageQuery, Snapshot, StoredConversation};
 use bytes::Bytes;
-use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_core::ids::{ConversationId, Seq, VisitorId};
 use frontdesk_core::principal::Audience;
 
 async fn assert_page(journal: &dyn Journal, query: RecordPageQuery, seqs: &[u32], has_more: bool) {
@@ -42,6 +42,22 @@ pub async fn heads_are_scanned_in_the_given_order(subject: &mut dyn JournalSubje
     append_first_records(&*journal, ids[0], 7).await;
     append_first_records(&*journal, ids[2], 2).await;
     assert_eq!(journal.scan_heads(&ids).await, Ok([7, 0, 2].map(Seq::new).to_vec()));
+}
+
+pub async fn pages_scanned_together_equal_single_ones(subject: &mut dyn JournalSubject) {
+    let (journal, id) = (subject.journal(), new_conversation_id());
+    let summary = waiting_summary(id, VisitorId::from_uuid(id.as_uuid()), 1);
+    append_first_records(&*journal, id, 5).await;
+    append_with_summary(&*journal, 5, summary.clone()).await;
+    let queries = [(new_conversation_id(), 0), (id, 1), (id, 2), (id, 6)].map(|(id, after)| {
+        RecordPageQuery { exclusive_start: Seq::new(after), limit: 4, ..all_records_query(id) }
+    });
+    let pages = journal.scan_pages_with_summaries(queries.to_vec()).await.expect("cannot scan");
+    assert!(matches!(pages[..], [None, _, Some(_), Some(_)]));
+    for (query, found) in queries.into_iter().zip(pages) {
+        let single = (read_page(&*journal, query).await, summary.clone().into());
+        assert!(found.is_none_or(|found| found == single));
+    }
 }
 
 /// Pages towards the beginning, each in rising order.

@@ -107,12 +107,15 @@ impl PostgresSettings {
 
     /// The settings of every session. They ensure that the server has a commit on disk before it
     /// acknowledges it, whatever the server's defaults are.
+    ///
+    /// A prepared statement keeps its plan. It must use an index also if its table is still small.
     pub(super) fn session_setup_sql(&self) -> String {
         let timeout = self.statement_timeout_ms.max(1);
         format!(
             "SET statement_timeout = {timeout}; SET lock_timeout = {timeout}; \
              SET idle_in_transaction_session_timeout = {timeout}; \
-             SET synchronous_commit = on; SET standard_conforming_strings = on"
+             SET synchronous_commit = on; SET standard_conforming_strings = on; \
+             SET enable_seqscan = off; SET jit = off"
         )
     }
 }

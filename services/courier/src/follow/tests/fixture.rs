@@ -193,9 +193,8 @@ impl Fixture {
             _ => Origin::Client(test_principal(UserRole::Visitor, Uuid::max())),
         };
         self.roles.sessions.apply_command_at(id, &origin, command, at).unwrap();
-        let (head, changes_summary) =
-            (self.roles.sessions.summary(id).head_seq, !matches!(command, Command::Send { .. }));
-        HeadNotice { conversation: id, head, changes_summary }
+        let changes_summary = !matches!(command, Command::Send { .. });
+        HeadNotice { changes_summary, ..HeadNotice::of_summary(&self.roles.sessions.summary(id)) }
     }
 
     /// Returns when all subscribers have caught up.

@@ -3,7 +3,7 @@
 mod fixture;
 
 use super::{BatchOutcome, NextCall, Pace, SubscriberStart};
-use crate::follow::records::SkipExtent;
+use crate::follow::records::{RaisedHead, SkipExtent};
 use fixture::{Fixture, MAX_CONCURRENCY, RARE_CHECK_SECS, Recorder, send_notice};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{Command, ErasedReason};
@@ -220,8 +220,38 @@ async fn erasure_is_delivered_once_and_its_cursor_goes_away() {
     assert_eq!(prompt.handled_seqs(id), seqs_from(1, erasure));
 
     // A known head makes a cursor due only if the cursor is new.
-    let (store, site, names) = (&test.context.store, demo_site(), ["prompt".to_owned()]);
-    let end_of_time = Timestamp::from_millis(u64::MAX);
-    store.raise_cursor_heads(&site, &names, &[(id, erasure.head)], end_of_time).await.unwrap();
-    assert_eq!(store.list_due_cursors(&site, "prompt", end_of_time, 9).await.unwrap().len(), 1);
+    let (store, site) = (&test.context.store, demo_site());
+    let due_at = Timestamp::from_millis(u64::MAX);
+    let head = RaisedHead { subscriber: "prompt", conversation: id, head: erasure.head, due_at };
+    store.raise_cursor_heads(&site, vec![head]).await.unwrap();
+    assert_eq!(store.list_due_cursors(&site, "prompt", due_at, 9).await.unwrap().len(), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn rush_delays_only_lists_and_search_and_costs_no_mail() {
+    let [lazy, mail, lists, search] = [Pace::Lazy, Pace::ForMail, Pace::ForLists, Pace::ForSearch]
+        .map(|pace| Recorder::new(&format!("{pace:?}"), pace, SubscriberStart::Beginning));
+    let test = Fixture::new(RARE_CHECK_SECS, &[&lazy, &mail, &lists, &search]).await;
+    let follower = test.start_follower().await;
+    test.let_time_pass(SETTLING_TIME).await;
+    let [short, long] = [(); 2].map(|()| test.start_chat(test.now()));
+    follower.notice_new_heads(&demo_site(), [short, long].repeat(200)).await.unwrap();
+    test.wait_until(async || lazy.has_reached(short)).await;
+    let end = test.apply_command(short.conversation, &Command::Resolve, test.now());
+    send_notice(&follower, end).await;
+    test.wait_until(async || lists.has_reached(long) && search.has_reached(end)).await;
+    test.let_time_pass(SETTLING_TIME).await;
+    assert_eq!([&mail, &lists, &search].map(|one| one.batches.lock().len()), [0, 2, 1]);
+    test.wait_until(async || search.has_reached(long)).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn messages_of_many_live_chats_reach_the_lists_with_their_history() {
+    let lists = Recorder::new("lists", Pace::ForLists, SubscriberStart::Beginning);
+    let test = Fixture::new(5, &[&lists]).await;
+    let starts = [(); 130].map(|()| test.start_chat(test.now()));
+    let _follower = test.start_follower().await;
+    let messages = starts.map(|start| test.send_message(start.conversation, test.now()));
+    test.wait_until(async || messages.iter().all(|message| lists.has_reached(*message))).await;
+    assert!(lists.batches.lock().iter().all(|b| b.earlier_events.len() == b.cursor.get() as usize));
 }

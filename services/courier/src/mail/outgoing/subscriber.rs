@@ -32,7 +32,7 @@ impl Subscriber for MailSubscriber {
         SubscriberProfile {
             name: "mail".into(),
             kind: "mail",
-            pace: Pace::Lazy,
+            pace: Pace::ForMail,
             start: SubscriberStart::WhenAdded,
             max_concurrency: MAX_CONCURRENT_CONVERSATIONS,
         }

@@ -23,7 +23,7 @@ use super::error::{PostgresOpenError, StatementError};
 use super::schema_migration::migrate_schema;
 use super::settings::PostgresSettings;
 use crate::journal::{
-    Append, AppendOutcome, ConversationListQuery, DedupKey, Journal, JournalError,
+    Append, AppendOutcome, ConversationListQuery, DedupKey, Journal, JournalError, PageWithSummary,
     PayloadReplacement, ReadCursors, RecordPage, RecordPageQuery, Snapshot, StoredConversation,
 };
 use crate::sql_common;
@@ -239,6 +239,15 @@ impl Journal for PostgresJournal {
 
     async fn scan_record_page(&self, query: RecordPageQuery) -> Result<RecordPage, JournalError> {
         read_queries::read_record_page(&self.long_query_pool, &query)
+            .await
+            .map_err(statement_error_to_journal_error)
+    }
+
+    async fn scan_pages_with_summaries(
+        &self,
+        queries: Vec<RecordPageQuery>,
+    ) -> Result<Vec<Option<PageWithSummary>>, JournalError> {
+        read_queries::read_last_pages(&self.long_query_pool, &queries)
             .await
             .map_err(statement_error_to_journal_error)
     }

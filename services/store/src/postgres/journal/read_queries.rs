@@ -4,8 +4,8 @@ use super::event_rows::{KeyHash, unpack_event_row};
 use super::key_index::LAST_EARLY_SEQ;
 use super::{seq_from_column, shard_column_of_conversation};
 use crate::journal::{
-    ConversationListQuery, DedupKey, ReadCursors, RecordPage, RecordPageQuery, Snapshot,
-    StoredConversation,
+    ConversationListQuery, DedupKey, PageWithSummary, ReadCursors, RecordPage, RecordPageQuery,
+    Snapshot, StoredConversation,
 };
 use crate::postgres::connection_pool::PostgresPool;
 use crate::postgres::error::StatementError;
@@ -33,6 +33,17 @@ const SELECT_ROWS_FORWARD: &str = "SELECT first_seq, records FROM events
             WHERE shard = $1 AND conversation = $2 AND first_seq <= $3
             ORDER BY first_seq DESC LIMIT 1), 0)
     ORDER BY first_seq LIMIT $5";
+/// Joins the rows from the one with the record `after` on. NULL if they exceed a limit.
+const SELECT_LAST_PAGES: &str = "SELECT page.*,
+        (SELECT summary FROM conversations WHERE shard = c.shard AND id = c.id)
+    FROM unnest($1::smallint[], $2::uuid[], $3::bigint[]) WITH ORDINALITY AS c (shard, id, after, n)
+    LEFT JOIN LATERAL (SELECT min(first_seq), string_agg(records, '' ORDER BY first_seq) FROM events
+        WHERE shard = c.shard AND conversation = c.id AND first_seq <= c.after + $4 + 1
+            AND first_seq >= coalesce((SELECT first_seq FROM events
+                WHERE shard = c.shard AND conversation = c.id AND first_seq <= c.after
+                ORDER BY first_seq DESC LIMIT 1), 0)
+        HAVING max(seq) <= c.after + $4 AND sum(length(records)) <= $5) AS page ON true
+    ORDER BY c.n";
 const SELECT_ROWS_BACKWARD: &str = "SELECT first_seq, records FROM events
     WHERE shard = $1 AND conversation = $2 AND first_seq < $3 AND (has_public_record OR $4)
     ORDER BY first_seq DESC LIMIT $5";
@@ -126,6 +137,30 @@ pub(super) async fn read_heads(
         conversations.iter().map(|&id| (shard_column_of_conversation(id), id.as_uuid())).unzip();
     let rows = pool.query_rows(SELECT_HEADS, &[&shards, &ids]).await?;
     Ok(rows.iter().map(|row| seq_from_column(row.get(0))).collect())
+}
+
+/// Leaves out the pages that do not reach the end of their conversations.
+pub(super) async fn read_last_pages(
+    pool: &PostgresPool,
+    queries: &[RecordPageQuery],
+) -> Result<Vec<Option<PageWithSummary>>, StatementError> {
+    let shards =
+        Vec::from_iter(queries.iter().map(|q| shard_column_of_conversation(q.conversation)));
+    let ids = Vec::from_iter(queries.iter().map(|q| q.conversation.as_uuid()));
+    let starts = Vec::from_iter(queries.iter().map(|q| i64::from(q.exclusive_start.get())));
+    let limit = queries.iter().map(|q| i64::from(q.limit)).min();
+    let bytes = queries.iter().map(|q| i64::try_from(q.max_bytes).unwrap_or(i64::MAX)).min();
+    let rows =
+        pool.query_rows(SELECT_LAST_PAGES, &[&shards, &ids, &starts, &limit, &bytes]).await?;
+    let read = |(row, query): (&Row, &RecordPageQuery)| {
+        row.get::<_, Option<i64>>(0)?;
+        let summary = serde_json::from_str(row.get::<_, Option<&str>>(2)?).ok()?;
+        let mut packed = unpack_event_row(row).ok()?;
+        packed.retain(|(seq, _)| *seq > query.exclusive_start);
+        let records = packed.into_iter().map(|(seq, record)| record.to_record(seq)).collect();
+        Some((RecordPage { records, has_more: false }, Arc::new(summary)))
+    };
+    Ok(rows.iter().zip(queries).map(read).collect())
 }
 
 pub(super) async fn read_record_page(

@@ -32,7 +32,7 @@ use super::database_file::{
 use super::error::{SqliteOpenError, is_data_corruption};
 use super::thread_pool::{DatabaseTaskError, DatabaseThreadPool, ThreadPriority};
 use crate::journal::{
-    Append, AppendOutcome, ConversationListQuery, DedupKey, Journal, JournalError,
+    Append, AppendOutcome, ConversationListQuery, DedupKey, Journal, JournalError, PageWithSummary,
     PayloadReplacement, ReadCursors, RecordPage, RecordPageQuery, Snapshot, StoredConversation,
 };
 use async_trait::async_trait;
@@ -325,6 +325,28 @@ impl Journal for SqliteJournal {
 
     async fn scan_record_page(&self, query: RecordPageQuery) -> Result<RecordPage, JournalError> {
         self.read_record_page_on(&self.long_query_thread, query).await
+    }
+
+    async fn scan_pages_with_summaries(
+        &self,
+        queries: Vec<RecordPageQuery>,
+    ) -> Result<Vec<Option<PageWithSummary>>, JournalError> {
+        let tail = self.tail.clone();
+        let pages = self.long_query_thread.run_task(move |connection| {
+            let read = |query: &RecordPageQuery| {
+                let matches = tail.read().matching_records(query);
+                let page = match read_queries::complete_page_from_tail_cache(query, &matches) {
+                    Some(page) => page,
+                    None => read_queries::read_page_including_segments(connection, query, matches)
+                        .ok()?,
+                };
+                let summary =
+                    read_queries::load_conversation_summary(connection, query.conversation);
+                Some((page, summary.ok()??))
+            };
+            Ok(queries.iter().map(read).collect())
+        });
+        pages.await.map_err(task_error_to_journal_error)
     }
 
     async fn load_conversation_summary(
