@@ -152,6 +152,7 @@ fn build_candidate(n: usize, used_slots: u32) -> AgentCandidate {
         reservations: vec![],
         last_assigned_at: Timestamp::from_millis(n as u64 * 53 % 1_000_000),
         missed_offers: 0,
+        omitted_chats: 0,
         on_call: false,
         idle_since: Timestamp::from_millis(n as u64 * 37 % 1_000_000),
         gateways: vec![("gw-1".parse().expect("a slug"), 1)],

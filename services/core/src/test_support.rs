@@ -40,6 +40,7 @@ pub(crate) fn agent_view(id: u128, capacity: u32, load: u32, status: AgentStatus
         idle_since: at_secs(0),
         last_assigned_at: at_secs(0),
         missed_offers: 0,
+        omitted_chats: 0,
         on_call: false,
         gateways: vec![("gw-1".parse().unwrap(), 1)],
         revision: 1,

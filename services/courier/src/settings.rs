@@ -15,7 +15,7 @@ use std::sync::{Arc, OnceLock};
 pub struct CourierSettings {
     /// Seconds between two checks for new events, 1–3,600. Search and mail see the messages of an
     /// open chat within this time. Webhooks do not wait for the check, nor do answers to a visitor
-    /// who has left contact details or written by mail.
+    /// who has left contact details or written by mail. Search needs a minute for each 5,000 chats.
     pub check_secs: u64,
     /// The address at which people reach the gateway, for links in mails. A cluster with an SMTP
     /// server needs it.

@@ -64,6 +64,7 @@ impl AgentPresence {
                 idle_since: now,
                 last_assigned_at: Timestamp::ZERO,
                 missed_offers: 0,
+                omitted_chats: 0,
                 on_call: false,
                 gateways: Vec::new(),
                 revision: 0,

@@ -87,6 +87,9 @@ pub struct AgentView {
     /// Taken slots.
     pub used_slots: u32,
     pub reservations: Vec<Reservation>,
+    /// The chats that `without_plain_chats` has left out.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub omitted_chats: u32,
     /// Since when the agent has been idle; for the longest-idle policy.
     pub idle_since: Timestamp,
     /// When the agent last got a conversation; for round-robin.
@@ -108,6 +111,20 @@ fn is_zero(number: &u32) -> bool {
 }
 
 impl AgentView {
+    /// Only counts the active reservations to which no limit of a queue applies.
+    pub fn without_plain_chats(&self) -> Self {
+        let mut view = self.clone();
+        view.reservations
+            .retain(|r| r.state != ReservationState::Active || r.queue_limit.is_some());
+        view.omitted_chats += (self.reservations.len() - view.reservations.len()) as u32;
+        view
+    }
+
+    pub fn count_active_chats(&self) -> u32 {
+        let listed = self.reservations.iter().filter(|r| r.state == ReservationState::Active);
+        listed.count() as u32 + self.omitted_chats
+    }
+
     /// Whether an offer can reach the agent.
     pub fn is_reachable(&self) -> bool {
         self.on_call || !self.gateways.is_empty()

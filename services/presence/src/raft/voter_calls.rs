@@ -58,7 +58,13 @@ impl Voter for PresenceGroup {
     ) -> Result<Vec<Arc<AgentView>>, ApiError> {
         self.check_disk_works()?;
         let wanted = |a: &&Arc<AgentView>| site.as_ref().is_none_or(|site| a.site == *site);
-        Ok(self.read_latest_state(|state| state.agents().filter(wanted).cloned().collect()).await?)
+        let all = self.read_latest_state(|state| state.agents().filter(wanted).cloned().collect());
+        let all: Vec<Arc<AgentView>> = all.await?;
+        // Boards, widgets and pushes ask every second, and 100,000 reservations take 9 MB.
+        Ok(match site {
+            Some(_) => all.iter().map(|agent| Arc::new(agent.without_plain_chats())).collect(),
+            None => all,
+        })
     }
 
     async fn report_heartbeat(&self, node: &NodeId) -> Result<bool, ApiError> {

@@ -119,6 +119,7 @@ pub trait Presence: Send + Sync + 'static {
     ) -> Result<Option<AgentView>, ApiError>;
 
     /// All agents of a site that have ever connected; `None` selects all sites.
+    /// The list of one site may be `AgentView::without_plain_chats`.
     async fn list_agents(&self, site: Option<&SiteId>) -> Result<Vec<Arc<AgentView>>, ApiError>;
 
     /// Changes from now on. A receiver that lags must list all agents again.

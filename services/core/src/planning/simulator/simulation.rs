@@ -455,6 +455,7 @@ fn new_candidate(n: usize, simulated_agent: &SimulatedAgent) -> AgentCandidate {
         revision: 1,
         last_assigned_at: zero,
         missed_offers: 0,
+        omitted_chats: 0,
         on_call: false,
     };
     AgentCandidate::new(Arc::new(agent))

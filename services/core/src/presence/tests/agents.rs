@@ -45,6 +45,8 @@ fn expired_grace_drops_offers_and_keeps_chats() {
     log.reserve_slots(0, 0, 1, 60_000);
     log.reserve_slots(0, 1, 1, 60_000);
     log.confirm_reservation(0, 1);
+    let short = log.agent_view().without_plain_chats();
+    assert_eq!((short.reservations.len(), short.count_active_chats()), (1, 1));
     log.disconnect_agent(10, 0);
     let late = log.expire_agents(40_000);
     assert_eq!(late.changed_agents.len(), 1);

@@ -2,7 +2,7 @@
 //! bounded, however large the site is.
 
 use frontdesk_core::ids::QueueId;
-use frontdesk_core::presence::{AgentStatus, AgentView, ReservationState};
+use frontdesk_core::presence::{AgentStatus, AgentView};
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::{agent_view_to_agent_state, timestamp_to_proto};
 use frontdesk_proto::v1;
@@ -92,12 +92,9 @@ fn build_board_agents(mut agent_views: Vec<Arc<AgentView>>) -> Vec<v1::BoardAgen
         (Reverse(is_online), agent.profile.name.clone(), agent.id)
     });
     agent_views.truncate(MAX_BOARD_AGENTS);
-    let count_conversations = |agent: &AgentView| {
-        agent.reservations.iter().filter(|r| r.state == ReservationState::Active).count()
-    };
     let board_agents = agent_views.iter().map(|agent| v1::BoardAgent {
         state: Some(agent_view_to_agent_state(agent)),
-        conversation_count: saturating_u32(count_conversations(agent)),
+        conversation_count: agent.count_active_chats(),
     });
     board_agents.collect()
 }

@@ -282,6 +282,7 @@ fn agent_view(
         revision: 1,
         last_assigned_at: Timestamp::ZERO,
         missed_offers: 0,
+        omitted_chats: 0,
         on_call: false,
     })
 }
