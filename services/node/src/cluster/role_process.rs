@@ -113,7 +113,10 @@ impl RoleProcess {
             address: section.advertised_address(listener.listen_address()),
             voter_addresses: section.voter_addresses(),
         };
-        Ok(ClusterClient::start_client(settings, self.channels.clone()))
+        let (cluster, tasks) = ClusterClient::start_client(settings, self.channels.clone());
+        let own_channels = ChannelPool::new(self.tls.clone());
+        cluster.start_standby_heartbeats(own_channels, section.voter_addresses())?;
+        Ok((cluster, tasks))
     }
 
     pub(super) fn build_process_info_service(&self) -> ProcessInfoService {

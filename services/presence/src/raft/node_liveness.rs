@@ -7,6 +7,9 @@ use std::collections::HashMap;
 use std::time::Duration;
 use tokio::time::Instant;
 
+/// A leader that runs normally looks for silent nodes more often than this.
+const MAX_TIME_BETWEEN_CHECKS: Duration = Duration::from_millis(500);
+
 /// The heartbeats that this voter received as the leader.
 #[derive(Debug, Default)]
 pub(crate) struct NodeLiveness {
@@ -16,20 +19,29 @@ pub(crate) struct NodeLiveness {
 #[derive(Debug, Default)]
 struct HeartbeatTimes {
     leading_since: Option<Instant>,
+    last_check: Option<Instant>,
     last_heartbeats: HashMap<NodeId, Instant>,
 }
 
 impl NodeLiveness {
     /// Resets the heartbeats when this voter becomes the leader or stops being it.
     pub(crate) fn reset_for_leadership(&self, is_leader: bool, now: Instant) {
-        *self.lock_heartbeats() = HeartbeatTimes {
-            leading_since: is_leader.then_some(now),
-            last_heartbeats: HashMap::new(),
-        };
+        *self.lock_heartbeats() =
+            HeartbeatTimes { leading_since: is_leader.then_some(now), ..HeartbeatTimes::default() };
     }
 
     pub(crate) fn record_heartbeat(&self, node: &NodeId, now: Instant) {
         self.lock_heartbeats().last_heartbeats.insert(node.clone(), now);
+    }
+
+    /// Call before each check. While the leader is held up, heartbeats wait unread, so that time
+    /// does not count as silence.
+    pub(crate) fn discount_own_pause(&self, now: Instant) {
+        let times = &mut *self.lock_heartbeats();
+        let gap = now.duration_since(times.last_check.replace(now).unwrap_or(now));
+        for at in times.last_heartbeats.values_mut().chain(&mut times.leading_since) {
+            *at = now.min(*at + gap.saturating_sub(MAX_TIME_BETWEEN_CHECKS));
+        }
     }
 
     /// Returns the `members` without a heartbeat for longer than `ttl`. This voter must have been
@@ -65,6 +77,17 @@ mod tests {
 
     fn node_id(name: &str) -> NodeId {
         name.parse().unwrap()
+    }
+
+    #[test]
+    fn slow_leader_finds_a_silent_node_only_after_several_checks() {
+        let (liveness, start) = (NodeLiveness::default(), Instant::now());
+        liveness.reset_for_leadership(true, start);
+        let first_finding = (0..20).map(|n| start + TTL * 2 * n).position(|now| {
+            liveness.discount_own_pause(now);
+            !liveness.silent_nodes(&[node_id("a")], TTL, now).is_empty()
+        });
+        assert_eq!(first_finding, Some(7));
     }
 
     #[test]

@@ -223,7 +223,9 @@ impl PresenceGroup {
     pub fn silent_nodes(&self, ttl: Duration) -> Vec<NodeId> {
         let members: Vec<NodeId> =
             self.read_local_state(|s| s.all_nodes().map(|m| m.id.clone()).collect());
-        self.inner.voter.liveness.silent_nodes(&members, ttl, Instant::now())
+        let (liveness, now) = (&self.inner.voter.liveness, Instant::now());
+        liveness.discount_own_pause(now);
+        liveness.silent_nodes(&members, ttl, now)
     }
 
     /// The group's status as this voter knows it.

@@ -10,14 +10,18 @@ use frontdesk_core::presence::{
     NodeRole, PresenceAction, PresenceRefusal, PresenceReply, RequestId,
 };
 use frontdesk_proto::ApiError;
+use frontdesk_telemetry::tasks::is_any_task_stuck;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
-use tokio::time::{MissedTickBehavior, interval};
+use tokio::time::{Instant, MissedTickBehavior, interval};
 use uuid::Uuid;
 
 /// Interval of heartbeats. The group removes a node after six missed intervals.
-const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(500);
+pub(super) const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(500);
+/// A process counts as stuck when its runtime or one of `SHARD_TASKS` stands still for this long.
+pub(super) const STUCK_AFTER: Duration = Duration::from_secs(10);
+const SHARD_TASKS: [&str; 3] = ["sessions.shard", "queueing.site_group", "routing.router"];
 
 #[derive(Debug, Clone)]
 pub(super) struct OwnNode {
@@ -34,11 +38,21 @@ pub(super) async fn maintain_membership(
     voters: VoterClient,
     voter_clocks: VoterClocks,
     joined: watch::Sender<bool>,
+    last_turn: watch::Sender<Instant>,
 ) {
     let mut heartbeat_timer = interval(HEARTBEAT_INTERVAL);
     heartbeat_timer.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
         heartbeat_timer.tick().await;
+        last_turn.send_replace(Instant::now());
+        if let Some(task) = SHARD_TASKS.into_iter().find(|t| is_any_task_stuck(t, STUCK_AFTER)) {
+            tracing::error!(
+                event = "cluster.shard_stuck",
+                task,
+                "a task is stuck, sending no heartbeat so that other processes take the shards"
+            );
+            continue;
+        }
         match voters.report_heartbeat(&own_node.node_id).await {
             Ok(true) => drop(joined.send_replace(true)),
             Ok(false) => {

@@ -6,6 +6,7 @@ mod group_updates;
 mod membership;
 mod process_client;
 mod routed_calls;
+mod standby_heartbeats;
 mod view;
 mod voter_clocks;
 mod voters;
@@ -28,6 +29,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{broadcast, watch};
 use tokio::task::JoinHandle;
+use tokio::time::Instant;
 use voters::{VoterPool, VoterTarget};
 
 /// Number of agent changes that a listener may lag behind before it must list all agents again.
@@ -65,6 +67,8 @@ pub struct ClusterClient {
     view: watch::Receiver<Arc<ClusterView>>,
     agent_changes: broadcast::Sender<PresenceChange>,
     joined: watch::Receiver<bool>,
+    /// When the task that sends heartbeats last got to run.
+    last_heartbeat_turn: watch::Receiver<Instant>,
 }
 
 impl ClusterClient {
@@ -91,6 +95,7 @@ impl ClusterClient {
         };
         let (view_sender, view) = watch::channel(Arc::new(ClusterView::default()));
         let (joined_sender, joined) = watch::channel(false);
+        let (turn_sender, last_heartbeat_turn) = watch::channel(Instant::now());
         let (agent_changes, _) = broadcast::channel(AGENT_CHANGE_CAPACITY);
         let changes = agent_changes.clone();
         // `ClusterTasks` owns these tasks and ends them in `stop_tasks`.
@@ -106,11 +111,21 @@ impl ClusterClient {
                     voter_client.clone(),
                     voter_clocks.clone(),
                     joined_sender,
+                    turn_sender,
                 ),
             ));
             tasks.push(tasks::spawn("cluster.clock", voter_clocks.follow_voter_clocks()));
         }
-        let cluster = Self { own_node, clock, channels, voter_client, view, agent_changes, joined };
+        let cluster = Self {
+            last_heartbeat_turn,
+            own_node,
+            clock,
+            channels,
+            voter_client,
+            view,
+            agent_changes,
+            joined,
+        };
         (Arc::new(cluster), ClusterTasks(tasks))
     }
 

@@ -2,7 +2,7 @@
 //! are polled, and how long they run. This shows tasks that are stuck or never idle. A lint refuses
 //! `tokio::spawn` elsewhere.
 //!
-//! No decision may depend on these measurements, and no lock may be held while a task runs.
+//! Only heartbeats may depend on these measurements, and no lock may be held while a task runs.
 
 mod pacing;
 mod panics;
@@ -22,7 +22,7 @@ use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 use task_statistics::{TaskKind, TaskStatistics};
 use tokio::task::{AbortHandle, JoinHandle, JoinSet};
 use tokio_util::task::TaskTracker;
@@ -73,6 +73,12 @@ pub fn all_task_group_statistics() -> Vec<TaskGroupStatistics> {
     let kinds: Vec<Arc<TaskKind>> = TASK_KINDS.lock().values().cloned().collect();
     let now = Instant::now();
     kinds.iter().map(|kind| kind.compute_statistics(now)).collect()
+}
+
+/// Whether a task with this name has been running for longer than `limit` without yielding.
+pub fn is_any_task_stuck(name: &str, limit: Duration) -> bool {
+    let Some(kind) = TASK_KINDS.lock().get(name).cloned() else { return false };
+    kind.compute_statistics(Instant::now()).running_for_ms > limit.as_secs_f64() * 1_000.0
 }
 
 /// The name of the task that runs on this thread, if any.
