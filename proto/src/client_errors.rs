@@ -9,7 +9,7 @@ use frontdesk_schema::grpc_error::status_with_error;
 use frontdesk_schema::grpc_retry::RETRY_DELAY_METADATA;
 use tonic::{Code, Status};
 
-pub use frontdesk_schema::grpc_retry::grpc_retry_delay;
+pub use frontdesk_schema::grpc_retry::{OVERLOADED_REASON, grpc_retry_delay};
 
 /// Longest `Error.message`, in bytes.
 const MAX_ERROR_MESSAGE_BYTES: usize = 500;
@@ -45,6 +45,7 @@ pub fn error_to_client_error(error: &ApiError) -> v1::Error {
         conversation_id: String::new(),
         reason: match error {
             ApiError::VisitorBlocked => "visitor_blocked".into(),
+            ApiError::Unavailable { reason, .. } if reason == OVERLOADED_REASON => reason.clone(),
             ApiError::InvalidState(cause) if cause == UNSEEN_MESSAGE => "unseen_messages".into(),
             _ => String::new(),
         },

@@ -286,3 +286,19 @@ test("a click after a failed load tries again", async (t) => {
   await sendVisitorMessage(visitor, "And it goes on");
   await expectMessages(fixture.agent.page, ["At the second attempt", "And it goes on"]);
 });
+
+test("a visitor who is turned away is told so, and gets in later", async (t) => {
+  const { shop } = fixture;
+  const { page } = await fixture.visit(t, shop.addPage({ body: shop.tag("", { throughShop: true }) }));
+  shop.intercept = (request, response) =>
+    request.url.includes("issueVisitorToken") &&
+    response.writeHead(503, { "Retry-After": "4" }).end('{"reason":"overloaded","retryable":true}');
+  await openPanel(page);
+  const accepted = fixture.startAcceptedChat(page, "In a rush");
+  const notice = page.getByText("Many people are writing");
+  await notice.waitFor();
+  await saveScreenshot(page, "widget-overloaded");
+  shop.intercept = undefined;
+  await accepted;
+  assert.equal(await notice.count(), 0);
+});

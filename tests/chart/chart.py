@@ -274,6 +274,7 @@ ALL_SETTINGS = {
         "agent_session_hours": 18,
         "grpc_reflection": True,
         "ping_interval_seconds": 20,
+        "overload_delay_ms": 50,
         "hello_timeout_seconds": 4,
         "limits": {"network_connections": 500, "person_requests_per_second": 10, "site_connections": 1000000},
         "unlimited_networks": ["10.244.0.0/16"],

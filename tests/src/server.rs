@@ -27,6 +27,7 @@ pub(crate) fn with_lifted_limits(settings: &[(String, String)]) -> Vec<(String, 
     let mut settings = settings.to_vec();
     if settings.iter().all(|(name, _)| name != UNLIMITED_NETWORKS_SETTING) {
         settings.push((UNLIMITED_NETWORKS_SETTING.into(), r#"["0.0.0.0/0", "::/0"]"#.into()));
+        settings.insert(0, ("gateway.overload_delay_ms".into(), "0".into()));
     }
     settings
 }

@@ -3,6 +3,8 @@
 use std::time::Duration;
 use tonic::Status;
 
+/// `Error.reason` when a new visitor must wait, because the server is overloaded.
+pub const OVERLOADED_REASON: &str = "overloaded";
 /// The standard name (gRFC A6), which gRPC libraries with a retry policy follow by themselves. The
 /// value is a number of milliseconds.
 pub const RETRY_DELAY_METADATA: &str = "grpc-retry-pushback-ms";

@@ -222,6 +222,13 @@ groups:
         summary: Visitors or agents are refused, because a limit is reached
         description: >-
           The gateways refuse {{ $value }} connections or requests a second because of the limit "{{ $limit }}".
+      - alert: FrontdeskOverloaded
+        expr: sum(rate(frontdesk_gateway_turned_away_total{ {{- $m -}} }[2m])) > 0
+        for: 5m
+        severity: warning
+        summary: New visitors must wait, because Frontdesk is overloaded
+        description: >-
+          The gateways ask {{ $value }} visitors a second to try again later. Running chats continue.
       - alert: FrontdeskFilesFail
         expr: sum(rate(frontdesk_file_operation_failures_total{ {{- $m -}} }[5m])) > 0
         for: 5m

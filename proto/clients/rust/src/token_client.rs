@@ -5,8 +5,8 @@ use crate::connection::ConnectError;
 use crate::gateway_address::{GatewayAddress, GatewayAddressError};
 use crate::{http_post, proof_of_work};
 use bytes::Bytes;
-use frontdesk_schema::grpc_error::status_with_error;
-use frontdesk_schema::grpc_retry::{RETRY_DELAY_METADATA, grpc_retry_delay};
+use frontdesk_schema::grpc_error::{error_of_status, status_with_error};
+use frontdesk_schema::grpc_retry::{OVERLOADED_REASON, RETRY_DELAY_METADATA, grpc_retry_delay};
 use frontdesk_schema::method::UnaryRequest;
 use frontdesk_schema::v1::{
     Error, ErrorCode, IssueVisitorChallengeRequest, IssueVisitorTokenRequest, ProofOfWork,
@@ -43,6 +43,13 @@ pub enum TokenError {
 }
 
 impl TokenError {
+    /// How long to wait, if an overloaded server has turned a new visitor away. The client does not
+    /// wait by itself, so that the caller can tell the person.
+    pub fn turned_away_for(&self) -> Option<Duration> {
+        let Self::Refused(status) = self else { return None };
+        grpc_retry_delay(status).filter(|_| is_turned_away(status))
+    }
+
     /// Whether the same credentials will always fail.
     pub fn is_final(&self) -> bool {
         match self {
@@ -161,7 +168,7 @@ impl TokenClient {
                 answer => return answer,
             };
             let requested = grpc_retry_delay(&status).unwrap_or_default();
-            if requested > MAX_REQUESTED_PAUSE {
+            if requested > MAX_REQUESTED_PAUSE || is_turned_away(&status) {
                 return Err(status);
             }
             let jitter = pause.mul_f64(0.5 + rand::random::<f64>());
@@ -210,6 +217,10 @@ fn http_refusal_to_status(response: &http::Response<Bytes>) -> Status {
         status.metadata_mut().insert(RETRY_DELAY_METADATA, (wait.as_secs() * 1_000).into());
     }
     status
+}
+
+fn is_turned_away(status: &Status) -> bool {
+    error_of_status(status).is_some_and(|error| error.reason == OVERLOADED_REASON)
 }
 
 fn is_temporary(code: Code) -> bool {

@@ -14,6 +14,7 @@ pub mod fair_slots;
 mod proptests;
 pub mod repeat_filter;
 mod requester;
+pub mod start_throttle;
 #[cfg(test)]
 mod tests;
 pub mod visitor_block;

@@ -11,6 +11,7 @@ pub(crate) mod limiter;
 pub(crate) mod listener;
 pub(crate) mod login_throttle;
 pub(crate) mod media_types;
+pub(crate) mod overload;
 pub(crate) mod peer_address;
 pub(crate) mod response_headers;
 pub(crate) mod route_list;
@@ -23,6 +24,7 @@ use crate::settings::GatewaySettings;
 use frontdesk_core::time::Timestamp;
 use limiter::Limiter;
 use login_throttle::NetworkLoginThrottle;
+use overload::OverloadGuard;
 use route_list::RouteList;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -33,6 +35,7 @@ pub(crate) struct AdmissionState {
     pub(crate) settings: GatewaySettings,
     pub(crate) deps: GatewayDeps,
     pub(crate) limiter: Limiter,
+    pub(crate) overload: OverloadGuard,
     pub(crate) login_throttle: NetworkLoginThrottle,
     /// Owns all tasks of the gateway.
     pub(crate) tasks: TaskTracker,
@@ -46,6 +49,7 @@ impl AdmissionState {
     pub(crate) fn new(settings: GatewaySettings, deps: GatewayDeps) -> Arc<Self> {
         Arc::new(Self {
             limiter: Limiter::new(&settings),
+            overload: OverloadGuard::new(settings.overload_delay_ms),
             login_throttle: NetworkLoginThrottle::default(),
             settings,
             deps,

@@ -14,6 +14,7 @@ use crate::identity::session_basis::SessionBasis;
 use crate::identity::token_lifetimes::token_lifetime;
 use crate::identity::tokens::{IssuedToken, TokenContent, VerifiedToken};
 use frontdesk_core::ids::VisitorId;
+use frontdesk_core::limits::start_throttle::ArrivalStep;
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_core::time::{Millis, Timestamp};
@@ -97,6 +98,7 @@ fn admit_new_visitor(
     site: &SiteConfig,
     proof: Option<&v1::ProofOfWork>,
 ) -> Result<Uuid, ApiError> {
+    shared.overload.check_room(&site.id, ArrivalStep::Token)?;
     let network = peer.anonymous_requester();
     let (id, requester) = match site.proof_of_work_bits {
         Some(_) => (verify_proof(&shared.token_issuer, site, proof, shared.now())?, network),

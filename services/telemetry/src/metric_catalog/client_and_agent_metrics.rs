@@ -19,6 +19,8 @@ declare_metrics! {
     GATEWAY_HINTS_DROPPED: Counter = "frontdesk_gateway_hints_dropped_total";
     /// Connections and requests refused because a limit was reached, by limit.
     REFUSED: Counter = "frontdesk_refused_total", labels [LIMIT];
+    /// Times that a new visitor was asked to try again later, because Frontdesk is overloaded.
+    GATEWAY_TURNED_AWAY: Counter = "frontdesk_gateway_turned_away_total";
     /// Connections closed by the gateway, by reason.
     GATEWAY_CLOSES: Counter = "frontdesk_gateway_closes_total", labels [CLOSE_REASON];
     /// Sign-in attempts of agents and supervisors at the gateway, by result. limited: too many

@@ -24,6 +24,7 @@ const FOCUSABLE_SELECTOR = "button:not([disabled]), input, textarea, a[href], [t
 export function ChatPanel({ store }: { store: PanelStore }) {
   const { shownChat: chat, shownArticle, texts } = store;
   const { portal } = store.host;
+  const { overloaded } = store.desk.state;
   const [dialog, setDialog] = useState<PanelDialog>();
   const panel = useRef<HTMLElement>(null);
   const isFirstRender = useRef(true);
@@ -82,10 +83,10 @@ export function ChatPanel({ store }: { store: PanelStore }) {
           )}
         </p>
       )}
-      {store.showsConnectionWarning && (
+      {(overloaded || store.showsConnectionWarning) && (
         <p class="connection-warning" role="status">
           <span class="spinner" />
-          {texts.reconnecting}
+          {overloaded ? texts.overloaded : texts.reconnecting}
         </p>
       )}
       {portal && (store.desk.state.stopReason || (!chat && store.hadChat)) ? (

@@ -37,6 +37,8 @@ pub(crate) struct ClientRecords {
     pub(crate) started_conversations: BTreeMap<String, (String, u64)>,
     /// Time of each conversation's first assignment.
     pub(crate) assigned_at_ms: BTreeMap<String, u64>,
+    pub(crate) crowd_served_at_ms: Vec<u64>,
+    pub(crate) last_turned_away_at_ms: Option<u64>,
     /// Errors that were noticed during the run.
     pub(crate) errors: Vec<String>,
 }

@@ -7,6 +7,7 @@ mod promise_checks;
 mod seed_runs;
 mod simulated_broker;
 mod simulated_clients;
+mod simulated_crowd;
 mod simulated_desk;
 mod simulated_journal;
 mod simulated_network;
@@ -20,6 +21,7 @@ pub(crate) use seed_runs::{
     assert_all_seeds_pass, assert_all_seeds_pass_with, assert_some_seed_finds_bug,
     run_and_read_summary,
 };
+pub(crate) use simulated_crowd::{RUSH_CAPACITY_PER_SECOND, RUSH_MS};
 pub(crate) use simulation_plan::{
     CLUSTER_READY_MS, FAULTS_END_MS, GATEWAY_PROCESSES, QUEUEING_PROCESSES, ROUTING_PROCESSES,
     SESSIONS_PROCESSES, SimulatedBug, SimulatedFault, SimulationPlan, VOTER_PROCESSES,

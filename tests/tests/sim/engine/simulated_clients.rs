@@ -35,7 +35,7 @@ const START_POLL_INTERVAL: Duration = Duration::from_millis(50);
 const REPEAT_BEFORE_END_MS: u64 = 5_000;
 const SNOOZE_SECONDS: i64 = 2;
 
-fn gateway_addresses() -> Vec<GatewayAddress> {
+pub(super) fn gateway_addresses() -> Vec<GatewayAddress> {
     let address = |host: &str| -> GatewayAddress {
         format!("http://{host}:{}", simulated_network::PUBLIC_PORT)
             .parse()
@@ -67,7 +67,7 @@ where
     unreachable!("the loop ends only with a session")
 }
 
-async fn sleep_until_elapsed(elapsed_target_ms: u64) {
+pub(super) async fn sleep_until_elapsed(elapsed_target_ms: u64) {
     sleep(Duration::from_millis(elapsed_target_ms.saturating_sub(elapsed_ms()))).await;
 }
 

@@ -1,6 +1,7 @@
 //! A journal shared by all simulated owners, like a database. It survives their crashes. Writes may
 //! arrive late, and their outcome may remain unknown. It records its own history for the checks.
 
+use super::simulated_crowd::RUSH_APPEND_MS;
 use super::simulated_time_and_randomness::elapsed_ms;
 use super::simulation_plan::SimulatedBug;
 use async_trait::async_trait;
@@ -69,6 +70,8 @@ pub(crate) struct SimulatedJournalData {
     pub(crate) applied_appends: Vec<AppliedAppend>,
     pub(crate) max_pending_appends: usize,
     pub(crate) is_down: bool,
+    /// Set if appends wait for each other.
+    pub(crate) busy_until_ms: Option<u64>,
     bug: Option<SimulatedBug>,
     appends_by_process: BTreeMap<String, AppendsOfProcess>,
 }
@@ -261,8 +264,12 @@ impl Journal for SimulatedJournalConnection {
     }
 
     fn append(&self, append: Append) -> BoxFuture<'static, AppendOutcome> {
-        let delay_ms = random_append_delay_ms(&mut self.journal.lock_rng());
+        let mut delay_ms = random_append_delay_ms(&mut self.journal.lock_rng());
         let mut data = self.journal.lock_data();
+        if let Some(until_ms) = &mut data.busy_until_ms {
+            *until_ms = elapsed_ms().max(*until_ms) + RUSH_APPEND_MS;
+            delay_ms = *until_ms - elapsed_ms();
+        }
         let acknowledges_before_commit = data.bug == Some(SimulatedBug::AckBeforeCommit);
         let appends = data.appends_by_process.entry(self.process.clone()).or_default();
         if appends.pending.len() >= MAX_PENDING_APPENDS {

@@ -3,6 +3,7 @@
 use super::client_records::SharedClientRecords;
 use super::simulated_broker::SimulatedBroker;
 use super::simulated_clients;
+use super::simulated_crowd::run_crowd;
 use super::simulated_desk::build_desk;
 use super::simulated_journal::SimulatedJournal;
 use super::simulated_processes::{
@@ -134,6 +135,10 @@ impl SimulatedCluster {
         let client_records = SharedClientRecords::default();
         start_processes(&mut sim, &services, &stop_senders);
         start_clients(&mut sim, plan, &client_records);
+        if plan.has_rush {
+            services.journal.lock_data().busy_until_ms = Some(0);
+            sim.client("crowd", run_crowd(client_records.clone()));
+        }
         Self { sim, services, client_records, stop_senders }
     }
 

@@ -8,6 +8,7 @@ mod owner_frozen;
 mod owner_killed;
 mod quorum_lost;
 mod random_faults;
+mod rush;
 mod slow_client;
 
 use crate::engine::{SimulatedFault, SimulationPlan};

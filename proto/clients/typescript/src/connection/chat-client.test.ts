@@ -131,6 +131,18 @@ describe("connecting", () => {
     expect(statuses.at(-1)?.connection).toBe("waiting");
   });
 
+  it("is overloaded until a postponed start is stored", async () => {
+    const { server, client } = await createOnlineClient();
+    void client.addToOutbox("s", "c", { start: { conversationId: "c" } });
+    const error = { reason: "overloaded", retryable: true, retryAfter: "9s" };
+    for (const reply of [{ error }, { conversation: { conversationId: "c" } }]) {
+      await advanceTime(1_000);
+      server.lastSocket.pushFrames({ id: server.lastSocket.takeFrame("start").id ?? 0, ...reply });
+      await advanceTime(9_000);
+      expect(client.state.overloaded).toBe("error" in reply);
+    }
+  });
+
   it("waits for Retry-After when a token is refused", async () => {
     const { server, client } = createClient({
       tokens: {

@@ -72,7 +72,11 @@ export class ChatClient {
       random,
       onChanged: handlers.onOutboxChanged,
       onReply: (frame) => this.#handleOutboxReply(frame),
-      onRefused: handlers.onRequestRefused,
+      onRefused: (entry, error) => {
+        this.#noteOverload();
+        handlers.onRequestRefused(entry, error);
+      },
+      onPostponed: (error) => this.#noteOverload(error),
     });
     this.#dialer = new Dialer(options.baseUrl, options, {
       getCursors: () => this.follower.resumableCursors(),
@@ -210,6 +214,7 @@ export class ChatClient {
       const { retryAfterMs } = refusal;
       this.#mustKeepRetryDelay = retryAfterMs > 0;
       this.#scheduleConnect(retryAfterMs + retryDelayMs(this.#failedAttempts++, this.#random));
+      this.#noteOverload(refusal);
     } else if (refusal.reason === "anonymous_not_allowed") this.#stop("identity-required", refusal);
     else {
       const isPageRefused = refusal instanceof HttpError && refusal.status === HTTP_FORBIDDEN;
@@ -278,6 +283,11 @@ export class ChatClient {
     this.#setState(state, error);
   }
 
+  #noteOverload(refusal?: Refused): void {
+    const overloaded = refusal?.reason === "overloaded";
+    if (overloaded !== !!this.#state.overloaded) this.#setState({ ...this.#state, overloaded });
+  }
+
   #setState(state: ConnectionState, error?: Refused): void {
     this.#state = state;
     this.#options.handlers.onConnectionState(state, error);
@@ -337,6 +347,7 @@ export class ChatClient {
   }
 
   #handleOutboxReply({ conversation, sent }: ServerFrame): void {
+    this.#noteOverload();
     if (conversation) this.follower.receiveConversationState(conversation);
     const { conversationId = "", clientMsgId = "", seq = 0 } = sent ?? {};
     // The event of a repeated message may have passed long ago.

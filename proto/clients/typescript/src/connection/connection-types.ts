@@ -18,6 +18,8 @@ export interface ConnectionState {
   readonly connection: "idle" | "connecting" | "online" | "waiting" | "stopped";
   /** Set while `online`. */
   readonly transport?: Transport | undefined;
+  /** The server has no room for a new chat. The client tries again at the time that it names. */
+  readonly overloaded?: boolean | undefined;
   /** Set while `stopped`. */
   readonly stopReason?: ConnectionStopReason | undefined;
 }

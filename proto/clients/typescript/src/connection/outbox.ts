@@ -63,6 +63,7 @@ export interface OutboxOptions {
   onChanged(conversationId: string): void;
   onReply(frame: ServerFrame): void;
   onRefused(entry: OutboxEntry, error: Refused): void;
+  onPostponed?(error: Refused): void;
   random: () => number;
 }
 
@@ -281,6 +282,7 @@ export class Outbox {
       const delayMs =
         Math.max(MIN_RETRY_DELAY_MS, error.retryAfterMs) + this.#options.random() * maxJitterMs;
       this.#retryTimes.set(entry, performance.now() + delayMs);
+      this.#options.onPostponed?.(error);
       return;
     }
     entry.status = "failed";

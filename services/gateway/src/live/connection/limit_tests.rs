@@ -2,7 +2,9 @@
 
 use super::tests::{expect_error, send_message_request};
 use crate::testing::{GatewayFixture, TestClient, hello_request};
+use frontdesk_core::limits::start_throttle::{ArrivalStep, TimedRequest};
 use frontdesk_proto::v1::{self, ErrorCode, client_frame::Request, server_frame::Frame};
+use std::time::Duration;
 
 #[tokio::test]
 async fn rapid_sends_are_limited_without_disconnect() {
@@ -208,4 +210,31 @@ async fn connection_ends_when_token_expires() {
     let token = fixture.token_with_lifetime(role, uuid::Uuid::now_v7(), lifetime);
     let mut client = fixture.connect(token).await;
     assert_eq!(client.wait_for_close_code().await, Some(4201));
+}
+
+#[tokio::test]
+async fn slow_routing_stops_new_chats_but_not_running_ones() {
+    let fixture = GatewayFixture::start().await;
+    let token = fixture.new_visitor_token();
+    let id = fixture.connect(token.clone()).await.start_conversation().await;
+    let (overload, site) = (&fixture.gateway.shared.overload, "demo".parse().unwrap());
+    while overload.check_room(&site, ArrivalStep::Start).is_ok() {
+        overload.record_delay(TimedRequest::AcceptOffer, Duration::from_secs(3_600));
+        (0..100).for_each(|_| overload.count_start(&site));
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+    let mut client = fixture.connect(token).await;
+    let sent = client.send_and_wait(send_message_request(&id, "m1", "x")).await;
+    assert!(matches!(sent, Frame::Sent(_)));
+    // A free start may have come up meanwhile.
+    for _ in 0..4 {
+        (0..100).for_each(|_| overload.count_start(&site));
+        if let Frame::Error(error) = client.send_and_wait(Request::Start(Default::default())).await
+        {
+            return assert!(
+                error.reason == "overloaded" && error.retry_after.unwrap().seconds >= 4
+            );
+        }
+    }
+    panic!("nobody was turned away");
 }

@@ -7,6 +7,7 @@ use crate::admission::busy_time::limit_busy_time;
 use crate::live::frames::codec::{self, build_push_frame};
 use crate::live::frames::outbox::FrameDurability;
 use crate::live::transports::ClientTransport;
+use frontdesk_core::limits::start_throttle::TimedRequest;
 use frontdesk_proto::client_errors::{self, CloseCode};
 use frontdesk_proto::convert::MessageAcknowledgement;
 use frontdesk_proto::v1::{self, server_frame::Frame};
@@ -54,6 +55,7 @@ impl<C: ClientTransport> ClientConnection<C> {
     pub(super) fn record_acknowledgement_latency(&mut self, duration: Duration) {
         if self.acknowledgement_count.is_multiple_of(ACKNOWLEDGEMENT_SAMPLE_INTERVAL) {
             self.shared.metrics.acknowledgement_time.record(duration);
+            self.shared.overload.record_delay(TimedRequest::Message, duration);
         }
         self.acknowledgement_count = self.acknowledgement_count.wrapping_add(1);
     }

@@ -6,6 +6,7 @@ use crate::live::connection::ConnectedClient;
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::{Command, MAX_REASON_BYTES};
 use frontdesk_core::ids::{ConversationId, OfferId};
+use frontdesk_core::limits::start_throttle::TimedRequest;
 use frontdesk_proto::convert::{
     agent_status_from_proto, agent_view_to_agent_state, field_definition_to_proto,
     named_priorities_to_proto,
@@ -49,7 +50,8 @@ pub(super) fn accept_offer(
     let client = client.clone();
     Ok(RequestExecution::Concurrent(Box::pin(async move {
         let call = client.shared.deps.routing.accept_offer(client.principal(), id, offer);
-        with_deadline(COMMAND_DEADLINE, "routing", call).await?;
+        let call = with_deadline(COMMAND_DEADLINE, "routing", call);
+        client.shared.overload.measure_request(TimedRequest::AcceptOffer, call).await?;
         // The notice of the assignment may have arrived first. Then the connection follows already.
         common::ensure_following_and_return_state(&client, id).await
     })))

@@ -10,6 +10,7 @@ use crate::live::connection::ConnectedClient;
 use frontdesk_core::conversation::{Command, ContactDetails, ConversationPhase};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::limits::Resource;
+use frontdesk_core::limits::start_throttle::{ArrivalStep, TimedRequest};
 use frontdesk_core::principal::Origin;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::{ApiError, CommandEnvelope};
@@ -24,10 +25,13 @@ pub(super) fn start_conversation(
 ) -> Result<RequestExecution, ApiError> {
     client.require_visitor()?;
     let new_conversation = NewConversation::from_request(client, request)?;
+    client.shared.overload.check_room(&client.principal().site, ArrivalStep::Start)?;
     client.shared.limiter.spend_both(CHAT_START_RESOURCES, &client.requester, 1)?;
+    client.shared.overload.count_start(&client.principal().site);
     let client = client.clone();
     Ok(RequestExecution::ordered(async move {
-        conversation_start::start_and_follow_conversation(&client, new_conversation).await
+        let start = conversation_start::start_and_follow_conversation(&client, new_conversation);
+        client.shared.overload.measure_request(TimedRequest::Start, Box::pin(start)).await
     }))
 }
 

@@ -1,0 +1,226 @@
+//! Decides from a gateway's own delays how many new chats it lets start. Nobody is turned away
+//! while answers come in time, however many arrive.
+
+use crate::ids::SiteId;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// The rate is adjusted this often.
+const WINDOW: Duration = Duration::from_millis(100);
+const MAX_SAMPLES_PER_WINDOW: usize = 256;
+/// Throttling begins after this many late windows in a row. Fewer may be one slow commit.
+const LATE_WINDOWS_TO_BEGIN: u32 = 4;
+/// Throttling ends when nobody has been turned away for this long.
+const CALM_TIME_TO_END: Duration = Duration::from_secs(3);
+/// Each site may always start chats at this rate, and `FREE_STARTS` at once. So few are not the
+/// cause of a delay, and one site's rush must not close the others.
+const FREE_STARTS_PER_SECOND: f64 = 2.0;
+const FREE_STARTS: f64 = 50.0;
+/// A longer delay is never taken for the normal speed of a slow disk.
+const MAX_QUIET_DELAY: Duration = Duration::from_millis(100);
+const MAX_RETRY_AFTER: Duration = Duration::from_secs(30);
+
+/// A request whose delay is measured. None of them waits for a person.
+#[derive(Debug, Clone, Copy)]
+pub enum TimedRequest {
+    Message,
+    Start,
+    AcceptOffer,
+}
+
+/// How many times the delay of a message each `TimedRequest` may take.
+const DELAY_FACTORS: [u32; 3] = [1, 10, 10];
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ArrivalStep {
+    /// A new visitor asks for a token. A refusal is cheapest here.
+    Token,
+    Start,
+}
+
+/// All times count from any fixed moment.
+#[derive(Debug, Default)]
+pub struct StartThrottle {
+    allowed_delay: Duration,
+    /// The delay of a message while few visitors arrive.
+    quiet_delay: Duration,
+    window_began_at: Duration,
+    delays: [Vec<Duration>; 3],
+    /// Each median of the last window, divided by what is allowed for it.
+    lateness: [f64; 3],
+    late_windows: u32,
+    /// Starts a second, averaged over about two seconds.
+    recent_rate: f64,
+    /// Starts a second. `None` while everybody is admitted.
+    allowed_rate: Option<f64>,
+    /// Starts that may follow now. Visitors who have a token may overdraw it.
+    credit: f64,
+    last_refusal_at: Duration,
+    /// When there is room for all who were turned away.
+    backlog_ends_at: Duration,
+    /// An entry lasts at most 25 s after its site's last start.
+    used_free_starts: BTreeMap<SiteId, f64>,
+    updated_at: Duration,
+}
+
+impl StartThrottle {
+    /// Keeps the median delay of a message near `allowed_delay`. Zero admits everybody.
+    pub fn new(allowed_delay: Duration) -> Self {
+        Self { allowed_delay, ..Self::default() }
+    }
+
+    pub fn record_delay(&mut self, request: TimedRequest, delay: Duration, now: Duration) {
+        self.advance_to(now);
+        let delays = &mut self.delays[request as usize];
+        if delays.len() < MAX_SAMPLES_PER_WINDOW && !self.allowed_delay.is_zero() {
+            delays.push(delay);
+        }
+    }
+
+    /// `None` if the visitor may go on. Only `count_start` uses up room, so tokens cannot.
+    pub fn find_wait(
+        &mut self,
+        site: &SiteId,
+        step: ArrivalStep,
+        now: Duration,
+    ) -> Option<Duration> {
+        self.advance_to(now);
+        let rate = self.allowed_rate?;
+        let overdraft = if step == ArrivalStep::Start { 2.0 + rate / 4.0 } else { 0.0 };
+        let is_free = self.used_free_starts.get(site).is_none_or(|used| used + 1.0 <= FREE_STARTS);
+        if is_free || self.credit + overdraft > 0.0 {
+            return None;
+        }
+        let wait = self.backlog_ends_at.saturating_sub(now) + Duration::from_secs_f64(1.0 / rate);
+        let wait = wait.min(MAX_RETRY_AFTER);
+        (self.last_refusal_at, self.backlog_ends_at) = (now, now + wait);
+        Some(wait)
+    }
+
+    pub fn count_start(&mut self, site: &SiteId) {
+        self.recent_rate += 0.5;
+        match self.used_free_starts.entry(site.clone()).or_default() {
+            used if *used + 1.0 <= FREE_STARTS => *used += 1.0,
+            _ => self.credit -= 1.0,
+        }
+    }
+
+    fn advance_to(&mut self, now: Duration) {
+        let seconds = now.saturating_sub(self.updated_at).as_secs_f64();
+        self.updated_at = self.updated_at.max(now);
+        // Lateness brakes at once, so that queues drain. The allowed rate follows slowly.
+        self.credit = self.allowed_rate.map_or(0.0, |rate| {
+            let earned = seconds * rate / self.worst_lateness().max(1.0).powi(2);
+            (self.credit + earned).min(2.0 + rate / 20.0)
+        });
+        let length = now.saturating_sub(self.window_began_at);
+        if length < WINDOW {
+            return;
+        }
+        self.window_began_at = now;
+        self.recent_rate *= (-length.as_secs_f64() / 2.0).exp();
+        self.used_free_starts.retain(|_, used| {
+            *used -= FREE_STARTS_PER_SECOND * length.as_secs_f64();
+            *used > 0.0
+        });
+        self.measure_lateness(length);
+        self.adjust_allowed_rate(now);
+    }
+
+    fn measure_lateness(&mut self, window: Duration) {
+        let medians = std::mem::take(&mut self.delays).map(|mut delays| {
+            delays.sort_unstable();
+            delays.get(delays.len() / 2).copied()
+        });
+        if let Some(median) = medians[TimedRequest::Message as usize] {
+            let is_quiet = self.recent_rate < 3.0 * FREE_STARTS_PER_SECOND;
+            let raised = self.quiet_delay + Duration::from_millis(is_quiet.into());
+            self.quiet_delay = median.min(raised).min(MAX_QUIET_DELAY);
+        }
+        let allowed = self.allowed_delay.max(2 * self.quiet_delay);
+        for (kind, lateness) in self.lateness.iter_mut().enumerate() {
+            *lateness = match medians[kind].filter(|_| window < CALM_TIME_TO_END) {
+                Some(median) => median.div_duration_f64(allowed * DELAY_FACTORS[kind]),
+                // Without recent answers nothing is known, and the last finding fades.
+                None => *lateness * (-window.as_secs_f64()).exp(),
+            };
+        }
+    }
+
+    fn worst_lateness(&self) -> f64 {
+        self.lateness.into_iter().fold(0.0, f64::max)
+    }
+
+    fn adjust_allowed_rate(&mut self, now: Duration) {
+        let lateness = self.worst_lateness();
+        let is_late = lateness > 1.0;
+        self.late_windows = if is_late { self.late_windows.saturating_add(1) } else { 0 };
+        let rate = match self.allowed_rate {
+            None => (self.late_windows >= LATE_WINDOWS_TO_BEGIN).then_some(self.recent_rate),
+            Some(_) if !is_late && now > self.last_refusal_at + CALM_TIME_TO_END => None,
+            // The constant lets a low rate recover in seconds.
+            Some(rate) => Some(rate + (0.02 * rate + 0.1) * (1.0 - lateness).max(-1.0)),
+        };
+        self.allowed_rate = rate.map(|rate| rate.max(1.0));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A server that does 1 ms of work in each millisecond. A chat costs 4 ms, so 250 fit a second.
+    struct ModelServer {
+        throttle: StartThrottle,
+        now: Duration,
+        backlog_ms: u64,
+        disk_ms: u64,
+    }
+
+    impl ModelServer {
+        fn new(disk_ms: u64) -> Self {
+            let throttle = StartThrottle::new(Duration::from_millis(30));
+            Self { throttle, now: Duration::ZERO, backlog_ms: 0, disk_ms }
+        }
+
+        /// Returns the starts a second, and the longest backlog.
+        fn run_arrivals(&mut self, site: &str, per_second: u64, seconds: u64) -> (u64, u64) {
+            let (site, mut starts, mut longest) = (site.parse().unwrap(), 0, 0);
+            for ms in 0..seconds * 1_000 {
+                self.now += Duration::from_millis(1);
+                let delay = Duration::from_millis(self.disk_ms + self.backlog_ms);
+                self.throttle.record_delay(TimedRequest::Message, delay, self.now);
+                if ms * per_second % 1_000 < per_second
+                    && self.throttle.find_wait(&site, ArrivalStep::Token, self.now).is_none()
+                {
+                    self.throttle.count_start(&site);
+                    (starts, self.backlog_ms) = (starts + 1, self.backlog_ms + 4);
+                }
+                self.backlog_ms = self.backlog_ms.saturating_sub(1);
+                longest = longest.max(self.backlog_ms);
+            }
+            (starts / seconds, longest)
+        }
+    }
+
+    #[test]
+    fn rush_is_served_at_capacity_and_leaves_no_trace() {
+        for (disk_ms, max_backlog_ms) in [(5, 90), (60, 120)] {
+            let mut server = ModelServer::new(disk_ms);
+            server.run_arrivals("shop", 1, 10);
+            server.run_arrivals("shop", 750, 3);
+            let (rate, backlog_ms) = server.run_arrivals("shop", 750, 60);
+            assert!(rate > 225 && backlog_ms < max_backlog_ms, "{rate}/s, {backlog_ms} ms");
+            server.run_arrivals("shop", 200, 5);
+            assert_eq!(server.throttle.allowed_rate, None);
+        }
+    }
+
+    #[test]
+    fn few_visitors_get_in_at_any_delay_and_beside_a_rush() {
+        let mut server = ModelServer::new(2_000);
+        assert!(server.run_arrivals("shop", 750, 60).0 < 20);
+        assert_eq!(server.run_arrivals("other", 40, 1).0, 40);
+        assert_eq!(server.run_arrivals("other", 2, 60).0, 2);
+    }
+}
