@@ -13,9 +13,12 @@ import subprocess
 import tempfile
 import threading
 import time
+import urllib.request
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
+from datetime import datetime
+from functools import partial
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
@@ -27,7 +30,12 @@ IDLE_SECONDS = 8
 WEBHOOK_ANSWER_SECONDS = 0.05
 # With 10 messages each, they last for the 40 s of steady-1k at the default rate of `ctl import`.
 IMPORTED_CONVERSATIONS = 10_000
-EXIT_FAILED, EXIT_INVALID = 2, 5
+EXIT_FAILED, EXIT_VIOLATED, EXIT_INVALID = 2, 4, 5
+SAMPLE_SECONDS = 5
+# Two lives of a conversation, so that a burst of assignments does not count as the best rate.
+BEST_RATE_SECONDS = 15
+# Creating 1,000 agents and signing them in would otherwise take most of a minute.
+CHEAP_PASSWORDS = {"FRONTDESK_DESK__PASSWORD_COST__MEMORY_KIB": "64"}
 # The most that a site may have. No message contains their words.
 KEYWORD_RULES = [
     {"name": f"rule-{n}", "on": "message", "when": {"text": [f"refund{n}", f"my invoice{n}"]}, "do": [{"tag": "found"}]}
@@ -45,8 +53,28 @@ class Server:
     def targets(self):
         return self.announcement.get("gateways") or [self.announcement["listen"]]
 
+    def administrator(self):
+        return next(account for account in self.announcement["agents"] if account["role"] == "administrator")
+
+    def time_staff_sign_in(self):
+        """In milliseconds, or None if it fails."""
+        login = {key: self.administrator()[key] for key in ("email", "password")} | {"site": self.announcement["site"]}
+        url, started = f"{self.targets()[0]}/v1/auth:signIn", time.monotonic()
+        request = urllib.request.Request(url, json.dumps(login).encode(), {"content-type": "application/json"})
+        with suppress(OSError), urllib.request.urlopen(request, timeout=15):
+            return (time.monotonic() - started) * 1000
+
+    def memory_of_roles(self):
+        """In KiB, without code, PostgreSQL, Redis and the kernel's sockets."""
+        processes = json.loads(Path(self.announcement["processes"]).read_text())
+        pids = [process["pid"] for process in processes if process["pid"] and "health" in process]
+        return sum(int(re.search(r"RssAnon:\s+(\d+)", Path(f"/proc/{pid}/status").read_text())[1]) for pid in pids)
+
+    def count_declared_dead(self):
+        return sum(log.read_text().count("cluster.node_declared_dead") for log in self.folder.glob("data/logs/*.log"))
+
     def ctl(self, *arguments):
-        supervisor = next(account for account in self.announcement["agents"] if account["role"] == "administrator")
+        supervisor = self.administrator()
         command = [self.binary, "ctl", "--target", self.targets()[0], "--email", supervisor["email"], *arguments]
         environment = os.environ | {"FRONTDESK_PASSWORD": supervisor["password"]}
         return subprocess.check_output(command, env=environment)
@@ -64,9 +92,13 @@ def raised_limits(binary):
 
 
 @contextmanager
-def running_server(build, command, extra_agents=10, default_limits=False):
+def running_server(build, command, extra_agents=10, default_limits=False, turns_away=False, settings=None):
     binary = build / "frontdesk"
-    environment = os.environ | ({} if default_limits else raised_limits(binary)) | {"FRONTDESK_LOG__LEVEL": "error"}
+    environment = os.environ | ({} if default_limits else raised_limits(binary)) | (settings or {})
+    # A cluster logs to files.
+    environment["FRONTDESK_LOG__LEVEL"] = "warn" if "cluster" in command else "error"
+    if not turns_away and b"overload_delay_ms" in subprocess.check_output([binary, "config"]):
+        environment["FRONTDESK_GATEWAY__OVERLOAD_DELAY_MS"] = "0"
     with tempfile.TemporaryDirectory() as folder:
         # As root, PostgreSQL runs as another user, who must be able to enter.
         os.chmod(folder, 0o711)
@@ -83,19 +115,27 @@ def running_server(build, command, extra_agents=10, default_limits=False):
                 process.terminate()
 
 
-def run_scenario(server, generator, scenario):
-    """Returns the figures of one run, by name."""
+def run_generator(server, generator, scenario_file, *arguments):
+    """Returns the result of one run."""
     result = server.folder / "result.json"
     options = [f"--accounts={server.folder}/accounts.json", f"--server-pid={server.pid}", f"--json={result}"]
     options += [f"--target={target}" for target in server.targets()]
     environment = os.environ | {"LOADTEST_SIGNAL": f"{server.binary} cluster signal --data {server.folder}/data"}
-    command = [generator, "run", SCENARIOS / f"{scenario}.toml", *options]
+    command = [generator, "run", scenario_file, *options, *arguments]
     finished = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
-    if finished.returncode not in (0, EXIT_FAILED, EXIT_INVALID):
-        raise SystemExit(f"{scenario} did not pass with {server.binary}:\n{finished.stdout}{finished.stderr}")
+    if finished.returncode not in (0, EXIT_FAILED, EXIT_VIOLATED, EXIT_INVALID):
+        raise SystemExit(f"{scenario_file.stem} did not pass with {server.binary}:\n{finished.stdout}{finished.stderr}")
     report = json.loads(result.read_text())
     for reason in report["reasons"]:
-        print(f"  {report['verdict']}: {reason['text']}")
+        print(f"  {reason['verdict']}: {reason['text']}")
+    return report
+
+
+def run_scenario(server, generator, scenario):
+    """Returns the figures of one run, by name."""
+    report = run_generator(server, generator, SCENARIOS / f"{scenario}.toml")
+    if report["audit"]["violations"]:
+        raise SystemExit(f"{scenario} found violations with {server.binary}: {report['audit']}")
     if scenario in ("idle-connections", "live-conversations"):
         return {"memory per connection, KiB": (report["server"]["bytes_per_connection"] or 0) / 1024}
     period, acknowledgement = report["measured_period"], report["latencies"]["ack"]
@@ -190,7 +230,103 @@ def measure_import(command):
     return measure
 
 
+def run_and_sample(take_sample, *run_arguments):
+    """Returns the result of a run, and its phases by name with the samples that were taken in each."""
+    samples = []
+    with ThreadPoolExecutor() as threads:
+        running = threads.submit(run_generator, *run_arguments)
+        while not running.done():
+            samples.append((time.time(), take_sample()))
+            time.sleep(SAMPLE_SECONDS)
+    report = running.result()
+    start = datetime.strptime(report["started_at"], "%Y-%m-%dT%H:%M:%S%z").timestamp()
+    for phase in report["phases"]:
+        phase["samples"] = [sample for at, sample in samples if phase["from_s"] <= at - start < phase["to_s"]]
+    return report, {phase["name"]: phase for phase in report["phases"]}
+
+
+def phase_rate(phase, counter):
+    return phase["counters"][counter] / (phase["to_s"] - phase["from_s"])
+
+
+def p99_ms(phase, latency="receipt"):
+    return phase["latencies"].get(latency, {"p99_us": float("inf")})["p99_us"] / 1000
+
+
+def count_troubles(server, report):
+    return {
+        "visitors turned away": sum(phase["counters"]["turned_away"] for phase in report["phases"]),
+        "failed sign-ins of visitors": sum(phase["counters"]["failed_sign_ins"] for phase in report["phases"]),
+        "processes declared dead": server.count_declared_dead(),
+        "audited conversations": report["audit"]["conversations_read"],
+        "violations": sum(report["audit"]["violations"].values()),
+    }
+
+
+def measure_conversation_life(command, build, generator):
+    with running_server(build, command, extra_agents=20, turns_away=True) as server:
+        report = run_generator(server, generator, SCENARIOS / "conversation-life.toml")
+        # The first two differ if the server falls behind.
+        return {
+            "CPU per resolved conversation, ms": report["server"]["cpu_us_per_conversation"] / 1000,
+            "CPU per started conversation, ms": report["server"]["cpu_s"] * 1000 / report["counters"]["started"],
+            "receipt p99, ms": p99_ms(report),
+            "assignment p99, ms": p99_ms(report, "assignment"),
+        } | count_troubles(server, report)
+
+
+def measure_open_chats(scenario, build, generator):
+    command = (*CLUSTER, "--gateways", "6")
+    with running_server(build, command, extra_agents=1000, turns_away=True, settings=CHEAP_PASSWORDS) as server:
+        idle_kib = server.memory_of_roles()
+        report, phases = run_and_sample(server.memory_of_roles, server, generator, SCENARIOS / f"{scenario}.toml")
+        steady, columns = phases["steady"], report["series"]["columns"]
+        chats, waiting = (columns[name][int(steady["from_s"])] for name in ("conversations", "waiting"))
+        return {
+            "open, assigned chats": chats - waiting,
+            "receipt p99, ms": p99_ms(steady),
+            "receipt p99 during the arrivals, ms": p99_ms(phases["arrive"]),
+            "server cores": report["server"]["cpu_s"] / (steady["to_s"] - steady["from_s"]),
+            "memory per open chat, KiB": (statistics.median(steady["samples"]) - idle_kib) / chats,
+        } | count_troubles(server, report)
+
+
+def measure_overload(settings, build, generator):
+    # A server that lets everybody in needs the files of this many processes.
+    command, workers = (*CLUSTER, "--gateways", "3"), "--workers=4"
+    with running_server(build, command, extra_agents=100, settings=settings) as server:
+        rising = run_generator(server, generator, SCENARIOS / "rising-arrivals.toml", workers)
+    rates = rising["series"]["columns"]["assigned_per_s"][: int(rising["measured_period"]["to_s"])]
+    best_rate = max(sum(rates[n : n + BEST_RATE_SECONDS]) for n in range(len(rates))) / BEST_RATE_SECONDS
+    with running_server(build, command, extra_agents=100, turns_away=True, settings=settings) as server:
+        scenario = server.folder / "overload.toml"
+        scenario.write_text((SCENARIOS / scenario.name).read_text().replace("= 1500", f"= {3 * best_rate:.0f}"))
+        report, phases = run_and_sample(server.time_staff_sign_in, server, generator, scenario, workers)
+        rush = phases["rush"]
+        return {
+            "best rate, assigned/s": best_rate,
+            "rush: assigned/s": phase_rate(rush, "assigned"),
+            "rush: failed sign-ins of staff": rush["samples"].count(None),
+            "rush: slowest sign-in of staff, ms": max(filter(None, rush["samples"]), default=float("inf")),
+            **{
+                f"{name}: {latency} p99, ms": p99_ms(phases[name], latency)
+                for latency in ("receipt", "assignment")
+                for name in ("quiet", "rush", "after")
+            },
+            "after: visitors turned away": phases["after"]["counters"]["turned_away"],
+        } | count_troubles(server, report)
+
+
+# These take about ten minutes each, so they run only on request.
+LONG_MEASUREMENTS = {
+    "open-30k": partial(measure_open_chats, "open-30k"),
+    "open-100k": partial(measure_open_chats, "open-100k"),
+    "overload": partial(measure_overload, {}),
+    "overload-one-thread": partial(measure_overload, {"TOKIO_WORKER_THREADS": "1"}),
+}
 MEASUREMENTS = {
+    "conversation-life": partial(measure_conversation_life, ONE_PROCESS),
+    "cluster-conversation-life": partial(measure_conversation_life, CLUSTER),
     "saturate": measure_scenario(ONE_PROCESS, "saturate"),
     "saturate-with-rules": measure_scenario(ONE_PROCESS, "saturate", {"rules": KEYWORD_RULES}),
     "open-5k": measure_scenario(ONE_PROCESS, "open-5k"),
@@ -218,7 +354,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("builds", nargs="+", type=Path, metavar="BUILD")
     parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--only", action="append", choices=MEASUREMENTS, help="may be repeated")
+    parser.add_argument("--only", action="append", choices=MEASUREMENTS | LONG_MEASUREMENTS, help="may be repeated")
     arguments = parser.parse_args()
     generator = arguments.builds[-1] / "frontdesk-loadtest"
     table = {}
@@ -226,7 +362,7 @@ def main():
         for name in arguments.only or MEASUREMENTS:
             for build in arguments.builds:
                 print(f"round {round_number}: {name} with {build}", flush=True)
-                for figure, value in MEASUREMENTS[name](build, generator).items():
+                for figure, value in (MEASUREMENTS | LONG_MEASUREMENTS)[name](build, generator).items():
                     print(f"  {figure}: {format_values([value])}", flush=True)
                     table.setdefault(f"{name}: {figure}", {}).setdefault(build, []).append(value)
     print("\n| measured |", " | ".join(map(str, arguments.builds)), "|")

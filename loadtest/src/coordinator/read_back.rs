@@ -12,8 +12,10 @@ use futures::future::try_join_all;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 
-/// Connections that read conversations in parallel.
-const PARALLEL_READERS: usize = 8;
+/// Connections that read conversations in parallel. A large run has more of them.
+const MIN_READERS: usize = 8;
+const MAX_READERS: usize = 128;
+const CONVERSATIONS_PER_READER: usize = 250;
 
 #[derive(Debug, Default)]
 pub(super) struct ReadBackResult {
@@ -29,13 +31,15 @@ pub(super) async fn read_back_all_conversations(
     audited_conversations: &BTreeMap<u32, ConversationAudit>,
 ) -> Result<ReadBackResult, CoordinatorError> {
     let mut total = ReadBackResult::default();
+    let reader_count =
+        (audited_conversations.len() / CONVERSATIONS_PER_READER).clamp(MIN_READERS, MAX_READERS);
     for (system_index, target_system) in target_systems.iter().enumerate() {
         let conversations_of_system = audited_conversations
             .iter()
             .filter(|(number, _)| **number as usize % target_systems.len() == system_index);
         let queue = Mutex::new(conversations_of_system);
         let token = sign_in_as_supervisor(target_system).await?;
-        let readers = (0..PARALLEL_READERS).map(|n| {
+        let readers = (0..reader_count).map(|n| {
             let queue = &queue;
             let address =
                 target_system.gateway_addresses[n % target_system.gateway_addresses.len()].clone();

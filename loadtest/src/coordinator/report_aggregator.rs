@@ -55,8 +55,8 @@ pub(super) struct ReportAggregator {
     second_samples: BTreeMap<u32, (WorkerTotals, ResourceSample)>,
     series: ResultTimeSeries,
     generator_lag: Histogram<u64>,
-    /// `false` after the load has ended. A late generator then no longer affects a measurement.
-    pub(super) is_loading: bool,
+    /// Only then does a late generator affect a measurement.
+    pub(super) is_measuring: bool,
     pub(super) audited_conversations: BTreeMap<u32, ConversationAudit>,
     pub(super) findings: AuditFindings,
     new_notes: Vec<String>,
@@ -75,7 +75,7 @@ impl ReportAggregator {
             second_samples: BTreeMap::new(),
             series: ResultTimeSeries::default(),
             generator_lag: LatencyDistribution::new_histogram(),
-            is_loading: true,
+            is_measuring: false,
             audited_conversations: BTreeMap::new(),
             findings: AuditFindings::default(),
             new_notes: Vec::new(),
@@ -94,7 +94,7 @@ impl ReportAggregator {
                 MeasurementBucket::from_protocol_second(second).map_err(|_| UNREADABLE_REPORT)?;
             self.add_second_measurements(second.second, &measurements);
         }
-        if self.is_loading {
+        if self.is_measuring {
             let lag = latency::decode_histogram(&report.timer_lag_histogram)
                 .map_err(|_| UNREADABLE_REPORT)?;
             self.generator_lag.add(lag).expect("a growing histogram accepts any value");

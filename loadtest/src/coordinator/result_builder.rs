@@ -1,10 +1,10 @@
 //! Makes the result and its verdict from the workers' reports and the conversations that were read
 //! back.
 
-use super::RunOptions;
 use super::read_back::ReadBackResult;
 use super::report_aggregator::AggregatedResults;
 use super::usage_sampler::UsageSampler;
+use super::{CoordinatorError, RunOptions};
 use crate::fault_injection::{
     FaultCommandResult, PlannedFault, measure_recovery, peak_rate_after_fault,
 };
@@ -38,19 +38,21 @@ pub(super) fn build_run_result(
     run_id: u32,
     start_time: SystemTime,
     finished_run: FinishedRun,
-    read_back: ReadBackResult,
+    read_back: Result<ReadBackResult, CoordinatorError>,
 ) -> RunResult {
     let FinishedRun { stopped_at: stopped, drained_at, aggregated_results, usage_sampler, faults } =
         finished_run;
     let scenario = &options.scenario;
-    let audit = build_audit_result(&aggregated_results, read_back);
+    let failed_read_back = read_back.as_ref().err().map(|error| VerdictReason {
+        verdict: RunVerdict::Failed,
+        text: format!("the audit is incomplete: {error}"),
+    });
+    let audit = build_audit_result(&aggregated_results, read_back.unwrap_or_default());
     let totals = aggregated_results.totals;
     let unanswered = totals.sent_messages.saturating_sub(totals.answered_messages);
     let missing_visitors =
         reason_for_missing_visitors(scenario, &aggregated_results.phase_measurements);
-    let usage = usage_sampler.into_measured_usage(
-        aggregated_results.measured_part.event_count(CountedEvent::MessageDelivered),
-    );
+    let usage = usage_sampler.into_measured_usage(&aggregated_results.measured_part);
     let mut result = RunResult {
         schema: RESULT_SCHEMA.to_owned(),
         version: env!("CARGO_PKG_VERSION").to_owned(),
@@ -97,6 +99,7 @@ pub(super) fn build_run_result(
         &faults,
     );
     problems.extend(missing_visitors.filter(|_| stopped.is_none()));
+    problems.extend(failed_read_back);
     determine_verdict(&mut result, problems);
     result
 }
@@ -129,9 +132,13 @@ fn reason_for_missing_visitors(
     phases: &[MeasurementBucket],
 ) -> Option<VerdictReason> {
     let plan = LoadPlan::from_scenario(scenario);
-    let planned_visitors = (plan.arrival_times.len()
+    let mut planned_visitors = (plan.arrival_times.len()
         + plan.population_slots.len()
         + plan.idle_connections.len()) as u64;
+    if scenario.load.turned_away_visitors_leave {
+        let turned_away = phases.iter().map(|p| p.event_count(CountedEvent::VisitorTurnedAway));
+        planned_visitors = planned_visitors.saturating_sub(turned_away.sum());
+    }
     let first_connections = |bucket: &MeasurementBucket| {
         bucket.event_count(CountedEvent::ConnectionOpened)
             - bucket.event_count(CountedEvent::ConnectionReopened)
@@ -225,6 +232,7 @@ fn find_problems_without_threshold(
     };
     for (event, problem) in [
         (CountedEvent::RequestRefused, "requests were refused permanently"),
+        (CountedEvent::SignInFailed, "sign-ins failed"),
         (
             CountedEvent::MessageNotSent,
             "messages were not sent, because too many others were unanswered",

@@ -32,7 +32,9 @@ const QUIET_SECONDS_BEFORE_END: u32 = 2;
 /// After this many seconds without progress the run ends in any case. It is longer than the first
 /// reconnect delays of a client that lost its connection.
 const MAX_SECONDS_WITHOUT_PROGRESS: u32 = 10;
-/// All simulated users must have disconnected within this time.
+/// A server that is far behind could otherwise keep the run from ending.
+const MAX_DRAINING_SECONDS: u32 = 120;
+/// All simulated users must have disconnected this long after the closing period.
 const DISCONNECT_TIMEOUT: Duration = Duration::from_secs(60);
 
 pub(super) async fn run_workers_and_build_result(
@@ -63,7 +65,7 @@ pub(super) async fn run_workers_and_build_result(
         let target_systems = options.build_read_back_systems()?;
         let count = conversations.len();
         view.show_note(format!("reading {count} conversations back to check them"));
-        read_back_all_conversations(run_id, &target_systems, conversations).await
+        Ok(read_back_all_conversations(run_id, &target_systems, conversations).await)
     };
     let read_back = run_unless_stopped(&mut stop_request, reading_back).await?;
     Ok(result_builder::build_run_result(options, run_id, start_time, finished_run, read_back))
@@ -145,6 +147,8 @@ impl<'a> RunController<'a> {
         let mut quiet_seconds = 0;
         let mut previous_totals = self.report_aggregator.sum_worker_totals();
         loop {
+            self.report_aggregator.is_measuring =
+                drained_at.is_none() && self.options.scenario.is_measured_second(second);
             match self.next_run_event(worker_pool, second, stop_request).await? {
                 RunEvent::WorkerReport(worker, message) => {
                     self.handle_worker_report(worker, message)?
@@ -163,11 +167,10 @@ impl<'a> RunController<'a> {
                     );
                 }
                 RunEvent::SecondEnded => {
-                    self.record_finished_second(second, drained_at.is_none()).await;
+                    self.record_finished_second(second).await;
                     second += 1;
                     if drained_at.is_none() && (second >= length || stopped_at.is_some()) {
                         drained_at = Some(second);
-                        self.report_aggregator.is_loading = false;
                         let stop = coordinator_message::Message::StopSending(StopSending {});
                         worker_pool.send_to_all_workers(stop).await;
                     }
@@ -178,13 +181,14 @@ impl<'a> RunController<'a> {
                     previous_totals = totals;
                     let is_settled = totals.sent_messages == totals.answered_messages
                         && quiet_seconds >= QUIET_SECONDS_BEFORE_END;
-                    if is_settled || quiet_seconds >= MAX_SECONDS_WITHOUT_PROGRESS {
+                    let is_overdue = second >= length + MAX_DRAINING_SECONDS;
+                    if is_settled || is_overdue || quiet_seconds >= MAX_SECONDS_WITHOUT_PROGRESS {
                         break;
                     }
                 }
             }
         }
-        run_unless_stopped(stop_request, self.end_sessions(worker_pool)).await?;
+        run_unless_stopped(stop_request, self.end_sessions(worker_pool, plan)).await?;
         let notes = self.report_aggregator.take_new_notes();
         notes.into_iter().for_each(|note| self.view.show_note(note));
         // A slow command may end after the next one.
@@ -270,17 +274,16 @@ impl<'a> RunController<'a> {
         Ok(())
     }
 
-    async fn record_finished_second(&mut self, second_number: u32, is_loading: bool) {
+    async fn record_finished_second(&mut self, second_number: u32) {
         let totals = self.report_aggregator.sum_worker_totals();
-        let coordinator_cpu =
-            resource_usage::process_tree_cpu_time(std::process::id()).unwrap_or_default();
+        let coordinator_cpu = resource_usage::own_cpu_time().unwrap_or_default();
         let generator_cpu = match self.options.worker_deployment {
             WorkerDeployment::InProcess => coordinator_cpu,
             WorkerDeployment::ChildProcesses(_) | WorkerDeployment::Remote(..) => {
                 coordinator_cpu + Duration::from_secs_f64(totals.cpu_seconds)
             }
         };
-        let is_measured = is_loading && self.options.scenario.is_measured_second(second_number);
+        let is_measured = self.report_aggregator.is_measuring;
         let resource_sample = self
             .usage_sampler
             .sample_resources(is_measured, generator_cpu, totals.open_connections)
@@ -303,7 +306,11 @@ impl<'a> RunController<'a> {
     }
 
     /// Ends all sessions and collects their records of the conversations.
-    async fn end_sessions(&mut self, worker_pool: &mut WorkerPool) -> Result<(), CoordinatorError> {
+    async fn end_sessions(
+        &mut self,
+        worker_pool: &mut WorkerPool,
+        plan: &LoadPlan,
+    ) -> Result<(), CoordinatorError> {
         worker_pool.send_to_all_workers(coordinator_message::Message::EndRun(EndRun {})).await;
         let worker_count = self.options.worker_deployment.worker_count() as usize;
         let all_finished = async {
@@ -313,9 +320,10 @@ impl<'a> RunController<'a> {
             }
             Ok::<_, CoordinatorError>(())
         };
-        timeout(DISCONNECT_TIMEOUT, all_finished).await.map_err(|_| CoordinatorError::Worker {
+        let time_limit = plan.closing_period() + DISCONNECT_TIMEOUT;
+        timeout(time_limit, all_finished).await.map_err(|_| CoordinatorError::Worker {
             worker: 0,
-            reason: format!("not all workers have finished within {DISCONNECT_TIMEOUT:?}"),
+            reason: format!("not all workers have finished within {time_limit:?}"),
         })?
     }
 }

@@ -5,7 +5,8 @@ use super::report_aggregator::ResourceSample;
 use crate::resource_usage::{
     MachineCpuTime, MemoryPerConnectionEstimator, ResourceUsage, ResourceUsageSource,
 };
-use crate::results::{ConnectionMemoryPoint, ServerResourceUsage};
+use crate::results::{ConnectionMemoryPoint, CountedEvent, ServerResourceUsage};
+use crate::worker::MeasurementBucket;
 use std::time::{Duration, Instant};
 
 /// All measurements at one time.
@@ -96,8 +97,7 @@ impl UsageSampler {
         resource_sample
     }
 
-    /// `delivered_messages` is the number of messages delivered in the measured period.
-    pub(super) fn into_measured_usage(self, delivered_messages: u64) -> MeasuredUsage {
+    pub(super) fn into_measured_usage(self, measured_part: &MeasurementBucket) -> MeasuredUsage {
         let (Some(first), Some(last)) = (self.first_measured_sample, self.last_measured_sample)
         else {
             return MeasuredUsage::default();
@@ -111,11 +111,15 @@ impl UsageSampler {
             }
             _ => None,
         };
+        let cpu_us_per_event = |cpu: Duration, event| {
+            let count = measured_part.event_count(event);
+            (count > 0).then(|| cpu.as_secs_f64() * 1e6 / count as f64)
+        };
         let server = self.source.source_name().zip(cpu).map(|(source, cpu)| ServerResourceUsage {
             source: source.to_owned(),
             cpu_s: cpu.as_secs_f64(),
-            cpu_us_per_message: (delivered_messages > 0)
-                .then(|| cpu.as_secs_f64() * 1e6 / delivered_messages as f64),
+            cpu_us_per_message: cpu_us_per_event(cpu, CountedEvent::MessageDelivered),
+            cpu_us_per_conversation: cpu_us_per_event(cpu, CountedEvent::ConversationResolved),
             resident_mib: self.last_resident_bytes as f64 / f64::from(1 << 20),
             bytes_per_connection: self.memory_slope.bytes_per_connection(),
             connection_memory_points: self.memory_slope.into_points(),

@@ -81,8 +81,9 @@ impl WorkerPool {
             WorkerDeployment::ChildProcesses(count) => {
                 let listener = TcpListener::bind("127.0.0.1:0").await?;
                 let url = format!("http://{}", listener.local_addr()?);
-                let child_processes =
-                    (0..count).map(|_| start_worker_process(&url)).collect::<Result<_, _>>()?;
+                let child_processes = (0..count)
+                    .map(|_| start_worker_process(&url, count))
+                    .collect::<Result<_, _>>()?;
                 Self::accept_workers(count, listener, child_processes).await?
             }
             WorkerDeployment::Remote(count, address) => {
@@ -204,8 +205,11 @@ impl Drop for WorkerPool {
     }
 }
 
-fn start_worker_process(url: &str) -> std::io::Result<Child> {
+fn start_worker_process(url: &str, worker_count: u32) -> std::io::Result<Child> {
+    // More threads than cores would only wake each other.
+    let threads = std::thread::available_parallelism()?.get().div_ceil(worker_count as usize);
     Command::new(std::env::current_exe()?)
+        .env("TOKIO_WORKER_THREADS", threads.to_string())
         .args(["worker", "--coordinator", url])
         .stdin(Stdio::null())
         // Ctrl-C must reach only the coordinator, which then ends the workers.

@@ -16,6 +16,9 @@ use crate::scenario::{LoadLevel, LoadPhase, MessagePace, Scenario};
 use arrival_planning::{plan_arrival_times, plan_connection_periods};
 use std::time::Duration;
 
+/// Time between two conversations of a population that are resolved at the end of a run.
+const CLOSING_INTERVAL: Duration = Duration::from_millis(1);
+
 /// The time in which one visitor is connected, since the start of the run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RunTimeRange {
@@ -85,6 +88,16 @@ impl LoadPlan {
                 .filter_map(phase_connection_churn)
                 .collect(),
         }
+    }
+
+    /// A population leaves over this time, because all at once would be a load test of its own.
+    pub fn closing_period(&self) -> Duration {
+        CLOSING_INTERVAL * self.population_slots.len() as u32
+    }
+
+    /// The turn of a conversation within the closing period.
+    pub fn closing_delay(&self, conversation_number: u32) -> Duration {
+        CLOSING_INTERVAL * (conversation_number % self.population_slots.len().max(1) as u32)
     }
 
     /// The messages of a conversation and their times.

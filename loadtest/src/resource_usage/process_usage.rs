@@ -10,6 +10,12 @@ use std::time::Duration;
 /// Unit of the kernel's CPU times (USER_HZ is 100 on every Linux platform).
 const TICKS_PER_SECOND: u64 = 100;
 
+/// CPU time of this process, without its running children.
+pub fn own_cpu_time() -> io::Result<Duration> {
+    let ticks = read_process_stat(std::process::id())?.cpu_ticks;
+    Ok(Duration::from_millis(ticks * 1_000 / TICKS_PER_SECOND))
+}
+
 /// Total CPU time of a process and its descendants, including those that have ended.
 pub fn process_tree_cpu_time(pid: u32) -> io::Result<Duration> {
     total_process_tree_cpu_time(&[pid])

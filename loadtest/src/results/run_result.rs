@@ -26,6 +26,7 @@ pub const RESULT_SCHEMA: &str = "frontdesk-loadtest/result/v1";
 /// | `retried` | requests that the client sent again after a temporary error |
 /// | `refused` | requests that the server refused permanently |
 /// | `unsent` | messages that were due but not sent, because too many were unanswered |
+/// | `turned_away`, `failed_sign_ins` | sign-ins that an overloaded server refused, or that failed |
 /// | `connected`, `reconnects` | connections, and those that replaced a lost one |
 ///
 /// | latency | from → to |
@@ -350,6 +351,8 @@ pub struct ServerResourceUsage {
     pub cpu_s: f64,
     /// CPU time per delivered message, in microseconds.
     pub cpu_us_per_message: Option<f64>,
+    /// CPU time per resolved conversation, in microseconds.
+    pub cpu_us_per_conversation: Option<f64>,
     /// Resident memory at the end, in MiB.
     pub resident_mib: f64,
     /// Resident bytes for one more connection: the slope of a line fitted through

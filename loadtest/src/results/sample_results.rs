@@ -143,6 +143,7 @@ fn server_resource_usage(delivered: u64) -> ServerResourceUsage {
         source: "process".into(),
         cpu_s,
         cpu_us_per_message: Some(31.4),
+        cpu_us_per_conversation: Some(6_000.0),
         resident_mib: 143.0,
         bytes_per_connection: Some(7_340.0),
         connection_memory_points: connections

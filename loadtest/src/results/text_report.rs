@@ -195,6 +195,9 @@ fn write_resource_usage(out: &mut String, result: &RunResult) -> fmt::Result {
         if let Some(us) = server.cpu_us_per_message {
             write!(out, ", {} per delivered message", format_micros(us))?;
         }
+        if let Some(us) = server.cpu_us_per_conversation {
+            write!(out, ", {} per resolved conversation", format_micros(us))?;
+        }
         write!(out, "; memory {} MiB", format_number(server.resident_mib))?;
         if let Some(bytes) = server.bytes_per_connection {
             write!(out, ", {} per connection", format_bytes(bytes))?;

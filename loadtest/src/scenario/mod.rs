@@ -44,6 +44,8 @@ pub struct LoadSettings {
     pub arrival_pattern: ArrivalPattern,
     /// Limit for new connections of populations and idle visitors.
     pub new_connections_per_second: f64,
+    /// Otherwise a visitor who is turned away tries again at the time that the server names.
+    pub turned_away_visitors_leave: bool,
     /// Agents are online during the whole run.
     pub agents: AgentSettings,
     /// Supervisors are online during the whole run.

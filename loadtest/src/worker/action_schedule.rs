@@ -46,8 +46,8 @@ impl ActionSchedule {
     pub(super) async fn wait_until_action_due(&mut self, context: &WorkerContext) {
         match self.actions.peek() {
             Some(Reverse((at, _))) => {
-                self.wakeup.set_wakeup_time(&context.timer, context.instant_at(*at).into_std());
-                self.wakeup.wait_for_wakeup().await;
+                let wake_at = context.instant_at(*at).into_std();
+                self.wakeup.sleep_until(context.timer.as_ref(), wake_at).await;
             }
             None => std::future::pending().await,
         }

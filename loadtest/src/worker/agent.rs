@@ -93,7 +93,8 @@ impl VirtualAgent {
         loop {
             self.user.stage = *stage.borrow_and_update();
             if self.user.stage == RunStage::Ending && deadline.is_none() {
-                deadline = Some(Instant::now() + CLOSE_TIMEOUT);
+                let closing_period = self.user.context.plan.closing_period();
+                deadline = Some(Instant::now() + closing_period + CLOSE_TIMEOUT);
             }
             if deadline.is_some_and(|at| self.user.conversations.is_empty() || Instant::now() >= at)
             {

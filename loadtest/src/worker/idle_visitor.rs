@@ -22,7 +22,10 @@ pub(super) async fn keep_idle_visitor_connected(
     let mut disconnected_since = Some(Instant::now());
     let mut connection_gauge = None;
     let user_id = VirtualUserId::Idle(visitor_number);
-    let mut session = session_factory.open_visitor_session(&context, user_id).await?;
+    let Some(mut session) = session_factory.open_visitor_session(&context, user_id, &stage).await?
+    else {
+        return Ok(());
+    };
     let mut schedule = ActionSchedule::default();
     schedule_leaving_and_disconnects(&mut schedule, &context, user_id, period);
     while *stage.borrow_and_update() != RunStage::Ending {

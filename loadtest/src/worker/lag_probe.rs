@@ -28,8 +28,7 @@ impl LagProbe {
             let mut wakeup = TaskWakeup::default();
             loop {
                 let planned_at = Instant::now() + PROBE_INTERVAL;
-                wakeup.set_wakeup_time(&context.timer, planned_at);
-                wakeup.wait_for_wakeup().await;
+                wakeup.sleep_until(context.timer.as_ref(), planned_at).await;
                 let micros = u64::try_from(planned_at.elapsed().as_micros()).unwrap_or(u64::MAX);
                 let mut lag = task_histogram.lock();
                 // A long delay also counts for the measurements that it prevented.

@@ -43,6 +43,8 @@ use worker_context::{RunStage, WorkerContext, WorkerGauges, WorkerShare};
 
 /// Conversations that wait for a supervisor. More are not watched.
 const MAX_QUEUED_FOR_WATCHING: usize = 1_024;
+/// With more at once, the precise timer's CPU time disturbs more than an error of a millisecond.
+const MAX_PRECISELY_TIMED_CONVERSATIONS: usize = 2_000;
 
 #[derive(Debug, thiserror::Error)]
 pub enum WorkerError {
@@ -155,8 +157,11 @@ fn build_worker_context(
     }
     let source_addresses =
         assignment.source_addresses.iter().filter_map(|text| text.parse().ok()).collect();
+    let plan = LoadPlan::from_scenario(&scenario);
+    let is_precise =
+        plan.max_concurrent_conversations(&scenario) <= MAX_PRECISELY_TIMED_CONVERSATIONS;
     Ok(WorkerContext {
-        plan: LoadPlan::from_scenario(&scenario),
+        plan,
         scenario,
         run_id: assignment.run_id,
         worker_share: WorkerShare {
@@ -165,7 +170,7 @@ fn build_worker_context(
         },
         target_systems,
         source_addresses,
-        timer: PreciseTimer::start_timer_thread()?,
+        timer: is_precise.then(PreciseTimer::start_timer_thread).transpose()?,
         measurements: measurements::MeasurementRecorder::default(),
         gauges: WorkerGauges::default(),
         findings: Default::default(),

@@ -100,16 +100,23 @@ pub(super) struct TaskWakeup {
 }
 
 impl TaskWakeup {
+    /// Uses the runtime's timer if there is no precise one. May return early. Safe to cancel.
+    pub(super) async fn sleep_until(&mut self, timer: Option<&PreciseTimer>, wake_at: Instant) {
+        let Some(timer) = timer else { return tokio::time::sleep_until(wake_at.into()).await };
+        self.set_wakeup_time(timer, wake_at);
+        self.wait_for_wakeup().await;
+    }
+
     /// Wakes the task at this time, or at once when it has passed. Setting the same time again has
     /// no effect. A later time does not cancel an earlier one.
-    pub(super) fn set_wakeup_time(&mut self, timer: &PreciseTimer, wake_at: Instant) {
+    fn set_wakeup_time(&mut self, timer: &PreciseTimer, wake_at: Instant) {
         if self.last_set_time.replace(wake_at) != Some(wake_at) {
             timer.request_wakeup(WakeupRequest { wake_at, task: self.task.clone() });
         }
     }
 
     /// Safe to cancel.
-    pub(super) async fn wait_for_wakeup(&self) {
+    async fn wait_for_wakeup(&self) {
         self.task.notified().await;
     }
 }

@@ -71,7 +71,7 @@ fn build_progress_report(
         sent_messages: read_gauge(&gauges.sent_messages),
         answered_messages: read_gauge(&gauges.answered_messages),
         delivered_messages: read_gauge(&gauges.delivered_messages),
-        cpu_seconds: resource_usage::process_tree_cpu_time(std::process::id())?.as_secs_f64(),
+        cpu_seconds: resource_usage::own_cpu_time()?.as_secs_f64(),
         timer_lag_histogram: latency::encode_histogram(&probe.take_lag_histogram()).into(),
         violation_counts: counts
             .map(|(kind, count)| ViolationCount { violation: to_json(kind), count: *count })

@@ -121,12 +121,10 @@ impl VirtualUser {
         let Some(conversation) = self.conversations.remove(&key) else { return };
         self.conversation_keys.remove(&conversation.conversation_id);
         self.session.unfollow_conversation(&conversation.conversation_id);
-        if let Some(message_number) = conversation.first_unanswered_message() {
-            let (side, conversation_id) = (self.side, &conversation.conversation_id);
-            self.context.add_note(format!(
-                "message {message_number} of the {side} in {conversation_id} had no answer when \
-                 the {side} left the conversation"
-            ));
+        if conversation.first_unanswered_message().is_some() {
+            let side = self.side;
+            self.context
+                .add_note(format!("the {side} left a chat in which a message had no answer"));
         }
         self.context.add_findings(std::mem::take(&mut self.findings));
         self.context.send_audit_record(conversation.into_audit_record(is_complete)).await;

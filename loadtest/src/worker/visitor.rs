@@ -35,7 +35,10 @@ pub(super) async fn run_visit(
     period: RunTimeRange,
 ) -> Result<(), WorkerError> {
     let user_id = VirtualUserId::Visitor(conversation_number);
-    let session = session_factory.open_visitor_session(&context, user_id).await?;
+    let Some(session) = session_factory.open_visitor_session(&context, user_id, &stage).await?
+    else {
+        return Ok(());
+    };
     let user = VirtualUser::new(context, session, ChatSide::Visitor, conversation_number);
     let visitor = VirtualVisitor { user, period, conversation_key: 0, is_assigned: false };
     visitor.run_until_conversation_ends(stage).await
@@ -77,8 +80,11 @@ impl VirtualVisitor {
         while !self.is_conversation_finished() {
             self.user.stage = *stage.borrow_and_update();
             if self.user.stage == RunStage::Ending && deadline.is_none() {
-                deadline = Some(Instant::now() + CLOSE_TIMEOUT);
-                self.user.resolve_conversation(self.conversation_key);
+                let delay = context.plan.closing_delay(self.user.user_number);
+                deadline = Some(Instant::now() + delay + CLOSE_TIMEOUT);
+                self.user
+                    .schedule
+                    .add_action(context.time_since_start() + delay, UserAction::Leave);
             }
             tokio::select! {
                 biased;
@@ -149,11 +155,11 @@ impl VirtualVisitor {
         {
             match action {
                 UserAction::Disconnect => self.user.session.drop_connection_and_reconnect(),
+                UserAction::Leave => self.user.resolve_conversation(self.conversation_key),
                 _ if self.user.stage >= RunStage::Draining => {}
                 UserAction::SendMessage(key) => self.user.send_due_message(key),
                 UserAction::ShowTyping(key) => self.user.show_typing(key),
                 UserAction::ResolveConversation(key) => self.user.resolve_conversation(key),
-                UserAction::Leave => self.user.resolve_conversation(self.conversation_key),
                 UserAction::TransferConversation(_) | UserAction::AcceptOffer(..) => {}
             }
         }

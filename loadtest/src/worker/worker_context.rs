@@ -66,7 +66,7 @@ pub(super) struct WorkerContext {
     pub(super) worker_share: WorkerShare,
     pub(super) target_systems: Vec<TargetSystem>,
     pub(super) source_addresses: Vec<IpAddr>,
-    pub(super) timer: PreciseTimer,
+    pub(super) timer: Option<PreciseTimer>,
     pub(super) measurements: MeasurementRecorder,
     pub(super) gauges: WorkerGauges,
     pub(super) findings: Mutex<AuditFindings>,

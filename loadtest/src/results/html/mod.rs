@@ -106,7 +106,7 @@ fn verdict_meaning(verdict: RunVerdict) -> &'static str {
 
 /// The most important results, in large type.
 fn render_key_metrics(result: &RunResult) -> Markup {
-    const KEY_METRICS: [(&str, &str); 8] = [
+    const KEY_METRICS: [(&str, &str); 9] = [
         ("delivered.rate", "messages delivered"),
         ("receipt.p50", "receipt, median"),
         ("receipt.p99", "receipt, p99"),
@@ -114,6 +114,7 @@ fn render_key_metrics(result: &RunResult) -> Markup {
         ("started.count", "conversations"),
         ("recovery", "slowest recovery"),
         ("server.cpu_per_message", "server CPU per message"),
+        ("server.cpu_per_conversation", "server CPU per conversation"),
         ("server.bytes_per_connection", "memory per connection"),
     ];
     let measured = KEY_METRICS.into_iter().filter_map(|(name, label)| {

@@ -75,6 +75,8 @@ pub enum CounterStatistic {
 pub enum ServerMetric {
     /// CPU time per delivered message.
     CpuPerMessage,
+    /// CPU time per resolved conversation.
+    CpuPerConversation,
     /// Resident memory for one more connection, in bytes.
     BytesPerConnection,
     /// Resident memory at the end.
@@ -111,7 +113,9 @@ impl ResultMetric {
     /// Determines the units that fit the metric.
     pub fn quantity(&self) -> Quantity {
         match self {
-            Self::Latency(..) | Self::Recovery(_) | Self::Server(ServerMetric::CpuPerMessage) => {
+            Self::Latency(..)
+            | Self::Recovery(_)
+            | Self::Server(ServerMetric::CpuPerMessage | ServerMetric::CpuPerConversation) => {
                 Quantity::Time
             }
             Self::Counter(_, CounterStatistic::Rate) | Self::ReconnectPeak => Quantity::Rate,
@@ -205,6 +209,7 @@ impl ServerMetric {
         let server = result.server.as_ref()?;
         match self {
             Self::CpuPerMessage => server.cpu_us_per_message,
+            Self::CpuPerConversation => server.cpu_us_per_conversation,
             Self::BytesPerConnection => server.bytes_per_connection,
             Self::ResidentMemory => Some(server.resident_mib),
             Self::UsedCpus => {

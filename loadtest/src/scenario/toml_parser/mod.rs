@@ -51,6 +51,8 @@ struct RawScenario {
     arrivals: ArrivalPattern,
     new_connections_per_second: Option<Spanned<f64>>,
     #[serde(default)]
+    turned_away_visitors_leave: bool,
+    #[serde(default)]
     agents: RawAgents,
     #[serde(default)]
     supervisors: RawSupervisors,
@@ -130,6 +132,7 @@ fn convert_scenario(raw: RawScenario, text: &str) -> ParseResult<Scenario> {
     let load = LoadSettings {
         arrival_pattern: raw.arrivals,
         new_connections_per_second: new_connections,
+        turned_away_visitors_leave: raw.turned_away_visitors_leave,
         agents: convert_agent_settings(raw.agents)?,
         supervisors: convert_supervisor_settings(raw.supervisors)?,
         conversation: convert_conversation_settings(raw.conversation, raw.arrivals)?,
@@ -170,6 +173,9 @@ fn check_field_combinations(scenario: &Scenario) -> Result<(), String> {
         return Err(
             "no phase has conversations, conversations_per_second or idle_connections".into()
         );
+    }
+    if scenario.load.turned_away_visitors_leave && population > 0.0 {
+        return Err("turned_away_visitors_leave does not work with conversations".into());
     }
     if arrivals > 0.0 && population > 0.0 {
         return Err("use either conversations or conversations_per_second, not both".into());

@@ -12,7 +12,7 @@ use crate::desk_schemas::all_desk_schemas;
 use crate::settings::FrontdeskSettings;
 use frontdesk_core::identity::page_origins::OriginRule;
 use frontdesk_core::ids::SiteId;
-use frontdesk_desk::{DeskService, DeskSettings};
+use frontdesk_desk::{DeskService, DeskSettings, PasswordCost};
 use frontdesk_store::desk::DeskDatabase;
 use serde::Serialize;
 use std::io::{self, Write as _};
@@ -27,6 +27,7 @@ pub(super) struct DemoSiteSpec<'a> {
     pub(super) origins: &'a [OriginRule],
     pub(super) reset_passwords: bool,
     pub(super) extra_agents: u32,
+    pub(super) password_cost: PasswordCost,
 }
 
 /// The accounts in the format that the load test reads.
@@ -42,7 +43,8 @@ pub(super) async fn create_demo_site(
     store: DeskDatabase,
     spec: DemoSiteSpec<'_>,
 ) -> Result<(DemoSite, Vec<DemoAccount>), LocalClusterError> {
-    let desk = DeskService::new(store, &DeskSettings::default()).await?;
+    let settings = DeskSettings { password_cost: spec.password_cost, ..DeskSettings::default() };
+    let desk = DeskService::new(store, &settings).await?;
     let site = desk.ensure_example_site(spec.site, spec.origins).await?;
     let (id, key) = (site.site.id.to_string(), site.site.widget_key.clone());
     let DemoSiteSpec { reset_passwords, extra_agents, .. } = spec;
@@ -82,6 +84,7 @@ async fn create_site_and_run_command(
         origins: &args.origin,
         reset_passwords: args.reset_passwords,
         extra_agents: args.extra_agents,
+        password_cost: settings.desk.password_cost,
     };
     let (site, accounts) = create_demo_site(store, spec).await?;
     let text = match args.output {

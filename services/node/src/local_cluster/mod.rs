@@ -16,6 +16,7 @@ mod supervised_process;
 mod temporary_site;
 
 use crate::cli::ClusterUpArgs;
+use crate::settings::load_settings_file;
 use announcement::ClusterAnnouncement;
 use cluster_files::ClusterFiles;
 pub(crate) use demo_site::create_and_print_demo_site;
@@ -120,11 +121,14 @@ async fn start_all_processes(
         children.push(start(spec)?);
     }
     let desk = databases::open_desk_store(layout, files, READY_TIMEOUT).await?;
+    let settings = load_settings_file(Some(files.settings_file.clone()))
+        .map_err(|error| LocalClusterError::Settings(error.to_string()))?;
     let site_spec = demo_site::DemoSiteSpec {
         site: &demo_site::DEFAULT_SITE_NAME.parse()?,
         origins: &[],
         reset_passwords: args.accounts.reset_passwords,
         extra_agents: args.accounts.extra_agents,
+        password_cost: settings.desk.password_cost,
     };
     let (site, accounts) = demo_site::create_demo_site(desk, site_spec).await?;
     for process in layout.planned_processes() {
