@@ -84,7 +84,7 @@ async fn create_site_and_run_command(
         origins: &args.origin,
         reset_passwords: args.reset_passwords,
         extra_agents: args.extra_agents,
-        password_cost: settings.desk.password_cost,
+        password_cost: PasswordCost::default(),
     };
     let (site, accounts) = create_demo_site(store, spec).await?;
     let text = match args.output {
