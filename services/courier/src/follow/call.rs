@@ -45,6 +45,7 @@ pub(super) async fn call_subscriber(
         earlier_events,
         events,
         has_more: page.has_more,
+        head: cursor.head,
         attempts: cursor.attempts,
         failing_since: cursor.failing_since,
         now: clock.now(),
@@ -143,7 +144,7 @@ fn advance_cursor(
     batch: &EventBatch,
     outcome: BatchOutcome,
 ) -> CursorUpdate {
-    let seq = outcome.cursor.clamp(batch.cursor, batch.last_seq());
+    let seq = outcome.cursor.clamp(batch.cursor, batch.cursor_after_plain_messages());
     let (timer, error) = match outcome.next {
         NextCall::OnNewEvents => (None, None),
         NextCall::At(at) => (Some(at), None),

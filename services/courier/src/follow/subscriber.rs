@@ -97,6 +97,8 @@ pub(crate) struct EventBatch {
     pub(crate) events: Vec<Event>,
     /// More events follow. They come at once if the new cursor is `last_seq`.
     pub(crate) has_more: bool,
+    /// The last event that was known before `summary` was read.
+    pub(crate) head: Seq,
     /// Failures in a row at this cursor.
     pub(crate) attempts: u32,
     pub(crate) failing_since: Option<Timestamp>,
@@ -107,11 +109,20 @@ impl EventBatch {
     pub(crate) fn last_seq(&self) -> Seq {
         self.events.last().map_or(self.cursor, |event| event.seq)
     }
+
+    /// A cursor that leaves out the further pages if they have only plain messages. All other events
+    /// store a summary. The newest message still comes.
+    pub(crate) fn cursor_after_plain_messages(&self) -> Seq {
+        match self.has_more && self.summary.head_seq <= self.last_seq() {
+            true => self.last_seq().max(Seq::new(self.head.get().saturating_sub(1))),
+            false => self.last_seq(),
+        }
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct BatchOutcome {
-    /// From the batch's cursor to its `last_seq`. Later events come again.
+    /// From the batch's cursor to its `cursor_after_plain_messages`. Later events come again.
     pub(crate) cursor: Seq,
     pub(crate) next: NextCall,
 }
@@ -119,6 +130,10 @@ pub(crate) struct BatchOutcome {
 impl BatchOutcome {
     pub(crate) fn done(batch: &EventBatch) -> Self {
         Self { cursor: batch.last_seq(), next: NextCall::OnNewEvents }
+    }
+
+    pub(crate) fn skipping_plain_messages(batch: &EventBatch) -> Self {
+        Self { cursor: batch.cursor_after_plain_messages(), next: NextCall::OnNewEvents }
     }
 
     /// The pause after a failure doubles from 1 s to 64 s.

@@ -78,6 +78,9 @@ impl Subscriber for InboxWriter {
     }
 
     async fn handle_events(&self, batch: &EventBatch) -> BatchOutcome {
-        BatchOutcome::done_or_retried(batch, self.write_batch(batch).await)
+        match self.write_batch(batch).await {
+            Ok(()) => BatchOutcome::skipping_plain_messages(batch),
+            failed => BatchOutcome::done_or_retried(batch, failed),
+        }
     }
 }

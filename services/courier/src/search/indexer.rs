@@ -9,7 +9,7 @@ use async_trait::async_trait;
 use frontdesk_core::conversation::EventBody;
 use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::principal::Audience;
-use frontdesk_core::search::{EntryTerms, IndexEntry};
+use frontdesk_core::search::{EntryTerms, IndexEntry, MAX_WORD_TERMS};
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::event_from_proto;
 use frontdesk_rpc::ApiError;
@@ -71,7 +71,8 @@ impl SearchIndexer {
         self.begin_rebuild(site).await
     }
 
-    async fn index_batch(&self, batch: &EventBatch) -> Result<(), ApiError> {
+    /// Returns whether the entry takes no further words.
+    async fn index_batch(&self, batch: &EventBatch) -> Result<bool, ApiError> {
         let (index, summary) = (self.context.store.search_index(), &*batch.summary);
         let site = &summary.site;
         // The index cannot tell which words a removed message had, so the entry starts over.
@@ -98,14 +99,15 @@ impl SearchIndexer {
         }
         batch.events.iter().for_each(|event| terms.add_event(event));
         let entry = terms.into_entry(summary.id, summary.started_at);
+        let is_full = entry.terms.len() >= MAX_WORD_TERMS;
         if entry.terms == stored {
-            return Ok(());
+            return Ok(is_full);
         }
         let write_all = |entries: Vec<IndexEntry>| async move {
             self.rebuild_if_lost(site).await?;
             index.put_index_entries(site, entries).await.map_err(store_error_to_api_error)
         };
-        self.group.write(summary.id, entry, write_all).await
+        self.group.write(summary.id, entry, write_all).await.map(|()| is_full)
     }
 }
 
@@ -125,6 +127,9 @@ impl Subscriber for SearchIndexer {
         if batch.summary.erased {
             return BatchOutcome::done(batch);
         }
-        BatchOutcome::done_or_retried(batch, self.index_batch(batch).await)
+        match self.index_batch(batch).await {
+            Ok(true) => BatchOutcome::skipping_plain_messages(batch),
+            result => BatchOutcome::done_or_retried(batch, result.map(drop)),
+        }
     }
 }

@@ -295,10 +295,10 @@ fn apply_command(
     Ok(outcome)
 }
 
-/// Whether the event changes no field that lists, queues or routing use.
+/// Whether the event changes no field that lists, queues or routing use. The courier may skip it.
 fn leaves_lists_unchanged(body: &EventBody) -> bool {
     match body {
-        EventBody::Message { question: None, .. } | EventBody::Whisper { .. } => true,
+        EventBody::Message { question: None, origin: None, .. } | EventBody::Whisper { .. } => true,
         EventBody::Note { mentions, .. } => mentions.is_empty(),
         _ => false,
     }

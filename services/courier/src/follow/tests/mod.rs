@@ -9,7 +9,7 @@ use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{Command, ErasedReason};
 use frontdesk_core::ids::Epoch;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_fakes::{Fault, demo_site};
+use frontdesk_fakes::{Fault, demo_site, new_message};
 use frontdesk_rpc::{ApiError, Courier as _, HeadNotice, ShardHost as _};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -254,4 +254,22 @@ async fn messages_of_many_live_chats_reach_the_lists_with_their_history() {
     let messages = starts.map(|start| test.send_message(start.conversation, test.now()));
     test.wait_until(async || messages.iter().all(|message| lists.has_reached(*message))).await;
     assert!(lists.batches.lock().iter().all(|b| b.earlier_events.len() == b.cursor.get() as usize));
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_pages_of_plain_messages_are_skipped() {
+    let prompt = prompt_recorder();
+    prompt.answer_with(BatchOutcome::skipping_plain_messages);
+    let test = Fixture::new(RARE_CHECK_SECS, &[&prompt]).await;
+    *test.roles.sessions.page_length.lock() = 10;
+    let id = test.start_chat(test.now()).conversation;
+    let follower = test.start_follower().await;
+    test.let_time_pass(SETTLING_TIME).await;
+    for (command, pages) in [(new_message("Bye"), 2), (Command::Resolve, 5)] {
+        prompt.batches.lock().clear();
+        let _ = [(); 45].map(|()| test.send_message(id, test.now()));
+        let last = send_notice(&follower, test.apply_command(id, &command, test.now())).await;
+        test.wait_until(async || prompt.has_reached(last)).await;
+        assert_eq!(prompt.batches.lock().len(), pages);
+    }
 }
