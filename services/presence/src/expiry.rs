@@ -11,6 +11,8 @@ use uuid::Uuid;
 /// Pause after a proposal that failed or had no effect, which happens when the new leader's clock
 /// is behind.
 const RETRY_DELAY: Duration = Duration::from_millis(200);
+/// Every command applies the due timeouts. After one this recent, the next is awaited as long.
+const NEXT_COMMAND_WAIT: Duration = Duration::from_millis(150);
 /// Interval of checking whether the clock was set back.
 const CLOCK_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -27,6 +29,10 @@ pub(crate) async fn expire_agents_and_reservations(group: PresenceGroup, clock: 
             match next_expiry {
                 Some(at) => clock.sleep_until(at).await,
                 None => std::future::pending().await,
+            }
+            let last_command_at = group.read_local_state(|state| state.latest_time());
+            if clock.now().since(last_command_at).to_duration() < NEXT_COMMAND_WAIT {
+                tokio::time::sleep(NEXT_COMMAND_WAIT).await;
             }
         };
         tokio::select! {

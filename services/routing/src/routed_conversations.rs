@@ -105,6 +105,8 @@ pub(crate) struct RoutedConversations {
     by_agent: BTreeSet<(AgentId, ConversationId)>,
     /// The revision of each agent whose view was found to have all held capacity.
     fully_reserved_at: HashMap<AgentId, u64>,
+    /// The list of a running comparison may still show these as open.
+    pub(crate) done_since_reconcile_start: BTreeSet<ConversationId>,
     check_times: BTreeSet<(Timestamp, ConversationId)>,
 }
 
@@ -303,6 +305,7 @@ impl RoutedConversations {
         };
         if !routed.phase.is_live() && routed.held_capacity.is_none() {
             self.forget_conversation(conversation);
+            self.done_since_reconcile_start.insert(conversation);
             return false;
         }
         routed.has_capacity_of_other_agent()

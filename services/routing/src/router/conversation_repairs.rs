@@ -94,7 +94,8 @@ impl Router {
         for agent in &data.agents {
             self.update_agent(agent.clone());
         }
-        for summary in &data.open_conversations {
+        let done = std::mem::take(&mut self.conversations.done_since_reconcile_start);
+        for summary in data.open_conversations.iter().filter(|s| !done.contains(&s.id)) {
             self.conversations.forget_if_lost_by_journal(summary);
             self.apply_summary_and_notify_agents(summary);
         }
@@ -103,6 +104,7 @@ impl Router {
         // meanwhile.
         inconsistencies.retain(|conversation, inconsistency| {
             self.owns_site(&inconsistency.site)
+                && !done.contains(conversation)
                 && !self.operations.has_running_operation(*conversation)
                 && !self.is_inconsistency_resolved(*conversation, inconsistency)
         });

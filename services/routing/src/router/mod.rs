@@ -317,6 +317,7 @@ impl Router {
         if self.reconcile_started_at.is_none() && self.next_reconcile <= Instant::now() {
             self.reconcile_started_at = Some(Instant::now());
             let (saga, agents) = (self.saga.clone(), self.agent_views.all_agents());
+            self.conversations.done_since_reconcile_start.clear();
             let pager = self.pager.get_or_insert_default().clone();
             self.operations.spawn_read(
                 async move { reconcile::read_reconcile_data(&saga, pager, agents).await },

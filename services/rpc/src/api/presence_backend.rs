@@ -21,8 +21,8 @@ use std::time::Duration;
 use tokio::sync::broadcast;
 use uuid::Uuid;
 
-/// A write to the log costs three voters about 2 ms of CPU, whatever its size.
-const BUSY_PROPOSAL_INTERVAL: Duration = Duration::from_millis(50);
+/// A write to the log costs three voters about 3 ms of CPU, whatever its size.
+const BUSY_PROPOSAL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Gives each action its request id, and gathers the changes of reservations while there are many.
 pub struct ProposalSender {
