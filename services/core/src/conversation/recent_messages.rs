@@ -93,17 +93,26 @@ impl RecentMessageIds {
         seq: Seq,
         at: Timestamp,
     ) {
-        let excess = (self.iter().count() + 1).saturating_sub(MAX_RECENT_MESSAGE_IDS);
-        let oldest = self.iter().take(excess);
-        let forgotten_bytes: usize =
-            oldest.map(|(key, ..)| 1 + key.len() + SEQ_AND_TIME_BYTES).sum();
-        self.0.drain(..forgotten_bytes);
+        if self.iter().count() >= MAX_RECENT_MESSAGE_IDS {
+            self.0.drain(self.bytes_of_entry_to_forget());
+        }
         let key = PackedMessageKey::new(sender, id);
         self.0.reserve_exact(1 + key.len + SEQ_AND_TIME_BYTES);
         self.0.push(key.len as u8);
         self.0.extend_from_slice(key.key_bytes());
         self.0.extend_from_slice(&seq.get().to_le_bytes());
         self.0.extend_from_slice(&at.as_millis().to_le_bytes());
+    }
+
+    /// The oldest entry stays while it is its sender's latest, because the next message names it.
+    fn bytes_of_entry_to_forget(&self) -> std::ops::Range<usize> {
+        let mut keys = self.iter().map(|(key, ..)| key);
+        let (Some(first), Some(second)) = (keys.next(), keys.next()) else { return 0..0 };
+        let size = |key: &[u8]| 1 + key.len() + SEQ_AND_TIME_BYTES;
+        match keys.chain([second]).any(|key| key.starts_with(&first[..size_of::<Uuid>()])) {
+            true => 0..size(first),
+            false => size(first)..size(first) + size(second),
+        }
     }
 
     pub(super) fn replace_sender(&mut self, previous_sender: Uuid, sender: Uuid) {
@@ -219,6 +228,16 @@ mod tests {
             (100 - MAX_RECENT_MESSAGE_IDS as u32..100).collect::<Vec<_>>()
         );
         assert_eq!(recent.0.capacity(), capacity);
+    }
+
+    #[test]
+    fn latest_id_of_a_quiet_sender_stays() {
+        let (mut recent, (seq, at)) = (RecentMessageIds::default(), seq_and_time(1));
+        for sender in [1].into_iter().chain([2; 20]) {
+            recent.remember_message_id(sender_id(sender), &message_id("m"), seq, at);
+        }
+        assert!(recent.find_seq_and_time(sender_id(1), &message_id("m")).is_some());
+        assert_eq!(recent.iter().count(), MAX_RECENT_MESSAGE_IDS);
     }
 
     #[test]

@@ -91,7 +91,16 @@ impl TestGateway {
 
     async fn expect_delivery(&mut self, bus: &RedisBus, batch: &'static str) {
         self.publish_until_outcome(bus, batch, PublishOutcome::Accepted).await;
-        self.receive_until_batch(batch).await;
+        loop {
+            match self.receive_next().await {
+                SubscriptionItem::Batch(received) if received == batch => return,
+                SubscriptionItem::Batch(_) => {}
+                // A loss replaces the batches that wait with it.
+                SubscriptionItem::Lagged => {
+                    self.publish_until_outcome(bus, batch, PublishOutcome::Accepted).await
+                }
+            }
+        }
     }
 
     /// Publishes the batch until the bus returns `outcome`.

@@ -68,10 +68,9 @@ const SELECT_SUMMARY: &str = "SELECT summary FROM conversations WHERE shard = $1
 /// read all conversations of the site.
 const SELECT_SUMMARIES_BY_VISITOR: &str = "SELECT summary FROM conversations
     WHERE site || '' = $1 AND visitor = $2 ORDER BY updated_at DESC LIMIT $3";
-/// Finds the visitor's rows first. Otherwise the planner may read all open conversations.
-const SELECT_SUMMARIES_OPEN_BY_VISITOR: &str = "WITH own AS MATERIALIZED (SELECT summary, phase
-        FROM conversations WHERE site || '' = $1 AND visitor = $2)
-    SELECT summary FROM own WHERE phase < 3 LIMIT $3";
+/// `phase + 0` hides the index of all open conversations.
+const SELECT_SUMMARIES_OPEN_BY_VISITOR: &str = "SELECT summary FROM conversations
+    WHERE site || '' = $1 AND visitor = $2 AND phase + 0 < 3 LIMIT $3";
 const SELECT_SUMMARIES_BY_VISITOR_CHANGED_SINCE: &str = "SELECT summary FROM conversations
     WHERE site || '' = $1 AND visitor = $2 AND (updated_at, id) > ($3, $4)
     ORDER BY updated_at, id LIMIT $5";

@@ -7,10 +7,10 @@ use std::collections::{HashMap, HashSet};
 use std::hash::{BuildHasherDefault, Hasher};
 
 /// Keys in each of the two generations. With about 9 bytes for a key and 130 for a conversation,
-/// both take 20 MiB. A conversation with more keys than this stays as long as it is written to.
-const MAX_GENERATION_KEYS: usize = 1024 * 1024;
+/// both take up to 72 MiB. A conversation with more keys stays as long as it is written to.
+const MAX_GENERATION_KEYS: usize = 4 * 1024 * 1024;
 /// How much a conversation counts besides its keys.
-const CONVERSATION_OVERHEAD_KEYS: usize = 16;
+const CONVERSATION_OVERHEAD_KEYS: usize = 64;
 
 /// Fingerprints of all keys of one conversation.
 pub(super) type KeyFingerprints = HashSet<u32, BuildHasherDefault<IdentityHasher>>;
