@@ -232,6 +232,7 @@ async fn rush_delays_only_lists_and_search_and_costs_no_mail() {
     let [lazy, mail, lists, search] = [Pace::Lazy, Pace::ForMail, Pace::ForLists, Pace::ForSearch]
         .map(|pace| Recorder::new(&format!("{pace:?}"), pace, SubscriberStart::Beginning));
     let test = Fixture::new(RARE_CHECK_SECS, &[&lazy, &mail, &lists, &search]).await;
+    *test.roles.sessions.page_length.lock() = 70;
     let follower = test.start_follower().await;
     test.let_time_pass(SETTLING_TIME).await;
     let [short, long] = [(); 2].map(|()| test.start_chat(test.now()));
@@ -249,6 +250,7 @@ async fn rush_delays_only_lists_and_search_and_costs_no_mail() {
 async fn messages_of_many_live_chats_reach_the_lists_with_their_history() {
     let lists = Recorder::new("lists", Pace::ForLists, SubscriberStart::Beginning);
     let test = Fixture::new(5, &[&lists]).await;
+    *test.roles.sessions.page_length.lock() = 70;
     let starts = [(); 130].map(|()| test.start_chat(test.now()));
     let _follower = test.start_follower().await;
     let messages = starts.map(|start| test.send_message(start.conversation, test.now()));
