@@ -33,6 +33,7 @@ pub use live::delivery::direct_delivery::{DirectDeliveryFallbackBus, count_prese
 pub use live::open_connections::connection_inspector::{
     ConnectionInspector, ConnectionStateStatistics, ConversationReader, SlowReader,
 };
+pub use live::worker_tick::wait_for_tick_if_busy;
 pub use server::{Gateway, GatewayStartError, RunningGateway, TokenKeyring};
 pub use settings::{
     DemoSettings, GatewaySettings, OidcSettings, SiteAccessGrant, TokenAlgorithm, TokenKey,

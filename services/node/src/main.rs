@@ -51,7 +51,9 @@ fn main() -> ExitCode {
         closed_output::exit_quietly_when_output_is_closed();
     }
     open_file_limit::raise_open_file_limit();
-    let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
+    let mut builder = tokio::runtime::Builder::new_multi_thread();
+    builder.on_thread_park(frontdesk_gateway::wait_for_tick_if_busy);
+    let runtime = match builder.enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => return print_error_and_return_code("frontdesk", &error, 1),
     };

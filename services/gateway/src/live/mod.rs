@@ -9,6 +9,7 @@ pub(crate) mod open_connections;
 pub(crate) mod requests;
 pub(crate) mod supervisor_board;
 pub(crate) mod transports;
+pub(crate) mod worker_tick;
 
 use self::metrics::{GatewayMetrics, TransportKind};
 use crate::admission::route_list::RouteList;

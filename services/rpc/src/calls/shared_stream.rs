@@ -99,14 +99,20 @@ async fn send_calls(
 ) {
     let (mut lifetime, mut number) = (std::pin::pin!(sleep(STREAM_LIFETIME)), 0);
     while let Ok(place) = out.reserve().await {
-        let mut taken = Vec::new();
-        tokio::select! {
+        let first = tokio::select! {
             biased;
-            () = &mut lifetime, if !unsent.is_closed() => unsent.close(),
-            count = unsent.recv_many(&mut taken, MAX_CALLS_PER_MESSAGE) => if count == 0 { return },
-        }
+            () = &mut lifetime, if !unsent.is_closed() => {
+                unsent.close();
+                continue;
+            }
+            first = unsent.recv() => first,
+        };
+        let Some(first) = first else { return };
+        // The other tasks of this wake-up add their calls.
+        tokio::task::yield_now().await;
+        let more = std::iter::from_fn(|| unsent.try_recv().ok()).take(MAX_CALLS_PER_MESSAGE - 1);
         let mut calls = Vec::new();
-        for (call, caller) in taken.into_iter().filter(|(_, caller)| !caller.is_closed()) {
+        for (call, caller) in std::iter::once(first).chain(more).filter(|c| !c.1.is_closed()) {
             number += 1;
             callers.lock().insert(number, caller);
             calls.push(RoleCall { number, ..call });
@@ -158,6 +164,8 @@ pub(super) fn answer_shared_stream(
                         let answering = answer_in_time(answer_call.clone(), call);
                         tasks::spawn_in_set(&mut running, "cluster.call", answering);
                     }
+                    // Most calls end at once, and their answers then share a message.
+                    tokio::task::yield_now().await;
                 }
                 else => return None,
             }

@@ -27,7 +27,7 @@ const MAX_CALLS_PER_MESSAGE: usize = 256;
 /// Messages that may wait for the network.
 const MAX_QUEUED_MESSAGES: usize = 16;
 /// Time between the messages of a busy link, unless they are full.
-const SEND_INTERVAL: Duration = Duration::from_millis(4);
+const SEND_INTERVAL: Duration = Duration::from_millis(2);
 /// Limit for opening the stream.
 const OPEN_DEADLINE: Duration = Duration::from_secs(2);
 /// Interval for dropping calls whose callers have given up.
@@ -124,10 +124,12 @@ impl OwnerLink {
                         .map_err(|_| ApiError::unavailable("the owner closed the connection"))?;
                     permit.send(self.pack_next_message());
                 }
-                first = self.calls.recv(), if !self.has_unsent_calls() => match first {
-                    Some(first) => self.unsent_calls.push_back(first),
-                    None => return Ok(()),
-                },
+                first = self.calls.recv(), if !self.has_unsent_calls() => {
+                    let Some(first) = first else { return Ok(()) };
+                    self.unsent_calls.push_back(first);
+                    // The other tasks of this wake-up add their calls.
+                    tokio::task::yield_now().await;
+                }
                 _ = sweep.tick() => self.unanswered_calls.retain(|_, (_, pending)| pending.has_waiting_caller()),
             }
         }

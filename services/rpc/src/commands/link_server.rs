@@ -94,6 +94,8 @@ async fn serve_link(
         tokio::select! {
             biased;
             Some(first) = pending_answers.next() => {
+                // The other shards of this commit add their answers.
+                tokio::task::yield_now().await;
                 let mut replies = vec![first];
                 while replies.len() < MAX_ANSWERS_PER_MESSAGE
                     && let Some(Some(more)) = pending_answers.next().now_or_never()

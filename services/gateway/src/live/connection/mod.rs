@@ -262,7 +262,8 @@ impl<C: ClientTransport> ClientConnection<C> {
     }
 
     fn handle_client_input(&mut self, input: ClientInput) -> Option<ConnectionEnd> {
-        self.last_received_at = Instant::now();
+        let previous = std::mem::replace(&mut self.last_received_at, Instant::now());
+        super::worker_tick::count_input_after(self.last_received_at - previous);
         match input {
             ClientInput::Batch(bytes) => {
                 self.unfinished_batch_permit = None;
