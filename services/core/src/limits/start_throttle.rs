@@ -10,6 +10,9 @@ const WINDOW: Duration = Duration::from_millis(100);
 const MAX_SAMPLES_PER_WINDOW: usize = 256;
 /// Throttling begins after this many late windows in a row. Fewer may be one slow commit.
 const LATE_WINDOWS_TO_BEGIN: u32 = 4;
+/// Throttling begins at the rate of this time. A chat costs most after its start, so the first
+/// second of a rush says too little about what fits.
+const RECENT_SECONDS: f64 = 8.0;
 /// Throttling ends when nobody has been turned away for this long.
 const CALM_TIME_TO_END: Duration = Duration::from_secs(3);
 /// Each site may always start chats at this rate, and `FREE_STARTS` at once. So few are not the
@@ -49,7 +52,7 @@ pub struct StartThrottle {
     /// Each median of the last window, divided by what is allowed for it.
     lateness: [f64; 3],
     late_windows: u32,
-    /// Starts a second, averaged over about two seconds.
+    /// Starts a second, averaged over about `RECENT_SECONDS`.
     recent_rate: f64,
     /// Starts a second. `None` while everybody is admitted.
     allowed_rate: Option<f64>,
@@ -86,7 +89,7 @@ impl StartThrottle {
     ) -> Option<Duration> {
         self.advance_to(now);
         let rate = self.allowed_rate?;
-        let overdraft = if step == ArrivalStep::Start { 2.0 + rate / 4.0 } else { 0.0 };
+        let overdraft = if step == ArrivalStep::Start { 5.0 + rate / 2.0 } else { 0.0 };
         let is_free = self.used_free_starts.get(site).is_none_or(|used| used + 1.0 <= FREE_STARTS);
         if is_free || self.credit + overdraft > 0.0 {
             return None;
@@ -98,7 +101,7 @@ impl StartThrottle {
     }
 
     pub fn count_start(&mut self, site: &SiteId) {
-        self.recent_rate += 0.5;
+        self.recent_rate += 1.0 / RECENT_SECONDS;
         match self.used_free_starts.entry(site.clone()).or_default() {
             used if *used + 1.0 <= FREE_STARTS => *used += 1.0,
             _ => self.credit -= 1.0,
@@ -118,7 +121,7 @@ impl StartThrottle {
             return;
         }
         self.window_began_at = now;
-        self.recent_rate *= (-length.as_secs_f64() / 2.0).exp();
+        self.recent_rate *= (-length.as_secs_f64() / RECENT_SECONDS).exp();
         self.used_free_starts.retain(|_, used| {
             *used -= FREE_STARTS_PER_SECOND * length.as_secs_f64();
             *used > 0.0
@@ -158,8 +161,9 @@ impl StartThrottle {
         let rate = match self.allowed_rate {
             None => (self.late_windows >= LATE_WINDOWS_TO_BEGIN).then_some(self.recent_rate),
             Some(_) if !is_late && now > self.last_refusal_at + CALM_TIME_TO_END => None,
+            Some(rate) if is_late => Some(rate - 0.02 * rate * (lateness - 1.0).min(1.0)),
             // The constant lets a low rate recover in seconds.
-            Some(rate) => Some(rate + (0.02 * rate + 0.1) * (1.0 - lateness).max(-1.0)),
+            Some(rate) => Some(rate + (0.03 * rate + 0.3) * (1.0 - lateness)),
         };
         self.allowed_rate = rate.map(|rate| rate.max(1.0));
     }
@@ -208,7 +212,7 @@ mod tests {
         for (disk_ms, max_backlog_ms) in [(5, 90), (60, 120)] {
             let mut server = ModelServer::new(disk_ms);
             server.run_arrivals("shop", 1, 10);
-            server.run_arrivals("shop", 750, 3);
+            server.run_arrivals("shop", 750, 10);
             let (rate, backlog_ms) = server.run_arrivals("shop", 750, 60);
             assert!(rate > 225 && backlog_ms < max_backlog_ms, "{rate}/s, {backlog_ms} ms");
             server.run_arrivals("shop", 200, 5);

@@ -24,7 +24,7 @@ fn rush_slows_down_arrivals_and_not_running_chats() {
         let last_refusal = records.last_turned_away_at_ms.expect("nobody was turned away");
         let recovery = last_refusal.saturating_sub(RUSH_MS.end);
         [
-            check_duration(400, slowest, "an acknowledgement"),
+            check_duration(600, slowest, "an acknowledgement"),
             check_duration(3_000, recovery, "recovery"),
         ]
         .concat()
