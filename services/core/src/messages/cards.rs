@@ -30,7 +30,9 @@ fn mask_unfinished_card_numbers(text: &mut Arc<str>) {
 
 /// `count_secret` gets the digits of a number, and says how many of its first ones to mask.
 fn mask_numbers(text: &mut Arc<str>, min_digits: usize, count_secret: fn(&[u8]) -> Option<usize>) {
-    if text.bytes().filter(u8::is_ascii_digit).count() < min_digits {
+    if text.bytes().filter(u8::is_ascii_digit).count() < min_digits
+        || !may_hold_card(text, min_digits)
+    {
         return;
     }
     let (original, mut masked) = (text.as_bytes(), text.as_bytes().to_vec());
@@ -56,6 +58,14 @@ fn mask_numbers(text: &mut Arc<str>, min_digits: usize, count_secret: fn(&[u8]) 
         }
     }
     *text = String::from_utf8_lossy(&masked).into();
+}
+
+/// A card's number begins with 2 to 6, and no separator is a letter.
+fn may_hold_card(text: &str, min_digits: usize) -> bool {
+    text.as_bytes().split(u8::is_ascii_alphabetic).any(|part| {
+        let number = part.iter().skip_while(|byte| !(b'2'..=b'6').contains(*byte));
+        number.filter(|byte| byte.is_ascii_digit()).count() >= min_digits
+    })
 }
 
 fn issuer_lengths(digits: &[u8]) -> &'static [usize] {
