@@ -161,6 +161,11 @@ fn build_command(spec: &ProcessSpec) -> Command {
         if let Some((uid, gid)) = spec.user_and_group {
             command.uid(uid).gid(gid);
         }
+        // A dozen processes share the cores, so more threads would only wake each other.
+        if std::env::var_os("TOKIO_WORKER_THREADS").is_none() {
+            let cores = std::thread::available_parallelism().map_or(1, usize::from);
+            command.env("TOKIO_WORKER_THREADS", cores.div_ceil(2).to_string());
+        }
         command.args(&spec.args);
         return command;
     };
