@@ -223,7 +223,7 @@ mod tests {
     #[test]
     fn all_key_metrics_have_valid_names() {
         let page = html_report(&sample_results::support_day_result(), None);
-        assert_eq!(page.matches("<dd>").count(), 8 + 11);
+        assert_eq!(page.matches("<dd>").count(), 9 + 11);
     }
 
     #[test]
