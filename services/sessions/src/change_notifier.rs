@@ -21,7 +21,7 @@ const MAX_CHANGES_PER_NOTIFICATION: usize = 256;
 /// The time limit of one notification.
 const NOTIFICATION_TIMEOUT: Duration = Duration::from_secs(5);
 /// While changes keep coming, those of this time share a notification.
-const NOTIFICATION_INTERVAL: Duration = Duration::from_millis(50);
+const NOTIFICATION_INTERVAL: Duration = Duration::from_millis(100);
 const ENDING_RETRY_DELAY: Duration = Duration::from_secs(3);
 
 #[derive(Clone)]
