@@ -141,19 +141,19 @@ impl<K: Copy + Eq + Hash + Ord, A, M> ActorMap<K, A, M> {
 
     /// Selects entries to remove from memory, among those for which `can_evict` is true: all that
     /// were unused for `idle_time`, and the longest unused while there are more than `max_actors`.
-    /// Visits every entry.
+    /// Visits every entry. `can_evict` also gets the time since the last use.
     pub(crate) fn select_actors_to_evict(
         &self,
         now: Instant,
         idle_time: Duration,
         max_actors: usize,
-        can_evict: impl Fn(&A) -> bool,
+        can_evict: impl Fn(&A, Duration) -> bool,
     ) -> Vec<K> {
         let mut unused: Vec<(Instant, K)> = self
             .entries
             .iter()
             .filter_map(|(key, entry)| match entry {
-                ActorEntry::InMemory { actor, last_used } if can_evict(actor) => {
+                ActorEntry::InMemory { actor, last_used } if can_evict(actor, now - *last_used) => {
                     Some((*last_used, *key))
                 }
                 _ => None,
@@ -224,9 +224,9 @@ mod tests {
         actor_map.find_actor_and_mark_used(2, Instant::now());
         tokio::time::advance(IDLE / 2).await;
         actor_map.peek_actor(1);
-        assert_eq!(actor_map.select_actors_to_evict(Instant::now(), IDLE, 10, |_| true), [1]);
+        assert_eq!(actor_map.select_actors_to_evict(Instant::now(), IDLE, 10, |_, _| true), [1]);
         assert_eq!(
-            actor_map.select_actors_to_evict(Instant::now(), IDLE, 10, |_| false),
+            actor_map.select_actors_to_evict(Instant::now(), IDLE, 10, |_, _| false),
             [] as [u8; 0]
         );
     }
@@ -238,7 +238,7 @@ mod tests {
             insert_actor(&mut actor_map, key);
             tokio::time::advance(Duration::from_secs(1)).await;
         }
-        assert_eq!(actor_map.select_actors_to_evict(Instant::now(), IDLE, 1, |_| true), [3, 1]);
+        assert_eq!(actor_map.select_actors_to_evict(Instant::now(), IDLE, 1, |_, _| true), [3, 1]);
     }
 
     #[tokio::test(start_paused = true)]

@@ -14,7 +14,8 @@ pub struct SessionsSettings {
     /// Appends of one shard that the journal may process at the same time. Above this, the shard
     /// runs only requests of sites with few appends.
     pub appends_in_flight: NonZeroUsize,
-    /// A conversation is removed from memory after this many seconds without a command.
+    /// A conversation is removed from memory after this many seconds without a command. A live chat
+    /// whose visitor is connected stays four times as long.
     pub idle_seconds: u64,
     /// Conversations that one shard keeps in memory. Above this, the longest idle ones are removed.
     pub conversations_per_shard: usize,

@@ -5,13 +5,15 @@ use std::time::Duration;
 
 /// The interval grows from commit to commit once more than 500 appends arrive in a second.
 const INTERVAL_PER_APPEND: Duration = Duration::from_millis(2);
+/// Must stay well below `gateway.overload_delay_ms`, or the wait itself turns visitors away.
+const LONGEST_INTERVAL: Duration = Duration::from_millis(20);
 /// A group of this size gains little from more appends.
 const LARGE_GROUP_APPENDS: usize = 256;
 
 /// The time from the start of a commit with so many appends to the start of the next.
-pub(crate) fn interval_after_group(appends: usize, longest: Duration) -> Duration {
+pub(crate) fn interval_after_group(appends: usize) -> Duration {
     match appends {
-        2..LARGE_GROUP_APPENDS => longest.min(INTERVAL_PER_APPEND * (appends as u32 - 1)),
+        2..LARGE_GROUP_APPENDS => LONGEST_INTERVAL.min(INTERVAL_PER_APPEND * (appends as u32 - 1)),
         _ => Duration::ZERO,
     }
 }
@@ -22,7 +24,7 @@ mod tests {
 
     #[test]
     fn neither_a_single_writer_nor_a_backlog_waits() {
-        let millis = |appends| interval_after_group(appends, Duration::from_millis(10)).as_millis();
-        assert_eq!([0, 1, 2, 4, 100, 1_000].map(millis), [0, 0, 2, 6, 10, 0]);
+        let millis = |appends| interval_after_group(appends).as_millis();
+        assert_eq!([0, 1, 2, 4, 100, 1_000].map(millis), [0, 0, 2, 6, 20, 0]);
     }
 }

@@ -6,7 +6,7 @@ use super::load::encode_snapshot;
 use super::{JOURNAL_TIMEOUT, MAX_BACKGROUND_TASKS, Shard, ShardDeps};
 use crate::actor_map::ActorState;
 use crate::shard_requests::DeferredReply;
-use frontdesk_core::conversation::ConversationPhase;
+use frontdesk_core::conversation::{Conversation, ConversationPhase};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_rpc::ApiError;
 use frontdesk_store::journal::{JournalError, ReadCursors};
@@ -24,6 +24,8 @@ const SWEEP_GRID_MILLIS: u128 = 250;
 /// The number of searches for idle conversations within the idle time. A search visits every
 /// conversation.
 const EVICTION_CHECKS_PER_IDLE_TIME: u32 = 8;
+/// A live chat whose visitor is connected stays in memory for this many idle times.
+const IDLE_TIMES_OF_RUNNING_CHAT: u32 = 4;
 /// A conversation that is removed from memory gets a snapshot if it has at least this many events
 /// since the last one.
 const MIN_EVENTS_FOR_SNAPSHOT: u32 = 50;
@@ -69,12 +71,20 @@ impl Shard {
             return;
         }
         self.last_eviction_at = self.turn_started_at;
-        for id in self.actors.select_actors_to_evict(
+        let is_running =
+            |c: &Conversation| c.phase().is_live() && self.visitor_presence.is_connected(c.id());
+        let has_room = self.actors.len() <= max_conversations;
+        let evicted = self.actors.select_actors_to_evict(
             self.turn_started_at,
             idle_time,
             max_conversations,
-            |active| active.is_durable(),
-        ) {
+            |active, unused_for| {
+                let may_stay = has_room && unused_for / IDLE_TIMES_OF_RUNNING_CHAT < idle_time;
+                active.is_durable()
+                    && !(may_stay && active.conversation.as_ref().is_some_and(is_running))
+            },
+        );
+        for id in evicted {
             if let Some(active) = self.actors.remove_actor(id) {
                 if self.attached_gateways.contains_key(&id) {
                     self.remember_durable_head(id, active.last_durable_seq());

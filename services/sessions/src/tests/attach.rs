@@ -41,7 +41,11 @@ async fn visitor_head_skips_internal_events() {
 async fn gateway_stays_attached_after_eviction() {
     let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     fixture.attach_reader(id, &visitor, 0).await.unwrap();
-    tokio::time::sleep(std::time::Duration::from_secs(300)).await;
+    for (seconds, loads) in [(300, 0), (600, 1)] {
+        tokio::time::sleep(std::time::Duration::from_secs(seconds)).await;
+        fixture.summary(id).await;
+        assert_eq!(fixture.journal.lock_state().load_count, loads);
+    }
     fixture.send_message(id, &visitor, "m1").await;
     fixture.sessions.detach_gateway(&gateway_id(), id).await;
     fixture.send_message(id, &visitor, "m2").await;

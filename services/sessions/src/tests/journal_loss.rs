@@ -33,7 +33,7 @@ async fn read_after(
 
 #[tokio::test(start_paused = true)]
 async fn next_message_reveals_the_loss() {
-    for pause in [Duration::ZERO, SessionsSettings::default().idle_time() * 2] {
+    for pause in [Duration::ZERO, SessionsSettings::default().idle_time() * 5] {
         let (fixture, id) = lose_events(4).await;
         sleep(pause).await;
         assert_eq!(fixture.send_message(id, &test_visitor(1), "c").await, 5);

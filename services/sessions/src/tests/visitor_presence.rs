@@ -83,19 +83,19 @@ async fn agents_do_not_count_and_clients_see_no_presence() {
 async fn absence_survives_eviction_and_starts_with_gateway_removal() {
     let (fixture, id, _) = SessionsFixture::with_chat().await;
     attach_visitor_at(&fixture, id, gateway_id()).await;
-    sleep(Duration::from_secs(300)).await;
+    sleep(Duration::from_secs(600)).await;
     assert_eq!(visitor_away_since(&fixture, id).await, None);
-    sleep(Duration::from_secs(300)).await;
+    sleep(Duration::from_secs(600)).await;
     fixture.sessions.detach_gateway(&gateway_id(), id).await;
     sleep(Duration::from_secs(300)).await;
-    assert_eq!(visitor_away_since(&fixture, id).await, Some(600));
+    assert_eq!(visitor_away_since(&fixture, id).await, Some(1_200));
     attach_visitor_at(&fixture, id, gateway_id()).await;
     fixture.sessions.set_removed_gateways(BTreeSet::from([gateway_id()]));
     sleep(Duration::from_secs(2)).await;
     let since = visitor_away_since(&fixture, id)
         .await
         .expect("the gateway was removed, so the visitor must be disconnected");
-    assert!((900..=902).contains(&since), "{since}");
+    assert!((1_500..=1_502).contains(&since), "{since}");
 }
 
 #[tokio::test(start_paused = true)]

@@ -40,7 +40,7 @@ pub struct PostgresSettings {
     /// The minimum time between two commits on a connection that stores messages, 0–255. Messages
     /// that arrive meanwhile share a commit, and a message after a longer pause does not wait. A
     /// higher value saves CPU time and delays acknowledgements. Above about 500 messages a second,
-    /// a connection waits up to four times as long.
+    /// a connection waits up to 20 ms by itself. Keep this below `gateway.overload_delay_ms`.
     pub commit_interval_ms: u8,
     /// Connections of each `sessions`, `gateway`, `desk` and `courier` process for everything else.
     pub other_connections: u8,

@@ -17,8 +17,6 @@ pub(super) const MAX_QUEUED_APPENDS: usize = 16 * 1024;
 pub(super) const MAX_GROUP_APPENDS: usize = 1024;
 /// Payload bytes of one group.
 const MAX_GROUP_BYTES: usize = 4 * 1024 * 1024;
-/// A busy worker lengthens its commit interval by up to this factor.
-const BUSY_INTERVAL_FACTOR: u32 = 4;
 
 pub(super) struct AppendQueue {
     state: Mutex<AppendQueueState>,
@@ -77,8 +75,7 @@ impl AppendQueue {
                     0 if state.is_closed => return None,
                     0 => None,
                     waiting if is_due || waiting >= MAX_GROUP_APPENDS => {
-                        let longest = self.commit_interval * BUSY_INTERVAL_FACTOR;
-                        let interval = interval_after_group(waiting, longest);
+                        let interval = interval_after_group(waiting);
                         state.next_group_at = now + interval.max(self.commit_interval);
                         return Some(state.take_group());
                     }

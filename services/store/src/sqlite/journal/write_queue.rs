@@ -20,7 +20,6 @@ const MIN_JOB_BYTES: usize = MAX_WAITING_BYTES / MAX_WAITING_JOBS;
 pub(super) const MAX_GROUP_RECORDS: usize = 1024;
 /// Bytes of one group. This keeps its changed pages within a quarter of the page cache.
 pub(super) const MAX_GROUP_BYTES: usize = 8 * 1024 * 1024;
-const LONGEST_COMMIT_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Why a job was not queued.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -120,8 +119,7 @@ impl WriteQueue {
         }
         if state.waiting_jobs.is_empty() {
             let appends = group.iter().filter(|job| matches!(job, WriterJob::Append(_))).count();
-            state.next_group_at =
-                Instant::now() + interval_after_group(appends, LONGEST_COMMIT_INTERVAL);
+            state.next_group_at = Instant::now() + interval_after_group(appends);
         }
         Some(state.waiting_jobs.len())
     }
