@@ -320,7 +320,7 @@ sessions:
   replicas: 2
   # -- Seconds that a process has to stop before Kubernetes kills it. It first hands its shards over to other processes.
   gracePeriodSeconds: 45
-  # -- Requests and limits of CPU and memory. A conversation in memory takes about 1 KiB, full request queues take 100 MiB.
+  # -- Requests and limits of CPU and memory. A conversation in memory takes about 3 KiB, full request queues take 100 MiB.
   resources:
     requests: { cpu: 250m, memory: 256Mi }
     limits: { memory: 1Gi }
@@ -634,7 +634,7 @@ gateway:
       authenticationRef: {}
       # -- More metadata of KEDA's Prometheus trigger, such as `{authModes: bearer}`.
       triggerMetadata: {}
-  # -- Requests and limits of CPU and memory. An idle connection takes about 3 KiB.
+  # -- Requests and limits of CPU and memory. An idle connection takes about 3 KiB, one with a chat 6 KiB.
   resources:
     requests: { cpu: 250m, memory: 256Mi }
     limits: { memory: 1Gi }

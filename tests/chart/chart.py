@@ -64,6 +64,7 @@ def chart_cases():
         "minimal": minimal_values(),
         "small": example_values("small"),
         "production": example_values("production"),
+        "large": example_values("production", "large"),
         "multi-zone": example_values("production", "multi-zone"),
         "cloudnative-pg": example_values("cloudnative-pg"),
         "declared site": minimal_values(setup={"site": "shop", "existingSecret": {"documentKey": "site"}}),
