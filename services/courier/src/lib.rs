@@ -7,6 +7,7 @@
 
 mod assignment;
 mod assistant;
+mod cards;
 mod channels;
 mod context;
 mod customers;

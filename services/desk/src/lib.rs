@@ -10,6 +10,7 @@ mod attachments;
 mod audit;
 mod backups;
 mod blocks;
+mod cards;
 mod channels;
 mod config_history;
 mod configuration;
@@ -101,6 +102,7 @@ const FEATURES: &[fn(&mut api::Handlers)] = &[
     audit::api::add_handlers,
     backups::add_handlers,
     blocks::add_handlers,
+    cards::add_handlers,
     channels::add_handlers,
     configuration::api::add_handlers,
     conversations::add_handlers,

@@ -7,6 +7,7 @@ export const TYPE_NAMES = { Error: "ServerError", Event: "ConversationEvent" };
 export const REQUIRED_MEMBERS = {
   AddNote: ["clientMsgId", "text"],
   Attachment: ["id"],
+  CardDefinition: ["name", "title"],
   ConsentText: ["version"],
   ConversationState: ["conversationId"],
   DueTime: ["at"],

@@ -13,8 +13,8 @@ const MAX_FILLED_BYTES: usize = 8_000;
 #[derive(Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ProvenIdentity<'s> {
-    external_id: Option<&'s str>,
-    email: Option<&'s str>,
+    pub external_id: Option<&'s str>,
+    pub email: Option<&'s str>,
 }
 
 impl<'s> ProvenIdentity<'s> {

@@ -180,7 +180,8 @@ impl SiteConfig {
         self.models = current.models.clone();
         self.channels = current.channels.clone();
         for webhook in &mut self.webhooks {
-            let stored = current.webhooks.iter().find(|stored| stored.id == webhook.id);
+            let context = webhook.encryption_context();
+            let stored = current.webhooks.iter().find(|old| old.encryption_context() == context);
             webhook.secrets = stored.map(|stored| stored.secrets.clone()).unwrap_or_default();
             webhook.headers = stored.map(|stored| stored.headers.clone()).unwrap_or_default();
         }
@@ -189,7 +190,15 @@ impl SiteConfig {
 
     /// Whether the courier must be notified of every event, not only of changed summaries.
     pub fn has_prompt_subscribers(&self) -> bool {
-        !self.webhooks.is_empty() || self.push_key.is_some() || self.models.speech.is_some()
+        self.webhooks.iter().any(|webhook| !webhook.format.is_card())
+            || self.push_key.is_some()
+            || self.models.speech.is_some()
+    }
+
+    /// The cards that have a secret.
+    pub fn active_cards(&self) -> impl Iterator<Item = &WebhookConfig> {
+        let cards = self.webhooks.iter().filter(|webhook| webhook.format.is_card());
+        cards.filter(|card| card.secrets.newest_key().is_some())
     }
 
     pub fn find_queue(&self, id: &QueueId) -> Option<&QueueConfig> {

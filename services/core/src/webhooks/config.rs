@@ -1,7 +1,7 @@
 //! The settings of a webhook, and the events that they select.
 
 use super::secrets::{EncryptedWebhookKey, WebhookSecrets};
-use crate::ids::WebhookId;
+use crate::ids::{QuestionId, WebhookId};
 use crate::principal::Audience;
 use crate::site::schema::Format;
 use schemars::JsonSchema;
@@ -12,7 +12,32 @@ use url::Url;
 pub const MAX_WEBHOOKS: usize = 32;
 const MAX_URL_BYTES: usize = 2_048;
 
-/// A program that gets the events of conversations.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum WebhookFormat {
+    /// The address gets signed events.
+    #[default]
+    Events,
+    /// The address answers a signed request with a card about the customer.
+    Card,
+    /// The address is a Shopify shop. A card shows the customer's orders.
+    Shopify,
+    /// The address is a Mailchimp audience. It gets the customers who have agreed.
+    Mailchimp,
+}
+
+impl WebhookFormat {
+    pub const fn is_card(self) -> bool {
+        matches!(self, Self::Card | Self::Shopify)
+    }
+
+    /// The service issues the secret, and Frontdesk sends it instead of a signature.
+    pub const fn has_issued_secret(self) -> bool {
+        matches!(self, Self::Shopify | Self::Mailchimp)
+    }
+}
+
+/// A program that gets the events of conversations, or that answers with a card.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(title = "Webhook", extend("x-key" = "name"))]
 pub struct WebhookConfig {
@@ -22,6 +47,16 @@ pub struct WebhookConfig {
     /// The address to which Frontdesk posts the events.
     #[schemars(transform = Format::WebhookUrl)]
     pub url: String,
+    /// The kind of program at the address.
+    #[serde(default)]
+    pub format: WebhookFormat,
+    /// The heading of a card. `name` if absent.
+    #[serde(default)]
+    #[schemars(transform = Format::DisplayName)]
+    pub title: Option<String>,
+    /// Required for Mailchimp: the question that the customer must answer with the choice `yes`.
+    #[serde(default)]
+    pub agreed: Option<QuestionId>,
     /// The webhook gets the events that this audience sees.
     #[serde(default = "public_audience")]
     pub audience: Audience,
@@ -46,8 +81,16 @@ const fn public_audience() -> Audience {
 }
 
 impl WebhookConfig {
+    /// An issued secret is bound to its address, so that no change can send it elsewhere.
     pub fn encryption_context(&self) -> String {
-        format!("webhook {}", self.id)
+        match self.format.has_issued_secret() {
+            true => format!("webhook {} at {}", self.id, self.url),
+            false => format!("webhook {}", self.id),
+        }
+    }
+
+    pub fn card_title(&self) -> &str {
+        self.title.as_deref().unwrap_or(self.id.as_str())
     }
 
     pub fn header_encryption_context(&self) -> String {
@@ -102,12 +145,11 @@ pub fn parse_webhook_url(text: &str) -> Result<Url, WebhookUrlError> {
 mod tests {
     use super::*;
     use Audience::{Internal, Public};
+    use serde_json::json;
 
     fn webhook(audience: Audience, events: &[&str]) -> WebhookConfig {
-        let (id, secrets) = ("crm".parse().unwrap(), WebhookSecrets::default());
-        let events = events.iter().map(ToString::to_string).collect();
-        let (url, headers) = (String::new(), BTreeMap::new());
-        WebhookConfig { id, url, audience, events, only_from_rules: false, secrets, headers }
+        let fields = json!({ "name": "crm", "url": "", "audience": audience, "events": events });
+        serde_json::from_value(fields).unwrap()
     }
 
     #[test]

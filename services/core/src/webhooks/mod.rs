@@ -2,10 +2,11 @@
 
 mod addresses;
 mod config;
+pub mod mailing_list;
 mod retries;
 mod secrets;
 
 pub use addresses::is_public_address;
-pub use config::{MAX_WEBHOOKS, WebhookConfig, WebhookUrlError, parse_webhook_url};
+pub use config::{MAX_WEBHOOKS, WebhookConfig, WebhookFormat, WebhookUrlError, parse_webhook_url};
 pub use retries::{FailurePacer, MAX_WEBHOOK_CONCURRENCY, next_webhook_attempt};
 pub use secrets::{EncryptedWebhookKey, WebhookSecret, WebhookSecrets};

@@ -1,13 +1,15 @@
 //! Composes one reply from the matcher, the public articles, a look-up and the chat model.
 
 use crate::CourierContext;
+use crate::cards::shopify::ShopifyShop;
 use crate::mail::outgoing::read_events;
-use crate::webhooks::sender::{DeliveryError, WebhookSender};
+use crate::webhooks::sender::{DeliveryError, WebhookSender, read_json_answer};
 use frontdesk_core::articles::{Article, ArticleText};
 use frontdesk_core::assistant::{
     AnswerWording, AssistantOutcome, AssistantReply, CitedArticle, ProvenIdentity,
     choose_answer_language, fill_look_up_template, is_only_hello,
 };
+use frontdesk_core::cards::shopify::{ShopifyOrders, build_order_queries};
 use frontdesk_core::conversation::{
     ConversationSummary, Event, EventBody, MessageOrigin, QuestionPart,
 };
@@ -16,8 +18,7 @@ use frontdesk_core::ids::{ArticleId, Seq};
 use frontdesk_core::models::BUDGET_USED_UP;
 use frontdesk_core::principal::ParticipantKind;
 use frontdesk_core::site::SiteConfig;
-use frontdesk_core::webhooks::parse_webhook_url;
-use frontdesk_rpc::outbound::{OutboundError, read_answer};
+use frontdesk_core::webhooks::{WebhookFormat, parse_webhook_url};
 use frontdesk_rpc::{ApiError, EventPageQuery, with_deadline};
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -170,10 +171,17 @@ impl AssistantTurn<'_> {
     ) -> Result<Value, DeliveryError> {
         let url = parse_webhook_url(&article.look_up_url)?;
         let of_server = self.site.webhooks.iter().filter(|webhook| {
-            parse_webhook_url(&webhook.url).is_ok_and(|own| own.origin() == url.origin())
+            webhook.format != WebhookFormat::Mailchimp
+                && parse_webhook_url(&webhook.url).is_ok_and(|own| own.origin() == url.origin())
         });
         let webhook = of_server.min_by_key(|webhook| webhook.url != article.look_up_url);
         let webhook = webhook.ok_or(DeliveryError::NoWebhookForLookUp)?;
+        if webhook.format == WebhookFormat::Shopify {
+            let shop = ShopifyShop { sender: self.sender, site: &self.site.id, webhook };
+            let queries = build_order_queries(identity.external_id, identity.email);
+            let data = shop.find_orders(&queries).await?;
+            return Ok(ShopifyOrders { data: &data, language: &text.language }.to_look_up_values());
+        }
         let body = json!({
             "type": "look_up",
             "site": self.site.id,
@@ -184,7 +192,6 @@ impl AssistantTurn<'_> {
         });
         let id = format!("look_up_{}", Uuid::now_v7());
         let request = self.sender.start_signed_request(webhook, url, id, &body)?;
-        let answer = read_answer(request.timeout(LOOK_UP_DEADLINE), MAX_LOOK_UP_BYTES).await?;
-        Ok(serde_json::from_slice(&answer).map_err(|_| OutboundError::UnusableAnswer)?)
+        read_json_answer(request.timeout(LOOK_UP_DEADLINE), MAX_LOOK_UP_BYTES).await
     }
 }

@@ -1,5 +1,6 @@
 //! Webhooks: sends the events of conversations to the receivers that a site has configured.
 
+mod mailchimp;
 mod request;
 pub(crate) mod sender;
 mod subscriber;
@@ -8,16 +9,19 @@ mod tests;
 
 pub(crate) use request::sign_request;
 
+use crate::cards::fetch_card;
 use crate::follow::records::SkipExtent;
 use crate::follow::{Subject, Subscriber};
 use crate::{CourierContext, CourierStartError};
 use async_trait::async_trait;
+use frontdesk_core::cards::CardCustomer;
 use frontdesk_core::ids::{SiteId, WebhookId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::webhooks::WebhookConfig;
+use frontdesk_core::webhooks::{WebhookConfig, WebhookFormat};
 use frontdesk_proto::convert::duration_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, SiteConfig, WebhookBacklog, Webhooks};
+use mailchimp::MailchimpAudience;
 use request::WebhookRequest;
 use sender::WebhookSender;
 use std::sync::Arc;
@@ -55,10 +59,11 @@ impl WebhookService {
 impl Subject for WebhookService {
     fn subscribers_of_site(&self, site: &Arc<SiteConfig>) -> Vec<Arc<dyn Subscriber>> {
         let subscribe = |webhook: &WebhookConfig| {
-            let subscriber = WebhookSubscriber::new(webhook.clone(), self.sender.clone())?;
+            let subscriber =
+                WebhookSubscriber::new(webhook.clone(), self.context.clone(), self.sender.clone())?;
             Some(Arc::new(subscriber) as Arc<dyn Subscriber>)
         };
-        site.webhooks.iter().filter_map(subscribe).collect()
+        site.webhooks.iter().filter(|hook| !hook.format.is_card()).filter_map(subscribe).collect()
     }
 }
 
@@ -81,12 +86,37 @@ impl Webhooks for WebhookService {
         site: &SiteId,
         webhook: WebhookConfig,
     ) -> Result<v1::TestWebhookResponse, ApiError> {
-        let (request, started_at) = (WebhookRequest::test(site, self.sender.now()), Instant::now());
-        let error = self.sender.send(&webhook, request).await.err();
+        let (context, sender, webhook) = (&self.context, &*self.sender, &webhook);
+        let started_at = Instant::now();
+        let result = match webhook.format {
+            WebhookFormat::Events => {
+                sender.send(webhook, WebhookRequest::test(site, sender.now())).await
+            }
+            WebhookFormat::Card | WebhookFormat::Shopify => {
+                let email = Some("nobody@example.com".into());
+                let customer = CardCustomer { email, ..CardCustomer::default() };
+                fetch_card(sender, site, webhook, &customer, "en").await.map(drop)
+            }
+            WebhookFormat::Mailchimp => {
+                MailchimpAudience { context, sender, webhook }.check_access().await
+            }
+        };
         Ok(v1::TestWebhookResponse {
-            error: error.map(|error| error.to_string()).unwrap_or_default(),
+            error: result.err().map(|error| error.to_string()).unwrap_or_default(),
             duration: Some(duration_to_proto(started_at.elapsed())),
         })
+    }
+
+    async fn load_card(
+        &self,
+        site: &SiteId,
+        card: WebhookConfig,
+        customer: CardCustomer,
+        language: String,
+    ) -> Result<v1::CustomerCard, ApiError> {
+        let loaded = fetch_card(&self.sender, site, &card, &customer, &language).await;
+        Ok(loaded
+            .unwrap_or_else(|e| v1::CustomerCard { error: e.to_string(), ..Default::default() }))
     }
 
     async fn retry_webhook(&self, site: &SiteId, webhook: WebhookId) -> Result<u64, ApiError> {

@@ -1,12 +1,14 @@
 //! Sends one signed request, through the guard against private addresses.
 
 use super::request::{WebhookRequest, sign_request};
+use crate::cards::shopify::ShopifyTokens;
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::webhooks::{WebhookConfig, WebhookUrlError, parse_webhook_url};
-use frontdesk_rpc::outbound::{OutboundClient, OutboundError};
+use frontdesk_rpc::outbound::{OutboundClient, OutboundError, read_answer};
 use frontdesk_rpc::{Clock, NetworkRange};
 use frontdesk_store::desk::{DeskDatabase, UnreadableSecret};
 use reqwest::{Method, RequestBuilder, Response};
+use serde_json::Value;
 use std::sync::Arc;
 use url::Url;
 
@@ -23,6 +25,10 @@ pub(crate) enum DeliveryError {
     CustomerUnavailable,
     #[error("add a webhook for the server of the look-up, because its secret signs the request")]
     NoWebhookForLookUp,
+    #[error("Shopify has refused the query: {0}")]
+    ShopifyRefusal(String),
+    #[error("cannot reach the conversation")]
+    ConversationUnavailable,
     #[error(transparent)]
     Url(#[from] WebhookUrlError),
     #[error(transparent)]
@@ -32,6 +38,7 @@ pub(crate) enum DeliveryError {
 pub(crate) struct WebhookSender {
     pub(crate) client: OutboundClient,
     pub(super) database: DeskDatabase,
+    pub(crate) shopify_tokens: ShopifyTokens,
     clock: Arc<dyn Clock>,
 }
 
@@ -42,7 +49,17 @@ impl WebhookSender {
         database: DeskDatabase,
         clock: Arc<dyn Clock>,
     ) -> Result<Self, String> {
-        Ok(Self { client: OutboundClient::new(allowed_networks, proxy_url)?, database, clock })
+        let client = OutboundClient::new(allowed_networks, proxy_url)?;
+        Ok(Self { client, database, shopify_tokens: ShopifyTokens::default(), clock })
+    }
+
+    pub(crate) fn read_issued_secret(
+        &self,
+        webhook: &WebhookConfig,
+    ) -> Result<String, UnreadableSecret> {
+        let key = webhook.secrets.newest_key().ok_or(UnreadableSecret)?;
+        let secret = self.database.decrypt_secret(&webhook.encryption_context(), &key.0)?;
+        String::from_utf8(secret).or(Err(UnreadableSecret))
     }
 
     pub(super) fn now(&self) -> Timestamp {
@@ -100,6 +117,18 @@ pub(crate) async fn send_request(request: RequestBuilder) -> Result<(), Delivery
     let status = answer.status();
     discard_body(answer).await;
     if status.is_success() { Ok(()) } else { Err(OutboundError::Status(status.as_u16()).into()) }
+}
+
+pub(crate) fn with_json_body(request: RequestBuilder, body: &Value) -> RequestBuilder {
+    request.header("content-type", "application/json").body(body.to_string())
+}
+
+pub(crate) async fn read_json_answer(
+    request: RequestBuilder,
+    max_bytes: usize,
+) -> Result<Value, DeliveryError> {
+    let answer = read_answer(request, max_bytes).await?;
+    Ok(serde_json::from_slice(&answer).map_err(|_| OutboundError::UnusableAnswer)?)
 }
 
 /// Only the status counts. A short body is read, so that the connection can be used again.

@@ -1,8 +1,10 @@
 //! Delivers the events of a conversation to one webhook. An event is never sent before the receiver
 //! has accepted the previous one.
 
+use super::mailchimp::MailchimpAudience;
 use super::request::WebhookRequest;
 use super::sender::{DeliveryError, WebhookSender};
+use crate::CourierContext;
 use crate::follow::{
     BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
 };
@@ -12,7 +14,7 @@ use frontdesk_core::ids::{Seq, WebhookId};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::webhooks::{
-    FailurePacer, MAX_WEBHOOK_CONCURRENCY, WebhookConfig, next_webhook_attempt,
+    FailurePacer, MAX_WEBHOOK_CONCURRENCY, WebhookConfig, WebhookFormat, next_webhook_attempt,
 };
 use frontdesk_proto::convert::{
     customer_record_to_proto, event_to_proto, summary_to_conversation_state,
@@ -33,6 +35,7 @@ pub(super) fn subscriber_name(webhook: &WebhookId) -> String {
 
 pub(super) struct WebhookSubscriber {
     webhook: WebhookConfig,
+    context: CourierContext,
     starts_at: Timestamp,
     sender: Arc<WebhookSender>,
     pacer: Mutex<FailurePacer>,
@@ -41,13 +44,33 @@ pub(super) struct WebhookSubscriber {
 
 impl WebhookSubscriber {
     /// `None` until the webhook has a secret.
-    pub(super) fn new(webhook: WebhookConfig, sender: Arc<WebhookSender>) -> Option<Self> {
+    pub(super) fn new(
+        webhook: WebhookConfig,
+        context: CourierContext,
+        sender: Arc<WebhookSender>,
+    ) -> Option<Self> {
         let starts_at = webhook.secrets.oldest_created_at()?;
         let (pacer, receiver_recovered) = (Mutex::default(), Notify::new());
-        Some(Self { webhook, starts_at, sender, pacer, receiver_recovered })
+        Some(Self { webhook, context, starts_at, sender, pacer, receiver_recovered })
     }
 
     /// `None` if the webhook does not get this event.
+    async fn deliver_event(
+        &self,
+        batch: &EventBatch,
+        event: &Event,
+    ) -> Option<Result<(), DeliveryError>> {
+        let Self { context, sender, webhook, .. } = self;
+        if webhook.format != WebhookFormat::Mailchimp {
+            return Some(self.describe_and_send(batch, self.build_request(batch, event)?).await);
+        }
+        if batch.summary.erased || !webhook.may_cause_subscription(event) {
+            return None;
+        }
+        let audience = MailchimpAudience { context, sender, webhook };
+        Some(audience.subscribe_customer(&batch.summary, event).await)
+    }
+
     fn build_request(&self, batch: &EventBatch, event: &Event) -> Option<WebhookRequest> {
         // The journal keeps the content for a moment after the erasure has begun.
         if batch.summary.erased && !matches!(event.body, EventBody::Erased { .. }) {
@@ -126,8 +149,8 @@ impl Subscriber for WebhookSubscriber {
             if cursor != batch.cursor && Instant::now() >= turn_ends_at {
                 return BatchOutcome { cursor, next: NextCall::At(self.sender.now()) };
             }
-            if let Some(request) = self.build_request(batch, event) {
-                if let Err(error) = self.describe_and_send(batch, request).await {
+            if let Some(result) = self.deliver_event(batch, event).await {
+                if let Err(error) = result {
                     return self.handle_failure(batch, cursor, error).await;
                 }
                 if self.pacer.lock().record_success() {

@@ -3,7 +3,6 @@
 use super::request::WebhookRequest;
 use super::sender::{DeliveryError, WebhookSender};
 use crate::store::TestStore;
-use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::webhooks::{EncryptedWebhookKey, WebhookConfig};
 use frontdesk_rpc::SystemClock;
@@ -19,15 +18,8 @@ async fn send_test(url: &str, allowed: &[&str], proxy: Option<&str>) -> Result<(
     let store = TestStore::on_sqlite(&[]).await;
     let sender =
         WebhookSender::new(networks, proxy, (**store).clone(), Arc::new(SystemClock)).unwrap();
-    let mut webhook = WebhookConfig {
-        id: "crm".parse().unwrap(),
-        url: url.into(),
-        audience: Audience::Public,
-        events: Vec::new(),
-        only_from_rules: false,
-        secrets: Default::default(),
-        headers: Default::default(),
-    };
+    let mut webhook: WebhookConfig =
+        serde_json::from_value(serde_json::json!({ "name": "crm", "url": url })).unwrap();
     let key = EncryptedWebhookKey(store.encrypt_secret(&webhook.encryption_context(), b"key"));
     webhook.secrets.rotate(key, Timestamp::ZERO, Timestamp::ZERO);
     sender.send(&webhook, WebhookRequest::test(&"demo".parse().unwrap(), Timestamp::ZERO)).await

@@ -172,8 +172,8 @@ fn refuse_wider_access(plan: &PlannedChange, accounts: &[AgentAccount]) -> Resul
 /// These settings would let a key read or erase conversations. A new webhook sends nothing until
 /// an administrator creates its secret.
 fn refuse_new_readers(new: &SiteConfig, old: &SiteConfig) -> Result<(), ApiError> {
-    let mut sending = new.webhooks.iter().filter(|hook| hook.has_secret_or_headers());
-    let change = if sending.any(|hook| !old.webhooks.contains(hook)) {
+    let mut sending = old.webhooks.iter().filter(|hook| hook.has_secret_or_headers());
+    let change = if sending.any(|hook| new.webhooks.iter().any(|w| w.id == hook.id && w != hook)) {
         "change a webhook that has a secret"
     } else if new.identity.public_keys.iter().any(|key| !old.identity.public_keys.contains(key)) {
         "add a public key for customers"

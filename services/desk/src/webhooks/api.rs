@@ -6,7 +6,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use frontdesk_core::ids::WebhookId;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_core::webhooks::{EncryptedWebhookKey, WebhookConfig};
+use frontdesk_core::webhooks::{EncryptedWebhookKey, WebhookConfig, WebhookFormat};
 use frontdesk_proto::convert::{timestamp_from_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
 use frontdesk_proto::v1::WebhookState;
@@ -54,7 +54,11 @@ async fn create_webhook_secret(
     call: Call,
     request: v1::CreateWebhookSecretRequest,
 ) -> Result<v1::CreateWebhookSecretResponse, DeskError> {
+    let is_issued = !request.issued_secret.is_empty();
+    let new_key =
+        if is_issued { request.issued_secret.trim().as_bytes() } else { &call.random_bytes[..] };
     let overlap = match request.expire_previous_in.map(|time| u64::try_from(time.seconds)) {
+        _ if is_issued => 0,
         None => DEFAULT_OVERLAP_SECONDS,
         Some(Ok(seconds @ 0..=MAX_OVERLAP_SECONDS)) => seconds,
         Some(_) => {
@@ -66,19 +70,35 @@ async fn create_webhook_secret(
     let rotation = call.desk.change_site_outside_document(call.site(), |config| {
         let webhook = config.webhooks.iter_mut().find(|webhook| webhook.id == id);
         let webhook = webhook.ok_or(DeskError::NotFound("webhook"))?;
+        check_issued_secret(webhook.format, &request.issued_secret)?;
         let (store, context) = (&call.desk.store, webhook.encryption_context());
         let is_repeated_call = webhook.secrets.valid_at(call.author.at).any(|secret| {
-            store.decrypt_secret(&context, &secret.key.0).is_ok_and(|key| key == call.random_bytes)
+            store.decrypt_secret(&context, &secret.key.0).is_ok_and(|key| key == new_key)
         });
         if !is_repeated_call {
-            let key = EncryptedWebhookKey(store.encrypt_secret(&context, &call.random_bytes));
+            let key = EncryptedWebhookKey(store.encrypt_secret(&context, new_key));
             webhook.secrets.rotate(key, call.author.at, previous_expires_at);
         }
         Ok(((), call.audit_entry(&id, json!({ "previous_expires_at": previous_expires_at }))?))
     });
     rotation.await?;
     let secret = format!("{SECRET_PREFIX}{}", STANDARD.encode(call.random_bytes));
-    Ok(v1::CreateWebhookSecretResponse { secret })
+    Ok(v1::CreateWebhookSecretResponse { secret: if is_issued { String::new() } else { secret } })
+}
+
+fn check_issued_secret(format: WebhookFormat, secret: &str) -> Result<(), ApiError> {
+    let is_word = |text: &str| {
+        (1..=256).contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_graphic())
+    };
+    let (is_valid, reason) = match format {
+        WebhookFormat::Events | WebhookFormat::Card => (secret.is_empty(), "must be empty"),
+        WebhookFormat::Mailchimp => (is_word(secret.trim()), "must be the API key"),
+        WebhookFormat::Shopify => (
+            secret.trim().split_once(':').is_some_and(|(id, key)| is_word(id) && is_word(key)),
+            "must be CLIENT_ID:CLIENT_SECRET",
+        ),
+    };
+    if is_valid { Ok(()) } else { Err(ApiError::invalid_field("issued_secret", reason)) }
 }
 
 fn is_allowed_header((name, value): (&String, &String)) -> bool {
@@ -217,7 +237,6 @@ fn count_to_proto(count: u64) -> u32 {
 mod tests {
     use super::*;
     use crate::test_api::TestApi;
-    use frontdesk_core::principal::Audience;
 
     #[tokio::test]
     async fn only_an_existing_webhook_reaches_the_audit_log() {
@@ -250,15 +269,8 @@ mod tests {
     #[test]
     fn one_stuck_conversation_makes_the_webhook_stuck() {
         let now = Timestamp::ZERO;
-        let mut config = WebhookConfig {
-            id: "crm".parse().unwrap(),
-            url: String::new(),
-            audience: Audience::Public,
-            events: Vec::new(),
-            only_from_rules: false,
-            secrets: Default::default(),
-            headers: Default::default(),
-        };
+        let mut config: WebhookConfig =
+            serde_json::from_value(json!({ "name": "crm", "url": "" })).unwrap();
         assert_eq!(webhook_status(&config, None, now).state(), WebhookState::NoSecret);
         config.secrets.rotate(EncryptedWebhookKey(vec![0; 32]), now, now);
         assert_eq!(webhook_status(&config, None, now).state(), WebhookState::Unspecified);

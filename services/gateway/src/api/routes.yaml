@@ -272,6 +272,8 @@ paths:
     get: *page_file
   /demo/:
     get: {summary: The demo shop, responses: *page}
+  /demo/orders:
+    post: {summary: A card with invented orders of the demo shop, responses: {"200": {description: The card., content: *json}}}
   /demo/{path}:
     get: *page_file
   /help/:

@@ -1,12 +1,14 @@
 //! The embedded web pages, with a policy that lets no foreign code run in them.
 
 use crate::admission::http_error::{HttpError, json_response};
+use crate::admission::small_bodies::read_limited_body;
 use crate::pages::PagesState;
 use axum::body::Body;
 use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use frontdesk_rpc::ApiError;
+use serde_json::Value;
 use std::sync::Arc;
 
 /// Pages load resources only from the gateway and connect only to it.
@@ -40,6 +42,21 @@ pub(crate) async fn serve_demo_config(State(shared): State<Arc<PagesState>>) -> 
     let has_mailbox = shared.settings.mailbox_key.is_some();
     let config = serde_json::json!({ "siteKey": site_key, "hasMailbox": has_mailbox });
     json_response(StatusCode::OK, &config)
+}
+
+/// The demo shop's card. It checks no signature, because its orders are invented.
+pub(crate) async fn serve_demo_card(
+    State(shared): State<Arc<PagesState>>,
+    body: Body,
+) -> Result<Response, HttpError> {
+    if shared.settings.demo.is_none() {
+        return Ok(page_not_found());
+    }
+    let body = read_limited_body(body, 16 * 1024).await?;
+    let request: Value = serde_json::from_slice(&body).unwrap_or_default();
+    let cards: Value = serde_json::from_str(include_str!("demo_cards.json")).unwrap_or_default();
+    let own = request["customer"]["email"].as_str().and_then(|email| cards.get(email));
+    Ok(json_response(StatusCode::OK, own.unwrap_or(&cards["others"])))
 }
 
 fn page_not_found() -> Response {

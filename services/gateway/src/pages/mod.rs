@@ -71,6 +71,7 @@ pub(crate) fn routes(shared: Arc<PagesState>) -> RouteList {
         .add_get_route("/docs/", help::handbook::serve_handbook_page)
         .add_get_route("/docs/{*path}", help::handbook::serve_handbook_page)
         .add_get_route("/demo/config.json", built_pages::serve_demo_config)
+        .add_post_route("/demo/orders", built_pages::serve_demo_card)
         .add_get_route("/demo/", built_pages::serve_demo_file)
         .add_get_route("/demo/{*path}", built_pages::serve_demo_file)
         .merge(for_all_origins)

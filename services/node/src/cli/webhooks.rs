@@ -20,6 +20,11 @@ pub(crate) enum WebhooksCommand {
         )]
         expire_previous_in: Duration,
     },
+    /// Store the API key of Mailchimp, or `CLIENT_ID:CLIENT_SECRET` of Shopify, from standard input.
+    SetSecret {
+        /// Name of the webhook.
+        name: String,
+    },
     /// Replace the secret headers with the lines `Name: value` of standard input.
     SetHeaders {
         /// Name of the webhook.

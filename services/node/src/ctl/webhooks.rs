@@ -28,17 +28,22 @@ pub(super) async fn run_webhooks_command(
         }
         WebhooksCommand::CreateSecret { name, expire_previous_in } => {
             let expire_previous_in = Some(duration_to_proto(expire_previous_in));
-            let request = v1::CreateWebhookSecretRequest { name, expire_previous_in };
+            let request =
+                v1::CreateWebhookSecretRequest { name, expire_previous_in, ..Default::default() };
             print_answer(output, &api.call(request).await?, |created| {
                 eprintln!("Created the secret. Store it now: Frontdesk does not show it again.");
                 println!("{}", created.secret);
             })
         }
+        WebhooksCommand::SetSecret { name } => {
+            let issued_secret = read_standard_input()?;
+            let request =
+                v1::CreateWebhookSecretRequest { name, issued_secret, ..Default::default() };
+            print_answer(output, &api.call(request).await?, |_| println!("the secret is set"))
+        }
         WebhooksCommand::SetHeaders { name } => {
             let mut request = v1::SetWebhookHeadersRequest { name, ..Default::default() };
-            let input = std::io::read_to_string(std::io::stdin())
-                .map_err(|source| CtlError::File { file: "standard input".into(), source })?;
-            for line in input.trim().lines() {
+            for line in read_standard_input()?.trim().lines() {
                 let (name, value) = line.split_once(':').unwrap_or_default();
                 request.headers.insert(name.into(), value.trim().into());
             }
@@ -65,6 +70,11 @@ pub(super) async fn run_webhooks_command(
             })
         }
     }
+}
+
+fn read_standard_input() -> Result<String, CtlError> {
+    std::io::read_to_string(std::io::stdin())
+        .map_err(|source| CtlError::File { file: "standard input".into(), source })
 }
 
 async fn test_webhook(api: &ApiClient, output: OutputFormat, name: String) -> Result<(), CtlError> {

@@ -1,5 +1,6 @@
 //! `frontdesk dev`: one process with a demo site, a mailbox and local origins, for trials only.
 
+use super::sample_card::connect_sample_card;
 use super::sample_week::import_sample_week;
 use super::{SingleServer, SingleServerError};
 use crate::announcement::DevAnnouncement;
@@ -38,6 +39,11 @@ pub(crate) async fn run_dev(
     let site_key = &site.site.widget_key;
     settings.gateway.demo.get_or_insert(DemoSettings { site_key: site_key.clone() });
     let listeners = server.listen(&settings, args.health_listen).await?;
+    // The courier would not trust the certificate of a trial.
+    if settings.gateway.tls.is_none() {
+        let gateway = listeners.gateway.local_addr();
+        connect_sample_card(&server, &site.site, gateway, is_first_start && !args.empty).await?;
+    }
     let scheme = if settings.gateway.tls.is_some() { "https" } else { "http" };
     let url = dev_url.get_or_init(|| format!("{scheme}://{}", listeners.gateway.local_addr()));
     DevAnnouncement::new(

@@ -4,6 +4,7 @@
 pub(crate) mod acme;
 pub(crate) mod dev;
 mod observer_relay;
+mod sample_card;
 mod sample_questions;
 mod sample_routine;
 mod sample_week;

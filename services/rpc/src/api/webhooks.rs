@@ -4,6 +4,7 @@
 use super::courier::{any_courier_route, courier_owner_route};
 use crate::calls::role_calls;
 use crate::cluster::ClusterClient;
+use frontdesk_core::cards::CardCustomer;
 use frontdesk_core::ids::{SiteId, WebhookId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::webhooks::WebhookConfig;
@@ -24,6 +25,8 @@ pub struct WebhookBacklog {
 
 /// A receiver has 10 s for its answer, and a backlog may have many rows.
 const WEBHOOK_CALL_DEADLINE: Duration = Duration::from_secs(30);
+/// The server of a card has 3 s.
+const CARD_CALL_DEADLINE: Duration = Duration::from_secs(5);
 
 role_calls! {
     "frontdesk.internal.v1.Webhooks", ClusterClient;
@@ -35,6 +38,10 @@ role_calls! {
         /// Takes the settings from the caller, who may have changed them a moment ago.
         async fn send_test_webhook(&site: SiteId, webhook: WebhookConfig) -> v1::TestWebhookResponse
             => any_courier_route().with_deadline(WEBHOOK_CALL_DEADLINE);
+
+        /// The site's courier answers, because it has the token for Shopify.
+        async fn load_card(&site: SiteId, card: WebhookConfig, customer: CardCustomer, language: String)
+            -> v1::CustomerCard => courier_owner_route(site).with_deadline(CARD_CALL_DEADLINE);
 
         /// Returns the number of conversations that were failing or stuck.
         async fn retry_webhook(&site: SiteId, webhook: WebhookId) -> u64

@@ -13,7 +13,7 @@ const WRITE_CONVERSATIONS: &str = "CreateConversation CreateMessage CreateNote U
 const WRITE_ARTICLES: &str = "ListArticles GetArticle CreateArticle UpdateArticle \
     SearchArticles ListArticleVersions PreviewArticle UploadImage";
 const COPILOT: &str = "GetCopilot SuggestReply SummarizeText TranslateText";
-const READ_CUSTOMERS: &str = "GetCustomer ListCustomers";
+const READ_CUSTOMERS: &str = "GetCustomer ListCustomers GetCard";
 const WRITE_CUSTOMERS: &str = "CreateCustomer UpdateCustomer MergeCustomer CreateCustomerLink";
 
 /// Fails if `is_selected` accepts a method that is not among the names, which spaces separate.

@@ -48,7 +48,7 @@ pub(crate) async fn read_events(
 }
 
 /// One page, and whether there are earlier events. The `end` 0 gives the newest events.
-pub(super) async fn read_events_before(
+pub(crate) async fn read_events_before(
     context: &CourierContext,
     conversation: ConversationId,
     end: Seq,

@@ -27,6 +27,10 @@ fn find_missing_part(action: &RuleAction, site: &SiteConfig) -> Option<String> {
         RuleAction::Webhook(name) if site.webhooks.iter().all(|w| w.id.as_str() != &**name) => {
             format!("there is no webhook {name}")
         }
+        RuleAction::Webhook(name) => {
+            site.webhooks.iter().find(|w| w.id.as_str() == &**name && w.format.is_card())?;
+            format!("the webhook {name} is a card, which gets no events")
+        }
         RuleAction::MoveToQueue(name) if site.find_queue(name).is_none() => {
             format!("there is no queue {name}")
         }

@@ -100,7 +100,10 @@ fn asked_questions(site_rules: &SiteRules) -> Vec<&QuestionId> {
     all_actions.filter_map(RuleAction::asked_question).collect()
 }
 
-fn check_visitor_can_agree(name: &QuestionId, site_rules: &SiteRules) -> Result<(), String> {
+pub(super) fn check_visitor_can_agree(
+    name: &QuestionId,
+    site_rules: &SiteRules,
+) -> Result<(), String> {
     let question = site_rules.find_question(name);
     let question = question.ok_or_else(|| format!("there is no question {name}"))?;
     if question.choices.iter().all(|choice| &*choice.name != AGREEING_CHOICE) {

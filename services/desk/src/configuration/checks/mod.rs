@@ -12,9 +12,10 @@ use super::problems::Problems;
 use super::read_document::DocumentBase;
 use frontdesk_core::ids::{CalendarId, QueueId, SiteId};
 use frontdesk_core::mail::MailAddress;
+use frontdesk_core::principal::Audience;
 use frontdesk_core::site::{SiteConfig, SiteDocument};
 use frontdesk_core::tickets::{FieldKind, TicketSettings};
-use frontdesk_core::webhooks::WebhookConfig;
+use frontdesk_core::webhooks::{WebhookConfig, WebhookFormat};
 use frontdesk_proto::v1::event::Body;
 use serde::Serialize;
 use std::collections::HashSet;
@@ -50,7 +51,7 @@ pub(super) fn check_across_fields(
     }
     check_queue_exists(problems, "default_queue", &site.default_queue, site);
     problems.for_each("queues", &site.queues, |p, queue, _| queues::check_queue(p, queue, site));
-    problems.for_each("webhooks", &site.webhooks, |p, webhook, _| check_webhook(p, webhook));
+    problems.for_each("webhooks", &site.webhooks, |p, webhook, _| check_webhook(p, webhook, site));
     problems.within("mail", |problems| check_mail(problems, site, base.taken_addresses));
     for queue in &site.rules.assistant.queues {
         check_queue_exists(problems, "assistant.queues", queue, site);
@@ -125,7 +126,25 @@ fn check_mail(problems: &mut Problems, site: &SiteConfig, taken: &TakenMailAddre
     });
 }
 
-fn check_webhook(problems: &mut Problems, webhook: &WebhookConfig) {
+fn check_webhook(problems: &mut Problems, webhook: &WebhookConfig, site: &SiteConfig) {
+    let (format, is_card) = (webhook.format, webhook.format.is_card());
+    for (field, is_set, has_effect) in [
+        ("title", webhook.title.is_some(), is_card),
+        ("agreed", webhook.agreed.is_some(), format == WebhookFormat::Mailchimp),
+        ("audience", webhook.audience != Audience::Public, format == WebhookFormat::Events),
+        ("events", !webhook.events.is_empty(), format == WebhookFormat::Events),
+        ("only_from_rules", webhook.only_from_rules, !is_card),
+    ] {
+        problems.refuse_if(is_set && !has_effect, field, "has no effect with this format");
+    }
+    let consent = match &webhook.agreed {
+        Some(question) => conditions::check_visitor_can_agree(question, &site.rules),
+        None if format == WebhookFormat::Mailchimp => Err("needs a question for consent".into()),
+        None => Ok(()),
+    };
+    if let Err(reason) = consent {
+        problems.refuse("agreed", reason);
+    }
     if let Some(name) =
         webhook.events.iter().find(|name| !Body::TYPE_NAMES.contains(&name.as_str()))
     {

@@ -27,6 +27,19 @@ fn secrets_are_stored_and_inherited_but_not_exported() {
 }
 
 #[test]
+fn issued_secret_does_not_follow_its_webhook_to_another_address() {
+    let shop = |url: &str| preview(&format!("{{name: a, format: shopify, url: '{url}'}}")).unwrap();
+    let (mut stored, now) = (shop("https://a"), Timestamp::ZERO);
+    stored.webhooks[0].secrets.rotate(EncryptedWebhookKey(vec![9; 32]), now, now);
+    for (url, active_cards) in [("https://a", 1), ("https://b", 0)] {
+        let mut applied = shop(url);
+        applied.inherit_hidden_fields(&stored, now);
+        assert_eq!(applied.active_cards().count(), active_cards, "{url}");
+        assert!(!applied.has_prompt_subscribers());
+    }
+}
+
+#[test]
 fn webhooks_that_cannot_work_are_refused() {
     let valid = "{name: a, url: 'https://a.example'}";
     let many = (0..=MAX_WEBHOOKS).map(|n| format!("{{name: w{n}, url: 'https://a'}}"));
@@ -40,6 +53,9 @@ fn webhooks_that_cannot_work_are_refused() {
             "{name: a, url: 'https://a', events: [note], only_from_rules: true}".to_owned(),
             "only_from_rules",
         ),
+        ("{name: a, url: 'https://a', format: card, events: [note]}".to_owned(), "no effect"),
+        ("{name: a, url: 'https://a', format: mailchimp}".to_owned(), "question for consent"),
+        ("{name: a, url: 'https://a', format: mailchimp, agreed: b}".to_owned(), "no question b"),
         (format!("{valid}, {valid}"), "listed twice"),
         (many.collect::<Vec<_>>().join(", "), "more than 32"),
     ] {

@@ -105,7 +105,12 @@ pub(super) fn list_transfer_targets(
             *best_level = u32::from(level.as_number()).max(*best_level);
         }
         let titles = site.queues.iter().filter_map(|q| Some((q.id.to_string(), q.title.clone()?)));
+        let cards = site.active_cards().map(|card| v1::CardDefinition {
+            name: card.id.to_string(),
+            title: card.card_title().into(),
+        });
         Ok(Some(Frame::Team(v1::Team {
+            cards: cards.collect(),
             queue_titles: titles.collect(),
             priorities: named_priorities_to_proto(&site.tickets.priorities),
             fields: site.tickets.fields.iter().map(field_definition_to_proto).collect(),

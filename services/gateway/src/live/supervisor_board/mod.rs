@@ -64,9 +64,10 @@ async fn load_inbox_push(live: &LiveState, site: &SiteId) -> Result<Frame, ApiEr
     let mut push = with_deadline(CALL_DEADLINE, "desk", change).await?;
     let site = live.deps.load_site(site).await?;
     let titles: Vec<_> = site.queues.iter().map(|queue| (&queue.id, &queue.title)).collect();
+    let cards: Vec<_> = site.active_cards().map(|card| (&card.id, &card.title)).collect();
     let mut hasher = DefaultHasher::new();
     hasher.write(
-        format!("{:?}", (titles, &site.tickets.priorities, &site.tickets.fields)).as_bytes(),
+        format!("{:?}", (titles, cards, &site.tickets.priorities, &site.tickets.fields)).as_bytes(),
     );
     push.definitions_tag = format!("{:x}", hasher.finish());
     Ok(Frame::Inbox(push))

@@ -1,0 +1,114 @@
+//! Adds customers who have agreed to a Mailchimp audience. It must never change the status of an
+//! existing member, so a person who has left stays out.
+
+use super::sender::{DeliveryError, WebhookSender, read_json_answer, send_request, with_json_body};
+use crate::CourierContext;
+use crate::channels::conversations::{hashed_message_id, record_activity};
+use crate::mail::outgoing::read_events_before;
+use frontdesk_core::conversation::{Activity, ConversationSummary, Event, EventBody};
+use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_core::webhooks::mailing_list::is_agreement_proven;
+use frontdesk_core::webhooks::{WebhookConfig, parse_webhook_url};
+use frontdesk_rpc::encode_hex;
+use frontdesk_rpc::outbound::OutboundError;
+use md5::{Digest as _, Md5};
+use reqwest::{Method, RequestBuilder};
+use serde_json::json;
+
+const MAX_ANSWER_BYTES: usize = 128 * 1024;
+/// An agreement counts within the last 2,000 events.
+const MAX_SEARCHED_PAGES: usize = 10;
+
+pub(super) struct MailchimpAudience<'a> {
+    pub(super) context: &'a CourierContext,
+    pub(super) sender: &'a WebhookSender,
+    pub(super) webhook: &'a WebhookConfig,
+}
+
+impl MailchimpAudience<'_> {
+    pub(super) async fn check_access(&self) -> Result<(), DeliveryError> {
+        let list = read_json_answer(self.start_request(Method::GET, "")?, MAX_ANSWER_BYTES).await?;
+        if list["id"].is_string() { Ok(()) } else { Err(OutboundError::UnusableAnswer.into()) }
+    }
+
+    /// Does nothing unless the customer has agreed. An activity tells the staff the outcome.
+    pub(super) async fn subscribe_customer(
+        &self,
+        summary: &ConversationSummary,
+        cause: &Event,
+    ) -> Result<(), DeliveryError> {
+        let Some(agreement) = self.find_agreement(summary.id).await? else { return Ok(()) };
+        let is_proven = is_agreement_proven(summary, &agreement);
+        let outcome = match &summary.mail_address {
+            Some(address) => self.put_member(address.trim(), is_proven, cause).await,
+            None => Ok("no_address"),
+        };
+        let state = match outcome {
+            // The person has left or was erased, or the address looks false. No retry changes that.
+            Err(DeliveryError::Outbound(OutboundError::Status(400))) => "refused",
+            outcome => outcome?,
+        };
+        let name = self.webhook.id.as_str();
+        let id = hashed_message_id("list", &[name.as_bytes(), state.as_bytes()]);
+        let text = format!("Mailing list {name}: {}", state.replace('_', " "));
+        let data = [("webhook", name), ("state", state)];
+        let activity = Activity::for_staff(id, "mailing_list", &data, &text);
+        let recorded = record_activity(self.context, summary.id, activity).await;
+        recorded.map_err(|_| DeliveryError::ConversationUnavailable)
+    }
+
+    /// The last answer counts, also for a retry or a replay of an earlier one.
+    async fn find_agreement(&self, id: ConversationId) -> Result<Option<Event>, DeliveryError> {
+        let mut end = Seq::ZERO;
+        for _ in 0..MAX_SEARCHED_PAGES {
+            let page = read_events_before(self.context, id, end).await;
+            let (events, has_more) = page.map_err(|_| DeliveryError::ConversationUnavailable)?;
+            for event in events.into_iter().rev() {
+                if let Some(agrees) = self.webhook.read_agreement(&event) {
+                    return Ok(agrees.then_some(event));
+                }
+                end = event.seq;
+            }
+            if !has_more {
+                break;
+            }
+        }
+        Ok(None)
+    }
+
+    /// Returns the state for the activity. With `pending`, Mailchimp asks the address's owner.
+    async fn put_member(
+        &self,
+        address: &str,
+        is_proven: bool,
+        cause: &Event,
+    ) -> Result<&'static str, DeliveryError> {
+        let path = format!("/members/{}", encode_hex(&Md5::digest(address.to_lowercase())[..]));
+        let status = if is_proven { "subscribed" } else { "pending" };
+        let member = json!({ "email_address": address, "status_if_new": status });
+        // An audience may require fields that Frontdesk does not know.
+        let request =
+            self.start_request(Method::PUT, &format!("{path}?skip_merge_validation=true"))?;
+        let member = read_json_answer(with_json_body(request, &member), MAX_ANSWER_BYTES).await?;
+        let state = match member["status"].as_str().ok_or(OutboundError::UnusableAnswer)? {
+            "subscribed" => "subscribed",
+            "pending" => "pending",
+            _ => return Ok("refused"),
+        };
+        // A tag can start mails, so a stranger must not put one on a subscriber.
+        if let EventBody::RuleFired(fired) = &cause.body
+            && (is_proven || state == "pending")
+        {
+            let tags = json!({ "tags": [{ "name": fired.rule, "status": "active" }] });
+            let request = self.start_request(Method::POST, &format!("{path}/tags"))?;
+            send_request(with_json_body(request, &tags)).await?;
+        }
+        Ok(state)
+    }
+
+    fn start_request(&self, method: Method, path: &str) -> Result<RequestBuilder, DeliveryError> {
+        let url = parse_webhook_url(&format!("{}{path}", self.webhook.url.trim_end_matches('/')))?;
+        let api_key = self.sender.read_issued_secret(self.webhook)?;
+        Ok(self.sender.client.start_request(method, url)?.basic_auth("user", Some(api_key)))
+    }
+}

@@ -1,0 +1,27 @@
+//! Checks that the caller may see a customer, and lets the courier load a card about them.
+
+use crate::api::{Call, Handlers};
+use crate::customers::load_visible_customer;
+use crate::error::DeskError;
+use frontdesk_core::cards::CardCustomer;
+use frontdesk_core::conversation::MAX_LANGUAGE_BYTES;
+use frontdesk_proto::v1;
+use frontdesk_rpc::{ApiError, Desk as _};
+use serde_json::json;
+
+pub(crate) fn add_handlers(handlers: &mut Handlers) {
+    handlers.add(get_card);
+}
+
+async fn get_card(call: Call, request: v1::GetCardRequest) -> Result<v1::CustomerCard, DeskError> {
+    if request.language.len() > MAX_LANGUAGE_BYTES {
+        return Err(ApiError::invalid_field("language", "must be a tag such as pt-BR").into());
+    }
+    let record = load_visible_customer(&call, &request.customer_id).await?;
+    let site = call.desk.find_site_config(call.site()).await?.ok_or(DeskError::NotFound("site"))?;
+    let card = site.active_cards().find(|card| card.id.as_str() == request.name);
+    call.audit(record.id, json!({ "card": card.map(|card| &card.id) })).await?;
+    let card = card.ok_or(DeskError::NotFound("card"))?.clone();
+    let customer = CardCustomer::of_record(record);
+    Ok(call.courier.webhooks.load_card(call.site(), card, customer, request.language).await?)
+}

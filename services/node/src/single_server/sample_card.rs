@@ -1,0 +1,37 @@
+//! Connects the demo site to the card of the demo shop, which the gateway serves.
+
+use super::sample_week::call_desk;
+use super::{SingleServer, SingleServerError};
+use frontdesk_core::site::SiteConfig;
+use frontdesk_proto::v1::{ApplyConfigurationRequest, CreateWebhookSecretRequest};
+use serde_json::json;
+use std::net::{Ipv4Addr, SocketAddr};
+
+const NAME: &str = "demo-orders";
+const PATH: &str = "/demo/orders";
+
+/// A later start only follows the gateway to another port. A removed card stays removed.
+pub(super) async fn connect_sample_card(
+    server: &SingleServer,
+    site: &SiteConfig,
+    mut gateway: SocketAddr,
+    is_new_sample: bool,
+) -> Result<(), SingleServerError> {
+    if gateway.ip().is_unspecified() {
+        gateway.set_ip(Ipv4Addr::LOCALHOST.into());
+    }
+    let url = format!("http://{gateway}{PATH}");
+    let stored = site.active_cards().find(|card| card.id.as_str() == NAME);
+    if is_new_sample || stored.is_some_and(|card| card.url.ends_with(PATH) && card.url != url) {
+        let title = stored.map_or("Orders", |card| card.card_title());
+        let card = json!({ "name": NAME, "format": "card", "title": title, "url": url });
+        let document = json!({ "webhooks": [card] }).to_string();
+        let change = ApplyConfigurationRequest { document, ..Default::default() };
+        call_desk(server, &site.id, change).await?;
+    }
+    if is_new_sample {
+        let secret = CreateWebhookSecretRequest { name: NAME.into(), ..Default::default() };
+        call_desk(server, &site.id, secret).await?;
+    }
+    Ok(())
+}
