@@ -6,6 +6,7 @@ import { ArrowUpRightIcon } from "lucide-preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { useCurrentTime } from "../../ui/observable-store";
 import { routeHref } from "../app/router";
+import { CustomerCard } from "../cards";
 import { readBrowserLanguage } from "../copilot/chat-facts";
 import { Avatar, FoldingSection, LoadFailure, Loading } from "../kit";
 import { languageName, PAGE_LANGUAGE } from "../page-language";
@@ -19,7 +20,7 @@ import { Property } from "./property-rows";
 import { t } from "./texts";
 import { useCustomer } from "./use-customer";
 
-/** Somebody who only passes a conversation with the keys causes no search. */
+/** Somebody who only passes a conversation with the keys causes no search, and loads no card. */
 const SEARCH_DELAY_MS = 200;
 
 export function CustomerColumn({ chat }: { chat: StaffChat }) {
@@ -36,6 +37,7 @@ export function CustomerColumn({ chat }: { chat: StaffChat }) {
 
 function ColumnSections({ id, chat }: { id: string; chat: StaffChat }) {
   const name = chat.visitorName;
+  const cards = useWorkspace().team?.cards ?? [];
   const [isSettled, setSettled] = useState(false);
   useEffect(() => {
     const timer = setTimeout(setSettled, SEARCH_DELAY_MS, true);
@@ -68,6 +70,16 @@ function ColumnSections({ id, chat }: { id: string; chat: StaffChat }) {
       <FoldingSection id="conversation" title={t("conversation")}>
         <ConversationProperties chat={chat} />
       </FoldingSection>
+      {customer &&
+        cards.map((card) => (
+          <FoldingSection key={card.name} id={`card:${card.name}`} title={card.title}>
+            {isSettled ? (
+              <CustomerCard name={card.name} customer={customer} />
+            ) : (
+              <Loading rows={3} />
+            )}
+          </FoldingSection>
+        ))}
       {chat.customer && <SignedSection customer={chat.customer} />}
       <FoldingSection id="history" title={t("otherConversations")}>
         {isSettled ? (

@@ -6,8 +6,9 @@ import { useState } from "preact/hooks";
 import { useCommands } from "../app/commands";
 import { lazyComponent } from "../app/lazy";
 import { routeHref, usePageTitle } from "../app/router";
+import { CustomerCard } from "../cards";
 import { Avatar, Button, Card, EmptyState, LoadFailure, Loading, Menu, Page } from "../kit";
-import { useStaffStore } from "../store/use-workspace";
+import { useStaffStore, useWorkspace } from "../store/use-workspace";
 import { exportCustomer } from "./customer-actions";
 import { CustomerDetails } from "./customer-details";
 import { EraseDialog, MergeDialog } from "./customer-dialogs";
@@ -23,6 +24,7 @@ const DIALOGS = { write: NewConversationDialog, merge: MergeDialog, erase: Erase
 
 export function CustomerProfile({ id }: { id: string }) {
   const { customer, error, isMissing, reload } = useCustomer(id);
+  const cards = useWorkspace().team?.cards ?? [];
   const title = customer ? getRecordName(customer) : t("customer");
   const back = { href: routeHref(["customers"]), label: t("customers") };
   usePageTitle(title);
@@ -58,6 +60,11 @@ export function CustomerProfile({ id }: { id: string }) {
           <Card title={t("conversations")}>
             <CustomerConversations id={id} />
           </Card>
+          {cards.map((card) => (
+            <Card key={card.name} title={card.title}>
+              <CustomerCard name={card.name} customer={customer} />
+            </Card>
+          ))}
           <RatingsCard id={id} />
         </div>
       </div>

@@ -18,6 +18,7 @@ import {
   MessagesSquareIcon,
   RocketIcon,
   ShieldIcon,
+  ShoppingBagIcon,
   SlidersHorizontalIcon,
   SplitIcon,
   SquareSlashIcon,
@@ -62,6 +63,11 @@ const GROUPS = {
       "channels",
       MessagesSquareIcon,
       async () => (await import("./channels/channels-page")).ChannelsPage,
+    ),
+    page(
+      "cards",
+      ShoppingBagIcon,
+      async () => (await import("./webhooks/webhooks-page")).CardsPage,
     ),
     page("keys", KeyRoundIcon, async () => (await import("./sites/api-keys-page")).ApiKeysPage),
     page(

@@ -58,12 +58,12 @@ export function findMailOfMessage(mails: readonly AnswerMail[], messageSeq: numb
   return mails.findLast(({ seq, firstSeq }) => firstSeq <= messageSeq && messageSeq <= seq);
 }
 
-/** A kind needs only the text `activity.KIND`, whose placeholders are the keys of its data. */
+/** A kind needs only the text `activity.KIND[.STATE]`, with the keys of its data as placeholders. */
 export function activityText(event: ConversationEvent): string | undefined {
   const { activity } = event;
   const status = getMailStatus(event);
-  if (!status)
-    return activity && (t.optional(`activity.${activity.kind}`, activity.data) ?? activity.text);
+  const find = (end = "") => t.optional(`activity.${activity?.kind}${end}`, activity?.data);
+  if (!status) return activity && (find(`.${activity.data?.state}`) ?? find() ?? activity.text);
   const mail = t.optional(`mailKind.${status.content}`) ?? t("mail");
   const text = t.optional(`mailState.${status.state}`, { mail }) ?? mail;
   const reason = t.optional(`mailProblem.${status.problem}`);

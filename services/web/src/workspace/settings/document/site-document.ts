@@ -17,3 +17,6 @@ export type ShiftsByDay = NonNullable<DocumentCalendar["week"]>;
 export function queueTitle(queue: DocumentQueue): string {
   return queue.title ?? queue.name;
 }
+
+export const isCard = ({ format }: { format?: string }) =>
+  format === "card" || format === "shopify";

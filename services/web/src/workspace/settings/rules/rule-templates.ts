@@ -83,19 +83,20 @@ function createFollowUpTemplate(
   };
 }
 
+/** The question `offers`, and a rule that asks it after the chat. */
+export function createOffersConsent(site: RuleSections): RuleSections {
+  const choices = (["yes", "no"] as const).map((name) => ({ name, label: SAMPLES[name] }));
+  return {
+    rules: [{ name: t("askAboutOffers"), ...createSurveyRule("offers", site.rules) }],
+    questions: [{ name: "offers", kind: "choice", text: SAMPLES.offers, choices }],
+  };
+}
+
 function createDiscountTemplate(site: RuleSections): RuleTemplate {
-  const choices = (["yes", "no"] as const).map((name) => ({
-    name,
-    label: SAMPLES[name],
-  }));
-  const template = createFollowUpTemplate(
-    "discount",
-    "discount",
-    { after: "21d", when: { chats: "2..", agreed: "offers" } },
-    [{ name: "offers", kind: "choice", text: SAMPLES.offers, choices }],
-  );
-  const consent = { name: t("askAboutOffers"), ...createSurveyRule("offers", site.rules) };
-  return { ...template, rules: [...template.rules, consent] };
+  const { rules, questions } = createOffersConsent(site);
+  const rule = { after: "21d", when: { chats: "2..", agreed: "offers" } };
+  const template = createFollowUpTemplate("discount", "discount", rule);
+  return { ...template, questions, rules: [...template.rules, ...rules] };
 }
 
 /** A site without any target gets one, because the rule could never fire otherwise. */

@@ -1,6 +1,7 @@
 // Connects the pages of rules and questions with the draft of the site's document.
 
 import { useRoute } from "../../app/router";
+import { isCard } from "../document/site-document";
 import { openSettings, renameInAddress } from "../routing";
 import { useDocument } from "../settings-store";
 import { pageOfRule, type RuleContext, type RuleSections, withTemplate } from "./rule-document";
@@ -9,7 +10,8 @@ import { inOneLanguage, inSiteLanguages, type RuleTemplate } from "./rule-templa
 export function useRuleContext(): RuleContext {
   const { draft } = useDocument();
   const { rules = [], questions = [], queues = [], calendars = [] } = draft;
-  return { ...draft, rules, questions, queues, calendars };
+  const webhooks = draft.webhooks?.filter((webhook) => !isCard(webhook));
+  return { ...draft, rules, questions, queues, calendars, webhooks };
 }
 
 /** Returns a function that appends to the draft, and opens the form of the new rule or question. */

@@ -3,13 +3,15 @@
 import type { WebhookStatus } from "@frontdesk/client/api";
 import { CheckIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
+import { type DocumentWebhook, isCard } from "../document/site-document";
 import { Button, ConfirmDialog, FormDialog, ProblemText, SwitchField, TextField } from "../kit";
 import { useSettings } from "../settings-store";
 import { SecretDialog } from "../sites/secret-dialog";
 import { t } from "./texts";
-import { describeDeliveryError } from "./webhook-document";
+import { IssuedSecretDialog } from "./webhook-dialogs";
+import { describeDeliveryError, hasIssuedSecret } from "./webhook-document";
 
-type OpenDialog = "rotate" | "replay" | "skip";
+type OpenDialog = "enter" | "rotate" | "replay" | "skip";
 /** `error` is empty after a success. */
 type TestResult = "running" | { error: string };
 
@@ -18,7 +20,12 @@ interface DialogProps {
   close(): void;
 }
 
-export function WebhookActions({ status, reload }: { status: WebhookStatus; reload(): void }) {
+export function WebhookActions(props: {
+  saved: DocumentWebhook;
+  status: WebhookStatus;
+  reload(): void;
+}) {
+  const { saved, status, reload } = props;
   const settings = useSettings();
   const { name = "", state } = status;
   const [dialog, setDialog] = useState<OpenDialog>();
@@ -55,21 +62,26 @@ export function WebhookActions({ status, reload }: { status: WebhookStatus; relo
     </Button>
   );
   const needsSecret = state === "WEBHOOK_STATE_NO_SECRET";
+  const isIssued = hasIssuedSecret(saved);
   const hasFailed = state === "WEBHOOK_STATE_FAILING" || state === "WEBHOOK_STATE_STUCK";
   return (
     <div>
       <div class="section-actions">
         {hasFailed && button(t("retry"), retry, "primary")}
         {hasFailed && button(t("skip"), () => setDialog("skip"))}
-        {needsSecret
-          ? button(t("createSecret"), () => createSecret(), "primary")
-          : button(t("test"), sendTest)}
-        {!needsSecret && button(t("replay"), () => setDialog("replay"))}
-        {!needsSecret && button(t("rotate"), () => setDialog("rotate"))}
+        {!(needsSecret && isIssued) &&
+          (needsSecret
+            ? button(t("createSecret"), () => createSecret(), "primary")
+            : button(t("test"), sendTest))}
+        {!needsSecret && !isCard(saved) && button(t("replay"), () => setDialog("replay"))}
+        {!needsSecret && !isIssued && button(t("rotate"), () => setDialog("rotate"))}
+        {isIssued &&
+          button(t("enterSecret"), () => setDialog("enter"), needsSecret ? "primary" : undefined)}
       </div>
       <div class="webhook-test" role="status">
         {test && <TestOutcome test={test} />}
       </div>
+      {dialog === "enter" && <IssuedSecretDialog test={sendTest} {...{ saved, close }} />}
       {dialog === "rotate" && <RotateDialog {...{ createSecret, close }} />}
       {dialog === "replay" && <ReplayDialog {...{ name, close }} />}
       {dialog === "skip" && <SkipDialog {...{ name, close }} />}

@@ -3,13 +3,13 @@
 import type { WebhookStatus } from "@frontdesk/client/api";
 import { ChevronDownIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import type { DocumentWebhook } from "../document/site-document";
+import { type DocumentWebhook, isCard } from "../document/site-document";
 import { Badge } from "../kit";
 import { describeTime } from "../kit/dates";
 import { useDocument } from "../settings-store";
 import { t } from "./texts";
 import { WebhookActions } from "./webhook-actions";
-import { describeDeliveryError, webhooksOf } from "./webhook-document";
+import { describeDeliveryError, hasIssuedSecret, webhooksOf } from "./webhook-document";
 import { WebhookSettings } from "./webhook-settings";
 
 const STATE_BADGES = {
@@ -31,28 +31,31 @@ interface WebhookCardProps {
 
 export function WebhookCard({ webhook, index, status, eventTypes, reload }: WebhookCardProps) {
   const document = useDocument();
-  const isSaved = webhooksOf(document.saved).some(({ name }) => name === webhook.name);
-  const [wantsOpen, setOpen] = useState(!isSaved);
+  const saved = webhooksOf(document.saved).find(({ name }) => name === webhook.name);
+  const [wantsOpen, setOpen] = useState(!saved);
   const isOpen = wantsOpen || document.problemsAt(["webhooks", index]).length > 0;
   const badge = status && STATE_BADGES[status.state ?? "WEBHOOK_STATE_UNSPECIFIED"];
   return (
     <section class="card webhook" aria-label={webhook.name}>
       <div class="webhook-heading">
         <div class="row-text">
-          <h2>{webhook.name}</h2>
+          <h2>{webhook.title ?? webhook.name}</h2>
           <span class="muted">{status?.url ?? webhook.url}</span>
         </div>
         {badge && <Badge tone={badge.tone}>{t(badge.text)}</Badge>}
       </div>
-      {!isSaved && <p class="muted">{t("saveFirst")}</p>}
+      {!saved && <p class="muted">{t("saveFirst")}</p>}
+      {status?.state === "WEBHOOK_STATE_NO_SECRET" && (
+        <p>{t(hasIssuedSecret(webhook) ? "needsIssuedSecret" : "needsSecret")}</p>
+      )}
       {status && <DeliveryState status={status} />}
-      {status && <WebhookActions {...{ status, reload }} />}
+      {status && saved && <WebhookActions {...{ saved, status, reload }} />}
       <ul class="disclosure-list card-rows">
         <li>
           <details open={isOpen} onToggle={(event) => setOpen(event.currentTarget.open)}>
             <summary>
               <span class="disclosure-title">
-                <strong>{t("settings")}</strong>
+                <strong>{t(isCard(webhook) ? "cardSettings" : "settings")}</strong>
                 <span class="muted">{describeEvents(webhook)}</span>
               </span>
               <ChevronDownIcon />
@@ -65,7 +68,8 @@ export function WebhookCard({ webhook, index, status, eventTypes, reload }: Webh
   );
 }
 
-function describeEvents({ events, only_from_rules }: DocumentWebhook): string {
+function describeEvents({ events, only_from_rules, format = "events" }: DocumentWebhook): string {
+  if (format !== "events") return t(`format.${format}`);
   if (only_from_rules) return t("mode.rules");
   return events?.map((type) => t.optional(`event.${type}`) ?? type).join(", ") ?? t("mode.all");
 }
@@ -76,7 +80,6 @@ function DeliveryState({ status }: { status: WebhookStatus }) {
   return (
     <>
       {state === undefined && <p class="muted">{t("courierAway")}</p>}
-      {state === "WEBHOOK_STATE_NO_SECRET" && <p>{t("needsSecret")}</p>}
       {failing + stuck > 0 && (
         <div class="webhook-failure" data-stuck={isStuck}>
           <strong>{describeDeliveryError(status.lastError ?? "")}</strong>

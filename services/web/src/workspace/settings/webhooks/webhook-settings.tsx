@@ -1,15 +1,19 @@
 // The settings of one webhook in the draft.
 
 import { useState } from "preact/hooks";
-import type { DocumentWebhook } from "../document/site-document";
+import { type DocumentWebhook, isCard } from "../document/site-document";
 import {
   Button,
   CheckboxGroup,
   ConfirmDialog,
   SegmentedField,
+  SelectField,
+  Setting,
   SwitchField,
   TextField,
 } from "../kit";
+import { questionTitle } from "../rules/rule-sentences";
+import { useRuleContext } from "../rules/use-rule-editing";
 import { useDocument } from "../settings-store";
 import { t as common } from "../texts";
 import { t } from "./texts";
@@ -27,6 +31,63 @@ interface WebhookSettingsProps {
 export function WebhookSettings({ webhook, index, eventTypes }: WebhookSettingsProps) {
   const document = useDocument();
   const [isRemoving, setRemoving] = useState(false);
+  const { format = "events" } = webhook;
+  const removeLabel = t(isCard(webhook) ? "removeCard" : "remove");
+  const remove = () => {
+    const others = webhooksOf(document.draft).filter(({ name }) => name !== webhook.name);
+    document.set(["webhooks"], others.length > 0 ? others : undefined);
+  };
+  return (
+    <div class="disclosure-body">
+      <TextField
+        label={common("field.url")}
+        help={t(`urlHelp.${format}`)}
+        type="url"
+        problem={isWebhookUrl(webhook.url ?? "") ? undefined : t("urlProblem")}
+        {...document.bind<string>(["webhooks", index, "url"])}
+      />
+      {format === "events" && <EventSettings {...{ webhook, index, eventTypes }} />}
+      {format === "mailchimp" && <MailchimpSettings index={index} />}
+      {isCard(webhook) && <Setting path={["webhooks", index, "title"]} />}
+      <Button class="secondary danger" onClick={() => setRemoving(true)}>
+        {removeLabel}
+      </Button>
+      {isRemoving && (
+        <ConfirmDialog
+          title={common("removeItem", { name: webhook.name })}
+          confirmLabel={removeLabel}
+          danger
+          confirm={remove}
+          close={() => setRemoving(false)}
+        >
+          <p>{t("removeText")}</p>
+        </ConfirmDialog>
+      )}
+    </div>
+  );
+}
+
+function MailchimpSettings({ index }: { index: number }) {
+  const document = useDocument();
+  const site = useRuleContext();
+  const options = site.questions
+    .filter(({ choices }) => choices?.some(({ name }) => name === "yes"))
+    .map(({ name }) => ({ value: name, label: questionTitle(name, site) }));
+  return (
+    <>
+      <SelectField
+        label={common("field.consent")}
+        help={t("consentHelp")}
+        options={options}
+        {...document.bind<string>(["webhooks", index, "agreed"])}
+      />
+      <Setting path={["webhooks", index, "only_from_rules"]} />
+    </>
+  );
+}
+
+function EventSettings({ webhook, index, eventTypes }: WebhookSettingsProps) {
+  const document = useDocument();
   const change = (fields: Partial<DocumentWebhook>) => {
     for (const [field, value] of Object.entries(fields))
       document.set(["webhooks", index, field], value);
@@ -36,20 +97,9 @@ export function WebhookSettings({ webhook, index, eventTypes }: WebhookSettingsP
       events: mode === "chosen" ? ["message"] : undefined,
       only_from_rules: mode === "rules" || undefined,
     });
-  const remove = () => {
-    const others = webhooksOf(document.draft).filter(({ name }) => name !== webhook.name);
-    document.set(["webhooks"], others.length > 0 ? others : undefined);
-  };
   const mode = webhook.only_from_rules ? "rules" : webhook.events ? "chosen" : "all";
   return (
-    <div class="disclosure-body">
-      <TextField
-        label={common("field.url")}
-        help={t("urlHelp")}
-        type="url"
-        problem={isWebhookUrl(webhook.url ?? "") ? undefined : t("urlProblem")}
-        {...document.bind<string>(["webhooks", index, "url"])}
-      />
+    <>
       <SegmentedField<EventMode>
         label={common("field.events")}
         help={mode === "rules" && t("rulesHelp")}
@@ -68,21 +118,7 @@ export function WebhookSettings({ webhook, index, eventTypes }: WebhookSettingsP
           onChange={(isOn) => change({ audience: isOn ? "internal" : undefined })}
         />
       )}
-      <Button class="secondary danger" onClick={() => setRemoving(true)}>
-        {t("remove")}
-      </Button>
-      {isRemoving && (
-        <ConfirmDialog
-          title={common("removeItem", { name: webhook.name })}
-          confirmLabel={t("remove")}
-          danger
-          confirm={remove}
-          close={() => setRemoving(false)}
-        >
-          <p>{t("removeText")}</p>
-        </ConfirmDialog>
-      )}
-    </div>
+    </>
   );
 }
 

@@ -1,22 +1,31 @@
-// The webhooks of the site. Their settings belong to the draft; their actions apply at once.
+// The webhooks and the cards. Their settings belong to the draft; their actions apply at once.
 
 import "./webhooks.css";
-import { PlusIcon, WebhookIcon } from "lucide-preact";
+import { PlusIcon, ShoppingBagIcon, WebhookIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { useQuery } from "../../store/use-workspace";
-import { Button, Card, EmptyState, FormDialog, LoadFailure, Page, TextField } from "../kit";
-import { toUniqueName } from "../queues/queue-edits";
+import { isCard } from "../document/site-document";
+import { Button, Card, EmptyState, LoadFailure, Page } from "../kit";
 import { useDocument } from "../settings-store";
 import { t as common } from "../texts";
 import { t } from "./texts";
 import { WebhookCard } from "./webhook-card";
-import { isWebhookUrl, MAX_WEBHOOKS, webhooksOf } from "./webhook-document";
+import { AddWebhookDialog } from "./webhook-dialogs";
+import { MAX_WEBHOOKS, webhooksOf } from "./webhook-document";
 
 const REFRESH_INTERVAL_MS = 5_000;
 
-export function WebhooksPage() {
+export const WebhooksPage = () => <WebhookList page="webhooks" />;
+export const CardsPage = () => <WebhookList page="cards" />;
+
+function WebhookList({ page }: { page: "webhooks" | "cards" }) {
   const document = useDocument();
   const webhooks = webhooksOf(document.draft);
+  // The link of a problem leads to the page Webhooks, also for a card.
+  const shown = [...webhooks.entries()].filter(
+    ([index, webhook]) =>
+      isCard(webhook) === (page === "cards") || document.problemsAt(["webhooks", index]).length > 0,
+  );
   const list = useQuery(
     "ListWebhooks",
     {},
@@ -29,24 +38,28 @@ export function WebhooksPage() {
       disabled={webhooks.length >= MAX_WEBHOOKS}
       onClick={() => setAdding(true)}
     >
-      <PlusIcon /> {t("add")}
+      <PlusIcon /> {t(`add.${page}`)}
     </Button>
   );
   return (
     <Page
-      title={common("field.webhooks")}
-      description={t("intro")}
-      actions={webhooks.length > 0 && addButton}
+      title={common(`page.${page}`)}
+      description={t(`intro.${page}`)}
+      actions={shown.length > 0 && addButton}
     >
       <LoadFailure {...list} />
-      {webhooks.length === 0 && (
+      {shown.length === 0 && (
         <Card>
-          <EmptyState title={t("emptyTitle")} Icon={WebhookIcon} action={addButton}>
-            {t("emptyText")}
+          <EmptyState
+            title={t(`emptyTitle.${page}`)}
+            Icon={page === "cards" ? ShoppingBagIcon : WebhookIcon}
+            action={addButton}
+          >
+            {t(`emptyText.${page}`)}
           </EmptyState>
         </Card>
       )}
-      {webhooks.map((webhook, index) => (
+      {shown.map(([index, webhook]) => (
         <WebhookCard
           key={webhook.name}
           {...{ webhook, index }}
@@ -55,39 +68,7 @@ export function WebhooksPage() {
           reload={list.reload}
         />
       ))}
-      {isAdding && <AddDialog close={() => setAdding(false)} />}
+      {isAdding && <AddWebhookDialog page={page} close={() => setAdding(false)} />}
     </Page>
-  );
-}
-
-function AddDialog({ close }: { close(): void }) {
-  const document = useDocument();
-  const [title = "", setTitle] = useState<string>();
-  const [typedUrl, setUrl] = useState<string>();
-  const url = typedUrl?.trim() ?? "";
-  const submit = async () => {
-    const webhooks = webhooksOf(document.draft);
-    // With the name of a webhook that the draft has removed, it would get that one's secret.
-    const name = toUniqueName(title, "webhook", [...webhooks, ...webhooksOf(document.saved)]);
-    document.set(["webhooks"], [...webhooks, { name, url }]);
-    return true;
-  };
-  return (
-    <FormDialog
-      title={t("add")}
-      submitLabel={common("add")}
-      canSubmit={title.trim() !== "" && isWebhookUrl(url)}
-      {...{ submit, close }}
-    >
-      <TextField label={common("field.name")} placeholder="crm" value={title} onChange={setTitle} />
-      <TextField
-        label={common("field.url")}
-        help={t("urlHelp")}
-        type="url"
-        placeholder="https://crm.example/frontdesk"
-        value={typedUrl}
-        onChange={setUrl}
-      />
-    </FormDialog>
   );
 }
