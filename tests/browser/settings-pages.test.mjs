@@ -11,7 +11,7 @@ import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 const SOURCES = "../../services/web/src/workspace/settings";
 /** The pages set these themselves, mostly when an item is added. */
 const SET_BY_PAGES =
-  /^((queues|calendars|fields|priorities|questions|webhooks|agents\.queues)\.name|agents\.email|outdated_translations|queues\.when_\w+\.queue)$/;
+  /^((queues|calendars|fields|priorities|questions|webhooks|agents\.queues)\.name|agents\.email|webhooks\.format|outdated_translations|queues\.when_\w+\.queue)$/;
 
 let owner;
 const shownSettings = [];
@@ -32,7 +32,7 @@ async function visit(hash) {
   await page.evaluate(() => new Promise(requestAnimationFrame));
   await page.locator(".page:not(:has(.skeleton)) h1").waitFor();
   const closedRow = page.locator(".disclosure-list > li:first-child > details:not([open]) > summary");
-  if (await closedRow.count()) await closedRow.click();
+  for (const row of (await closedRow.all()).reverse()) await row.click();
   await page.locator(".disclosure-list > li:first-child:not(:has(.disclosure-body))").waitFor({ state: "detached" });
   shownSettings.push(...(await readAll("[data-setting]", "data-setting")));
 }

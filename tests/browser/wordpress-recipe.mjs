@@ -1,4 +1,4 @@
-// Runs the WordPress recipe from its README on Debian's WordPress, with PHP's web server and a
+// Runs the WordPress recipes as printed on Debian's WordPress, with PHP's web server and a
 // MariaDB of its own. The suite `recipes` installs them and starts this file.
 
 import assert from "node:assert/strict";
@@ -24,12 +24,13 @@ const runProgram = promisify(execFile);
 
 const servers = [];
 let folder;
+let readRecipe;
 let url;
 let visitor;
 
 setUpFixture(async (openUsers) => {
   folder = await mkdtemp(path.join(tmpdir(), "frontdesk-wordpress-"));
-  const readRecipe = await prepareRecipes(frontdesk);
+  readRecipe = await prepareRecipes(frontdesk);
   url = await startWordPress(await startDatabase());
   const plugin = "wp-content/mu-plugins/frontdesk.php";
   await writeFile(path.join(folder, "site", plugin), await readRecipe("wordpress", plugin));
@@ -118,4 +119,26 @@ test("the WordPress recipe signs users in and out", async () => {
   });
   await expectAnonymousChat(page, url);
   assert.deepEqual(problems, []);
+});
+
+test("the WooCommerce recipe shows a customer's orders, and only to Frontdesk", async () => {
+  const call = (method, request) => frontdesk.callAs("supervisor", method, request);
+  const webhooks = [{ name: "orders", format: "card", url: `${url}/?rest_route=/frontdesk/card` }];
+  await call("ApplyConfiguration", { document: JSON.stringify({ webhooks }) });
+  const { secret } = await call("CreateWebhookSecret", { name: "orders" });
+  const plugin = "wp-content/mu-plugins/frontdesk-card.php";
+  // Debian has no WooCommerce, so these lines stand in for it.
+  const shop = `class WC_Order {
+      function get_date_created() { return new DateTime('2026-03-03'); }
+      function __call($name, $_) { return ['get_order_number' => '1042', 'get_items' => []][$name] ?? ''; }
+    }
+    function wc_get_orders($query) { return $query['customer_id'] === 900 ? [new WC_Order] : []; }
+    function wc_get_order_status_name($status) { return 'Completed'; }`;
+  const code = (await readRecipe("woocommerce", plugin)).replace("whsec_…", secret);
+  await writeFile(path.join(folder, "site", plugin), code + shop);
+  const { customerId } = await call("CreateCustomer", { externalId: "900" });
+  const { sections } = await call("GetCard", { customerId, name: "orders" });
+  assert.deepEqual([sections[0].title, sections[0].rows[1].value], ["#1042", "Completed"]);
+  await call("CreateWebhookSecret", { name: "orders", expirePreviousIn: "0s" });
+  assert.match((await call("GetCard", { customerId, name: "orders" })).error, /status 401/);
 });

@@ -87,6 +87,10 @@ class Frontdesk:
         key = {"bot": "Shop", "scopes": ["API_KEY_SCOPE_CONVERSATIONS_WRITE"]}
         return self.call("POST", "/v1/apiKeys", key)["apiKey"]
 
+    @cached_property
+    def identity_secret(self):
+        return self.call("POST", "/v1/identitySecrets", {})["secret"]
+
     @contextmanager
     def configured(self, changes):
         def apply(document):

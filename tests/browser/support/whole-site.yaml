@@ -10,7 +10,10 @@ calendars:
   - { name: day, zone: Europe/Berlin, week: { mon-fri: ["09:00-12:30", "14:00-18:00"] }, holidays: { 2030-12-25: [] } }
 priorities: [{ name: urgent, minutes: 240 }]
 fields: [{ name: reason, kind: choice, choices: [Late, Broken] }]
-webhooks: [{ name: crm, url: "http://10.0.0.1/frontdesk", events: [message, resolved] }]
+webhooks:
+  - { name: crm, url: "http://10.0.0.1/frontdesk", events: [message, resolved] }
+  - { name: news, url: "http://10.0.0.1/3.0/lists/a1", format: mailchimp, agreed: offers }
+  - { name: orders, url: "http://10.0.0.1", format: shopify }
 agents: [{ email: agent@demo.example, name: Alex, languages: [en], skills: { tax: 3 }, queues: [general] }]
 queues:
   - name: general

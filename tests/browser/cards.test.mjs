@@ -1,0 +1,48 @@
+// The demo shop's card beside a conversation, and the form that connects Mailchimp.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { openAdminPage, saveDraft } from "./support/admin.mjs";
+import { expectAccessible } from "./support/browser.mjs";
+import { frontdesk, setUpFixture } from "./support/fixture.mjs";
+import { click, openFeature, signIn } from "./support/user-actions.mjs";
+import { DESKTOP, findChatRow } from "./support/workspace-fixture.mjs";
+
+let sam;
+
+setUpFixture(async (openUsers) => ([sam] = await openUsers(1, { reducedMotion: "reduce" })), { sample: true });
+
+test("the demo shop's card shows orders, and never markup", async () => {
+  const card = sam.page.locator(".customer-card");
+  await sam.page.setViewportSize(DESKTOP);
+  await signIn(sam, frontdesk, "supervisor", "#/inbox/all");
+  await findChatRow(sam.page, "William Byrne").click();
+  await card.getByRole("heading", { name: "Order 10511" }).waitFor();
+  await expectAccessible(sam);
+  for (const [json, text] of [
+    [{ sections: [{ title: "<b>Order</b>" }] }, "<b>Order</b>"],
+    [{ error: "the receiver did not answer within the time limit" }, "within 3 seconds"],
+  ]) {
+    await sam.page.route("**/v1/customers/*/cards/*", (route) => route.fulfill({ json }));
+    await click(card, "Load again");
+    await card.getByText(text).waitFor();
+  }
+});
+
+test("adding Mailchimp adds the question for consent, and tests the key", async () => {
+  const dialog = sam.page.getByRole("dialog");
+  await openFeature(sam, "Settings");
+  await openAdminPage(sam, "Webhooks");
+  await click(sam, "Add webhook");
+  await dialog.getByLabel("Name").fill("News");
+  await dialog.getByText("Mailchimp", { exact: true }).click();
+  await dialog.getByLabel("Address").fill("http://10.0.0.1/3.0/lists/a1");
+  await click(dialog, "Add");
+  await saveDraft(sam);
+  await click(sam, "Enter credentials");
+  await dialog.getByLabel("API key").fill("key-us6");
+  await click(dialog, "Connect");
+  await sam.page.getByText("This address is in a private network.").waitFor();
+  assert.match(await frontdesk.ctl("config", "get"), /ask: offers/);
+  assert.deepEqual(sam.problems, []);
+});
