@@ -37,4 +37,5 @@ mod test_support;
 pub mod text;
 pub mod tickets;
 pub mod time;
+pub mod visited_pages;
 pub mod webhooks;

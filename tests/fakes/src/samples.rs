@@ -52,6 +52,7 @@ pub fn start_request(queue: &str) -> StartRequest {
         first_message: None,
         customer: None,
         invitation: None,
+        visited_pages: None,
     }
 }
 

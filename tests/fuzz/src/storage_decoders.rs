@@ -92,6 +92,7 @@ fn sample_conversation() -> (Conversation, Vec<Vec<u8>>) {
         first_message: Some(("m1".parse().expect("the id is missing"), "grüße".into())),
         customer: None,
         invitation: None,
+        visited_pages: None,
     };
     let id = Uuid::from_u128(0x0192_f0c0_0000_7000_8000_0000_0000_0001);
     let (id, at) = (ConversationId::from_uuid(id), Timestamp::from_millis(1));

@@ -84,6 +84,38 @@ async fn counts_of_existing_rules_survive_a_restart() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn goals_count_each_member_once_and_every_value() {
+    let mut server = TestServer::start().await;
+    let token = server.sign_in(&server.supervisor_account()).await.token;
+    server.replace_document(&format!("{COUNTED_RULES}widget: {{ goals: [order] }}"));
+    for (goal, value, is_repeat, status) in [
+        ("", 0.0, false, 200),
+        ("", 0.0, false, 200),
+        ("order", 19.99, false, 200),
+        ("order", 0.51, true, 200),
+        ("order", -1.0, false, 400),
+        ("order", 1e300, false, 400),
+        ("other", 1.0, false, 404),
+    ] {
+        let group = |rule: &str| json!({ "rule": rule, "variant": "a", "isRepeat": is_repeat });
+        let (key, groups) = (&server.site_key, ["help", "help", "invented"].map(group));
+        let body = json!({ "siteKey": key, "goal": goal, "value": value, "groups": groups });
+        let answer = server.http_client().post_json("/v1/goals:count", &body).await;
+        assert_eq!(answer.status.as_u16(), status, "{body}");
+    }
+    assert!(server.terminate().success());
+    server.start_again().await;
+    let period = json!({ "from": "2020-01-01T00:00:00Z" });
+    let mut results = server.caller(&token).call_json("GetGoalResults", period).await;
+    let groups = &mut results["comparisons"][1]["groups"];
+    assert_eq!(groups[0]["rate"].take()["rate"], 0.5);
+    let greeted = json!({ "variant": "a", "size": 2, "successes": 1, "value": 20.5, "rate": null });
+    assert_eq!(*groups, json!([greeted, { "variant": "nothing" }]));
+    let counts = server.caller(&token).call_json("GetRuleCounts", json!({})).await;
+    assert_eq!(counts["invitations"], Value::Null);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn one_network_cannot_flood_the_counts() {
     let limit = "gateway.limits.network_invitation_counts_per_minute";
     let options = ServerOptions::default().with_default_limits().with_setting(limit, 1);

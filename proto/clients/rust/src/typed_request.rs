@@ -10,7 +10,7 @@ use frontdesk_schema::v1::{
     RateConversation, RefreshToken, ReopenConversation, ResolveConversation, RunMacro, SendMessage,
     SendWhisper, Sent, SetFields, SetPriority, SetStatus, SetTags, SnoozeConversation,
     StartConversation, Subscribe, TakeOver, Team, TokenRefreshed, TransferConversation,
-    Unsubscribe, WakeConversation, WatchBoard, WatchInbox,
+    Unsubscribe, ViewPage, WakeConversation, WatchBoard, WatchInbox,
 };
 
 /// A request with the type of its answer.
@@ -56,6 +56,7 @@ typed_requests! {
     RateConversation(Rate) => Done(Done),
     ReopenConversation(Reopen) => Done(Done),
     ProvideContact(ProvideContact) => Done(Done),
+    ViewPage(ViewPage) => Done(Done),
     MailTranscript(MailTranscript) => Done(Done),
     SetStatus(SetStatus) => AgentState(AgentState),
     AcceptOffer(AcceptOffer) => ConversationState(Conversation),

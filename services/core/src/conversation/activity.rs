@@ -1,10 +1,12 @@
 //! Things that happened and change no state. The conversation stores an activity without looking at
 //! its kind, so a new kind needs no code here.
 
+use super::state::Conversation;
 use crate::channels::{DELIVERY_ACTIVITY, is_messenger};
 use crate::ids::{AttachmentId, ClientMsgId, ConversationId, Seq};
 use crate::principal::Audience;
 use crate::text::cut_to_bytes;
+use crate::visited_pages::MAX_PAGE_ACTIVITIES;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -67,5 +69,21 @@ impl Activity {
     /// Empty if the key is absent.
     pub fn value(&self, key: &str) -> &str {
         self.data.get(key).map_or("", |value| value)
+    }
+}
+
+impl Conversation {
+    /// A conversation in the inbox may stay open for weeks, and must not follow its visitor so long.
+    pub(super) fn ignores_pages_in(&self, activity: &Activity) -> bool {
+        activity.lists_visited_pages()
+            && (!self.phase.is_live() || self.ticket.page_activities >= Some(MAX_PAGE_ACTIVITIES))
+    }
+
+    pub(super) fn count_activity(&mut self, activity: &Activity) {
+        self.has_activities = true;
+        if activity.lists_visited_pages() {
+            let count = self.ticket.page_activities.get_or_insert(0);
+            *count = count.saturating_add(1);
+        }
     }
 }

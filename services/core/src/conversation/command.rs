@@ -42,6 +42,8 @@ pub struct StartRequest {
     /// From the visitor's token, if the visitor is signed in.
     pub customer: Option<Arc<SignedCustomer>>,
     pub invitation: Option<Box<AcceptedInvitation>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub visited_pages: Option<Box<Activity>>,
 }
 
 /// The invitation that a visitor has clicked. One that the site does not have is ignored.

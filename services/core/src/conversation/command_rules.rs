@@ -54,6 +54,7 @@ pub(super) fn events_for_start(
         consent: start.consent_version.clone().map(|version| Consent { version, at: now }.into()),
     }];
     event_bodies.extend(start.customer.clone().map(EventBody::CustomerIdentified));
+    event_bodies.extend(start.visited_pages.clone().map(EventBody::Activity));
     if let Some((id, text)) = &start.first_message {
         check_message_content(text, &[])?;
         event_bodies.push(EventBody::Message {
@@ -224,6 +225,7 @@ impl Conversation {
                 history.check_is_repetition(self.ticket.import.as_deref()).map(|()| vec![])?
             }
             Command::RecordActivity(activity) if self.has_removed_source_of(activity) => vec![],
+            Command::RecordActivity(activity) if self.ignores_pages_in(activity) => vec![],
             Command::RecordActivity(activity) if activity.reports_lost_answer() => {
                 [vec![EventBody::Activity(activity.clone())], self.events_for_reopen_in_inbox()]
                     .concat()

@@ -3,6 +3,7 @@
 //! Only the events of the command itself are causes, and those of a macro, which a person runs. The
 //! events of all other actions never are, so rules cannot form a loop.
 
+use super::alarm::LocalizedText;
 use super::command::{AcceptedInvitation, Command, CommandError, TransferTarget};
 use super::delayed_rules::find_delayed_rule;
 use super::event::{Event, EventBody, QueuedReason, ResolvedReason};
@@ -47,8 +48,8 @@ pub(super) struct RuleReaction<'a> {
 }
 
 pub(super) fn is_rule_message_id(id: &ClientMsgId, seq: Seq) -> bool {
-    id.as_str()
-        .strip_prefix(RULE_MESSAGE_PREFIX)
+    let rest = id.as_str().strip_prefix(RULE_MESSAGE_PREFIX);
+    rest.and_then(|rest| rest.split(':').next())
         .is_some_and(|number| number.parse() == Ok(seq.get()))
 }
 
@@ -120,7 +121,7 @@ impl<'a> RuleReaction<'a> {
         if let Command::FireDelayedRule { name, .. } = command
             && let Some(rule) = find_delayed_rule(self.engine, name)
         {
-            self.run_actions(ActionSource::Rule(rule.trigger), &rule.actions);
+            rule.actions.iter().for_each(|action| self.run_action_of_rule(rule, action));
         }
         // All rules are selected before any action, so that none depends on what another does.
         let causes =
@@ -235,7 +236,7 @@ impl<'a> RuleReaction<'a> {
                 && actions.iter().copied().any(has_effect)
             {
                 self.append_event(source, FiredRule::from_rule(rule).into_event());
-                self.run_actions(source, actions);
+                actions.into_iter().for_each(|action| self.run_action_of_rule(rule, action));
             }
         }
     }
@@ -260,6 +261,27 @@ impl<'a> RuleReaction<'a> {
         let asked =
             action.asked_question().and_then(|q| self.engine?.site_rules().find_question(q));
         is_needless && asked.is_some_and(|question| question.kind == QuestionKind::Choice)
+    }
+
+    fn run_action_of_rule(&mut self, rule: &Rule, action: &RuleAction) {
+        match action {
+            RuleAction::Message(text) if !rule.variants.is_empty() => self.send_variant(rule, text),
+            _ => self.run_actions(ActionSource::Rule(rule.trigger), [action]),
+        }
+    }
+
+    /// The message's id tells the widget for which group it must count goals.
+    fn send_variant(&mut self, rule: &Rule, message: &LocalizedText) {
+        let source = ActionSource::Rule(rule.trigger);
+        let (variant, text) = rule.choose_wording(message, self.conversation.id);
+        for mut body in self.events_for_action(source, &RuleAction::Message(text.clone())) {
+            if let EventBody::Message { client_msg_id, .. } = &mut body {
+                let id = format!("{}:{}:{variant}", client_msg_id.as_str(), rule.public_code());
+                *client_msg_id = id.parse().expect("it has at most 40 bytes");
+            }
+            self.append_event(source, body);
+            self.run_actions(source, &[RuleAction::Tag(rule.variant_tag(variant).into())]);
+        }
     }
 
     fn run_actions<'r>(

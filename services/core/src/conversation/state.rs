@@ -245,7 +245,7 @@ impl Conversation {
             | EventBody::ContactProvided(_)
             | EventBody::MessageRemoved { .. }
             | EventBody::AlarmRaised(_) => {}
-            EventBody::Activity(_) => self.has_activities = true,
+            EventBody::Activity(activity) => self.count_activity(activity),
             // An activity will report the fate of the rule's mail.
             EventBody::RuleFired(fired) => {
                 self.has_activities |= fired.mail_template.is_some() || fired.sends_transcript();

@@ -37,7 +37,7 @@ pub enum Resource {
     /// Tokens for new visitors. Renewals do not count. Tokens with a proof of work do not count for
     /// the site.
     VisitorTokens,
-    /// Reports that an invitation was shown or clicked, or led to a chat.
+    /// Reports of goals, and that an invitation was shown or clicked, or led to a chat.
     InvitationCounts,
     /// Pages and searches of a help centre or the handbook, also in the widget. A sitemap counts 20.
     HelpRequests,

@@ -13,6 +13,7 @@ mod invitation;
 mod question;
 mod replay;
 mod texts;
+mod variants;
 
 pub use action::{PriorityChange, RuleAction, RuleActionKind};
 pub use conditions::{NumberRange, ResolvingSide, RuleConditions};
@@ -29,7 +30,7 @@ pub(crate) use texts::{
 };
 
 use crate::assistant::AssistantSettings;
-use crate::conversation::AlarmKind;
+use crate::conversation::{AlarmKind, LocalizedText};
 use crate::ids::QuestionId;
 use crate::queue::AlarmRule;
 use crate::site::QueueConfig;
@@ -127,6 +128,11 @@ pub struct Rule {
     #[serde(rename = "do")]
     #[schemars(length(min = 1, max = MAX_ACTIONS))]
     pub actions: Vec<RuleAction>,
+    /// Other wordings of the rule's only message, which count as `b`, `c` and `d`. Each
+    /// conversation gets one by chance.
+    #[serde(default)]
+    #[schemars(length(max = 3))]
+    pub variants: Vec<LocalizedText>,
     /// A delayed rule ignores conversations that ended before this time.
     #[serde(default)]
     #[schemars(skip)]
@@ -144,6 +150,7 @@ impl Rule {
             disabled: false,
             conditions: RuleConditions::default(),
             actions,
+            variants: Vec::new(),
             in_force_since: Timestamp::ZERO,
         }
     }

@@ -51,6 +51,12 @@ pub struct WidgetSettings {
     pub hide_microphone: bool,
     /// Agents see what a visitor types before it is sent. Mention this in your privacy notice.
     pub show_typing_text: bool,
+    /// Agents see the pages that a visitor opens before and during a live chat. Mention this in
+    /// your privacy notice.
+    pub show_visited_pages: bool,
+    /// The names that pages may report with `frontdesk("goal", name, value)`.
+    #[schemars(length(max = 16), extend("uniqueItems" = true), transform = Format::Id)]
+    pub goals: Vec<String>,
 }
 
 fn replaceable_texts(languages: &mut Schema) {

@@ -69,6 +69,7 @@ impl Arrival<'_> {
             first_message: None,
             customer: None,
             invitation: None,
+            visited_pages: None,
         }
     }
 }

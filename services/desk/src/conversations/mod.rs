@@ -201,5 +201,6 @@ fn build_start_request(
         first_message: None,
         customer: None,
         invitation: None,
+        visited_pages: None,
     })
 }

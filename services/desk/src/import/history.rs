@@ -71,6 +71,7 @@ impl Importer<'_> {
             first_message: None,
             customer: None,
             invitation: None,
+            visited_pages: None,
         })
     }
 

@@ -2,6 +2,7 @@
 //! only the counts of invitations and canned replies, which conversations do not record.
 
 mod counted_conversations;
+mod goals;
 mod group_names;
 mod replay;
 mod reply_times;

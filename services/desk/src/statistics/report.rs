@@ -20,10 +20,11 @@ const MAX_REPORT_DIMENSIONS: usize = 4;
 const MAX_FILTERS: usize = 8;
 const MAX_BREAKDOWNS: usize = 8;
 /// For each grouping. A row has about 600 bytes.
-const MAX_REPORT_ROWS: usize = 20_000;
+pub(super) const MAX_REPORT_ROWS: usize = 20_000;
 
 pub(crate) fn add_handlers(handlers: &mut Handlers) {
     handlers.add(get_statistics);
+    handlers.add(super::goals::get_goal_results);
     handlers.add(super::counted_conversations::list_counted_conversations);
     handlers.add(super::replay::replay_chats);
     handlers.add(super::staffing::plan_staffing);

@@ -36,11 +36,12 @@ impl StatisticsService {
                 return Err(ApiError::InvalidArgument(reason));
             }
         };
-        let first_day = UtcDay::containing(self.clock.now()).first_of_period(days);
-        let sums =
-            self.desk.store.sum_rule_counts(site, first_day).await.map_err(DeskError::from)?;
+        let today = UtcDay::containing(self.clock.now());
+        let days = today.first_of_period(days)..=today;
+        let sums = self.desk.store.sum_rule_counts(site, days).await.map_err(DeskError::from)?;
         let (uses, mut steps): (Vec<_>, Vec<_>) =
             sums.into_iter().partition(|sum| sum.key.step == CountedStep::Used);
+        steps.retain(|sum| sum.key.step <= CountedStep::Started);
         steps.sort();
         let invitations = steps.chunk_by(|first, second| first.key.rule == second.key.rule);
         let uses = uses.into_iter().map(|sum| (sum.key.rule, saturate_to_u32(sum.count)));
@@ -71,7 +72,7 @@ fn build_invitation_result(sums: &[RuleCount]) -> v1::InvitationResult {
     }
 }
 
-fn variant_result_to_proto(result: VariantResult) -> v1::InvitationVariantResult {
+pub(super) fn variant_result_to_proto(result: VariantResult) -> v1::InvitationVariantResult {
     let to_proto = |RateInterval { low, rate, high }| v1::ConfidenceInterval { rate, low, high };
     v1::InvitationVariantResult {
         variant: result.counts.variant,

@@ -1,4 +1,4 @@
-//! The table of the daily counts of invitations and canned replies.
+//! The table of the daily counts of goals, invitations and canned replies.
 
 use crate::store::DeskStore;
 use frontdesk_core::ids::SiteId;
@@ -6,6 +6,7 @@ use frontdesk_core::rules::counts::{COUNT_RETENTION_DAYS, RuleCount, RuleCountKe
 use frontdesk_store::desk::{Row, StoreResult, as_list, as_name};
 use frontdesk_store::sql;
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 
 impl DeskStore {
     /// Adds to the counts of a day, and removes the site's counts that are `COUNT_RETENTION_DAYS`
@@ -26,16 +27,17 @@ impl DeskStore {
             *sum = sum.saturating_add(count);
         }
         let insert = sql!(
-            "INSERT INTO rule_counts (site, day, rule, variant, step, count)
+            "INSERT INTO rule_counts (site, day, rule, variant, step, goal, count)
             SELECT $1::text, $2::bigint, unnest($3::text[]), unnest($4::text[]), unnest($5::text[]),
-                unnest($6::bigint[])
-            ON CONFLICT (site, day, rule, variant, step)
+                unnest($6::text[]), unnest($7::bigint[])
+            ON CONFLICT (site, day, rule, variant, step, goal)
             DO UPDATE SET count = rule_counts.count + excluded.count",
             site,
             day.0,
             as_list(sums.keys().map(|key| &key.rule)),
             as_list(sums.keys().map(|key| &key.variant)),
             as_list(sums.keys().map(|key| as_name(&key.step))),
+            as_list(sums.keys().map(|key| &key.goal)),
             as_list(sums.values()),
         );
         self.execute(insert).await
@@ -45,19 +47,21 @@ impl DeskStore {
     pub(crate) async fn sum_rule_counts(
         &self,
         site: &SiteId,
-        first_day: UtcDay,
+        days: RangeInclusive<UtcDay>,
     ) -> StoreResult<Vec<RuleCount>> {
         let select = sql!(
-            "SELECT rule, variant, step, sum(count)::bigint FROM rule_counts
-            WHERE site = $1 AND day >= $2 GROUP BY rule, variant, step",
+            "SELECT rule, variant, step, goal, sum(count)::bigint FROM rule_counts
+            WHERE site = $1 AND day >= $2 AND day <= $3 GROUP BY rule, variant, step, goal",
             site,
-            first_day.0,
+            days.start().0,
+            days.end().0,
         );
         self.fetch_all(select.long_read(), read_count).await
     }
 }
 
 fn read_count(row: &mut Row) -> StoreResult<RuleCount> {
-    let key = RuleCountKey { rule: row.read()?, variant: row.read()?, step: row.read_name()? };
+    let (rule, variant) = (row.read()?, row.read()?);
+    let key = RuleCountKey { rule, variant, step: row.read_name()?, goal: row.read()? };
     Ok(RuleCount { key, count: row.read()? })
 }

@@ -14,8 +14,7 @@ frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
 );
 
 fn rule_count(variant: &str, step: CountedStep, count: u64) -> RuleCount {
-    let key = RuleCountKey { rule: "Größe 'ok'?".into(), variant: variant.into(), step };
-    RuleCount { key, count }
+    RuleCount { key: RuleCountKey::new("Größe 'ok'?", variant, step, "order"), count }
 }
 
 async fn add_counts(desk: &DeskStore, site: &str, day: u32, counts: &[RuleCount]) {
@@ -23,7 +22,7 @@ async fn add_counts(desk: &DeskStore, site: &str, day: u32, counts: &[RuleCount]
 }
 
 async fn sorted_sums(desk: &DeskStore, site: &str, first_day: u32) -> Vec<RuleCount> {
-    let sums = desk.sum_rule_counts(&site_id(site), UtcDay(first_day)).await;
+    let sums = desk.sum_rule_counts(&site_id(site), UtcDay(first_day)..=UtcDay(999)).await;
     let mut sums = sums.expect("cannot sum the counts");
     sums.sort();
     sums
@@ -46,6 +45,7 @@ async fn rule_counts_add_up_by_site_and_period(desk: &mut TestStore) {
     let both_days = [&[shown("a", 11)][..], &each_step[1..], &[shown("b", 1)]].concat();
     assert_eq!(sorted_sums(desk, "one", 10).await, both_days);
     assert_eq!(sorted_sums(desk, "one", 12).await, []);
+    assert_eq!(desk.sum_rule_counts(&site_id("two"), UtcDay(0)..=UtcDay(10)).await, Ok(vec![]));
 }
 
 async fn old_rule_counts_are_removed(desk: &mut TestStore) {

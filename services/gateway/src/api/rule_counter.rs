@@ -1,4 +1,4 @@
-//! Adds up counts of invitations and canned replies, and passes them to `desk` every few seconds.
+//! Adds up counts of goals, invitations and canned replies, and passes them to `desk` regularly.
 //! Counts may be lost when `desk` is away, but they are never stored twice.
 
 use crate::api::ApiState;
@@ -12,7 +12,7 @@ use std::time::Duration;
 use tokio::time::sleep;
 
 const FLUSH_INTERVAL: Duration = Duration::from_secs(5);
-/// An entry takes about 250 bytes, so all take 5 MB. One site has fewer than 4,000 different keys.
+/// An entry takes about 250 bytes, so all take 5 MB.
 const MAX_PENDING_KEYS: usize = 20_000;
 
 #[derive(Default)]
@@ -22,10 +22,10 @@ pub(crate) struct RuleCounter {
 
 impl RuleCounter {
     /// The caller has checked that the site has this rule and variant.
-    pub(crate) fn count_once(&self, site: SiteId, key: RuleCountKey) {
+    pub(crate) fn add_count(&self, site: SiteId, RuleCount { key, count }: RuleCount) {
         let (mut pending, key) = (self.pending.lock(), (site, key));
         if pending.len() < MAX_PENDING_KEYS || pending.contains_key(&key) {
-            *pending.entry(key).or_default() += 1;
+            *pending.entry(key).or_default() += count;
         }
     }
 
@@ -75,14 +75,14 @@ mod tests {
     use frontdesk_core::rules::counts::CountedStep;
 
     fn shown_key(number: usize) -> RuleCountKey {
-        RuleCountKey { rule: number.to_string(), variant: "a".into(), step: CountedStep::Shown }
+        RuleCountKey::new(&number.to_string(), "a", CountedStep::Shown, "")
     }
 
     #[test]
     fn full_counter_still_counts_known_keys() {
         let (counter, site) = (RuleCounter::default(), "demo".parse::<SiteId>().unwrap());
         for number in (0..MAX_PENDING_KEYS + 5).chain([0, 0]) {
-            counter.count_once(site.clone(), shown_key(number));
+            counter.add_count(site.clone(), RuleCount { key: shown_key(number), count: 1 });
         }
         let sites = counter.take_counts_by_site();
         assert_eq!(sites[&site].len(), MAX_PENDING_KEYS);

@@ -24,7 +24,10 @@ pub(super) async fn import_sample_week(
     server: &SingleServer,
     site: &SiteId,
 ) -> Result<(), SingleServerError> {
-    let document = "queues: [{ name: general, title: Support }, { name: sales, title: Sales }]";
+    let document = "
+queues: [{ name: general, title: Support }, { name: sales, title: Sales }]
+widget: { goals: [purchase], show_visited_pages: true }
+page_parameters: [checkout]";
     let titles = ApplyConfigurationRequest { document: document.into(), ..Default::default() };
     call_desk(server, site, titles).await?;
     let mut articles = Vec::new();

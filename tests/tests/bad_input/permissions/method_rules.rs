@@ -30,7 +30,7 @@ fn few_methods_are_open_to_strangers_and_visitors() {
     assert_only(
         "IssueVisitorToken IssueVisitorChallenge SignIn CountInvitation OpenConversationLink \
          RequestPasswordReset ReadPasswordLink UsePasswordLink SetUpSite DescribeWidgetHome \
-         CheckUnseenConversation SearchHelp ReadHelpArticle CountHelpOutcome",
+         CheckUnseenConversation SearchHelp ReadHelpArticle CountHelpOutcome CountGoal",
         |method| method.rules.callers() == Callers::Anybody,
     );
 }
@@ -70,7 +70,10 @@ fn site_wide_scopes_open_only_their_own_methods() {
         (ApiKeyScope::ConversationsWrite, &*format!("{WRITE_CONVERSATIONS} SortQuestion")),
         (ApiKeyScope::CustomersRead, READ_CUSTOMERS),
         (ApiKeyScope::CustomersWrite, WRITE_CUSTOMERS),
-        (ApiKeyScope::Reports, "GetStatistics PlanStaffing GetRuleCounts GetAssistantAccuracy"),
+        (
+            ApiKeyScope::Reports,
+            "GetStatistics PlanStaffing GetRuleCounts GetGoalResults GetAssistantAccuracy",
+        ),
         (ApiKeyScope::Agents, "ListAgents CreateAgent"),
         (ApiKeyScope::Privacy, "ExportCustomer EraseCustomer RemoveMessage RemoveConversation"),
         (ApiKeyScope::Import, "ImportConversations"),

@@ -41,6 +41,7 @@ const REQUEST_RULES: &[(&str, RequestPermissions, Option<&str>, &str)] = &[
     ("start", FOR_VISITOR, None, ""),
     ("rate", FOR_VISITOR, None, r#""score": 1"#),
     ("provide_contact", FOR_VISITOR, None, r#""email": "a@example.com""#),
+    ("view_page", FOR_VISITOR, None, r#""page": "https://shop.example/""#),
     ("reopen", FOR_VISITOR, None, ""),
     ("send", FOR_PARTICIPANTS, None, r#""text": "hello""#),
     ("typing", FOR_PARTICIPANTS, None, r#""typing": true"#),

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::mail::transcript::decide_transcript_request;
+use crate::visited_pages::visited_pages_activity;
 
 fn record_command(activity: Activity) -> Command {
     Command::RecordActivity(Box::new(activity))
@@ -58,4 +59,32 @@ fn visitor_cannot_mail_words_that_no_person_has_seen() {
     let request = |role| decide_transcript_request(&summary, &[], role, "a@b.example");
     assert_refused!(request(UserRole::Visitor), InvalidState);
     assert!(matches!(request(UserRole::Supervisor), Ok(Some(_))));
+}
+
+fn activity_of_pages(is_on: bool, pages: &[&str]) -> Option<Box<Activity>> {
+    let mut site = crate::site::SiteConfig::default();
+    site.widget.show_visited_pages = is_on;
+    let pages: Vec<String> = pages.iter().map(|page| (*page).to_owned()).collect();
+    visited_pages_activity(&site, Uuid::nil(), &pages)
+}
+
+#[test]
+fn visited_pages_are_optional_few_and_without_secrets() {
+    let pages = ["https://ada:secret@a.example/b c?key=secret#secret", "javascript:x", "http://d"];
+    assert_eq!(activity_of_pages(false, &pages), None);
+    let urls = |pages: &[&str]| activity_of_pages(true, pages).unwrap().value("urls").to_owned();
+    assert_eq!(urls(&pages), "https://a.example/b%20c http://d/");
+    assert_eq!(urls(&["http://a", "http://b"].repeat(50)).split(' ').count(), 20);
+}
+
+#[test]
+fn pages_are_recorded_while_live_and_up_to_a_limit() {
+    let view = Command::RecordActivity(activity_of_pages(true, &["http://a"]).unwrap());
+    let record = |chat: &mut Conversation| {
+        chat.try_command(&Origin::System, &view, 130).unwrap().events.len()
+    };
+    let (mut live, mut resolved) = (conversation_with_ann(), conversation_with_ann());
+    assert_eq!((0..110).map(|_| record(&mut live)).sum::<usize>(), 100);
+    resolved.try_command(&visitor_origin(), &Command::Resolve, 120).unwrap();
+    assert_eq!(record(&mut resolved), 0);
 }

@@ -96,6 +96,7 @@ fn start_request() -> StartRequest {
         first_message: None,
         customer: None,
         invitation: None,
+        visited_pages: None,
     }
 }
 

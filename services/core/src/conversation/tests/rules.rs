@@ -170,6 +170,19 @@ fn accepted_invitation_is_the_first_message() {
 }
 
 #[test]
+fn variants_are_spread_evenly_and_tag_the_conversation() {
+    let mut count_of_b = 0;
+    for name in (0..200).map(|number| format!("r{number}")) {
+        let rule = Rule::new(&name, RuleTrigger::Started, vec![message_action("a")]);
+        let chat = ChatWithRules::start(vec![Rule { variants: vec![english("b")], ..rule }], None);
+        let events = chat.described_events();
+        assert_eq!(events[4], format!("tags {name} ({})", events[3]));
+        count_of_b += u32::from(events[3] == "b");
+    }
+    assert!((75..125).contains(&count_of_b), "{count_of_b}");
+}
+
+#[test]
 fn replay_finds_when_new_rules_would_have_fired() {
     let mut chat = ChatWithRules::start(vec![], Some("refund"));
     chat.now_secs = 200;

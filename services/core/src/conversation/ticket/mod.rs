@@ -35,6 +35,8 @@ pub struct TicketState {
     #[serde(skip_serializing_if = "FieldValues::is_empty")]
     pub fields: FieldValues,
     pub removals: MessageRemovals,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub page_activities: Option<u8>,
 }
 
 impl TicketState {

@@ -1,7 +1,8 @@
-//! Daily counts of what happens with invitations and canned replies. A count names a rule and a
+//! Daily counts of goals, invitations and canned replies. A count names a rule and a
 //! day, never a person.
 
 mod comparison;
+pub mod goals;
 
 pub use comparison::{RateInterval, VariantCounts, VariantResult, compare_variants};
 
@@ -40,6 +41,12 @@ pub enum CountedStep {
     Started,
     /// An agent chose a canned reply or another macro.
     Used,
+    /// A browser became a member of a group whose goals are counted.
+    Joined,
+    /// A member reached the goal for the first time.
+    Reached,
+    /// The sum of the goal's values, in hundredths.
+    Value,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -49,9 +56,15 @@ pub struct RuleCountKey {
     /// Empty for a canned reply.
     pub variant: String,
     pub step: CountedStep,
+    /// Only `Reached` and `Value` have one.
+    pub goal: String,
 }
 
 impl RuleCountKey {
+    pub fn new(rule: &str, variant: &str, step: CountedStep, goal: &str) -> Self {
+        Self { rule: rule.into(), variant: variant.into(), step, goal: goal.into() }
+    }
+
     /// Only such keys are counted. Otherwise a stranger could fill the table with invented names.
     pub fn exists_in(&self, rules: &SiteRules) -> bool {
         rules.find_rule(&self.rule).is_some_and(|rule| match (self.step, rule.invitation()) {

@@ -42,6 +42,7 @@ impl MailedChat {
             first_message: None,
             customer: None,
             invitation: None,
+            visited_pages: None,
         });
         let (site, role, id) = ("shop".parse().unwrap(), UserRole::Visitor, Uuid::max());
         let visitor = Origin::Client(Principal { site, role, id, name: "".into(), is_bot: false });

@@ -1,6 +1,7 @@
 //! Checks that a rule's times and actions fit its trigger.
 
 use super::Problems;
+use frontdesk_core::conversation::MAX_TAG_BYTES;
 use frontdesk_core::queue::UnservedPolicy;
 use frontdesk_core::rules::{Question, QuestionKind, Rule, RuleAction, RuleTrigger};
 use frontdesk_core::site::schema::DurationText;
@@ -28,6 +29,17 @@ pub(super) fn check_trigger(problems: &mut Problems, rule: &Rule, site: &SiteCon
     }
     if rule.trigger == RuleTrigger::Due && !can_become_due(rule, &site.queues) {
         problems.refuse("on", "can never fire: no queue has such a target");
+    }
+    if !rule.variants.is_empty() {
+        let messages = rule.actions.iter().filter(|one| matches!(one, RuleAction::Message(_)));
+        let is_unfit = messages.count() != 1 || rule.trigger == RuleTrigger::Hand;
+        problems.refuse_if(
+            is_unfit,
+            "variants",
+            "variants need an automatic rule with one message",
+        );
+        let is_long = rule.variant_tag("a").len() > MAX_TAG_BYTES;
+        problems.refuse_if(is_long, "name", "a rule with variants needs a shorter name: 60 bytes");
     }
     problems.for_each("do", &rule.actions, |problems, action, _| {
         if let Some(reason) = ineffectiveness_reason(rule.trigger, action) {

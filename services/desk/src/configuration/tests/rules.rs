@@ -165,6 +165,8 @@ fn problems_of_rules_name_their_field() {
         ("after", "is missing", "on: unanswered, do: [notify]"),
         ("after", "can never fire", "on: late, when: { queue: [general] }, do: [notify]"),
         ("after", "can never fire", "on: late, after: 11m, when: { queue: [general] }, do: [notify]"),
+        ("variants", "one message", "on: started, do: [notify], variants: [{ en: B }]"),
+        ("variants", "automatic", "on: hand, do: [{ message: { en: A } }], variants: [{ en: B }]"),
         ("every", "only on visit", "on: started, every: 1d, do: [notify]"),
         ("do", "at least one", "on: started, do: []"),
         ("do", "more than 8", "on: hand, do: [resolve, resolve, resolve, resolve, resolve, resolve, resolve, resolve, resolve]"),

@@ -1,4 +1,4 @@
-//! Counts invitations and canned replies. It counts only rules and variants that exist, and never
+//! Counts goals, invitations and canned replies. It counts only names that exist, and never
 //! stores who called.
 
 use super::Handlers;
@@ -6,12 +6,17 @@ use crate::api::ApiState;
 use crate::api::calls::{Call, PublicCall};
 use crate::identity::auth::find_widget_site_checking_origin;
 use frontdesk_core::limits::Resource;
-use frontdesk_core::rules::counts::{CountedStep, RuleCountKey};
+use frontdesk_core::rules::counts::goals::GoalReport;
+use frontdesk_core::rules::counts::{CountedStep, RuleCount, RuleCountKey};
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, SiteConfig};
 
+const MAX_GOAL_VALUE: f64 = 1e9;
+const MAX_GOAL_GROUPS: usize = 32;
+
 pub(super) fn add_handlers(handlers: &mut Handlers) {
     handlers.public.add(count_invitation);
+    handlers.public.add(count_goal);
     handlers.signed_in.add(count_canned_reply_use);
 }
 
@@ -30,9 +35,37 @@ async fn count_invitation(
             return Err(ApiError::invalid_field("step", "is missing"));
         }
     };
-    let key = RuleCountKey { rule: request.rule, variant: request.variant, step };
+    let key = RuleCountKey::new(&request.rule, &request.variant, step, "");
     count_existing_rule(&call, &site, key)?;
     Ok(v1::CountInvitationResponse {})
+}
+
+async fn count_goal(
+    call: PublicCall,
+    request: v1::CountGoalRequest,
+) -> Result<v1::CountGoalResponse, ApiError> {
+    let v1::CountGoalRequest { site_key, goal, value, groups } = request;
+    let site = find_widget_site_checking_origin(&call, &site_key, call.page.as_ref()).await?;
+    call.limiter.spend(Resource::InvitationCounts, &call.peer.anonymous_requester(), 1)?;
+    if !site.widget.goals.iter().any(|known| goal.is_empty() || *known == goal) {
+        return Err(ApiError::NotFound("goal".into()));
+    }
+    if !(0.0..=MAX_GOAL_VALUE).contains(&value) {
+        return Err(ApiError::invalid_field("value", "must be 0 to 1,000,000,000"));
+    }
+    if groups.len() > MAX_GOAL_GROUPS {
+        return Err(ApiError::invalid_field("groups", "takes at most 32"));
+    }
+    let mut counts = Vec::<RuleCount>::new();
+    for v1::GoalGroup { rule, variant, is_repeat } in &groups {
+        let report = GoalReport { goal: &goal, value, rule, variant, is_repeat: *is_repeat };
+        counts.extend(report.to_counts(&site.rules));
+    }
+    // A group that is named twice counts once.
+    counts.sort();
+    counts.dedup();
+    counts.into_iter().for_each(|count| call.rule_counter.add_count(site.id.clone(), count));
+    Ok(v1::CountGoalResponse {})
 }
 
 async fn count_canned_reply_use(
@@ -40,7 +73,7 @@ async fn count_canned_reply_use(
     request: v1::CountCannedReplyUseRequest,
 ) -> Result<v1::CountCannedReplyUseResponse, ApiError> {
     let site = call.deps.load_site(call.site()).await?;
-    let key = RuleCountKey { rule: request.rule, variant: String::new(), step: CountedStep::Used };
+    let key = RuleCountKey::new(&request.rule, "", CountedStep::Used, "");
     count_existing_rule(&call, &site, key)?;
     Ok(v1::CountCannedReplyUseResponse {})
 }
@@ -53,6 +86,6 @@ fn count_existing_rule(
     if !key.exists_in(&site.rules) {
         return Err(ApiError::NotFound("rule or variant".into()));
     }
-    shared.rule_counter.count_once(site.id.clone(), key);
+    shared.rule_counter.add_count(site.id.clone(), RuleCount { key, count: 1 });
     Ok(())
 }

@@ -8,6 +8,7 @@ use crate::api::streams::{AnswerStream, stopping_error};
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
+use frontdesk_core::visited_pages::VISITED_PAGES_ACTIVITY;
 use frontdesk_proto::convert::summary_to_conversation_state;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, AttachmentFilter, AttachmentRecord};
@@ -59,10 +60,11 @@ async fn export_customer(
     Ok(AnswerStream { download: Some(download), ..AnswerStream::new(stream) })
 }
 
-/// Only the staff sees a transcription, but it has the customer's words.
+/// Only the staff sees transcriptions and visited pages, but they are about the customer.
 fn is_customers_data(event: &v1::Event) -> bool {
+    let kinds = ["transcription", VISITED_PAGES_ACTIVITY];
     event.audience() == v1::Audience::Public
-        || matches!(&event.body, Some(v1::event::Body::Activity(a)) if a.kind == "transcription")
+        || matches!(&event.body, Some(v1::event::Body::Activity(a)) if kinds.contains(&&*a.kind))
 }
 
 async fn send_conversation_pages(

@@ -118,6 +118,7 @@ fn stored_bytes(frame: &ClientFrame) -> usize {
             | Request::Start(_)
             | Request::Rate(_)
             | Request::ProvideContact(_)
+            | Request::ViewPage(_)
             | Request::AddNote(_)
             | Request::Whisper(_)
             | Request::Transfer(_)

@@ -11,6 +11,7 @@ use frontdesk_core::ids::{ClientMsgId, ConversationId, QueueId, Seq};
 use frontdesk_core::principal::Origin;
 use frontdesk_core::queue::routes::{self, VisitContext};
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_core::visited_pages::visited_pages_activity;
 use frontdesk_proto::convert::accepted_invitation_from_proto;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::{ApiError, CommandEnvelope, SiteConfig};
@@ -143,6 +144,7 @@ fn build_start_request(
         first_message,
         customer,
         invitation: request.invitation.as_deref().map(accepted_invitation_from_proto),
+        visited_pages: visited_pages_activity(site, Uuid::nil(), &request.visited_pages),
     })
 }
 

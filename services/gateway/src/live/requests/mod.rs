@@ -86,6 +86,7 @@ fn execute_request(client: &Arc<ConnectedClient>, request: Request) -> RequestEx
         Request::Rate(r) => visitor::rate_conversation(client, r),
         Request::Reopen(r) => visitor::reopen_conversation(client, &r.conversation_id),
         Request::ProvideContact(r) => visitor::provide_contact_details(client, r),
+        Request::ViewPage(r) => visitor::record_page_view(client, r),
         Request::MailTranscript(r) => mail_transcript::request_transcript_mail(client, r),
         Request::Send(r) => match &r.answer {
             Some(answer) => rules::send_answer(client, &r, answer),

@@ -2,7 +2,7 @@
 
 use super::conversation_opening::submit_opening_command;
 use super::conversation_start::{self, NewConversation};
-use super::{RequestAnswer, RequestExecution, submit_for_done};
+use super::{RequestAnswer, RequestExecution, submit_command_envelope, submit_for_done};
 use crate::deps::{COMMAND_DEADLINE, with_deadline};
 use crate::identity::customers::check_anonymous_visitors_allowed;
 use crate::identity::visitor_blocks::check_visitor_not_blocked;
@@ -12,9 +12,11 @@ use frontdesk_core::ids::ConversationId;
 use frontdesk_core::limits::Resource;
 use frontdesk_core::limits::start_throttle::{ArrivalStep, TimedRequest};
 use frontdesk_core::principal::Origin;
+use frontdesk_core::visited_pages::visited_pages_activity;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::{ApiError, CommandEnvelope};
 use std::sync::Arc;
+use uuid::Uuid;
 
 const CHAT_START_RESOURCES: [Resource; 2] = [Resource::HourlyChatStarts, Resource::ChatStarts];
 
@@ -48,6 +50,25 @@ pub(super) fn rate_conversation(
         // A resolved conversation takes a rating, and its comment reaches the staff.
         check_visitor_not_blocked(&client.shared, client.principal()).await?;
         submit_for_done(&client, id, rate).await
+    }))
+}
+
+pub(super) fn record_page_view(
+    client: &Arc<ConnectedClient>,
+    request: v1::ViewPage,
+) -> Result<RequestExecution, ApiError> {
+    client.require_visitor()?;
+    let (client, conversation) = (client.clone(), request.conversation_id.parse()?);
+    Ok(RequestExecution::ordered(async move {
+        // The system is the author, so only this call refuses a stranger.
+        client.load_conversation_summary(conversation).await?;
+        let site = client.shared.deps.load_site(&client.principal().site).await?;
+        if let Some(activity) = visited_pages_activity(&site, Uuid::now_v7(), &[request.page]) {
+            let command = Command::RecordActivity(activity);
+            let envelope = CommandEnvelope { conversation, origin: Origin::System, command };
+            submit_command_envelope(&client, envelope).await?;
+        }
+        Ok(Some(Frame::Done(v1::Done {})))
     }))
 }
 

@@ -1,0 +1,94 @@
+//! Compares groups of visitors. Goals come from the anonymous counts of browsers. Ratings come from
+//! the reports, by the tags that the variants of a message leave.
+
+use super::report::MAX_REPORT_ROWS;
+use super::rule_counts::variant_result_to_proto;
+use crate::api::Call;
+use crate::error::DeskError;
+use frontdesk_core::inbox::ListFact;
+use frontdesk_core::rules::counts::CountedStep::{Joined, Reached, Value};
+use frontdesk_core::rules::counts::goals::{HUNDREDTHS, SITE_GROUPS};
+use frontdesk_core::rules::counts::{RuleCountKey, UtcDay, VariantCounts, compare_variants};
+use frontdesk_core::statistics::CountStatistic::{Rated, Satisfied};
+use frontdesk_core::statistics::{Dimension, StatisticsTable};
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_proto::v1;
+use frontdesk_store::desk::damaged_report_error;
+use std::collections::BTreeMap;
+
+/// A group's size, its successes, and their value in hundredths.
+type GroupFigures = [u64; 3];
+
+pub(super) async fn get_goal_results(
+    call: Call,
+    request: v1::GetGoalResultsRequest,
+) -> Result<v1::GetGoalResultsResponse, DeskError> {
+    let (from, to) =
+        call.statistics.parse_statistics_period(request.from.as_ref(), request.to.as_ref())?;
+    let site = call.statistics.load_site_config(call.site()).await?;
+    let days = UtcDay::containing(from)..=UtcDay::containing(to - Millis::new(1));
+    let sums = call.desk.store.sum_rule_counts(call.site(), days).await?;
+    let sums: BTreeMap<_, _> = sums.into_iter().map(|sum| (sum.key, sum.count)).collect();
+    let ratings = match site.rules.rules.iter().all(|rule| rule.variants.is_empty()) {
+        true => BTreeMap::new(),
+        false => count_ratings_by_tag(&call, (from, to)).await?,
+    };
+    let compare_goal = |rule: &str, goal: &str, variants: &[&str]| {
+        compare_groups(rule, goal, variants, |variant| {
+            [(Joined, ""), (Reached, goal), (Value, goal)].map(|(step, goal)| {
+                sums.get(&RuleCountKey::new(rule, variant, step, goal)).copied().unwrap_or(0)
+            })
+        })
+    };
+    let goals = &site.widget.goals;
+    let mut comparisons: Vec<_> = goals.iter().map(|g| compare_goal("", g, &SITE_GROUPS)).collect();
+    for rule in &site.rules.rules {
+        let variants = rule.variant_names();
+        if variants.len() > 1 {
+            comparisons.extend(goals.iter().map(|goal| compare_goal(&rule.name, goal, &variants)));
+        }
+        if !rule.variants.is_empty() {
+            comparisons.push(compare_groups(&rule.name, "", &variants, |variant| {
+                let digest = ListFact::Tag.with_value(rule.variant_tag(variant)).0.to_string();
+                ratings.get(&digest).copied().unwrap_or_default()
+            }));
+        }
+    }
+    Ok(v1::GetGoalResultsResponse { comparisons })
+}
+
+/// The keys are the digests of the tags.
+async fn count_ratings_by_tag(
+    call: &Call,
+    period: (Timestamp, Timestamp),
+) -> Result<BTreeMap<String, GroupFigures>, DeskError> {
+    let mut tables = [StatisticsTable::new(vec![Dimension::Tag])];
+    call.desk.store.fill_report_tables(call.site(), period, &mut tables, MAX_REPORT_ROWS).await?;
+    let ratings = tables[0].rows().map(|found| {
+        let (mut key, row) = found?;
+        Some((key.pop()?, [row.count_of(Rated), row.count_of(Satisfied), 0]))
+    });
+    Ok(ratings.collect::<Option<_>>().ok_or_else(damaged_report_error)?)
+}
+
+fn compare_groups(
+    rule: &str,
+    goal: &str,
+    variants: &[&str],
+    figures_of: impl Fn(&str) -> GroupFigures,
+) -> v1::GroupComparison {
+    let counts = variants.iter().map(|&variant| {
+        let [shown, started, _] = figures_of(variant);
+        VariantCounts { variant: variant.into(), shown, clicked: 0, started }
+    });
+    let results = compare_variants(&counts.collect::<Vec<_>>());
+    let groups = results.into_iter().map(variant_result_to_proto).map(|result| v1::GroupResult {
+        value: figures_of(&result.variant)[2] as f64 / HUNDREDTHS,
+        variant: result.variant,
+        size: result.shown,
+        successes: result.started,
+        rate: result.chat_rate,
+        better_than: if rule.is_empty() { Vec::new() } else { result.better_than },
+    });
+    v1::GroupComparison { rule: rule.into(), goal: goal.into(), groups: groups.collect() }
+}
