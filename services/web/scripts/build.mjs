@@ -2,6 +2,7 @@
 //   widget/loader.js                  a classic script for the tag
 //   widget/app.js, widget/texts/*.js  modules that the loader imports
 //   widget/invitations.js             a module for sites that have invitations
+//   widget/visits.js                  a module for sites that count goals or show visited pages
 //   widget/markdown.js                a module that the app imports for the first Markdown
 //   widget/help-*, docs/              the parts of the help centre and of the handbook
 //   index.html, assets/               the workspace
@@ -27,6 +28,14 @@ const WORKSPACE_CHUNKS = [
   { debugName: "texts", name: (id) => INBOX_TEXTS.exec(id)?.[1] },
 ];
 
+const STAFF_FRAMES =
+  /^ +\w+: decode(Team|MacroList|AgentState|(Viewing|Offer\w*|Assignment|Invitation|Mention|Inbox|Board|VisitorPresence)Push),$/gm;
+/** A visitor never gets these frames, so the widget needs no decoders for them. */
+const withoutStaffFrames = {
+  name: "without-staff-frames",
+  transform: (code, id) => (id.endsWith("/decoders.js") ? code.replace(STAFF_FRAMES, "") : null),
+};
+
 /** Builds one self-contained script of the widget. */
 function buildScript(name, entry, format) {
   return build({
@@ -34,6 +43,8 @@ function buildScript(name, entry, format) {
     root,
     logLevel: "warn",
     json: { stringify: false },
+    plugins: [withoutStaffFrames],
+    resolve: { alias: { "../createLucideIcon.mjs": `${root}/src/widget/plain-icon.ts` } },
     build: {
       target: [target, "safari15.4", "chrome100", "firefox100"],
       outDir: "dist/widget",
@@ -47,7 +58,7 @@ function buildScript(name, entry, format) {
       },
       // Vite keeps the white space of a module, because it expects another build to follow.
       rolldownOptions: {
-        output: { minify: true, paths: { marked: "./markdown.js" } },
+        output: { minify: true, comments: false, paths: { marked: "./markdown.js" } },
         external: ["marked"],
       },
     },
@@ -97,6 +108,7 @@ await rm(`${root}/dist`, { recursive: true, force: true });
 await buildScript("loader", "src/widget/loader/main.ts", "iife");
 await buildScript("app", "src/widget/app.tsx", "es");
 await buildScript("invitations", "src/widget/invitations/inviter.ts", "es");
+await buildScript("visits", "src/widget/visits/visit-recorder.ts", "es");
 await buildScript("markdown", fileURLToPath(import.meta.resolve("marked")), "es");
 await buildScript("help-page", "src/help/help-page.ts", "iife");
 await buildTexts();

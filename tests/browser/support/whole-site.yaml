@@ -41,4 +41,4 @@ rules:
     do: [{ mail: thanks }, { ask: rating }]
   - { name: Late, on: due, when: { target: [answer], outside: day }, do: [{ ask: offers }, { queue: general }] }
   - { name: Agreed, on: answered, when: { question: [offers], answer: ["yes"] }, do: [{ snooze: 1d }] }
-  - { name: Happy, on: answered, when: { score: 5 }, do: [{ message: *hi }, resolve] }
+  - { name: Happy, on: answered, when: { score: 5 }, do: [{ message: *hi }, resolve], variants: [*hi] }

@@ -36,6 +36,11 @@ export class Chat extends Conversation {
     return this.deliver({ mailTranscript: { conversationId: this.id, email } });
   }
 
+  /** Tells the staff of a live chat which page the visitor has opened. A failure is ignored. */
+  viewPage(page: string): void {
+    this.host.request({ viewPage: { conversationId: this.id, page } }).catch(() => {});
+  }
+
   /** Leaves an e-mail address or a telephone number, and optionally a question. */
   provideContact(contact: ContactProvided): Delivery {
     return this.deliver({ provideContact: { ...contact, conversationId: this.id } });

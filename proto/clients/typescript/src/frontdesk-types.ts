@@ -61,6 +61,8 @@ export interface StartOptions {
   attributes?: Record<string, string> | undefined;
   /** The address of the page. The client never reads it from `location` by itself. */
   page?: string | undefined;
+  /** The last 20 addresses up to `page`, for sites with `widget.show_visited_pages`. */
+  visitedPages?: string[] | undefined;
   /** A BCP 47 tag, such as `de-CH`. */
   language?: string | undefined;
   /** The visitor's time zone, such as `Europe/Zurich`. The agent sees the local time. */

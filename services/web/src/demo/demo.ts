@@ -26,4 +26,25 @@ async function addChatWidget(): Promise<void> {
   document.head.append(script);
 }
 
+/** A product's link leads to the checkout, where an order reaches the goal `purchase`. */
+function showCheckout(link: HTMLAnchorElement): void {
+  const [checkout, price] = [document.getElementById("checkout"), link.dataset.price];
+  const [status, button] = [checkout?.querySelector("p"), checkout?.querySelector("button")];
+  if (!checkout || !status || !button) return;
+  document.querySelector(".hero")?.remove();
+  checkout.hidden = false;
+  status.textContent = `${link.parentElement?.querySelector("h2")?.textContent} for €${price}`;
+  button.onclick = () => {
+    window.frontdesk?.("goal", "purchase", Number(price));
+    status.textContent = "Thank you. The workspace counts this order under Reports, in Goals.";
+    button.remove();
+  };
+}
+
+const queuedCalls: unknown[] = [];
+window.frontdesk = Object.assign((...call: unknown[]) => queuedCalls.push(call), {
+  q: queuedCalls,
+});
+for (const link of document.querySelectorAll<HTMLAnchorElement>("[data-price]"))
+  if (link.search === location.search) showCheckout(link);
 void addChatWidget();

@@ -1,6 +1,7 @@
 // The interface between the loader and the app. A page that stays open during an upgrade loads a
 // newer app into its older loader, so changes may only add members.
 
+import type { VisitRecorder } from "./visits/visit-recorder";
 import type { WidgetDocument } from "./widget-document";
 import type { WidgetTexts } from "./widget-texts";
 
@@ -84,6 +85,8 @@ export interface WidgetHost {
   readonly portal?: PortalLink | undefined;
   /** The first line of the next chat. */
   readonly invitation: AcceptedInvitation | undefined;
+  /** Loads only for sites that count goals or show visited pages. It never rejects. */
+  readonly visits?: Promise<VisitRecorder | undefined> | undefined;
   addStyles(css: string): void;
   open(): void;
   close(): void;
@@ -121,6 +124,7 @@ export interface InviterHost
     | "isOpen"
     | "siteDocument"
     | "preview"
+    | "visits"
     | "addStyles"
     | "launcher"
     | "open"

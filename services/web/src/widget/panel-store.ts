@@ -22,6 +22,7 @@ import { postAnonymously } from "./post-anonymously";
 import { SiteStorage } from "./site-storage";
 import en from "./texts/en.json";
 import { isVisitorBlocked } from "./use-delivery";
+import type { VisitRecorder } from "./visits/visit-recorder";
 import { imageUrl } from "./widget-document";
 import type { WidgetTexts } from "./widget-texts";
 
@@ -41,6 +42,7 @@ export class PanelStore extends ObservableStore {
   readonly #unsubscribeFromClient: () => void;
   #unsubscribeFromChat: (() => void) | undefined;
   #knowsPerson = false;
+  #visits: VisitRecorder | undefined;
   #draftOwner: string | undefined;
   #followedInvitation: AcceptedInvitation | undefined;
   #isAtHome = false;
@@ -90,6 +92,10 @@ export class PanelStore extends ObservableStore {
     this.#unsubscribeFromClient = this.desk.subscribe(() => this.#handleClientChange());
     this.#handleClientChange();
     if (portal) void this.desk.openChat(portal.conversationId);
+    void host.visits?.then((visits) => {
+      this.#visits = visits;
+      if (visits) visits.findChat = () => this.desk.state.chat;
+    });
   }
 
   get texts(): WidgetTexts {
@@ -244,6 +250,7 @@ export class PanelStore extends ObservableStore {
         quickReply,
         name: name.trim(),
         channel: "web",
+        visitedPages: this.#visits?.takePages(),
         timeZone: Intl.DateTimeFormat().resolvedOptions().timeZone,
         invitation: invitation && { rule: invitation.rule, variant: invitation.variant },
         consentVersion,

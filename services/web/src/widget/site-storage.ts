@@ -3,7 +3,7 @@
 import { clearBrowserStorage } from "@frontdesk/client";
 import { readStoredText, writeStoredText } from "../ui/browser-storage";
 
-const TAB_VALUES = ["panel-open", "tracked"] as const;
+const TAB_VALUES = ["panel-open", "tracked", "pages"] as const;
 type ValueName =
   | (typeof TAB_VALUES)[number]
   | "token"
@@ -12,6 +12,7 @@ type ValueName =
   | "seen"
   | "chimed"
   | "dismissed"
+  | "goals"
   | "invitations";
 
 export class SiteStorage {

@@ -5,6 +5,7 @@ import {
   type Decoded,
   type Decoder,
   decodeString,
+  listDecoder,
   mapDecoder,
   messageDecoder,
 } from "@frontdesk/client/decode";
@@ -24,6 +25,7 @@ const CHECKED_MEMBERS = {
   theme: patternDecoder<"light" | "dark">(/^(light|dark)$/),
   logo: decodeImage,
   team_picture: decodeImage,
+  goals: listDecoder(decodeString),
   /** By language, and then by the key in `texts/en.json`. */
   texts: mapDecoder(mapDecoder(decodeString)),
   /** The code for invitations decodes them. Only sites that have some load it. */

@@ -152,6 +152,7 @@ class PageInviter implements Inviter {
     this.#allowsVisitRules = false;
     for (const name of rule.event ?? []) this.#host.eventTimesMs.delete(name);
     this.#count(rule.rule, variant.name, "INVITATION_STEP_SHOWN");
+    void this.#host.visits?.then((visits) => visits?.goals.noteGreeting(rule.rule, variant.name));
     this.#shown = variant.text && { rule, variant };
     this.#bubble.show(this.#shownText);
   }

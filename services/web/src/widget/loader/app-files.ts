@@ -20,6 +20,10 @@ export class AppFiles {
     return this.#importFile("invitations.js");
   }
 
+  loadVisits(): Promise<typeof import("../visits/visit-recorder")> {
+    return this.#importFile("visits.js");
+  }
+
   async loadTexts(textsLanguage: string): Promise<Partial<WidgetTexts>> {
     if (textsLanguage === "en") return {};
     return (await this.#importFile<{ default: WidgetTexts }>(`texts/${textsLanguage}.js`)).default;

@@ -41,6 +41,10 @@ const CALLS: Record<string, CallHandler> = {
     isPlainObject(changes) ? widget.set(changes) : 'an object, such as { theme: "dark" }',
   track: (widget, name, value = true) =>
     typeof name === "string" && name ? widget.track(name, value) : "a name and a value",
+  goal: (widget, name, value = 0) =>
+    typeof name === "string" && typeof value === "number" && value >= 0 && value <= 1e9
+      ? widget.countGoal(name, value)
+      : "a name, and perhaps a number from 0 to 1e9",
   on: listenerCall("addListener"),
   off: listenerCall("removeListener"),
   preview: (widget, draft, content) =>

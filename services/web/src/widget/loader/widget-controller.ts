@@ -62,6 +62,7 @@ export class WidgetController implements WidgetHost, InviterHost {
   siteDocument: WidgetDocument = {};
   preview: PreviewContent | undefined;
   invitation: AcceptedInvitation | undefined;
+  visits: WidgetHost["visits"];
 
   constructor(baseUrl: string, siteKey: string, nonce: string | undefined) {
     this.baseUrl = baseUrl;
@@ -87,7 +88,13 @@ export class WidgetController implements WidgetHost, InviterHost {
       this.#refresh();
     };
     setTimeout(stopWaiting, MAX_DOCUMENT_WAIT_MS);
-    void this.loadDocument().then(stopWaiting);
+    this.visits = this.loadDocument().then(async () => {
+      stopWaiting();
+      const { goals, show_visited_pages } = this.siteDocument;
+      if (!goals?.[0] && !show_visited_pages) return undefined;
+      const module = await this.#files.loadVisits().catch(() => undefined);
+      return module && new module.VisitRecorder(this);
+    });
   }
 
   /** Shows the widget. The page's queued calls have been applied by now. */
@@ -118,6 +125,13 @@ export class WidgetController implements WidgetHost, InviterHost {
     this.#storage.write("tracked", `${new URLSearchParams(this.#tracked)}`);
     if (value !== null) this.eventTimesMs.set(name, Date.now());
     this.#inviter?.update();
+  }
+
+  countGoal(name: string, value: number): void {
+    void this.visits?.then((visits) => {
+      if (this.siteDocument.goals?.includes(name)) visits?.goals.reach(name, value);
+      else this.reportProblem("invalid-call", `The site's settings have no goal "${name}".`);
+    });
   }
 
   identify(source: CustomerJwtSource): void {

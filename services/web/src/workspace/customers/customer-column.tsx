@@ -4,6 +4,7 @@ import "./customers.css";
 import { type Consent, parseTimestampMs, type SignedCustomer } from "@frontdesk/client/staff";
 import { ArrowUpRightIcon } from "lucide-preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
+import { parseWebAddress } from "../../ui/links";
 import { useCurrentTime } from "../../ui/observable-store";
 import { routeHref } from "../app/router";
 import { CustomerCard } from "../cards";
@@ -80,6 +81,7 @@ function ColumnSections({ id, chat }: { id: string; chat: StaffChat }) {
             )}
           </FoldingSection>
         ))}
+      <PagesSection chat={chat} />
       {chat.customer && <SignedSection customer={chat.customer} />}
       <FoldingSection id="history" title={t("otherConversations")}>
         {isSettled ? (
@@ -144,6 +146,42 @@ function VisitSection({ chat }: { chat: StaffChat }) {
       <PropertyList rows={rows} />
     </FoldingSection>
   );
+}
+
+/** The newest page comes first. Only the last page of an activity has a known time. */
+function PagesSection({ chat }: { chat: StaffChat }) {
+  const now = useCurrentTime(60_000);
+  const visits = chat.events.flatMap(({ activity, at }) => {
+    const urls = (activity?.kind === "visited_pages" && activity.data?.urls?.split(" ")) || [];
+    return urls.map((url, index) => ({ url, at: index === urls.length - 1 && at }));
+  });
+  const pages = visits.filter(({ url }, index) => url !== visits[index - 1]?.url).reverse();
+  if (pages.length === 0) return null;
+  return (
+    <FoldingSection id="pages" title={t("visitedPages")} count={pages.length}>
+      <dl class="properties">
+        {pages.map(({ url, at }, index) => (
+          <Property key={index} name={at ? formatMoment(Date.parse(at), now) : t("beforeChat")}>
+            <a
+              class="truncated"
+              title={url}
+              href={parseWebAddress(url)}
+              target="_blank"
+              rel="noreferrer"
+            >
+              {shortenAddress(url, chat.startPageUrl)}
+            </a>
+          </Property>
+        ))}
+      </dl>
+    </FoldingSection>
+  );
+}
+
+/** The column is narrow, so an address shows its host only if the chat started on another one. */
+function shortenAddress(url: string, startUrl = ""): string {
+  const [, , host, ...path] = url.split("/");
+  return `${path[0] && host === startUrl.split("/")[2] ? "" : host}/${path.join("/")}`;
 }
 
 function consentText({ version = "?", acceptedAt }: Consent, now: number): string {

@@ -3,6 +3,7 @@
 import { ChartColumnIcon } from "lucide-preact";
 import { useMemo } from "preact/hooks";
 import { usePageTitle, useRoute } from "../app/router";
+import { GoalsView } from "../goals/goals-view";
 import { Card, EmptyState, LoadFailure, Loading, Page, Tabs } from "../kit";
 import { useStaffStore, useTeam } from "../store/use-workspace";
 import { ComparedTotals, PlotCard } from "./compared-figures";
@@ -25,8 +26,9 @@ import { type ComparedReport, useComparedReport, useReport } from "./use-report"
 import { WeekGrid } from "./week-grid";
 import "./reports.css";
 
-const TABS = ["overview", "ratings", "assistant", "staffing", "replay"] as const;
+const TABS = ["overview", "ratings", "assistant", "goals", "staffing", "replay"] as const;
 const MEASURED_VIEWS = { overview: Overview, ratings: Ratings, assistant: AssistantReport };
+const isMeasured = (tab: string): tab is keyof typeof MEASURED_VIEWS => tab in MEASURED_VIEWS;
 /** So many of the first figures have a tile. */
 const MAIN_FIGURE_COUNT = 8;
 
@@ -45,7 +47,8 @@ export function ReportsPage() {
     return (
       <Page wide title={t("title")}>
         <Tabs label={t("title")} current={tab} tabs={tabs} />
-        {tab !== "staffing" && tab !== "replay" && <MeasuredView scope={scope} tab={tab} />}
+        {isMeasured(tab) && <MeasuredView scope={scope} tab={tab} />}
+        {tab === "goals" && <GoalsView query={route.query} nowMs={store.serverTimeMs()} />}
         {tab === "staffing" && <StaffingView timeZone={scope.period.timeZone} />}
         {tab === "replay" && <ReplayView scope={scope} />}
       </Page>

@@ -38,6 +38,7 @@ export function ruleActionsText(actions: readonly string[] = []): string {
 export function isShownAsNotice(event: ConversationEvent, previous?: ConversationEvent): boolean {
   const { offered, released, queued, alarmRaised, rated, contactProvided } = event;
   return !(
+    event.activity?.kind === "visited_pages" ||
     event.activity?.kind === "mail_copies" ||
     (event.activity?.data?.content === "copy" && event.activity.data.state === "sent") ||
     ((rated || contactProvided) && previous?.message?.answer && previous.at === event.at) ||

@@ -1,12 +1,12 @@
 // The rules that act in chats: their list, and the form of one.
 
 import { ZapIcon } from "lucide-preact";
-import { Card, DurationField, EmptyState, FieldRow, Page, SelectField } from "../kit";
+import { Card, DurationField, EmptyState, FieldRow, ListEditor, Page, SelectField } from "../kit";
 import { useDocument } from "../settings-store";
 import { t as common } from "../texts";
 import { ActionFields } from "./action-fields";
 import { ConditionFields } from "./condition-fields";
-import { EditorPage, RuleNameField, RuleSwitch } from "./form-parts";
+import { EditorPage, RuleNameField, RuleSwitch, VisitorTextField } from "./form-parts";
 import { AddButton, ItemRow, MoveButtons, TemplateCard, useListedRules } from "./list-parts";
 import {
   abilitiesOf,
@@ -77,6 +77,7 @@ function RuleList({ trial }: { trial: RuleTrial }) {
   );
 }
 
+const VARIANT_LETTERS = "BCD";
 const TRIGGER_OPTIONS = Object.keys(CHAT_TRIGGERS)
   .filter(isChatTrigger)
   .map((value) => ({ value, label: t(`trigger.${value}`) }));
@@ -95,6 +96,7 @@ function RuleForm({ open, trial }: { open: OpenItem<Rule>; trial: RuleTrial }) {
     ...["name", "on", ...(delay ? ["after"] : [])].map((member) => [member]),
     ...Object.keys(rule.when ?? {}).map((name) => ["when", name]),
     ...(rule.do ?? []).map((_, index) => ["do", index]),
+    ...(rule.variants ?? []).map((_, index) => ["variants", index]),
   ];
   return (
     <EditorPage
@@ -139,7 +141,33 @@ function RuleForm({ open, trial }: { open: OpenItem<Rule>; trial: RuleTrial }) {
       <Card title={t("then")}>
         <ActionFields path={[...path, "do"]} allowed={actions} />
       </Card>
+      {(rule.variants || (text && rule.on !== "hand")) && <VariantsCard open={open} />}
       {rule.on !== "hand" && <RuleTrialCard trial={trial} rule={rule} />}
     </EditorPage>
+  );
+}
+
+function VariantsCard({ open: { item, path } }: { open: OpenItem<Rule> }) {
+  const document = useDocument();
+  const label = (index: number) => t("variant", { letter: VARIANT_LETTERS.charAt(index) });
+  const hasRoom = (item.variants?.length ?? 0) < VARIANT_LETTERS.length;
+  return (
+    <Card title={common("field.variants")} description={common("help.variants")}>
+      <ListEditor<LocalizedText>
+        value={item.variants}
+        onChange={(variants) => document.set([...path, "variants"], variants)}
+        itemLabel={(_, index) => label(index)}
+        addLabel={t("addWording")}
+        {...(hasRoom && { createItem: () => ({}) })}
+        renderItem={(_, index) => (
+          <VisitorTextField
+            label={label(index)}
+            textPath={[...path, "variants", index]}
+            multiline
+            canUseName
+          />
+        )}
+      />
+    </Card>
   );
 }

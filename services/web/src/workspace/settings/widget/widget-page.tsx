@@ -26,6 +26,8 @@ export function WidgetPage() {
           <Setting path={["widget", "hide_reply_time"]} />
           <Setting path={["widget", "hide_microphone"]} />
           <Setting path={["widget", "show_typing_text"]} />
+          <Setting path={["widget", "show_visited_pages"]} />
+          <Setting path={["widget", "goals"]} placeholder="purchase" />
         </Card>
       </div>
     </Page>
