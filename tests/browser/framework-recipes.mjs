@@ -187,3 +187,35 @@ test("the Shopify recipe signs a JWT in Liquid", async (t) => {
     });
   await checkServerRenderedShop(await openShop(t, render));
 });
+
+test("Weebly's footer code shows the chat", async (t) => {
+  const { url, page } = await openShop(t, async () => PAGE_START + (await readRecipe("weebly", "Footer Code")));
+  await expectAnonymousChat(page, url);
+});
+
+test("Wix's custom code shows the chat and reports a purchase", async (t) => {
+  await frontdesk.callAs("supervisor", "ApplyConfiguration", { document: "widget: { goals: [purchase] }" });
+  const code = (await readRecipe("wix", "Frontdesk")) + (await readRecipe("wix", "Frontdesk goals"));
+  const { url, page } = await openShop(t, () => PAGE_START + code);
+  await expectAnonymousChat(page, url);
+  const report = page.waitForRequest((request) => request.postData()?.includes('"goal":"purchase"'));
+  await page.evaluate(() => {
+    window.wixDevelopersAnalytics = { register: (_, listener) => listener("Purchase", { revenue: 12.5 }) };
+    dispatchEvent(new Event("wixDevelopersAnalyticsReady"));
+  });
+  assert.equal((await report).postDataJSON().value, 12.5);
+});
+
+test("the page for a web view asks the app for its customer, and to close", async (t) => {
+  for (const bridge of ["app = { postMessage: toApp }", "webkit = { messageHandlers: { app: { postMessage: toApp } } }"]) {
+    const { url, page } = await openShop(t, () => readRecipe("web-view", "app-chat.html"));
+    const jwt = await (await fetch(`${url}/chat-identity`, { headers: { cookie: "session=bob" } })).text();
+    const messages = [];
+    await page.exposeFunction("toApp", (message) => messages.push(message) && jwt);
+    await page.addInitScript(`window.${bridge}`);
+    await page.goto(url);
+    await page.getByText(`Hi ${NAMES.bob}`).waitFor();
+    await page.getByLabel("How can we help?").press("Escape");
+    await retryUntilPassing(() => assert.ok(messages.includes("close")));
+  }
+});
