@@ -26,7 +26,7 @@ describe("decodeServerBatch", () => {
   it("decodes all members of a valid batch", () => {
     // A file without an id and a macro without a name are ignored. Missing minutes become 0.
     fc.assert(
-      fc.property(anySchemaMessage("ServerBatch", ["id", "name", "minutes"]), (batch) => {
+      fc.property(anySchemaMessage("ServerBatch", ["id", "name", "minutes", "title"]), (batch) => {
         expect(decodeServerBatch(batch)).toEqual(batch);
       }),
     );
