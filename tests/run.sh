@@ -6,7 +6,7 @@ set -uo pipefail
 cd "$(dirname "$0")/.."
 
 usual_suites=(unit server simulation cluster pages chart python channels browser)
-slow_suites=(seeds faults channel-kills mail-servers partitions full-disk attacks api on-call models recipes examples kube benchmarks)
+slow_suites=(seeds faults channel-kills mail-servers partitions full-disk attacks api on-call relay models recipes examples kube benchmarks)
 case "$*" in
   "") suites=("${usual_suites[@]}") ;;
   all) suites=("${usual_suites[@]}" "${slow_suites[@]}") ;;
@@ -85,6 +85,7 @@ run_suite() {
     examples) tests/python/run.sh --junitxml="$report" -k http_example ;;
     browser) browser "$report" "$PWD"/tests/browser/*.test.mjs ;;
     on-call) LOCKED_SECONDS=300 browser "$report" push.test.mjs ;;
+    relay) browser "$report" call-relay.mjs ;;
     models)
       export -f nextest && reports=$reports tests/models/with-models.sh bash -c 'nextest "$@"' - \
         "$report" -E "${filters[models]}"

@@ -17,6 +17,7 @@ for suite in "$@"; do
     browser) needs+=(chromium=chromium firefox-esr=firefox-esr pebble=pebble) ;;
     models) needs+=(curl=curl) ;;
     on-call) needs+=(firefox-esr=firefox-esr) ;;
+    relay) needs+=(chromium=chromium turnserver=coturn) ;;
     mail-servers) needs+=(/usr/lib/postfix/sbin/master=postfix /usr/lib/dovecot/imap=dovecot-imapd) ;;
     examples) needs+=(go=golang-go javac=default-jdk-headless) ;;
     recipes)

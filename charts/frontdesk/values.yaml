@@ -198,6 +198,21 @@ mail:
     # -- Key of the IMAP mailbox's URL in this secret. Empty: Frontdesk reads no mailbox.
     imapKey: ""
 
+# The TURN server for calls. Its public addresses are in `settings.desk.relay.urls`.
+relay:
+  # -- Name and key of the secret that Frontdesk shares with the relay.
+  existingSecret: { name: "", key: secret }
+  # -- Run coturn behind a load balancer, on port 3478 for UDP and TCP.
+  enabled: false
+  # -- Image of coturn.
+  image: coturn/coturn:4.18.0
+  # -- Annotations of the load balancer's Service.
+  serviceAnnotations: {}
+  # -- Requests and limits of CPU and memory.
+  resources:
+    requests: { cpu: 100m, memory: 64Mi }
+    limits: { memory: 512Mi }
+
 # Secrets for files in a bucket. The other settings are in `settings.attachments.s3`.
 attachments:
   s3:
@@ -246,7 +261,7 @@ settings:
   queueing: {}
   # -- `[routing]`: `reconcile_secs`.
   routing: {}
-  # -- `[desk]`: limits for sign-ins, and the cost of a password hash.
+  # -- `[desk]`: limits for sign-ins, the cost of a password hash, and `relay` with `urls`.
   desk: {}
   # -- `[courier]`: `public_url` for links in mails, the networks that webhooks and models may be in, `check_secs`.
   courier: {}

@@ -203,7 +203,7 @@ def chart_cases():
         ),
         "load test": minimal_values(loadtest={"enabled": True, "resultsClaim": "results", "seed": 7}),
         "overridden names": minimal_values(nameOverride="chat", fullnameOverride="support-chat"),
-        "all settings": minimal_values(settings=ALL_SETTINGS),
+        "all settings": minimal_values(settings=ALL_SETTINGS, relay={"enabled": True, "existingSecret": {"name": "keys"}}),
         "engines with certificates": minimal_values(
             postgres={"tlsSecret": {"name": "pg-ca"}},
             redis={"tls": True, "tlsSecret": {"name": "redis-tls", "clientCertificate": True}},
@@ -323,6 +323,7 @@ ALL_SETTINGS = {
         "max_concurrent_sign_ins": 3,
         "max_waiting_sign_ins": 32,
         "cache_for_ms": 4000,
+        "relay": {"urls": ["turn:relay.example:3478?transport=tcp"]},
         "password_cost": {"memory_kib": 32768, "passes": 3},
     },
 }

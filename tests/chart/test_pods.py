@@ -86,6 +86,8 @@ class Pods(unittest.TestCase):
             if role == "desk":
                 setup = ["ADMIN_EMAIL", "ADMIN_PASSWORD"] if "site" in values.get("setup", {}) else ["TOKEN"]
                 expected |= {f"FRONTDESK_DESK__SETUP__{name}" for name in setup}
+            if role in ("desk", "relay") and values.get("relay"):
+                expected.add("FRONTDESK_DESK__RELAY__SECRET" if role == "desk" else "RELAY_SECRET")
             if role == "courier" and values.get("mail"):
                 expected |= {"FRONTDESK_COURIER__SMTP_URL", "FRONTDESK_COURIER__IMAP_URL"}
             if "adminToken" in values.get("monitoring", {}) and role in chart.ROLES:

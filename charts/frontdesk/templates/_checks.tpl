@@ -88,6 +88,10 @@
 {{- if and .Values.mail.existingSecret.name .Values.mail.existingSecret.smtpKey (not (get .Values.settings.courier "public_url")) -}}
 {{- fail "\n\nsettings.courier.public_url is missing, but mail.existingSecret.name is set. Mails contain links, so set the address at which people reach Frontdesk, such as https://chat.example.com.\n" -}}
 {{- end -}}
+{{- $relayUrls := dig "relay" "urls" list .Values.settings.desk -}}
+{{- if and (or .Values.relay.enabled $relayUrls) (not (and $relayUrls .Values.relay.existingSecret.name)) -}}
+{{- fail "\n\nThe relay for calls is incomplete. Set both settings.desk.relay.urls and relay.existingSecret.name.\n" -}}
+{{- end -}}
 {{- with .Values.attachments.s3 -}}
 {{- if and (or .existingSecret.name .caSecret.name) (not (get $.Values.settings.attachments "s3")) -}}
 {{- fail "\n\nsettings.attachments.s3 is missing, but attachments.s3.existingSecret.name or attachments.s3.caSecret.name is set. Set the bucket in settings.attachments.s3, or remove the secrets.\n" -}}

@@ -6,6 +6,7 @@
 pub mod articles;
 pub mod assistant;
 pub mod audit;
+pub mod calls;
 pub mod cards;
 pub mod channels;
 pub mod cluster;

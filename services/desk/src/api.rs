@@ -3,13 +3,17 @@
 //! safe to run twice.
 
 use crate::audit::site_change_audit_entry;
+use crate::calls::CallKeeper;
 use crate::error::DeskError;
 use crate::{DeskService, StatisticsService, VisitorDataService};
 use async_trait::async_trait;
 use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditEntry};
+use frontdesk_core::calls::CallState;
 use frontdesk_core::identity::open_sign_ins::SignInId;
-use frontdesk_core::ids::SiteId;
+use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::principal::Principal;
+use frontdesk_core::time::Timestamp;
+use frontdesk_proto::v1;
 use frontdesk_rpc::{
     ApiError, ApiHandlers, Assistant, CourierCalls, DeskApi, ForwardedAnswer, ForwardedCall,
     Sessions,
@@ -42,6 +46,10 @@ impl DeskApiService {
         crate::FEATURES.iter().for_each(|add_handlers| add_handlers(&mut handlers));
         Self { deps: Arc::new(deps), handlers }
     }
+
+    fn calls_at(&self, now: Timestamp) -> CallKeeper<'_> {
+        CallKeeper { desk: &self.deps.desk, sessions: &*self.deps.sessions, now }
+    }
 }
 
 #[async_trait]
@@ -67,6 +75,34 @@ impl DeskApi for DeskApiService {
             Err(ApiError::InvalidFields(problems)) => Ok(ForwardedAnswer::InvalidFields(problems)),
             answer => answer.map(ForwardedAnswer::Message),
         }
+    }
+
+    async fn open_call(
+        &self,
+        site: &SiteId,
+        conversation: ConversationId,
+        new_agent: Option<AgentId>,
+        now: Timestamp,
+    ) -> Result<CallState, ApiError> {
+        Ok(self.calls_at(now).open_call(site, conversation, new_agent).await?)
+    }
+
+    async fn withdraw_call(&self, agent_secret: &str) -> Result<(), ApiError> {
+        Ok(self
+            .deps
+            .desk
+            .store
+            .delete_unopened_call(agent_secret)
+            .await
+            .map_err(DeskError::from)?)
+    }
+
+    async fn sync_call(
+        &self,
+        request: v1::SyncCallRequest,
+        now: Timestamp,
+    ) -> Result<v1::SyncCallResponse, ApiError> {
+        Ok(self.calls_at(now).sync_call(&request).await?)
     }
 }
 

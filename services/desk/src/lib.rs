@@ -10,6 +10,7 @@ mod attachments;
 mod audit;
 mod backups;
 mod blocks;
+mod calls;
 mod cards;
 mod channels;
 mod config_history;
@@ -56,6 +57,7 @@ pub use accounts::{CreatedAgentWithPassword, NewAgent};
 pub use api::{DeskApiDeps, DeskApiService};
 pub use attachments::sweep::AttachmentSweep;
 pub use backups::BackupStatus;
+pub use calls::relay::RelaySettings;
 pub use configuration::dev_site::{DevAccount, DevSite};
 pub use configuration::outcome::SiteConfigProblem;
 pub use configuration::{ConfigPreview, preview_config};
@@ -79,6 +81,7 @@ pub const DESK_SCHEMAS: &[Schema] = &[
     schema!("audit"),
     schema!("backups"),
     schema!("blocks"),
+    schema!("calls"),
     schema!("config_history"),
     schema!("conversation_links"),
     schema!("images"),
@@ -102,6 +105,7 @@ const FEATURES: &[fn(&mut api::Handlers)] = &[
     audit::api::add_handlers,
     backups::add_handlers,
     blocks::add_handlers,
+    calls::add_handlers,
     cards::add_handlers,
     channels::add_handlers,
     configuration::api::add_handlers,

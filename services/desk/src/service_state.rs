@@ -3,6 +3,7 @@
 use crate::accounts::password::PasswordChecker;
 use crate::api_keys::last_use::KEY_USE_INTERVAL;
 use crate::articles::ArticleCache;
+use crate::calls::relay::RelaySettings;
 use crate::configuration::DocumentWorker;
 use crate::error::DeskError;
 use crate::expiring_cache::ExpiringCache;
@@ -29,6 +30,7 @@ const MAX_TOKEN_GENERATIONS_AGE: Duration = Duration::from_secs(1);
 pub struct DeskService {
     pub(crate) store: DeskStore,
     pub(crate) setup: SetupSettings,
+    pub(crate) relay: RelaySettings,
     pub(crate) password_checker: PasswordChecker,
     pub(crate) document_worker: DocumentWorker,
     pub(crate) articles: ArticleCache,
@@ -56,6 +58,7 @@ impl DeskService {
         Ok(Self {
             store: database.into(),
             setup: settings.setup.clone(),
+            relay: settings.relay.to_checked().map_err(DeskError::Invalid)?,
             password_checker: PasswordChecker::new(settings).await?,
             document_worker: DocumentWorker::default(),
             articles: ArticleCache::default(),

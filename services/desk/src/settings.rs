@@ -1,5 +1,6 @@
 //! The settings of the desk.
 
+use crate::calls::relay::RelaySettings;
 use crate::setup::SetupSettings;
 use frontdesk_core::time::Millis;
 use schemars::JsonSchema;
@@ -22,6 +23,8 @@ pub struct DeskSettings {
     pub password_cost: PasswordCost,
     /// The first site and its administrator. These settings have no effect once they exist.
     pub setup: SetupSettings,
+    /// The TURN server that carries calls. Without one, calls work only inside one network.
+    pub relay: RelaySettings,
 }
 
 impl Default for DeskSettings {
@@ -32,6 +35,7 @@ impl Default for DeskSettings {
             cache_for_ms: Millis::from_secs(5),
             password_cost: PasswordCost::default(),
             setup: SetupSettings::default(),
+            relay: RelaySettings::default(),
         }
     }
 }

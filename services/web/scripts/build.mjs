@@ -6,7 +6,7 @@
 //   widget/markdown.js                a module that the app imports for the first Markdown
 //   widget/help-*, docs/              the parts of the help centre and of the handbook
 //   index.html, assets/               the workspace
-//   portal/, demo/                    further pages with hashed assets
+//   portal/, call/, demo/             further pages with hashed assets
 //   *.gz                              a compressed copy of each text file
 // The widget's files have fixed names, so that a page that stays open finds them after an upgrade.
 
@@ -116,6 +116,7 @@ writeHelpTexts(root);
 writeHandbook(root);
 const workspace = await buildPage("workspace", "", WORKSPACE_CHUNKS);
 await buildPage("portal");
+await buildPage("call");
 await buildPage("demo");
 await compressTextFiles();
 checkSizes(workspace.output);

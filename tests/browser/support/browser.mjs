@@ -25,6 +25,8 @@ export function launchBrowser() {
       "--disable-component-update",
       "--disable-sync",
       "--use-fake-device-for-media-stream",
+      "--use-fake-ui-for-media-stream",
+      "--allow-loopback-in-peer-connection",
       // Pages of other sites are also served by this machine.
       "--host-resolver-rules=MAP *.example 127.0.0.1",
     ],

@@ -10,6 +10,7 @@ demo shop is not unless it is asked for.
 - { type: Prefix, path: /auth }
 - { type: Prefix, path: /widget }
 - { type: Prefix, path: /portal }
+- { type: Prefix, path: /call }
 - { type: Prefix, path: /help }
 - { type: Prefix, path: /docs }
 - { type: Prefix, path: /assets }
@@ -30,6 +31,7 @@ demo shop is not unless it is asked for.
 - frontdesk.v1.AuthService
 - frontdesk.v1.BackupService
 - frontdesk.v1.BlockService
+- frontdesk.v1.CallService
 - frontdesk.v1.CardService
 - frontdesk.v1.ChannelService
 - frontdesk.v1.ChatService

@@ -33,6 +33,7 @@
   (list "COURIER__IMAP_URL" (eq $role "courier") $mail.name $mail.imapKey)
   (list "TELEMETRY__ADMIN_TOKEN" (ne $role "load") $admin.name $admin.key)
   (list "ENCRYPTION__SECRET" (has $role (list "desk" "courier")) (include "frontdesk.secretName" (list $root "encryption")) (include "frontdesk.secretKey" (list $root "encryption")))
+  (list "DESK__RELAY__SECRET" (eq $role "desk") $root.Values.relay.existingSecret.name $root.Values.relay.existingSecret.key)
   (list "DESK__SETUP__TOKEN" (and (eq $role "desk") (not $site)) (include "frontdesk.secretName" (list $root "setup")) (include "frontdesk.secretKey" (list $root "setup")))
   (list "DESK__SETUP__ADMIN_EMAIL" (and (eq $role "desk") $site) $setup.name $setup.emailKey)
   (list "DESK__SETUP__ADMIN_PASSWORD" (and (eq $role "desk") $site) $setup.name $setup.passwordKey)

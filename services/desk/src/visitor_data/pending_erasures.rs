@@ -7,6 +7,7 @@
 //! 4. The journal removes the old bytes from its own files, once for a batch of conversations.
 
 use super::VisitorDataService;
+use crate::calls::CallKeeper;
 use crate::error::DeskError;
 use crate::mail_server::store::KeptOutSelection;
 use crate::metrics;
@@ -28,6 +29,11 @@ impl VisitorDataService {
     pub(super) async fn resume_erasures_periodically(&self) {
         loop {
             sleep(RESUME_INTERVAL).await;
+            let calls =
+                CallKeeper { desk: &self.desk, sessions: &*self.sessions, now: self.clock.now() };
+            if let Err(error) = calls.sweep_calls().await {
+                tracing::debug!(%error, "failed to end abandoned calls, retrying in a minute");
+            }
             if let Err(error) = self.resume_pending_removals().await {
                 tracing::debug!(%error, "failed to list pending removals, retrying in a minute");
             }
@@ -114,6 +120,7 @@ impl VisitorDataService {
         // also deleted if the events cannot be erased.
         let erased_events = self.erase_remaining_events(erasure).await;
         let erased_rows = self.desk.store.erase_courier_data(site, conversation).await;
+        let erased_rows = erased_rows.and(self.desk.store.erase_call(site, conversation).await);
         let erased_rows =
             erased_rows.and(self.desk.store.erase_sorted_question(site, conversation).await);
         let replies = KeptOutSelection::OfConversation(conversation);

@@ -266,6 +266,10 @@ paths:
     get: *page_file
   /service-worker.js:
     get: *page_file
+  /call/:
+    get: {summary: The page of a call, responses: *page}
+  /call/{path}:
+    get: *page_file
   /portal/:
     get: {summary: The page that the link in a mail opens, responses: *page}
   /portal/{path}:

@@ -66,6 +66,8 @@ pub(crate) fn routes(shared: Arc<PagesState>) -> RouteList {
         .add_get_route("/assets/{*path}", serve_web_file)
         .add_get_route("/icons/{*path}", serve_web_file)
         .add_get_route("/widget/{*path}", serve_web_file)
+        .add_get_route("/call/", serve_web_file)
+        .add_get_route("/call/{*path}", serve_web_file)
         .add_get_route("/portal/", serve_web_file)
         .add_get_route("/portal/{*path}", serve_web_file)
         .add_get_route("/docs/", help::handbook::serve_handbook_page)

@@ -13,7 +13,7 @@ use base64::engine::general_purpose::STANDARD;
 use frontdesk_rpc::ApiError;
 use ring::digest::{SHA256, digest};
 
-const PAGE_FOLDERS: [&str; 5] = ["demo", "docs", "help", "mailbox", "portal"];
+const PAGE_FOLDERS: [&str; 6] = ["call", "demo", "docs", "help", "mailbox", "portal"];
 
 const PAGE_STYLE: &str = ":root{color-scheme:light dark}\
     body{font:1rem/1.6 system-ui,sans-serif;max-width:30rem;margin:20vh auto;padding:0 1.5rem}";

@@ -1,5 +1,5 @@
 //! The one call by which a gateway forwards any method of the public API to the desk, and the table
-//! in which a role finds the handler of a method.
+//! in which a role finds the handler of a method. Also the steps of a voice or screen call.
 
 use super::desk::any_desk_route;
 use super::incoming_mail::{decode_base64, encode_base64};
@@ -7,8 +7,11 @@ use crate::ApiError;
 use crate::calls::{CallRoute, role_calls};
 use crate::remote::RemoteDesk;
 use frontdesk_core::audit::{AuditAction, AuditAuthor};
+use frontdesk_core::calls::CallState;
 use frontdesk_core::identity::open_sign_ins::SignInId;
+use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::principal::Principal;
+use frontdesk_core::time::Timestamp;
 use frontdesk_proto::method::UnaryRequest;
 use frontdesk_proto::v1;
 use futures::FutureExt as _;
@@ -66,6 +69,20 @@ role_calls! {
     pub trait DeskApi {
         async fn answer_forwarded_call(call: ForwardedCall) -> ForwardedAnswer
             => forwarding_route(&call);
+
+        /// The conversation's open call, of any agent. If there is none, `new_agent` gets a new one.
+        async fn open_call(
+            &site: SiteId,
+            conversation: ConversationId,
+            new_agent: Option<AgentId>,
+            now: Timestamp,
+        ) -> CallState => any_desk_route();
+
+        /// Forgets a call whose link could not be sent.
+        async fn withdraw_call(&agent_secret: str) -> () => any_desk_route();
+
+        async fn sync_call(request: v1::SyncCallRequest, now: Timestamp) -> v1::SyncCallResponse
+            => any_desk_route();
     }
 }
 

@@ -30,7 +30,7 @@ fn few_methods_are_open_to_strangers_and_visitors() {
     assert_only(
         "IssueVisitorToken IssueVisitorChallenge SignIn CountInvitation OpenConversationLink \
          RequestPasswordReset ReadPasswordLink UsePasswordLink SetUpSite DescribeWidgetHome \
-         CheckUnseenConversation SearchHelp ReadHelpArticle CountHelpOutcome CountGoal",
+         CheckUnseenConversation SearchHelp ReadHelpArticle CountHelpOutcome CountGoal SyncCall",
         |method| method.rules.callers() == Callers::Anybody,
     );
 }
@@ -45,7 +45,7 @@ fn few_methods_are_open_to_agents_and_their_bots() {
     let own = "ChangeOwnProfile ChangeOwnPassword ListOwnSignIns EndOwnSignIn GetOwnSecondFactor \
                SetUpOwnSecondFactor RemoveOwnSecondFactor EnsurePushKey SetOwnPushSubscription \
                DeleteOwnPushSubscription SetOnCall GetOwnMailSignature SetOwnMailSignature \
-               SetMailCopies";
+               SetMailCopies OfferCall GetCallRelay";
     let all = format!(
         "{reading} {sending} {own} {READ_CONVERSATIONS} {WRITE_CONVERSATIONS} \
          {READ_CUSTOMERS} {WRITE_CUSTOMERS} {WRITE_ARTICLES}"

@@ -47,7 +47,9 @@ pub(super) fn add_handlers(Handlers { signed_in, .. }: &mut Handlers) {
         Reopen(ReopenConversationRequest)
     );
     signed_in.add(change_several);
-    signed_in.add(create_message);
+    signed_in.add(|call: Call, request: v1::CreateMessageRequest| async move {
+        create_message(&call, request).await
+    });
     signed_in.add(create_note);
     signed_in.add(set_mail_copies);
 }
@@ -161,17 +163,17 @@ async fn assign(call: &Call, id: ConversationId, agent: Option<AgentId>) -> Resu
     with_deadline(COMMAND_DEADLINE, "routing", assigned).await
 }
 
-async fn create_message(
-    call: Call,
+pub(super) async fn create_message(
+    call: &Call,
     request: v1::CreateMessageRequest,
 ) -> Result<v1::Sent, ApiError> {
     let (id, client_msg_id) = (request.conversation_id.parse()?, message_id(&request.request_id)?);
-    let summary = load_summary_of_site(&call, id).await?;
+    let summary = load_summary_of_site(call, id).await?;
     // The owner lets a reply pick only a conversation that takes no capacity.
     if summary.phase.is_live() && summary.assignee.is_none() && !call.caller().is_bot {
-        assign(&call, id, None).await?;
+        assign(call, id, None).await?;
     }
-    admit_change(&call, id).await?;
+    admit_change(call, id).await?;
     let mut files = MessageFiles::default();
     let marked = files.mark_as_sending(&call.deps, call.site(), id, &request.attachment_ids).await;
     if marked.is_err() {
@@ -184,7 +186,7 @@ async fn create_message(
         previous_message: None,
         seen_seq: (request.seen_seq != 0).then_some(Seq::new(request.seen_seq)),
     };
-    let sent = submit_for_sent(&call, id, command).await;
+    let sent = submit_for_sent(call, id, command).await;
     files.mark_by_answer(&call.deps, sent.as_ref().err()).await;
     sent
 }
@@ -216,7 +218,7 @@ fn message_id(request_id: &str) -> Result<ClientMsgId, ApiError> {
     id.parse::<ClientMsgId>().map_err(|error| ApiError::invalid_field("request_id", error))
 }
 
-async fn admit_change(call: &Call, id: ConversationId) -> Result<(), ApiError> {
+pub(super) async fn admit_change(call: &Call, id: ConversationId) -> Result<(), ApiError> {
     audit_change(call, &load_readable_summary(&call.deps, call.caller(), id).await?).await
 }
 
@@ -237,7 +239,7 @@ async fn load_summary_of_site(
     if summary.site == *call.site() { Ok(summary) } else { Err(CommandError::NotFound.into()) }
 }
 
-async fn submit_command(
+pub(super) async fn submit_command(
     call: &Call,
     conversation: ConversationId,
     command: Command,

@@ -3,6 +3,7 @@
 //! other methods go to the desk.
 
 mod auth;
+mod calls;
 mod conversation_changes;
 mod conversation_links;
 mod conversations;
@@ -44,6 +45,7 @@ impl Handlers {
     pub(super) fn for_methods(methods: &[ApiMethod]) -> Result<Self, SchemaError> {
         let mut handlers = Self::default();
         auth::add_handlers(&mut handlers);
+        calls::add_handlers(&mut handlers);
         conversation_changes::add_handlers(&mut handlers);
         conversation_links::add_handlers(&mut handlers);
         conversations::add_handlers(&mut handlers);

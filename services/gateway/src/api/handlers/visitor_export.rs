@@ -60,9 +60,10 @@ async fn export_customer(
     Ok(AnswerStream { download: Some(download), ..AnswerStream::new(stream) })
 }
 
-/// Only the staff sees transcriptions and visited pages, but they are about the customer.
+/// Only the staff sees transcriptions, visited pages and calls, but they are about the customer.
 fn is_customers_data(event: &v1::Event) -> bool {
-    let kinds = ["transcription", VISITED_PAGES_ACTIVITY];
+    let kinds =
+        ["transcription", VISITED_PAGES_ACTIVITY, "call_offered", "call_started", "call_ended"];
     event.audience() == v1::Audience::Public
         || matches!(&event.body, Some(v1::event::Body::Activity(a)) if kinds.contains(&&*a.kind))
 }

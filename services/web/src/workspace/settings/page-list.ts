@@ -16,6 +16,7 @@ import {
   MailXIcon,
   MessageCircleIcon,
   MessagesSquareIcon,
+  PhoneIcon,
   RocketIcon,
   ShieldIcon,
   ShoppingBagIcon,
@@ -64,6 +65,7 @@ const GROUPS = {
       MessagesSquareIcon,
       async () => (await import("./channels/channels-page")).ChannelsPage,
     ),
+    page("calls", PhoneIcon, async () => (await import("../calls/relay-page")).RelayPage),
     page(
       "cards",
       ShoppingBagIcon,

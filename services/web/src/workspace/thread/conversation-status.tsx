@@ -17,7 +17,9 @@ import type { ComponentType } from "preact";
 import { isAssistantStep } from "../../ui/thread-lines";
 import { AgentAvatar } from "../agents/agent-avatar";
 import { agentName } from "../agents/agent-name";
+import { lazyComponent } from "../app/lazy";
 import { conversationHref } from "../app/router";
+import { findOpenCall } from "../calls/open-call";
 import { PAGE_LANGUAGE } from "../page-language";
 import type { ChatProps } from "../store/chat-props";
 import { isStaffMember } from "../store/staff-chat";
@@ -31,13 +33,16 @@ import { useViewers } from "./viewers";
 
 const NAME_LIST = new Intl.ListFormat(PAGE_LANGUAGE);
 const MAX_FACES = 3;
+const CallStatus = lazyComponent(async () => (await import("../calls/call-dialog")).CallStatus);
 
 export function ConversationStatus({ actions, ...props }: ThreadProps & ActionProps) {
   const [Icon, text, ...actionNames] = describeState(props) ?? [];
   const chatToAnswer = findChatToAnswer(props);
+  const call = !props.chat.isReadOnly && findOpenCall(props.chat.events);
   return (
     <div class="conversation-status" role="status">
       <Colleagues {...props} />
+      {call && <CallStatus {...props} {...call} />}
       {Icon && (
         <p>
           <Icon />

@@ -63,7 +63,8 @@ export function activityText(event: ConversationEvent): string | undefined {
   const { activity } = event;
   const status = getMailStatus(event);
   const find = (end = "") => t.optional(`activity.${activity?.kind}${end}`, activity?.data);
-  if (!status) return activity && (find(`.${activity.data?.state}`) ?? find() ?? activity.text);
+  const state = activity?.data?.state ?? activity?.data?.reason;
+  if (!status) return activity && (find(`.${state}`) ?? find() ?? activity.text);
   const mail = t.optional(`mailKind.${status.content}`) ?? t("mail");
   const text = t.optional(`mailState.${status.state}`, { mail }) ?? mail;
   const reason = t.optional(`mailProblem.${status.problem}`);

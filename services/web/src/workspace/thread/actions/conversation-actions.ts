@@ -14,6 +14,7 @@ import {
   LogInIcon,
   LogOutIcon,
   MailIcon,
+  PhoneIcon,
   RotateCcwIcon,
   Trash2Icon,
   Undo2Icon,
@@ -24,6 +25,7 @@ import {
 } from "lucide-preact";
 import type { Command } from "../../app/commands";
 import { routeHref } from "../../app/router";
+import { findOpenCall } from "../../calls/open-call";
 import type { ChatProps } from "../../store/chat-props";
 import { t } from "../texts";
 import {
@@ -41,6 +43,7 @@ const LOOKS = {
   pick: { Icon: UserCheckIcon, keys: ["m"] },
   transfer: { Icon: ForwardIcon, keys: ["t", "alt+t"] },
   invite: { Icon: UserPlusIcon, keys: ["alt+i"] },
+  call: { Icon: PhoneIcon, keys: ["v"] },
   join: { Icon: LogInIcon },
   leave: { Icon: LogOutIcon },
   release: { Icon: Undo2Icon },
@@ -74,6 +77,7 @@ function findAllowedActions({ store, chat }: ChatProps): Partial<Record<ActionNa
     pick: chat.isLive ? !chat.isOwn && (canManage || !isServed) : !isAssignee,
     transfer: chat.isOwn,
     invite: canManage && isServed,
+    call: chat.canReply && !isResolved && !findOpenCall(chat.events),
     join: isServed && role === "observer",
     leave: role === "guest",
     release: isServed && store.isSupervisor,

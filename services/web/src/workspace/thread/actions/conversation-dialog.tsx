@@ -2,6 +2,7 @@
 
 import { useState } from "preact/hooks";
 import { BlockDialog } from "../../account/block-visitor";
+import { lazyComponent } from "../../app/lazy";
 import { ConfirmDialog, Dialog, OptionList, type PickerOption } from "../../kit";
 import type { ChatDialogProps } from "../../store/chat-props";
 import { useTeam } from "../../store/use-workspace";
@@ -21,6 +22,7 @@ const DIALOGS = {
   assign: AssignDialog,
   transfer: TransferDialog,
   invite: InviteDialog,
+  call: lazyComponent(async () => (await import("../../calls/call-dialog")).CallDialog),
   release: ReleaseDialog,
   move: QueueDialog,
   priority: PriorityDialog,

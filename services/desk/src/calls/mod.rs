@@ -1,0 +1,157 @@
+//! Calls: keeps their state, passes each browser's description to the other, and writes start and
+//! end into the conversation. A link's secret opens nothing but its call.
+
+pub(crate) mod relay;
+mod store;
+
+use crate::accounts::password::random_characters;
+use crate::api::{Call, Handlers};
+use crate::{DeskError, DeskService};
+use frontdesk_core::calls::{CallEndReason, CallReport, CallState};
+use frontdesk_core::conversation::Command;
+use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
+use frontdesk_core::principal::{Origin, UserRole};
+use frontdesk_core::time::Timestamp;
+use frontdesk_proto::v1;
+use frontdesk_rpc::{ApiError, CommandEnvelope, Desk as _, Sessions, hash_secret, with_deadline};
+use std::time::Duration;
+
+/// 128 random bits.
+const SECRET_CHARACTERS: usize = 26;
+const MAX_DEVICE_BYTES: usize = 64;
+const MAX_ATTEMPTS: u32 = 5;
+const JOURNAL_DEADLINE: Duration = Duration::from_secs(2);
+
+pub(crate) fn add_handlers(handlers: &mut Handlers) {
+    handlers.add(get_relay);
+}
+
+async fn get_relay(call: Call, _: v1::GetCallRelayRequest) -> Result<v1::CallRelay, DeskError> {
+    let relay = call.desk.relay.grant_access(call.site().as_str(), call.author.at);
+    Ok(match call.caller.role {
+        UserRole::Administrator => relay,
+        _ => v1::CallRelay { urls: relay.urls, ..Default::default() },
+    })
+}
+
+pub(crate) struct CallKeeper<'d> {
+    pub(crate) desk: &'d DeskService,
+    pub(crate) sessions: &'d dyn Sessions,
+    pub(crate) now: Timestamp,
+}
+
+impl CallKeeper<'_> {
+    pub(crate) async fn open_call(
+        &self,
+        site: &SiteId,
+        id: ConversationId,
+        new_agent: Option<AgentId>,
+    ) -> Result<CallState, DeskError> {
+        let store = &self.desk.store;
+        if let Some(earlier) = store.find_open_call(site, id).await? {
+            self.change_call(&earlier.agent.secret, |call| call.end_if_overdue(self.now)).await?;
+        }
+        if let Some(agent) = new_agent {
+            let secrets = [SECRET_CHARACTERS; 2].map(random_characters);
+            store.insert_call(&CallState::new(site.clone(), id, agent, secrets, self.now)).await?;
+        }
+        store.find_open_call(site, id).await?.ok_or(DeskError::NotFound("call"))
+    }
+
+    pub(crate) async fn sync_call(
+        &self,
+        request: &v1::SyncCallRequest,
+    ) -> Result<v1::SyncCallResponse, DeskError> {
+        let (secret, report) = (request.secret.as_str(), parse_report(request)?);
+        let apply_report = |call: &mut CallState| {
+            let is_agent = call.agent.secret == secret;
+            call.apply_report(CallReport { is_agent, ..report }, self.now);
+        };
+        let mut call = self.change_call(secret, apply_report).await?;
+        let site = self.desk.find_site_config(&call.site).await?;
+        let agent = self.desk.find_agent_account(&call.site, call.agent_id).await?;
+        if agent.as_ref().is_none_or(|agent| agent.disabled) {
+            let cancel = |call: &mut CallState| call.end_call(CallEndReason::Cancelled, self.now);
+            call = self.change_call(secret, cancel).await?;
+        }
+        let (is_agent, accepted_at) = (call.agent.secret == secret, call.accepted_at);
+        let (end, user) = (call.end.map(|end| <&str>::from(end.0)), call.conversation.to_string());
+        let (own, peer) = call.sides_mut(is_agent);
+        if let Some(reason) = end.or((!own.is_open_to(report.device)).then_some("taken")) {
+            return Ok(v1::SyncCallResponse { end_reason: reason.into(), ..Default::default() });
+        }
+        Ok(v1::SyncCallResponse {
+            end_reason: String::new(),
+            is_agent,
+            agent_name: agent.map(|agent| agent.profile.name.to_string()).unwrap_or_default(),
+            site_title: site.map(|site| site.title.clone()).unwrap_or_default(),
+            is_accepted: accepted_at.is_some(),
+            peer_description: peer.description.clone(),
+            relay: accepted_at.map(|at| self.desk.relay.grant_access(&user, at)),
+        })
+    }
+
+    /// Ends the calls that both pages have left without a word, and forgets ended ones.
+    pub(crate) async fn sweep_calls(&self) -> Result<(), DeskError> {
+        for (call, _) in self.desk.store.list_due_calls(self.now).await? {
+            if call.end.is_some() {
+                self.record_activities(&call).await?;
+                self.desk.store.delete_call(hash_secret(&call.agent.secret)).await?;
+            } else {
+                self.change_call(&call.agent.secret, |call| call.end_if_overdue(self.now)).await?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn change_call(
+        &self,
+        secret: &str,
+        change: impl Fn(&mut CallState) + Send,
+    ) -> Result<CallState, DeskError> {
+        let store = &self.desk.store;
+        for _ in 0..MAX_ATTEMPTS {
+            let (old, version) =
+                store.find_call(secret).await?.ok_or(DeskError::NotFound("call"))?;
+            let mut call = old.clone();
+            change(&mut call);
+            let is_changed = call != old;
+            if is_changed && !store.replace_call(&call, version).await? {
+                continue;
+            }
+            // After a failure, the next report or the sweep tries again.
+            let activity_count = call.list_activities().len();
+            if call.recorded < activity_count && self.record_activities(&call).await.is_ok() {
+                call.recorded = activity_count;
+                store.replace_call(&call, version + u64::from(is_changed)).await?;
+            }
+            return Ok(call);
+        }
+        Err(DeskError::Unavailable("the call changes too often".into()))
+    }
+
+    async fn record_activities(&self, call: &CallState) -> Result<(), ApiError> {
+        for activity in call.list_activities().into_iter().skip(call.recorded) {
+            let (origin, command) = (Origin::System, Command::RecordActivity(Box::new(activity)));
+            let envelope = CommandEnvelope { conversation: call.conversation, origin, command };
+            let submitted = self.sessions.submit_command(envelope);
+            match with_deadline(JOURNAL_DEADLINE, "sessions", submitted).await {
+                Err(error) if error.is_retryable() => return Err(error),
+                // An erased conversation accepts no more events.
+                Ok(_) | Err(_) => {}
+            }
+        }
+        Ok(())
+    }
+}
+
+fn parse_report(request: &v1::SyncCallRequest) -> Result<CallReport<'_>, DeskError> {
+    let end_reason = CallEndReason::parse_reported(&request.end_reason);
+    if end_reason.is_none() && !request.end_reason.is_empty() {
+        return Err(DeskError::Invalid("end_reason is unknown".into()));
+    } else if request.device_id.len() > MAX_DEVICE_BYTES {
+        return Err(DeskError::Invalid("device_id must have at most 64 bytes".into()));
+    }
+    let v1::SyncCallRequest { device_id: device, description, is_connected, .. } = request;
+    Ok(CallReport { is_agent: false, device, description, is_connected: *is_connected, end_reason })
+}

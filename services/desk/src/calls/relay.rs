@@ -1,0 +1,43 @@
+//! The operator's TURN server, and passwords in the form of coturn's `use-auth-secret`.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use frontdesk_core::time::Timestamp;
+use frontdesk_proto::v1;
+use ring::hmac;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// coturn checks the time only when a browser connects.
+const PASSWORD_SECONDS: u64 = 300;
+
+#[derive(derive_more::Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct RelaySettings {
+    /// The addresses of one server, such as `turn:relay.shop.example:3478?transport=tcp`.
+    pub urls: Vec<String>,
+    /// The server's `static-auth-secret`.
+    #[debug(skip)]
+    pub secret: String,
+}
+
+impl RelaySettings {
+    pub(crate) fn to_checked(&self) -> Result<Self, String> {
+        let is_turn = |url: &String| url.starts_with("turn:") || url.starts_with("turns:");
+        if !self.urls.iter().all(|url| is_turn(url) && !url.contains('/')) {
+            Err("desk.relay.urls must look like turn:relay.shop.example:3478".into())
+        } else if !self.urls.is_empty() && self.secret.is_empty() {
+            Err("desk.relay.urls needs desk.relay.secret".into())
+        } else {
+            Ok(self.clone())
+        }
+    }
+
+    /// coturn counts its `user-quota` for each `user`.
+    pub(super) fn grant_access(&self, user: &str, from: Timestamp) -> v1::CallRelay {
+        let username = format!("{}:{user}", from.as_millis() / 1_000 + PASSWORD_SECONDS);
+        let key = hmac::Key::new(hmac::HMAC_SHA1_FOR_LEGACY_USE_ONLY, self.secret.as_bytes());
+        let credential = STANDARD.encode(hmac::sign(&key, username.as_bytes()));
+        v1::CallRelay { urls: self.urls.clone(), username, credential }
+    }
+}

@@ -1,0 +1,53 @@
+//! Offers a call as an ordinary reply, so that every channel carries its link. Only an agent who
+//! may reply can therefore call.
+
+use super::Handlers;
+use super::conversation_changes::{admit_change, create_message, submit_command};
+use crate::api::calls::{Call, PublicCall};
+use crate::deps::{CALL_DEADLINE, with_deadline};
+use frontdesk_core::conversation::Command;
+use frontdesk_core::limits::Resource;
+use frontdesk_proto::v1;
+use frontdesk_rpc::ApiError;
+
+pub(super) fn add_handlers(handlers: &mut Handlers) {
+    handlers.signed_in.add(offer_call);
+    handlers.public.add(sync_call);
+}
+
+async fn offer_call(
+    call: Call,
+    request: v1::OfferCallRequest,
+) -> Result<v1::OfferCallResponse, ApiError> {
+    let v1::OfferCallRequest { conversation_id, text } = request;
+    let (id, desk) = (conversation_id.parse()?, &call.deps.desk_api);
+    admit_change(&call, id).await?;
+    let new_agent = (!text.is_empty()).then_some(call.author.id);
+    let opening = desk.open_call(call.site(), id, new_agent, call.now());
+    let state = with_deadline(CALL_DEADLINE, "desk", opening).await?;
+    if state.agent_id != call.author.id {
+        return Err(ApiError::InvalidState("a colleague has a call with this customer".into()));
+    }
+    if new_agent.is_some() {
+        let text = format!("{text}#{}", state.customer.secret);
+        let request_id = state.event_id("call_link").as_str().into();
+        let message =
+            v1::CreateMessageRequest { conversation_id, text, request_id, ..Default::default() };
+        let sent = create_message(&call, message).await;
+        if sent.as_ref().is_err_and(|error| !error.is_retryable()) {
+            with_deadline(CALL_DEADLINE, "desk", desk.withdraw_call(&state.agent.secret)).await?;
+        }
+        sent?;
+        let offer = state.build_activity("call_offered", &[], "A call was offered");
+        submit_command(&call, id, Command::RecordActivity(offer.into())).await?;
+    }
+    Ok(v1::OfferCallResponse { secret: state.agent.secret })
+}
+
+async fn sync_call(
+    call: PublicCall,
+    request: v1::SyncCallRequest,
+) -> Result<v1::SyncCallResponse, ApiError> {
+    call.limiter.spend(Resource::Requests, &call.peer.anonymous_requester(), 1)?;
+    with_deadline(CALL_DEADLINE, "desk", call.deps.desk_api.sync_call(request, call.now())).await
+}

@@ -1,0 +1,67 @@
+// Offers a call, and shows a running one above the composer. The call has a tab of its own.
+
+import { PhoneIcon } from "lucide-preact";
+import { useState } from "preact/hooks";
+import { chooseLanguage } from "../../widget/widget-texts";
+import { agentName } from "../agents/agent-name";
+import { Button, Dialog, FormDialog, Labeled, Notice } from "../kit";
+import { TEXTS_LANGUAGE } from "../page-language";
+import type { ChatDialogProps, ChatProps } from "../store/chat-props";
+import { useQuery } from "../store/use-workspace";
+import messages from "./offer-messages.json";
+import type { findOpenCall } from "./open-call";
+import { t } from "./texts";
+
+/** Without a message, it opens the running call. */
+async function openCallTab({ store, chat }: ChatProps, message?: string): Promise<boolean> {
+  // A browser opens a tab only during the click.
+  const tab = window.open();
+  if (!tab) {
+    store.showToast(t("tabBlocked"));
+    return false;
+  }
+  const page = `${store.session.baseUrl}/call/`;
+  const request = { conversationId: chat.id, text: message && `${message}\n\n${page}` };
+  const offer = await store.attempt(() => store.call("OfferCall", request));
+  if (offer) tab.location.replace(`${page}#${offer.secret}`);
+  else tab.close();
+  return offer !== undefined;
+}
+
+export function CallDialog(props: ChatDialogProps) {
+  const wanted = props.chat.chosenLanguage || props.chat.language || TEXTS_LANGUAGE;
+  const language = chooseLanguage([wanted], Object.keys(messages)) as keyof typeof messages;
+  const [message, setMessage] = useState(messages[language]);
+  const relay = useQuery("GetCallRelay", {}).data;
+  const frame = { title: t("offerCall"), close: props.close };
+  if (!window.isSecureContext) return <Dialog {...frame}>{t("needsHttps")}</Dialog>;
+  return (
+    <FormDialog
+      {...frame}
+      submitLabel={t("sendLink")}
+      focusesSubmit
+      canSubmit={message.trim() !== ""}
+      submit={() => openCallTab(props, message.trim())}
+    >
+      <Labeled label={t("message")} help={t("messageHelp")}>
+        <textarea rows={3} value={message} onInput={(e) => setMessage(e.currentTarget.value)} />
+      </Labeled>
+      {relay && !relay.urls && <Notice tone="warning">{t("noRelay")}</Notice>}
+    </FormDialog>
+  );
+}
+
+export function CallStatus(props: ChatProps & NonNullable<ReturnType<typeof findOpenCall>>) {
+  const { store, chat, agent, hasStarted } = props;
+  return (
+    <p>
+      <PhoneIcon />
+      <span class="grow">{t(hasStarted ? "inCall" : "offered", { name: agentName(agent) })}</span>
+      {agent?.id === store.me.id && !hasStarted && (
+        <Button class="ghost small" onClick={() => openCallTab({ store, chat })}>
+          {t("openCall")}
+        </Button>
+      )}
+    </p>
+  );
+}
