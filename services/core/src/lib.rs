@@ -28,6 +28,7 @@ pub mod presence;
 pub mod principal;
 pub mod push;
 pub mod queue;
+pub mod reviews;
 pub mod rules;
 pub mod search;
 pub mod site;

@@ -32,6 +32,7 @@ mod metrics;
 mod models;
 mod push;
 mod questions;
+mod reviews;
 mod rule_results;
 mod search;
 mod seen_origins;
@@ -93,6 +94,7 @@ pub const DESK_SCHEMAS: &[Schema] = &[
     schema!("sign_in"),
     schema!("push"),
     schema!("questions"),
+    schema!("reviews"),
     schema!("statistics"),
     schema!("visitor_data"),
 ];
@@ -120,6 +122,7 @@ const FEATURES: &[fn(&mut api::Handlers)] = &[
     models::add_handlers,
     push::add_handlers,
     questions::add_handlers,
+    reviews::add_handlers,
     rule_results::add_handlers,
     search::add_handlers,
     sign_in::open_sign_ins::add_handlers,

@@ -16,6 +16,7 @@ mod object_store;
 mod open_conversation_limit;
 mod operator_commands;
 mod presence_founding;
+mod reviews;
 mod rolling_restart;
 mod rules;
 mod search;

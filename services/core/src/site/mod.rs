@@ -27,6 +27,7 @@ use crate::presence::AgentProfile;
 use crate::principal::UserRole;
 use crate::push::PushKey;
 use crate::queue::routes::{MAX_ROUTES, QueueRoute};
+use crate::reviews::ScorecardConfig;
 use crate::rules::SiteRules;
 use crate::site::agents::AgentSettings;
 use crate::site::language::Language;
@@ -112,6 +113,12 @@ pub struct SiteConfig {
     /// Programs that get the events of conversations.
     #[schemars(length(max = MAX_WEBHOOKS))]
     pub webhooks: Vec<WebhookConfig>,
+    /// The forms of quality reviews. A site without one has no reviews.
+    #[schemars(length(max = 16))]
+    pub scorecards: Vec<ScorecardConfig>,
+    /// The weekly sample for quality reviews has so many conversations of each agent.
+    #[schemars(range(min = 1, max = 20))]
+    pub weekly_reviews: u32,
     /// An agent who misses so many offers in a row is set to Away. No limit if absent.
     #[schemars(range(min = 1, max = 100))]
     pub away_after_missed: Option<u32>,
@@ -155,6 +162,8 @@ impl Default for SiteConfig {
             tickets: Arc::default(),
             rules: Arc::default(),
             webhooks: Vec::new(),
+            scorecards: Vec::new(),
+            weekly_reviews: 3,
             away_after_missed: None,
             proof_of_work_bits: None,
             require_second_factor: false,

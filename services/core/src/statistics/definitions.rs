@@ -55,12 +55,16 @@ pub enum CountStatistic {
     AssistantConfirmed,
     AssistantLeft,
     AssistantHandedOver,
+    /// These two come from `review_cells`, not from events.
+    Reviews,
+    ReviewScoreSum,
 }
 
 impl CountStatistic {
     /// The counts that users see, with the names from the handbook.
     pub fn with_names() -> impl Iterator<Item = (&'static str, Self)> {
-        Self::iter().filter(|count| *count != Self::RatingSum).map(|count| (count.into(), count))
+        let sums = [Self::RatingSum, Self::ReviewScoreSum];
+        Self::iter().filter(move |count| !sums.contains(count)).map(|count| (count.into(), count))
     }
 }
 

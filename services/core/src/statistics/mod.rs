@@ -15,6 +15,7 @@ mod definitions;
 mod periods;
 mod record;
 mod record_builder;
+mod review_cells;
 mod row;
 mod table;
 #[cfg(test)]
@@ -30,6 +31,7 @@ pub use record::{
     StaffAnswer,
 };
 pub use record_builder::RecordBuilder;
+pub use review_cells::{list_replying_agents, write_review_cell};
 pub use row::{DurationDistribution, HandlingTimeByConcurrency, StatisticsRow};
 pub use table::{Dimension, RowKey, StatisticsTable, UnknownDimensionError};
 

@@ -206,6 +206,11 @@ impl StatisticsRow {
         (answers > 0).then(|| 100.0 * lead / answers as f64)
     }
 
+    pub fn internal_quality_score(&self) -> Option<f64> {
+        let reviews = self.count_of(CountStatistic::Reviews);
+        ratio(self.count_of(CountStatistic::ReviewScoreSum), reviews.saturating_mul(100))
+    }
+
     pub fn csat(&self) -> Option<f64> {
         ratio(self.count_of(CountStatistic::Satisfied), self.count_of(CountStatistic::Rated))
     }

@@ -33,7 +33,7 @@ pub(crate) fn add_handlers(handlers: &mut Handlers) {
 }
 
 /// A UUID of version 8, which no client may choose for a conversation.
-fn derive_uuid(site: &SiteId, kind: &str, key: &str) -> Uuid {
+pub(crate) fn derive_uuid(site: &SiteId, kind: &str, key: &str) -> Uuid {
     let hash = Sha256::digest(format!("import {kind} {site} {key}"));
     uuid::Builder::from_custom_bytes(std::array::from_fn(|index| hash[index])).into_uuid()
 }

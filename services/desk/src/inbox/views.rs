@@ -61,7 +61,11 @@ async fn list_views(
             list => list?.count_unresolved().await?,
         };
     }
-    Ok(v1::ListViewsResponse { views })
+    let unread_reviews = match call.statistics.load_site_config(call.site()).await?.scorecards[..] {
+        [] => None,
+        _ => Some(call.desk.store.count_unread_reviews(call.site(), call.caller.id).await?),
+    };
+    Ok(v1::ListViewsResponse { views, unread_reviews })
 }
 
 async fn create_view(call: Call, request: v1::CreateViewRequest) -> Result<v1::View, DeskError> {

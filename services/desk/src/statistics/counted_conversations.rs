@@ -48,6 +48,7 @@ pub(super) async fn list_counted_conversations(
         let mut counted = v1::CountedConversation {
             conversation: Some(summary_to_list_entry(summary)),
             began_at: Some(timestamp_to_proto(episode.began_at)),
+            iqs: episode.figures.internal_quality_score(),
             ..Default::default()
         };
         for (name, statistic) in DurationStatistic::with_names() {
@@ -102,7 +103,10 @@ async fn find_counted_episodes(
         position = position.min(parse_share_position(&request.page_token).ok_or_else(invalid)?);
     }
     'page: for _ in 0..MAX_READS_PER_PAGE {
-        let shares = call.desk.store.list_report_shares(call.site(), from, position).await?;
+        let shares = match request.figure.as_str() {
+            "reviews" => call.desk.store.list_review_shares(call.site(), from, position).await?,
+            _ => call.desk.store.list_report_shares(call.site(), from, position).await?,
+        };
         if shares.is_empty() {
             return Ok((episodes, String::new()));
         }

@@ -39,7 +39,10 @@ impl StatisticsService {
         Self { desk, sessions, clock }
     }
 
-    async fn load_site_config(&self, site: &SiteId) -> Result<Arc<SiteConfig>, ApiError> {
+    pub(crate) async fn load_site_config(
+        &self,
+        site: &SiteId,
+    ) -> Result<Arc<SiteConfig>, ApiError> {
         self.desk.find_site_config(site).await?.ok_or_else(|| ApiError::NotFound("site".into()))
     }
 

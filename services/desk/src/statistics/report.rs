@@ -38,6 +38,9 @@ pub(super) async fn get_statistics(
         call.statistics.parse_statistics_period(request.from.as_ref(), request.to.as_ref())?;
     let mut tables = create_tables(&request)?;
     call.desk.store.fill_report_tables(call.site(), range, &mut tables, MAX_REPORT_ROWS).await?;
+    if !call.statistics.load_site_config(call.site()).await?.scorecards.is_empty() {
+        call.desk.store.add_reviews_to_report(call.site(), range, &mut tables).await?;
+    }
     if tables.iter().any(|table| table.row_count() > MAX_REPORT_ROWS) {
         let reason = "the report has more than 20,000 rows: choose a shorter period";
         return Err(ApiError::InvalidArgument(reason.into()).into());
@@ -180,6 +183,7 @@ fn row_to_proto(
         answered_in_time: row.answered_in_time(),
         sla_met: row.sla_met(),
         csat: row.csat(),
+        iqs: row.internal_quality_score(),
         rating: row.mean_rating(),
         nps: row.net_promoter_score(),
         concurrency: row.mean_concurrency(),

@@ -123,6 +123,8 @@ impl VisitorDataService {
         let erased_rows = erased_rows.and(self.desk.store.erase_call(site, conversation).await);
         let erased_rows =
             erased_rows.and(self.desk.store.erase_sorted_question(site, conversation).await);
+        let erased_rows =
+            erased_rows.and(self.desk.store.erase_review_comments(site, conversation, None).await);
         let replies = KeptOutSelection::OfConversation(conversation);
         let erased_rows =
             erased_rows.and(self.desk.store.erase_kept_out_mails(site, replies).await);

@@ -159,6 +159,9 @@ impl VisitorDataService {
         }
         self.erase_later_copies(conversation, removal.seq).await?;
         let erased = self.desk.store.erase_sorted_question(&removal.site, conversation).await;
+        let (site, seq) = (&removal.site, Some(removal.seq));
+        let erased =
+            erased.and(self.desk.store.erase_review_comments(site, conversation, seq).await);
         // A bounce or an automatic reply may quote the message.
         let replies = KeptOutSelection::OfConversation(conversation);
         let erased = erased.and(self.desk.store.erase_kept_out_mails(&removal.site, replies).await);

@@ -159,7 +159,7 @@ fn format_statistics_csv(dimensions: &[String], answer: &GetStatisticsResponse) 
         heading.extend(parts.map(|part| format!("{name}_{part}")));
     }
     heading.extend(
-        ["answered_in_time", "sla_met", "csat", "rating", "concurrency", "occupancy", "nps"]
+        ["answered_in_time", "sla_met", "csat", "rating", "concurrency", "occupancy", "nps", "iqs"]
             .map(str::to_owned),
     );
     // Without the byte-order mark, Excel does not read the names as UTF-8.
@@ -190,6 +190,7 @@ fn format_statistics_csv(dimensions: &[String], answer: &GetStatisticsResponse) 
             row.concurrency,
             row.occupancy,
             row.nps,
+            row.iqs,
         ];
         cells.extend(ratios.map(|ratio| ratio.map_or_else(String::new, |r| format!("{r:.4}"))));
         lines.push(format_csv_line(&cells));

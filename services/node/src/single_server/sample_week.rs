@@ -11,8 +11,8 @@ use frontdesk_proto::api_methods::api_methods;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::method::UnaryRequest;
 use frontdesk_proto::v1::{
-    ApplyConfigurationRequest, CreateArticleRequest, ImportConversationsRequest,
-    ImportedConversation, UpdateCustomerRequest,
+    ApplyConfigurationRequest, CreateArticleRequest, ImportConversationsRequest, ImportResult,
+    ImportedConversation, SetReviewRequest, UpdateCustomerRequest,
 };
 use frontdesk_rpc::{ApiError, ForwardedCall};
 
@@ -27,6 +27,8 @@ pub(super) async fn import_sample_week(
     let document = "
 queues: [{ name: general, title: Support }, { name: sales, title: Sales }]
 widget: { goals: [purchase], show_visited_pages: true }
+scorecards:
+  - { name: Support, categories: [{ name: Solution, weight: 2, critical: true }, { name: Tone }] }
 page_parameters: [checkout]";
     let titles = ApplyConfigurationRequest { document: document.into(), ..Default::default() };
     call_desk(server, site, titles).await?;
@@ -52,14 +54,28 @@ page_parameters: [checkout]";
     }
     conversations.extend(generate_routine_conversations(now)?);
     for batch in conversations.chunks(MAX_IMPORTS_PER_CALL) {
-        call_desk(server, site, ImportConversationsRequest { conversations: batch.to_vec() })
-            .await?;
+        let import = ImportConversationsRequest { conversations: batch.to_vec() };
+        let results = call_desk(server, site, import).await?.results;
+        for review in batch.iter().zip(results).step_by(5).filter_map(review_by_rating) {
+            call_desk(server, site, review).await?;
+        }
     }
     for line in include_str!("sample_customers.jsonl").lines() {
         let details: UpdateCustomerRequest = serde_json::from_str(line)?;
         call_desk(server, site, details).await?;
     }
     import_sample_questions(server, site, &articles, now).await
+}
+
+fn review_by_rating(
+    (sample, result): (&ImportedConversation, ImportResult),
+) -> Option<SetReviewRequest> {
+    (sample.rating > 0 && sample.external_id.starts_with("routine")).then(|| SetReviewRequest {
+        conversation_id: result.conversation_id,
+        scorecard: "Support".into(),
+        ratings: [("Solution".into(), sample.rating), ("Tone".into(), 4)].into(),
+        ..Default::default()
+    })
 }
 
 pub(super) async fn call_desk<R: UnaryRequest>(

@@ -69,6 +69,7 @@ async fn load_inbox_push(live: &LiveState, site: &SiteId) -> Result<Frame, ApiEr
     hasher.write(
         format!("{:?}", (titles, cards, &site.tickets.priorities, &site.tickets.fields)).as_bytes(),
     );
+    hasher.write_usize(site.scorecards.len());
     push.definitions_tag = format!("{:x}", hasher.finish());
     Ok(Frame::Inbox(push))
 }

@@ -1,0 +1,85 @@
+//! Quality reviews. They must never enter the journal, where the agent's colleagues would read them.
+
+mod sample;
+mod saving;
+mod store;
+
+use crate::api::{Call, Handlers, parse_optional};
+use crate::error::DeskError;
+use frontdesk_core::reviews::ScorecardConfig;
+use frontdesk_proto::v1;
+use frontdesk_rpc::ApiError;
+use frontdesk_store::desk::{Statement, as_list};
+use frontdesk_store::sql;
+use uuid::Uuid;
+
+const PAGE_SIZE: usize = 50;
+
+pub(crate) fn add_handlers(handlers: &mut Handlers) {
+    handlers.add(list_reviews);
+    handlers.add(saving::set_review);
+    handlers.add(sample::get_review_sample);
+}
+
+fn scorecard_to_proto(scorecard: &ScorecardConfig) -> v1::Scorecard {
+    let categories = scorecard.categories.iter().map(|category| v1::ScorecardCategory {
+        name: category.name.clone(),
+        scale: category.scale,
+        weight: category.weight,
+        critical: category.critical,
+    });
+    v1::Scorecard { name: scorecard.name.clone(), categories: categories.collect() }
+}
+
+fn select_page(call: &Call, request: &v1::ListReviewsRequest) -> Result<Statement, ApiError> {
+    const SELECT: &str = "SELECT saved_at, id, is_unread, review FROM reviews
+        WHERE site = $1 AND agent = coalesce($2, agent) AND (saved_at, id) < ($3, $4)";
+    const ORDER: &str = "ORDER BY saved_at DESC, id DESC LIMIT";
+    let agent = match call.caller.role.may_supervise() {
+        true => parse_optional::<Uuid>("agent_id", &request.agent_id)?,
+        false => Some(call.caller.id),
+    };
+    let (at, id) = request.page_token.split_once('_').unwrap_or((request.page_token.as_str(), ""));
+    let at = parse_optional("page_token", at)?.unwrap_or(i64::MAX);
+    let (site, id) = (call.site(), parse_optional::<Uuid>("page_token", id)?.unwrap_or_default());
+    Ok(match parse_optional::<Uuid>("conversation_id", &request.conversation_id)? {
+        None => sql!("{SELECT} {ORDER} {PAGE_SIZE}", site, agent, at, id),
+        one => sql!("{SELECT} AND conversation = $5 {ORDER} {PAGE_SIZE}", site, agent, at, id, one),
+    })
+}
+
+async fn list_reviews(
+    call: Call,
+    request: v1::ListReviewsRequest,
+) -> Result<v1::ListReviewsResponse, DeskError> {
+    let (store, mut page) = (&call.desk.store, v1::ListReviewsResponse::default());
+    let (site, caller, mut ids) = (call.site(), call.caller.id, Vec::new());
+    for mut row in store.transaction(vec![select_page(&call, &request)?.long_read()]).await? {
+        let (saved_at, id, unread): (i64, Uuid, bool) = (row.read()?, row.read()?, row.read()?);
+        page.reviews.push(v1::Review { unread, ..row.read_json()? });
+        ids.push(id);
+        if ids.len() == PAGE_SIZE {
+            page.next_page_token = format!("{saved_at}_{id}");
+        }
+    }
+    let comments = sql!(
+        "SELECT review, seq, body FROM review_comments
+        WHERE site = $1 AND review = ANY($2) AND body <> '' ORDER BY seq",
+        call.site(),
+        as_list(&ids)
+    );
+    for mut row in store.transaction(vec![comments.long_read()]).await? {
+        let id = row.read::<Uuid>()?.to_string();
+        if let Some(review) = page.reviews.iter_mut().find(|review| review.review_id == id) {
+            review.comments.push(v1::ReviewComment { seq: row.read()?, text: row.read_json()? });
+        }
+    }
+    if let Ok(id) = request.conversation_id.parse::<Uuid>() {
+        const OWN: &str = "site = $1 AND conversation = $2 AND agent = $3 AND is_unread";
+        let mark = sql!("UPDATE reviews SET is_unread = false WHERE {OWN}", site, id, caller);
+        store.execute(mark).await?;
+    }
+    let config = call.statistics.load_site_config(call.site()).await?;
+    page.scorecards = config.scorecards.iter().map(scorecard_to_proto).collect();
+    Ok(page)
+}

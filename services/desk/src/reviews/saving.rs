@@ -1,0 +1,159 @@
+//! Checks a review against its scorecard and its conversation, and stores it.
+
+use super::scorecard_to_proto;
+use crate::api::{Call, parse_optional};
+use crate::error::DeskError;
+use crate::import::derive_uuid;
+use frontdesk_core::conversation::{Event, EventBody};
+use frontdesk_core::ids::{AgentId, ConversationId, Seq};
+use frontdesk_core::principal::{Audience, Participant};
+use frontdesk_core::statistics::RecordBuilder;
+use frontdesk_core::time::Timestamp;
+use frontdesk_proto::convert::{event_from_proto, participant_to_proto, timestamp_to_proto};
+use frontdesk_proto::v1;
+use frontdesk_rpc::ApiError;
+use frontdesk_store::desk::{Statement, as_json, as_list};
+use frontdesk_store::sql;
+use std::collections::{HashMap, HashSet};
+use uuid::Uuid;
+
+const MAX_COMMENTS: usize = 50;
+const MAX_COMMENT_CHARS: usize = 2_000;
+
+#[derive(Default)]
+struct ReviewableParts {
+    /// The people who have replied, each with the beginning of that episode.
+    agents: Vec<(Timestamp, Participant)>,
+    /// The places for comments. An erased conversation has none.
+    seqs: HashSet<u32>,
+}
+
+fn has_content(event: &Event) -> bool {
+    match &event.body {
+        EventBody::Message { text, attachments, .. } => !text.is_empty() || !attachments.is_empty(),
+        EventBody::Note { text, .. } | EventBody::Whisper { text, .. } => !text.is_empty(),
+        _ => false,
+    }
+}
+
+async fn read_parts(call: &Call, id: ConversationId) -> Result<ReviewableParts, ApiError> {
+    if call.sessions.read_conversation_summary(id, Some(call.caller.clone())).await?.erased {
+        return Ok(ReviewableParts::default());
+    }
+    let (mut record, mut authors) = (RecordBuilder::new(id), HashMap::new());
+    let (mut seqs, mut next_page) = (HashSet::from([0]), Some(Seq::ZERO));
+    while let Some(after) = next_page {
+        let page = call.sessions.scan_event_page(id, Audience::Internal, after).await?;
+        for event in page.events.into_iter().flat_map(|one| event_from_proto(one, Seq::ZERO)) {
+            record.apply_event(&event);
+            seqs.extend(has_content(&event).then_some(event.seq.get()));
+            authors.insert(event.by.id, event.by);
+        }
+        next_page = page.next_page;
+    }
+    let mut agents = Vec::new();
+    for episode in record.into_record().episodes {
+        let people = episode.staff_messages.iter().filter_map(|(id, _)| authors.get(&id.as_uuid()));
+        agents.extend(people.map(|agent| (episode.began_at, agent.clone())));
+    }
+    Ok(ReviewableParts { agents, seqs })
+}
+
+impl ReviewableParts {
+    /// Returns the reviewed agent, with the last episode in which they have replied.
+    fn check_request(
+        mut self,
+        request: &v1::SetReviewRequest,
+        reviewer: Uuid,
+    ) -> Result<(Timestamp, Participant), ApiError> {
+        let wanted = parse_optional::<AgentId>("agent_id", &request.agent_id)?;
+        self.agents.retain(|(_, agent)| wanted.is_none() || wanted == agent.agent_id());
+        let absent = || ApiError::invalid_field("agent_id", "has no reply in this conversation");
+        let (began_at, agent) = self.agents.pop().ok_or_else(absent)?;
+        if agent.id == reviewer {
+            return Err(ApiError::Forbidden("nobody may review their own replies".into()));
+        }
+        let is_valid = |one: &v1::ReviewComment| {
+            self.seqs.remove(&one.seq)
+                && (1..=MAX_COMMENT_CHARS).contains(&one.text.chars().count())
+        };
+        if request.comments.len() > MAX_COMMENTS || !request.comments.iter().all(is_valid) {
+            let reason = "takes at most 50, of 1 to 2,000 characters, each on a different message";
+            return Err(ApiError::invalid_field("comments", reason));
+        }
+        Ok((began_at, agent))
+    }
+}
+
+pub(super) async fn set_review(
+    call: Call,
+    request: v1::SetReviewRequest,
+) -> Result<v1::Review, DeskError> {
+    let conversation: ConversationId = request.conversation_id.parse()?;
+    let (site, reviewer, now) = (call.site(), call.caller.id, call.author.at);
+    let (began_at, agent) =
+        read_parts(&call, conversation).await?.check_request(&request, reviewer)?;
+    let id = derive_uuid(site, "review", &format!("{conversation}{}{reviewer}", agent.id));
+    if request.ratings.is_empty() {
+        let delete = sql!("DELETE FROM reviews WHERE site = $1 AND id = $2", site, id);
+        store_with_comments(&call, delete.or_missing("review"), (conversation, id), &[]).await?;
+        return Ok(v1::Review::default());
+    }
+    let config = call.statistics.load_site_config(site).await?;
+    let scorecard = config.scorecards.iter().find(|one| one.name == request.scorecard);
+    let scorecard = scorecard.ok_or(DeskError::NotFound("scorecard"))?;
+    let score = scorecard.score_ratings(&request.ratings);
+    let score = score.map_err(|reason| ApiError::invalid_field("ratings", reason))?;
+    let review = v1::Review {
+        review_id: id.to_string(),
+        conversation_id: conversation.to_string(),
+        agent: Some(participant_to_proto(&agent)),
+        reviewer: Some(participant_to_proto(&call.caller.to_participant())),
+        scorecard: Some(scorecard_to_proto(scorecard)),
+        ratings: request.ratings,
+        score: f64::from(score) / 100.0,
+        comments: Vec::new(),
+        saved_at: Some(timestamp_to_proto(now)),
+        unread: true,
+    };
+    let put_review = sql!(
+        "INSERT INTO reviews (site, id, conversation, agent, reviewer, began_at, saved_at, score, review,
+            is_unread) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, true)
+        ON CONFLICT (id) DO UPDATE SET saved_at = $7, score = $8, review = $9, is_unread = true",
+        site, id, conversation, agent.id, reviewer, began_at, now, score, as_json(&review)
+    );
+    store_with_comments(&call, put_review, (conversation, id), &request.comments).await?;
+    Ok(v1::Review { comments: request.comments, ..review })
+}
+
+async fn store_with_comments(
+    call: &Call,
+    change: Statement,
+    (conversation, id): (ConversationId, Uuid),
+    comments: &[v1::ReviewComment],
+) -> Result<(), DeskError> {
+    let (store, site) = (&call.desk.store, call.site());
+    let put_comments = sql!(
+        "INSERT INTO review_comments (site, conversation, review, seq, body)
+        SELECT $1::text, $2::uuid, $3::uuid, unnest($4::bigint[]), unnest($5::text[])
+        ON CONFLICT (review, seq) DO UPDATE SET body = excluded.body",
+        site,
+        conversation,
+        id,
+        as_list(comments.iter().map(|comment| comment.seq)),
+        as_list(comments.iter().map(|comment| as_json(&comment.text)))
+    );
+    let clear =
+        sql!("UPDATE review_comments SET body = '' WHERE site = $1 AND review = $2", site, id);
+    // This makes the site's workspaces load their counts again.
+    let tick = sql!("UPDATE inbox_clocks SET changed_at = changed_at + 1 WHERE site = $1", site);
+    store.transaction(vec![change, clear, put_comments, tick]).await?;
+    // An erasure or a removal may have passed between reading and writing.
+    let remaining = read_parts(call, conversation).await?.seqs;
+    for comment in comments {
+        if !remaining.contains(&comment.seq) {
+            store.erase_review_comments(site, conversation, Some(Seq::new(comment.seq))).await?;
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,77 @@
+//! The statements of reviews that reports, lists and erasures use.
+
+use crate::store::DeskStore;
+use frontdesk_core::ids::{AgentId, ConversationId, Seq, SiteId};
+use frontdesk_core::statistics::{StatisticsTable, TimeRange, write_review_cell};
+use frontdesk_core::time::Timestamp;
+use frontdesk_store::desk::{Row, StoreResult, damaged_report_error};
+use frontdesk_store::sql;
+use std::collections::BTreeMap;
+use uuid::Uuid;
+
+impl DeskStore {
+    pub(crate) async fn count_unread_reviews(&self, site: &SiteId, id: Uuid) -> StoreResult<u32> {
+        const UNREAD: &str = "site = $1 AND agent = $2 AND is_unread";
+        let count = sql!("SELECT count(*) FROM reviews WHERE {UNREAD}", site, id);
+        self.fetch_one(count, Row::read).await
+    }
+
+    /// Erases those of one message, or else all.
+    pub(crate) async fn erase_review_comments(
+        &self,
+        site: &SiteId,
+        id: ConversationId,
+        seq: Option<Seq>,
+    ) -> StoreResult<()> {
+        const ROWS: &str = "WHERE site = $1 AND conversation = $2 AND seq = coalesce($3, seq)";
+        let clear = sql!("UPDATE review_comments SET body = '' {ROWS}", site, id, seq);
+        self.erase_rows(clear, sql!("DELETE FROM review_comments {ROWS}", site, id, seq)).await
+    }
+
+    /// Like `list_report_shares`, but the cells have only the figures of reviews.
+    pub(crate) async fn list_review_shares(
+        &self,
+        site: &SiteId,
+        from: Timestamp,
+        before: (Timestamp, Uuid),
+    ) -> StoreResult<Vec<(Timestamp, ConversationId, Vec<u8>)>> {
+        let select = sql!(
+            "SELECT began_at, conversation, cells, agent, score FROM (
+                SELECT DISTINCT site, began_at, conversation FROM reviews
+                WHERE site = $1 AND (began_at, conversation) < ($2, $3) AND began_at >= $4
+                ORDER BY began_at DESC, conversation DESC LIMIT 1000
+            ) AS episodes JOIN reviews USING (site, began_at, conversation)
+            LEFT JOIN report_shares USING (site, began_at, conversation)",
+            site,
+            before.0,
+            before.1,
+            from
+        );
+        let mut shares = BTreeMap::<(Timestamp, ConversationId), Vec<u8>>::new();
+        for mut row in self.transaction(vec![select.long_read()]).await? {
+            let cells = shares.entry((row.read()?, row.read()?)).or_default();
+            let share = row.read::<Option<Vec<u8>>>()?.unwrap_or_default();
+            write_review_cell(&share, row.read::<AgentId>()?, row.read()?, cells)
+                .ok_or_else(damaged_report_error)?;
+        }
+        Ok(shares.into_iter().rev().map(|((at, id), cells)| (at, id, cells)).collect())
+    }
+
+    /// People write few reviews, so they need no stored sums.
+    pub(crate) async fn add_reviews_to_report(
+        &self,
+        site: &SiteId,
+        (from, to): TimeRange,
+        tables: &mut [StatisticsTable],
+    ) -> StoreResult<()> {
+        let mut next_page = Some((to, Uuid::nil()));
+        while let Some(before) = next_page.take() {
+            for (at, id, cells) in self.list_review_shares(site, from, before).await? {
+                let added = tables.iter_mut().try_for_each(|table| table.add_cells(at, &cells));
+                added.ok_or_else(damaged_report_error)?;
+                next_page = Some((at, id.as_uuid()));
+            }
+        }
+        Ok(())
+    }
+}
