@@ -25,6 +25,7 @@ const CTL_COLUMNS = [
   "answered_in_time",
   "sla_met",
   "csat",
+  "iqs",
   "nps",
   "abandoned",
   "served",

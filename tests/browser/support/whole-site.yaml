@@ -31,6 +31,7 @@ routes:
 questions:
   - { name: offers, kind: choice, text: { en: "May we write?" }, choices: [{ name: "yes", label: { en: Sure } }] }
   - { name: rating, kind: stars, text: { en: "How was it?" }, do: [{ tag: rated }, transcript, { webhook: crm }] }
+scorecards: [{ name: Support, categories: [{ name: Tone }] }]
 rules:
   - { name: Cart, on: event, when: { event: [cart] }, do: [{ invite: { a: &hi { en: Hello }, b: *hi, c: *hi, d: *hi } }] }
   - { name: delivery, on: hand, do: [{ message: { en: We deliver within two days. } }] }

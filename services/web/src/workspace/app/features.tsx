@@ -4,6 +4,7 @@ import {
   ActivityIcon,
   BookOpenIcon,
   ChartColumnIcon,
+  ClipboardCheckIcon,
   InboxIcon,
   SearchIcon,
   SettingsIcon,
@@ -15,7 +16,7 @@ import { lazyComponent } from "./lazy";
 
 export interface Feature {
   /** The first segment of its addresses. */
-  name: "inbox" | "search" | "customers" | "articles" | "live" | "reports" | "settings";
+  name: "inbox" | "search" | "customers" | "articles" | "reviews" | "live" | "reports" | "settings";
   Icon: ComponentType;
   /** The rail lists the features that have a shortcut. */
   keys?: string;
@@ -31,6 +32,7 @@ const CustomersPage = lazyPage(
   async () => (await import("../customers/customers-page")).CustomersPage,
 );
 const ArticlesPage = lazyPage(async () => (await import("../articles/articles-page")).ArticlesPage);
+const ReviewsPage = lazyPage(async () => (await import("../reviews/reviews-page")).ReviewsPage);
 const LivePage = lazyPage(async () => (await import("../live/live-page")).LivePage);
 const ReportsPage = lazyPage(async () => (await import("../reports/reports-page")).ReportsPage);
 const SettingsPage = lazyPage(async () => (await import("../settings/settings-page")).SettingsPage);
@@ -40,6 +42,7 @@ export const FEATURES: readonly Feature[] = [
   { name: "search", Icon: SearchIcon, Page: SearchPage },
   { name: "customers", Icon: UsersRoundIcon, keys: "g c", Page: CustomersPage },
   { name: "articles", Icon: BookOpenIcon, keys: "g h", Page: ArticlesPage },
+  { name: "reviews", Icon: ClipboardCheckIcon, keys: "g q", Page: ReviewsPage },
   { name: "live", Icon: ActivityIcon, keys: "g l", needsSupervisor: true, Page: LivePage },
   { name: "reports", Icon: ChartColumnIcon, keys: "g r", needsSupervisor: true, Page: ReportsPage },
   { name: "settings", Icon: SettingsIcon, keys: "g s", needsSupervisor: true, Page: SettingsPage },

@@ -31,6 +31,7 @@ export function Rail() {
   const waiting = useWaitingCount(store.isSupervisor);
   const counts: Record<string, RailCount> = {
     inbox: unread > 0 ? { kind: "unread", count: unread } : { kind: "open", count: mine },
+    reviews: { kind: "unread", count: store.unreadReviews },
     live: { kind: "waiting", count: waiting },
     settings: { kind: "unsaved", count: store.unsavedSettingsCount },
   };
@@ -41,7 +42,7 @@ export function Rail() {
   }, [urgent, title]);
   const features = FEATURES.filter(
     (one) => one.keys && (store.isSupervisor || !one.needsSupervisor),
-  );
+  ).filter(({ name }) => name !== "reviews" || store.unreadReviews !== undefined);
   return (
     <nav class="rail" aria-label={t("workspace")}>
       <FrontdeskLogo />

@@ -3,7 +3,7 @@
 import type { ApiRequest, CountedConversation, StatisticsRow } from "@frontdesk/client/api";
 import { MessagesSquareIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { conversationHref, currentRoute } from "../app/router";
+import { conversationHref, currentRoute, routeHref } from "../app/router";
 import { getCustomerName } from "../customers/customer-name";
 import {
   Avatar,
@@ -47,6 +47,7 @@ const LIST_FAMILIES: (readonly CountedListName[])[] = [
   ["firstResponse", "resolution", "handling"],
   ["inTime", "late", "slaMet", "slaMissed"],
   SURVEY_LISTS,
+  ["reviews"],
   ASSISTANT_FIGURES,
 ];
 
@@ -157,15 +158,16 @@ function CountedRows({
 
 function CountedRow(props: { counted: CountedConversation; figure?: string; time: string }) {
   const store = useStaffStore();
-  const { conversation, rating, nps } = props.counted;
+  const { conversation, rating, nps, iqs } = props.counted;
   const { conversationId = "", visitor, assignee, queue, preview } = conversation ?? {};
   const name = getCustomerName(visitor);
+  const reviewHref = iqs !== undefined && routeHref(["reviews", conversationId]);
   const comments = [rating?.comment, nps?.comment].filter(Boolean);
   const facts = [props.time, store.queueTitle(queue), assignee?.name].filter(Boolean);
   return (
     <li>
       <Avatar name={name} />
-      <a class="row-link grow" href={conversationHref(conversationId)}>
+      <a class="row-link grow" href={reviewHref || conversationHref(conversationId)}>
         <span class="cluster">
           <strong>{name}</strong> <span class="caption">{facts.join(" · ")}</span>
         </span>
@@ -185,6 +187,7 @@ function CountedValue({ counted, figure }: { counted: CountedConversation; figur
   const { durations = {}, rating, nps } = counted;
   const toneOf = (score = 0, worstGood: number, bestBad: number) =>
     score >= worstGood ? "good" : score <= bestBad ? "bad" : "warning";
+  if (counted.iqs !== undefined) return <Badge>{formatFigure("score", counted.iqs)}</Badge>;
   if (rating || nps)
     return (
       <span class="actions">

@@ -4,7 +4,7 @@ import type { StatisticsRow } from "@frontdesk/client/api";
 import { PAGE_LANGUAGE } from "../page-language";
 import { t } from "./texts";
 
-export type FigureUnit = "count" | "seconds" | "rating" | "nps" | "share";
+export type FigureUnit = "count" | "seconds" | "rating" | "nps" | "share" | "score";
 
 /** The lists of conversations. Each has those with the first figure and without the second. */
 export const COUNTED_LISTS = {
@@ -23,6 +23,7 @@ export const COUNTED_LISTS = {
   ratings: ["rated"],
   badRatings: ["rated", "satisfied"],
   goodRatings: ["satisfied"],
+  reviews: ["reviews"],
   npsAnswers: ["nps_answers"],
   detractors: ["detractors"],
   promoters: ["promoters"],
@@ -58,7 +59,7 @@ function durationFigure(list: CountedListName, part: "p50" | "mean"): ReportFigu
   return { unit: "seconds", list, better: -1, read };
 }
 
-type MeanName = "rating" | "csat" | "nps" | "answeredInTime" | "slaMet";
+type MeanName = "rating" | "csat" | "iqs" | "nps" | "answeredInTime" | "slaMet";
 
 function meanFigure(name: MeanName, unit: FigureUnit, list: CountedListName): ReportFigure {
   return { unit, list, better: 1, read: (row) => row[name] };
@@ -72,6 +73,7 @@ export const FIGURES = {
   inTime: meanFigure("answeredInTime", "share", "inTime"),
   slaMet: meanFigure("slaMet", "share", "slaMet"),
   csat: meanFigure("csat", "share", "ratings"),
+  iqs: meanFigure("iqs", "score", "reviews"),
   nps: meanFigure("nps", "nps", "npsAnswers"),
   abandoned: countFigure("abandoned", -1),
   served: countFigure("served"),
@@ -93,7 +95,7 @@ export const FIGURE_NAMES = Object.keys(FIGURES).slice(
   -ASSISTANT_FIGURES.length,
 ) as FigureName[];
 
-const POINTS = { share: 100, rating: 10, nps: 1 };
+const POINTS = { share: 100, rating: 10, nps: 1, score: 100 };
 
 /** Counts and times change in per cent, the others in points. `undefined` if that says nothing. */
 export function describeChange(
@@ -109,7 +111,9 @@ export function describeChange(
     : Math.round(value * POINTS[unit]) - Math.round(before * POINTS[unit]);
   if (steps === 0) return undefined;
   const size = Math.abs(steps);
-  const points = t("points", { value: unit === "rating" ? size / 10 : size });
+  const points = t("points", {
+    value: unit === "rating" || unit === "score" ? size / POINTS[unit] : size,
+  });
   const text = (steps > 0 ? "+" : "−") + (isRelative ? formatFigure("share", size / 100) : points);
   return { text, tone: (["bad", "neutral", "good"] as const)[Math.sign(steps) * better + 1] };
 }
@@ -120,6 +124,7 @@ const createFormat = (options: Intl.NumberFormatOptions) =>
 const NUMBER_FORMATS = {
   count: createFormat({}),
   rating: createFormat({ minimumFractionDigits: 1, maximumFractionDigits: 1 }),
+  score: createFormat({ maximumFractionDigits: 2 }),
   share: createFormat({ style: "percent" }),
   nps: createFormat({ signDisplay: "exceptZero" }),
 };

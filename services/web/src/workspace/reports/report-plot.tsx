@@ -109,6 +109,7 @@ function configureAxes({ unit, before, present }: PlotProps, style: CSSStyleDecl
     seconds: { min: 0 },
     share: { min: 0, max: 1 },
     rating: { min: 1, max: 5 },
+    score: { min: 0, max: 100 },
     nps: { min: -100, max: 100 },
   }[unit];
   const ticks = {

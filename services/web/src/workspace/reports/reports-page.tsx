@@ -29,8 +29,9 @@ import "./reports.css";
 const TABS = ["overview", "ratings", "assistant", "goals", "staffing", "replay"] as const;
 const MEASURED_VIEWS = { overview: Overview, ratings: Ratings, assistant: AssistantReport };
 const isMeasured = (tab: string): tab is keyof typeof MEASURED_VIEWS => tab in MEASURED_VIEWS;
-/** So many of the first figures have a tile. */
-const MAIN_FIGURE_COUNT = 8;
+/** Both lists fill two rows. */
+const TILES = FIGURE_NAMES.filter((name) => name !== "iqs").slice(0, 8);
+const TILES_WITH_IQS = FIGURE_NAMES.slice(0, 10);
 
 export function ReportsPage() {
   const route = useRoute();
@@ -86,6 +87,7 @@ function MeasuredView({ scope, tab }: { scope: ReportScope; tab: keyof typeof ME
 }
 
 function Overview({ report }: { report: ComparedReport }) {
+  const hasReviews = report.present.data?.rows?.[0]?.iqs !== undefined;
   const plotted = readChoice("plot", ["firstResponse", ...FIGURE_NAMES]);
   const choice = (
     <QuerySelect
@@ -97,7 +99,7 @@ function Overview({ report }: { report: ComparedReport }) {
   );
   return (
     <>
-      <ComparedTotals report={report} names={FIGURE_NAMES.slice(0, MAIN_FIGURE_COUNT)} />
+      <ComparedTotals report={report} names={hasReviews ? TILES_WITH_IQS : TILES} />
       <div class="report-plots">
         <PlotCard report={report} name="arrivals" />
         <PlotCard report={report} name={plotted} actions={choice} />

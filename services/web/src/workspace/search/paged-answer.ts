@@ -4,7 +4,7 @@ import type { ApiRequest, ApiResponse } from "@frontdesk/client/api";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { useStaffStore } from "../store/use-workspace";
 
-type SearchMethod = "SearchConversations" | "ListCustomers" | "ListArticles";
+type SearchMethod = "SearchConversations" | "ListCustomers" | "ListArticles" | "ListReviews";
 
 const TYPING_PAUSE_MS = 200;
 const INCOMPLETE_RELOAD_MS = 3_000;

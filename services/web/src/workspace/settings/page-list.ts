@@ -3,6 +3,7 @@
 import {
   BanIcon,
   BotIcon,
+  ClipboardCheckIcon,
   ClockIcon,
   CpuIcon,
   GlobeIcon,
@@ -87,6 +88,11 @@ const GROUPS = {
       TextCursorInputIcon,
       async () => (await import("./fields/fields-page")).FieldsPage,
     ),
+    page(
+      "scorecards",
+      ClipboardCheckIcon,
+      async () => (await import("../reviews/scorecards-page")).ScorecardsPage,
+    ),
   ],
   automation: [
     page("routes", SplitIcon, async () => (await import("./rules/routes-page")).RoutesPage),
@@ -128,6 +134,7 @@ const SECTIONS: Record<string, string[]> = {
   queues: ["default_queue"],
   hours: ["calendars"],
   fields: ["priorities"],
+  scorecards: ["weekly_reviews"],
 };
 
 export function pageOfSection(section: string): string {

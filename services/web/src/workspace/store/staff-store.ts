@@ -98,6 +98,8 @@ export class StaffStore extends ObservableStore {
   inboxChangedAt: string | undefined;
   /** Empty until they are loaded. */
   views: View[] = [];
+  /** Undefined on a site without a scorecard. */
+  unreadReviews: number | undefined;
   team: Team | undefined;
   toast: Toast | undefined;
   unsavedSettingsCount = 0;
@@ -218,7 +220,8 @@ export class StaffStore extends ObservableStore {
   }
 
   readonly reloadViews = serialTask(async () => {
-    this.views = (await this.call("ListViews", {}).catch(() => undefined))?.views ?? this.views;
+    const answer = await this.call("ListViews", {}).catch(() => undefined);
+    if (answer) [this.views, this.unreadReviews] = [answer.views ?? [], answer.unreadReviews];
     this.notifyChange();
   });
 

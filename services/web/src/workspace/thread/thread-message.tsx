@@ -2,6 +2,7 @@
 
 import type { Answer, OutboxEntry } from "@frontdesk/client/staff";
 import { CheckCheckIcon, CheckIcon, ClockIcon, LockIcon, ZapIcon } from "lucide-preact";
+import { type ComponentChildren, createContext } from "preact";
 import { emptyStars, filledStars, formatTimeOfDay } from "../../ui/format";
 import { LinkedText } from "../../ui/linked-text";
 import { MessageText } from "../../ui/markdown-text";
@@ -30,6 +31,9 @@ const TranslatedMessage = lazyComponent(
 );
 const MailDetails = lazyComponent(async () => (await import("../mail/mail-details")).MailDetails);
 const DELIVERY_ICONS = { waiting: ClockIcon, sent: CheckIcon, read: CheckCheckIcon };
+
+/** Lets a page show something of its own below each message. */
+export const MessageFooter = createContext<(line: MessageLine) => ComponentChildren>(() => null);
 
 interface ThreadMessageProps extends ChatProps {
   line: MessageLine;
@@ -77,6 +81,7 @@ export function ThreadMessage(props: ThreadMessageProps) {
         {line.event && !line.erased && <RemoveMessageButton event={line.event} />}
       </div>
       <MessageMeta {...props} />
+      <MessageFooter.Consumer>{(renderFooter) => renderFooter(line)}</MessageFooter.Consumer>
     </div>
   );
 }

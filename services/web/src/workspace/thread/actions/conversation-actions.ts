@@ -7,6 +7,7 @@ import {
   BanIcon,
   CheckIcon,
   ChevronsUpIcon,
+  ClipboardCheckIcon,
   DownloadIcon,
   FolderInputIcon,
   ForwardIcon,
@@ -24,7 +25,7 @@ import {
   UsersIcon,
 } from "lucide-preact";
 import type { Command } from "../../app/commands";
-import { routeHref } from "../../app/router";
+import { navigate, routeHref } from "../../app/router";
 import { findOpenCall } from "../../calls/open-call";
 import type { ChatProps } from "../../store/chat-props";
 import { t } from "../texts";
@@ -49,6 +50,7 @@ const LOOKS = {
   release: { Icon: Undo2Icon },
   move: { Icon: FolderInputIcon },
   priority: { Icon: ChevronsUpIcon },
+  review: { Icon: ClipboardCheckIcon },
   copyLink: { Icon: LinkIcon },
   download: { Icon: DownloadIcon },
   mail: { Icon: MailIcon },
@@ -83,6 +85,7 @@ function findAllowedActions({ store, chat }: ChatProps): Partial<Record<ActionNa
     release: isServed && store.isSupervisor,
     move: canManage,
     priority: store.isSupervisor && !isResolved,
+    review: store.isSupervisor && store.unreadReviews !== undefined,
     copyLink: navigator.clipboard !== undefined,
     download: true,
     mail: store.welcome?.sendsMail,
@@ -106,6 +109,8 @@ async function runAction(context: ActionContext, name: ActionName): Promise<unkn
       return store.joinChat(chat.id);
     case "leave":
       return store.actions.removeGuest(chat.id);
+    case "review":
+      return navigate(routeHref(["reviews", chat.id]));
     case "copyLink":
       return store.attempt(async () => {
         await navigator.clipboard.writeText(
