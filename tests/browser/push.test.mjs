@@ -150,4 +150,10 @@ test("the next sign-in on the telephone gets pushes again by itself", async () =
   await lockPhone();
   await mentionAlex("Good morning");
   await expectNotifications("Sam mentions you: Good morning");
+  await unlockPhone();
+  await expectNotifications();
+  await lockPhone();
+  const { roomId } = await frontdesk.callAs("supervisor", "EnsureRoom", { colleagueId: (await readAlex()).agent.id });
+  await frontdesk.callAs("supervisor", "PostToRoom", { roomId, text: "Coffee?" });
+  await expectNotifications("Sam has written to you: ");
 });

@@ -85,7 +85,7 @@ test("two tabs share sign-in, draft and read mark, ring once, and sign out toget
   assert.deepEqual(await other.evaluate(() => Object.keys(sessionStorage)), []);
   await signInOnPage({ page }, fixture.frontdesk, "agent", `${fixture.frontdesk.workspace}#/reports`);
   await page.getByText("This page is for supervisors").waitFor();
-  await expectEventually(() => other.locator(".rail-label").allTextContents(), ["Inbox", "Customers", "Articles"]);
+  await expectEventually(() => other.locator(".rail-label").allTextContents(), ["Inbox", "Team", "Customers", "Articles"]);
 });
 
 test("a draft outlasts an ended sign-in, a failed download and a new version", async (t) => {

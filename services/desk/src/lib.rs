@@ -33,6 +33,7 @@ mod models;
 mod push;
 mod questions;
 mod reviews;
+mod rooms;
 mod rule_results;
 mod search;
 mod seen_origins;
@@ -95,6 +96,7 @@ pub const DESK_SCHEMAS: &[Schema] = &[
     schema!("push"),
     schema!("questions"),
     schema!("reviews"),
+    schema!("rooms"),
     schema!("statistics"),
     schema!("visitor_data"),
 ];
@@ -123,6 +125,7 @@ const FEATURES: &[fn(&mut api::Handlers)] = &[
     push::add_handlers,
     questions::add_handlers,
     reviews::add_handlers,
+    rooms::add_handlers,
     rule_results::add_handlers,
     search::add_handlers,
     sign_in::open_sign_ins::add_handlers,

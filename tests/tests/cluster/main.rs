@@ -18,6 +18,7 @@ mod operator_commands;
 mod presence_founding;
 mod reviews;
 mod rolling_restart;
+mod rooms;
 mod rules;
 mod search;
 mod shift_change;

@@ -51,6 +51,7 @@ demo shop is not unless it is asked for.
 - frontdesk.v1.PushService
 - frontdesk.v1.QuestionService
 - frontdesk.v1.ReviewService
+- frontdesk.v1.RoomService
 - frontdesk.v1.RoutingService
 - frontdesk.v1.RuleResultService
 - frontdesk.v1.SearchService

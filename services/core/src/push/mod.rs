@@ -2,7 +2,7 @@
 
 mod plan;
 
-pub use plan::{PlannedPush, PushOccasion, PushPlan, PushPlanner};
+pub use plan::{PUSH_LIFETIME, PlannedPush, PushOccasion, PushPlan, PushPlanner};
 
 use crate::ids::{AgentId, QueueId, SiteId};
 use crate::time::Timestamp;

@@ -15,7 +15,7 @@ use std::sync::Arc;
 /// because that of a locked telephone may stay open for longer than an offer lasts.
 const TIME_TO_REACT: Millis = Millis::from_secs(5);
 /// A device that was off gets nothing older.
-const PUSH_LIFETIME: Millis = Millis::from_mins(10);
+pub const PUSH_LIFETIME: Millis = Millis::from_mins(10);
 /// No event reports that the last agent of a queue has left.
 const WAITING_CHECK_INTERVAL: Millis = Millis::from_secs(30);
 

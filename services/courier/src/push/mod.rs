@@ -30,6 +30,7 @@ const QUEUE_PUSH_INTERVAL: Duration = Duration::from_secs(60);
 
 type AgentList = Arc<[Arc<AgentView>]>;
 
+#[derive(Clone)]
 pub(crate) struct PushSubject {
     pub(crate) context: CourierContext,
     pub(crate) sender: Arc<WebhookSender>,
@@ -40,7 +41,7 @@ impl Subject for PushSubject {
         let Some(key) = site.push_key.clone() else { return Vec::new() };
         vec![Arc::new(PushSubscriber {
             context: self.context.clone(),
-            sender: self.sender.clone(),
+            subject: self.clone(),
             key,
             cached_agents: Mutex::default(),
             last_queue_pushes: Mutex::default(),
@@ -50,7 +51,7 @@ impl Subject for PushSubject {
 
 struct PushSubscriber {
     context: CourierContext,
-    sender: Arc<WebhookSender>,
+    subject: PushSubject,
     key: PushKey,
     cached_agents: Mutex<Option<(Instant, AgentList)>>,
     last_queue_pushes: Mutex<HashMap<QueueId, Instant>>,

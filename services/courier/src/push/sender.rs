@@ -2,22 +2,33 @@
 //! pass the webhooks' address filter. A late push is useless, so none is kept for later.
 
 use super::protocol::{choose_contact, encrypt_push, vapid_authorization};
-use super::{CALL_DEADLINE, PushSubscriber};
+use super::{CALL_DEADLINE, PushSubject, PushSubscriber};
 use crate::context::store_error_to_api_error;
 use crate::follow::EventBatch;
 use crate::webhooks::sender::{DeliveryError, send_request};
-use frontdesk_core::ids::VisitorId;
+use frontdesk_core::ids::{AgentId, SiteId, VisitorId};
 use frontdesk_core::mail::MailAddress;
-use frontdesk_core::push::{PlannedPush, PushKey, PushSubscription};
+use frontdesk_core::push::{PUSH_LIFETIME, PlannedPush, PushKey, PushRecipients, PushSubscription};
+use frontdesk_core::time::Timestamp;
 use frontdesk_core::webhooks::parse_webhook_url;
+use frontdesk_proto::v1;
 use frontdesk_rpc::outbound::OutboundError::{Status, Unreachable};
-use frontdesk_rpc::{ApiError, with_deadline};
+use frontdesk_rpc::{ApiError, SiteConfig, with_deadline};
 use frontdesk_telemetry::metric_catalog;
 use std::time::Duration;
 
 /// For the name and for the text. JSON needs up to 6 bytes for each, and a push holds 3,993.
 const MAX_TEXT_CHARS: usize = 250;
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
+
+struct OutgoingPush<'a> {
+    site: &'a SiteConfig,
+    key: &'a PushKey,
+    /// The id of a conversation or room. A device that was off gets only its newest push.
+    topic: String,
+    expires_at: Timestamp,
+    payload: String,
+}
 
 impl PushSubscriber {
     pub(super) async fn send_push(
@@ -33,7 +44,10 @@ impl PushSubscriber {
         }
         let payload = self.build_payload(batch, push).await?;
         if self.take_turn(&push.recipients) {
-            let deliveries = devices.iter().map(|to| self.deliver_push(batch, push, &payload, to));
+            let (key, topic, expires_at) =
+                (&self.key, batch.summary.id.to_string(), push.expires_at);
+            let push = OutgoingPush { site: &batch.site, key, topic, expires_at, payload };
+            let deliveries = devices.iter().map(|to| self.subject.deliver_push(&push, to));
             futures::future::join_all(deliveries).await;
         }
         Ok(())
@@ -60,20 +74,38 @@ impl PushSubscriber {
         });
         Ok(payload.to_string())
     }
+}
 
-    async fn deliver_push(
+impl PushSubject {
+    pub(crate) async fn send_room_alert(
         &self,
-        batch: &EventBatch,
-        push: &PlannedPush,
-        payload: &str,
-        device: &PushSubscription,
-    ) {
-        let mut result = self.post_push(batch, push, payload, device).await;
+        site: &SiteId,
+        agent: AgentId,
+        room: v1::Room,
+    ) -> Result<(), ApiError> {
+        let (desk, now) = (&self.context.desk, self.context.clock.now());
+        let config = with_deadline(CALL_DEADLINE, "desk", desk.find_site_config(site)).await?;
+        let Some(site @ SiteConfig { push_key: Some(key), .. }) = config.as_deref() else {
+            return Ok(());
+        };
+        let devices = desk.list_push_subscriptions(&site.id, PushRecipients::Agent(agent), now);
+        let devices = with_deadline(CALL_DEADLINE, "desk", devices).await?;
+        let occasion = if room.colleague_id.is_empty() { "roomMention" } else { "directMessage" };
+        let href = format!("#/rooms/{}", room.room_id);
+        let payload = serde_json::json!({ "occasion": occasion, "href": href, "name": room.name });
+        let (payload, expires_at) = (payload.to_string(), now + PUSH_LIFETIME);
+        let push = OutgoingPush { site, key, topic: room.room_id, expires_at, payload };
+        futures::future::join_all(devices.iter().map(|to| self.deliver_push(&push, to))).await;
+        Ok(())
+    }
+
+    async fn deliver_push(&self, push: &OutgoingPush<'_>, device: &PushSubscription) {
+        let mut result = self.post_push(push, device).await;
         if let Err(DeliveryError::Outbound(Status(500..) | Unreachable(_))) = result {
             tokio::time::sleep(RETRY_PAUSE).await;
-            result = self.post_push(batch, push, payload, device).await;
+            result = self.post_push(push, device).await;
         }
-        let (desk, site) = (&self.context.desk, &batch.site.id);
+        let (desk, site) = (&self.context.desk, &push.site.id);
         let outcome = match result {
             Ok(()) => "sent",
             Err(DeliveryError::Outbound(Status(404 | 410))) => {
@@ -97,15 +129,13 @@ impl PushSubscriber {
 
     async fn post_push(
         &self,
-        batch: &EventBatch,
-        push: &PlannedPush,
-        payload: &str,
+        push: &OutgoingPush<'_>,
         device: &PushSubscription,
     ) -> Result<(), DeliveryError> {
         let (url, now) = (parse_webhook_url(&device.endpoint)?, self.context.clock.now());
-        let context = PushKey::encryption_context(&batch.site.id);
-        let key_pair = self.context.store.decrypt_secret(&context, &self.key.encrypted_pair)?;
-        let sender_address = batch.site.mail.sender_address.as_ref().map(MailAddress::as_str);
+        let context = PushKey::encryption_context(&push.site.id);
+        let key_pair = self.context.store.decrypt_secret(&context, &push.key.encrypted_pair)?;
+        let sender_address = push.site.mail.sender_address.as_ref().map(MailAddress::as_str);
         let contact = choose_contact(sender_address, &self.context.settings.public_url);
         let invalid_key = |_| DeliveryError::Encoding("a key is invalid".into());
         let proof = vapid_authorization(&key_pair, &url, &contact, now).map_err(invalid_key)?;
@@ -114,10 +144,9 @@ impl PushSubscriber {
             .header("content-encoding", "aes128gcm")
             .header("content-type", "application/octet-stream")
             .header("ttl", push.expires_at.since(now).to_duration().as_secs())
-            // A device that was off gets only the newest push of each conversation.
-            .header("topic", batch.summary.id.as_uuid().simple().to_string())
+            .header("topic", push.topic.replace('-', ""))
             .header("urgency", "high")
-            .body(encrypt_push(device, payload).map_err(invalid_key)?);
+            .body(encrypt_push(device, &push.payload).map_err(invalid_key)?);
         send_request(request).await
     }
 }

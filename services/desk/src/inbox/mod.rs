@@ -156,7 +156,8 @@ fn micros_to_proto(micros: i64) -> ProtoTimestamp {
 
 impl DeskService {
     pub(crate) async fn build_inbox_push(&self, site: &SiteId) -> Result<v1::InboxPush, DeskError> {
-        let changed_at = self.store.read_inbox_clock(site).await?.map(micros_to_proto);
-        Ok(v1::InboxPush { changed_at, ..Default::default() })
+        let (micros, rooms_revision) = self.store.read_inbox_clock(site).await?;
+        let changed_at = micros.map(micros_to_proto);
+        Ok(v1::InboxPush { changed_at, rooms_revision, ..Default::default() })
     }
 }

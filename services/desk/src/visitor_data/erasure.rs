@@ -82,7 +82,9 @@ impl VisitorDataService {
         let erasures: Vec<_> = found.all.values().map(erasure).collect();
         self.remember_erasures(&erasures).await?;
         store.forbid_learning_from(site, &Vec::from_iter(found.all.keys().copied())).await?;
+        store.erase_room_links(site, record.id.as_uuid()).await?;
         for &visitor in &record.visitors {
+            store.erase_room_links(site, visitor.as_uuid()).await?;
             self.desk.remove_blocks(site, VisitorBlockRemoval::OfVisitor(visitor)).await?;
             store.erase_kept_out_mails(site, KeptOutSelection::OfVisitor(visitor)).await?;
         }

@@ -128,6 +128,8 @@ impl VisitorDataService {
         let replies = KeptOutSelection::OfConversation(conversation);
         let erased_rows =
             erased_rows.and(self.desk.store.erase_kept_out_mails(site, replies).await);
+        let erased_rows =
+            erased_rows.and(self.desk.store.erase_room_links(site, conversation.as_uuid()).await);
         let erased_rows = erased_rows.map_err(|error| ApiError::from(DeskError::from(error)));
         let files = self.list_conversation_files(site, conversation).await?;
         self.delete_files_and_records(site, files).await.and(erased_events).and(erased_rows)

@@ -5,6 +5,7 @@ use super::VisitorDataService;
 use crate::blocks::store::VisitorBlockRemoval;
 use crate::error::DeskError;
 use crate::metrics;
+use crate::rooms::store::select_old_room_messages;
 use frontdesk_core::conversation::ErasedReason;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::site::privacy::{PendingErasure, RetentionPeriods};
@@ -71,8 +72,10 @@ impl VisitorDataService {
             result = result.and(conversations).and(files).and(blocks);
             let mails =
                 self.desk.store.erase_old_kept_out_mails(&site.id, now, created_until).await;
-            result =
-                result.and(customers.and(mails.map_err(DeskError::from)).map_err(ApiError::from));
+            let old = select_old_room_messages(&site.id, created_until);
+            let rooms = self.desk.store.erase_room_messages(&site.id, old).await;
+            let rows = mails.and(rooms).map_err(DeskError::from);
+            result = result.and(customers.and(rows).map_err(ApiError::from));
         }
         result
     }

@@ -40,6 +40,8 @@ pub(crate) struct LiveState {
     pub(crate) connection_table: ConnectionTable,
     registry: ReaderRegistry,
     inbox_watchers: BoardWatchers,
+    /// They do not learn when the rooms change.
+    bot_inbox_watchers: BoardWatchers,
     supervisor_boards: BoardWatchers,
     pollers: PollerTable,
     metrics: GatewayMetrics,
@@ -54,6 +56,7 @@ impl LiveState {
             connection_table: ConnectionTable::default(),
             registry: ReaderRegistry::default(),
             inbox_watchers: BoardWatchers::default(),
+            bot_inbox_watchers: BoardWatchers::default(),
             supervisor_boards: BoardWatchers::default(),
             pollers: PollerTable::default(),
             metrics: GatewayMetrics::new(),

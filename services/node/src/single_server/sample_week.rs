@@ -11,8 +11,8 @@ use frontdesk_proto::api_methods::api_methods;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::method::UnaryRequest;
 use frontdesk_proto::v1::{
-    ApplyConfigurationRequest, CreateArticleRequest, ImportConversationsRequest, ImportResult,
-    ImportedConversation, SetReviewRequest, UpdateCustomerRequest,
+    ApplyConfigurationRequest, CreateArticleRequest, EnsureRoomRequest, ImportConversationsRequest,
+    ImportResult, ImportedConversation, PostToRoomRequest, SetReviewRequest, UpdateCustomerRequest,
 };
 use frontdesk_rpc::{ApiError, ForwardedCall};
 
@@ -64,6 +64,10 @@ page_parameters: [checkout]";
         let details: UpdateCustomerRequest = serde_json::from_str(line)?;
         call_desk(server, site, details).await?;
     }
+    let room = EnsureRoomRequest { name: "General".into(), ..Default::default() };
+    let room_id = call_desk(server, site, room).await?.room_id;
+    let text = "Good news for everybody who is asked: the decaf is back on **Thursday**.".into();
+    call_desk(server, site, PostToRoomRequest { room_id, text, ..Default::default() }).await?;
     import_sample_questions(server, site, &articles, now).await
 }
 

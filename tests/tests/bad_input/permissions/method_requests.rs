@@ -49,7 +49,7 @@ pub(super) async fn create_subjects(
             }
             "conversation_ids" => json!([fixture.start_assigned_conversation().await]),
             "agent_id" if method.http_path.ends_with(":assign") => json!(fixture.colleague_id),
-            "account" => json!(fixture.colleague_id),
+            "account" | "colleague_id" => json!(fixture.colleague_id),
             "token" => {
                 let link = json!({ "account": fixture.colleague_id, "purpose": RESET });
                 auditor.call_json("CreatePasswordLink", link).await["token"].take()
@@ -59,6 +59,9 @@ pub(super) async fn create_subjects(
             }
             "article_id" => {
                 auditor.call_json("CreateArticle", new_article_request()).await["articleId"].take()
+            }
+            "room_id" => {
+                auditor.call_json("EnsureRoom", json!({ "name": "All" })).await["roomId"].take()
             }
             "view_id" => {
                 let view = json!({ "name": "Late", "shared": true });

@@ -12,6 +12,8 @@ const WRITE_CONVERSATIONS: &str = "CreateConversation CreateMessage CreateNote U
     ResolveConversation ReopenConversation BatchUpdateConversations CreateView UpdateView DeleteView";
 const WRITE_ARTICLES: &str = "ListArticles GetArticle CreateArticle UpdateArticle \
     SearchArticles ListArticleVersions PreviewArticle UploadImage";
+/// The audit log must not reveal which colleagues write to each other.
+const USE_ROOMS: &str = "ListRooms EnsureRoom ReadRoom PostToRoom";
 const COPILOT: &str = "GetCopilot SuggestReply SummarizeText TranslateText";
 const READ_CUSTOMERS: &str = "GetCustomer ListCustomers GetCard";
 const WRITE_CUSTOMERS: &str = "CreateCustomer UpdateCustomer MergeCustomer CreateCustomerLink";
@@ -48,7 +50,7 @@ fn few_methods_are_open_to_agents_and_their_bots() {
                SetMailCopies OfferCall GetCallRelay";
     let all = format!(
         "{reading} {sending} {own} {READ_CONVERSATIONS} {WRITE_CONVERSATIONS} \
-         {READ_CUSTOMERS} {WRITE_CUSTOMERS} {WRITE_ARTICLES}"
+         {READ_CUSTOMERS} {WRITE_CUSTOMERS} {WRITE_ARTICLES} {USE_ROOMS} DeleteRoomMessage"
     );
     assert_only(&all, |method| method.rules.callers() == Callers::Staff);
 }
@@ -99,7 +101,8 @@ fn changes_and_reads_of_messages_are_audited() {
         "ListCountedConversations",
         "ListQuestions",
     ];
-    assert_only(&format!("{without_effect} {harmless} {searches} {COPILOT} TestModel"), |method| {
+    let all = format!("{without_effect} {harmless} {searches} {COPILOT} {USE_ROOMS} TestModel");
+    assert_only(&all, |method| {
         let needs_entry =
             method.verb != Method::GET || shows_messages.contains(&method.descriptor.name());
         needs_entry && method.rules.callers() != Callers::Anybody && method.rules.audit.is_none()

@@ -30,6 +30,7 @@ pub(super) fn set_inbox_watching(
         start_watching_inbox(&client.shared, &client.reader);
     } else {
         client.shared.inbox_watchers.remove_watcher(&client.reader);
+        client.shared.bot_inbox_watchers.remove_watcher(&client.reader);
     }
     Ok(finished_with_frame(Some(Frame::Done(v1::Done {}))))
 }

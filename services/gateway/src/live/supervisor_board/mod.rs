@@ -49,19 +49,23 @@ struct BoardWatcher {
 }
 
 pub(crate) fn start_watching_inbox(shared: &Arc<LiveState>, reader: &Arc<ReaderConnection>) {
-    let Some(watchers_changed) = shared.inbox_watchers.add_watcher(reader) else { return };
+    let is_bot = reader.principal.is_bot;
+    let watchers = if is_bot { &shared.bot_inbox_watchers } else { &shared.inbox_watchers };
+    let Some(watchers_changed) = watchers.add_watcher(reader) else { return };
     let (live, site) = (shared.clone(), reader.principal.site.clone());
     tasks::spawn_tracked(&shared.tasks, "gateway.inbox", async move {
-        let load = || load_inbox_push(&live, &site);
-        let updater = BoardUpdater::new(&live.inbox_watchers, &site, &watchers_changed);
+        let load = || load_inbox_push(&live, &site, is_bot);
+        let watchers = if is_bot { &live.bot_inbox_watchers } else { &live.inbox_watchers };
+        let updater = BoardUpdater::new(watchers, &site, &watchers_changed);
         let updates = updater.update_until_unwatched(load, &live.metrics);
         live.stopping.run_until_cancelled(updates).await;
     });
 }
 
-async fn load_inbox_push(live: &LiveState, site: &SiteId) -> Result<Frame, ApiError> {
+async fn load_inbox_push(live: &LiveState, site: &SiteId, is_bot: bool) -> Result<Frame, ApiError> {
     let change = live.deps.desk.read_last_inbox_change(site);
     let mut push = with_deadline(CALL_DEADLINE, "desk", change).await?;
+    push.rooms_revision = if is_bot { 0 } else { push.rooms_revision };
     let site = live.deps.load_site(site).await?;
     let titles: Vec<_> = site.queues.iter().map(|queue| (&queue.id, &queue.title)).collect();
     let cards: Vec<_> = site.active_cards().map(|card| (&card.id, &card.title)).collect();

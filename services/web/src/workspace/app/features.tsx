@@ -6,6 +6,7 @@ import {
   ChartColumnIcon,
   ClipboardCheckIcon,
   InboxIcon,
+  MessagesSquareIcon,
   SearchIcon,
   SettingsIcon,
   UsersRoundIcon,
@@ -16,7 +17,16 @@ import { lazyComponent } from "./lazy";
 
 export interface Feature {
   /** The first segment of its addresses. */
-  name: "inbox" | "search" | "customers" | "articles" | "reviews" | "live" | "reports" | "settings";
+  name:
+    | "inbox"
+    | "search"
+    | "rooms"
+    | "customers"
+    | "articles"
+    | "reviews"
+    | "live"
+    | "reports"
+    | "settings";
   Icon: ComponentType;
   /** The rail lists the features that have a shortcut. */
   keys?: string;
@@ -33,6 +43,7 @@ const CustomersPage = lazyPage(
 );
 const ArticlesPage = lazyPage(async () => (await import("../articles/articles-page")).ArticlesPage);
 const ReviewsPage = lazyPage(async () => (await import("../reviews/reviews-page")).ReviewsPage);
+const RoomsPage = lazyPage(async () => (await import("../rooms/rooms-page")).RoomsPage);
 const LivePage = lazyPage(async () => (await import("../live/live-page")).LivePage);
 const ReportsPage = lazyPage(async () => (await import("../reports/reports-page")).ReportsPage);
 const SettingsPage = lazyPage(async () => (await import("../settings/settings-page")).SettingsPage);
@@ -40,6 +51,7 @@ const SettingsPage = lazyPage(async () => (await import("../settings/settings-pa
 export const FEATURES: readonly Feature[] = [
   { name: "inbox", Icon: InboxIcon, keys: "g i", Page: InboxPage },
   { name: "search", Icon: SearchIcon, Page: SearchPage },
+  { name: "rooms", Icon: MessagesSquareIcon, keys: "g t", Page: RoomsPage },
   { name: "customers", Icon: UsersRoundIcon, keys: "g c", Page: CustomersPage },
   { name: "articles", Icon: BookOpenIcon, keys: "g h", Page: ArticlesPage },
   { name: "reviews", Icon: ClipboardCheckIcon, keys: "g q", Page: ReviewsPage },

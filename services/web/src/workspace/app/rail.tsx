@@ -29,14 +29,17 @@ export function Rail() {
   const unread = store.chats.own.filter((chat) => chat.unreadCount > 0).length;
   const mine = store.views.find((view) => view.viewId === "mine")?.unresolvedCount ?? 0;
   const waiting = useWaitingCount(store.isSupervisor);
+  const rooms = store.rooms.all?.filter((room) => room.unreadCount) ?? [];
+  const alerts = rooms.filter((room) => room.alertSeq).length;
   const counts: Record<string, RailCount> = {
     inbox: unread > 0 ? { kind: "unread", count: unread } : { kind: "open", count: mine },
     reviews: { kind: "unread", count: store.unreadReviews },
+    rooms: { kind: "unread", count: rooms.length },
     live: { kind: "waiting", count: waiting },
     settings: { kind: "unsaved", count: store.unsavedSettingsCount },
   };
   const title = useCurrentPageTitle() || t.optional(`feature.${route.feature}`);
-  const urgent = unread + store.offers.length + store.staffRequestList.requests.length;
+  const urgent = unread + alerts + store.offers.length + store.staffRequestList.requests.length;
   useLayoutEffect(() => {
     document.title = `${urgent ? `(${urgent}) ` : ""}${title ? `${title} · ` : ""}Frontdesk`;
   }, [urgent, title]);

@@ -68,6 +68,9 @@ export function conversationHref(id: string): string {
   return routeHref(["inbox", path[0] ?? "mine", id], query);
 }
 
+/** The tag of a notification is an address, or the id of a conversation. */
+export const notificationHref = (tag: string) => (tag[0] === "#" ? tag : conversationHref(tag));
+
 export function navigate(href: string, { replace = false } = {}): void {
   if (href === location.hash) return;
   history[replace ? "replaceState" : "pushState"](null, "", href);

@@ -1,4 +1,4 @@
-// Suggests colleagues after an @ in a note.
+// Suggests colleagues after an @ in a note or a room.
 
 import { useEffect } from "preact/hooks";
 import type { StaffChat } from "../store/staff-chat";
@@ -14,25 +14,30 @@ export function useMentionPicker(
 ): Suggestions<Colleague> {
   const isWritingNote = chat.activeMode === "note";
   useEffect(() => void (isWritingNote && store.reloadTeam(0)), [store, isWritingNote]);
-  const query = isWritingNote
-    ? findMentionQuery(field.typedText, field.typedText.length)
-    : undefined;
+  return useColleagueSuggestions(isWritingNote ? listColleagues(store, true) : [], chat, field);
+}
+
+export function useColleagueSuggestions(
+  colleagues: Colleague[],
+  draft: Pick<StaffChat, "mentionedColleagues">,
+  field: CompletedField,
+): Suggestions<Colleague> {
+  const query = findMentionQuery(field.typedText, field.typedText.length);
   return useSuggestions({
-    items: query ? searchColleagues(listColleagues(store), query.text) : [],
+    items: query ? searchColleagues(colleagues, query.text) : [],
     query: query?.text,
     close: field.closeLists,
     choose(colleague) {
-      chat.mentionedColleagues = [...chat.mentionedColleagues, colleague];
+      draft.mentionedColleagues = [...draft.mentionedColleagues, colleague];
       field.insert(`${colleague.name} `, { replacedLength: query?.text.length });
       field.closeLists();
     },
   });
 }
 
-function listColleagues({
-  team: { agents = [], offlineAgents = [] } = {},
-  me,
-}: StaffStore): Colleague[] {
+export function listColleagues({ team, me }: StaffStore, withBots: boolean): Colleague[] {
+  const { agents = [], offlineAgents = [] } = team ?? {};
   const people = [...agents.flatMap((state) => state.agent ?? []), ...offlineAgents];
-  return people.flatMap(({ id, name }) => (id && name && id !== me.id ? { id, name } : []));
+  const wanted = people.filter(({ kind }) => withBots || kind !== "PARTICIPANT_KIND_BOT");
+  return wanted.flatMap(({ id, name }) => (id && name && id !== me.id ? { id, name } : []));
 }

@@ -1,7 +1,7 @@
 // Shows a notification of the operating system. Each one alerts, although it replaces the earlier
 // one of its conversation. A click opens that conversation.
 
-import { conversationHref, navigate } from "../app/router";
+import { navigate, notificationHref } from "../app/router";
 import {
   closeWorkerNotifications,
   findServiceWorker,
@@ -11,7 +11,7 @@ import {
 export interface DesktopNotification {
   title: string;
   body: string;
-  /** The conversation's id. */
+  /** The conversation's id, or a room's address. */
   tag: string;
 }
 
@@ -45,7 +45,7 @@ function showFromPage({ title, body, tag }: DesktopNotification): () => void {
   notification.onclick = () => {
     window.focus();
     notification.close();
-    navigate(conversationHref(tag));
+    navigate(notificationHref(tag));
   };
   return () => notification.close();
 }

@@ -5,7 +5,7 @@ self.addEventListener("install", () => self.skipWaiting());
 self.addEventListener("push", (event) => event.waitUntil(showPush(event.data)));
 self.addEventListener("notificationclick", (event) => {
   event.notification.close();
-  event.waitUntil(openConversation(event.notification.tag));
+  event.waitUntil(openNotifiedPage(event.notification.tag));
 });
 
 /** Shows something even for a push that it cannot read, or iOS would end the subscription. */
@@ -16,7 +16,7 @@ async function showPush(data) {
   const title = texts[push.occasion]?.replace("{name}", () => name) ?? (push.name || "Frontdesk");
   const body =
     push.text || { waiting: texts.nobodyOnline, message: texts.sentFile }[push.occasion] || "";
-  const tag = push.conversationId ?? "";
+  const tag = push.conversationId ?? push.href ?? "";
   const [shown] = tag ? await self.registration.getNotifications({ tag }).catch(() => []) : [];
   const hasPageAlerted = shown?.data?.isFromPage && shown.body.startsWith(body);
   // Only Chromium knows `renotify`. Other browsers alert again if the earlier one is gone.
@@ -34,12 +34,13 @@ async function readJson(source) {
   }
 }
 
-async function openConversation(conversationId) {
+async function openNotifiedPage(tag) {
   const { scope } = self.registration;
   const pages = await self.clients.matchAll({ type: "window", includeUncontrolled: true });
   const workspace = pages.find((page) => page.url.split(/[?#]/)[0] === scope);
-  if (!workspace) return self.clients.openWindow(`${scope}#/inbox/all/${conversationId}`);
+  const href = tag.startsWith("#") ? tag : `#/inbox/all/${tag}`;
+  if (!workspace) return self.clients.openWindow(scope + href);
   // A navigation from here could reload the page, and lose unsaved settings.
-  workspace.postMessage({ conversationId });
+  workspace.postMessage({ tag });
   return workspace.focus();
 }

@@ -117,6 +117,8 @@ async function storeWorkerTexts(): Promise<void> {
     waiting: common("isWaiting"),
     message: "{name}",
     mention: common("mentionsYou"),
+    roomMention: common("roomMention"),
+    directMessage: common("directMessage"),
     nobodyOnline: t("nobodyOnline"),
     sentFile: common("sentFile"),
     visitor: common("numberedVisitor"),

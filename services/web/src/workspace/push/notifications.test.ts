@@ -66,5 +66,5 @@ test("a click opens the conversation, in the open workspace if there is one", as
   page.url = "https://desk.test/#/live";
   await runWorker("notificationclick", click, clients);
   expect(clients.openWindow.mock.calls).toEqual([["https://desk.test/#/inbox/all/c"]]);
-  expect(page.postMessage.mock.calls).toEqual([[{ conversationId: "c" }]]);
+  expect(page.postMessage.mock.calls).toEqual([[{ tag: "c" }]]);
 });

@@ -2,6 +2,7 @@
 
 import { useEffect } from "preact/hooks";
 import { readStoredText, writeStoredText } from "../../ui/browser-storage";
+import { navigate, notificationHref } from "../app/router";
 import type { StaffStore } from "../store/staff-store";
 import { closeWorkerNotifications } from "./service-worker";
 
@@ -29,7 +30,7 @@ export function usePush(store: StaffStore): void {
     import("./device-push").then(({ restorePush }) => restorePush(store)).catch(() => {});
   }, [store.welcome, store.agentState.status === "AGENT_STATUS_OFFLINE"]);
   useEffect(() => {
-    const open = ({ data }: MessageEvent) => store.openConversation(data.conversationId);
+    const open = ({ data }: MessageEvent) => navigate(notificationHref(data.tag));
     navigator.serviceWorker?.addEventListener("message", open, { signal: store.ended });
     store.beforeSignOut.add(closeWorkerNotifications);
     store.beforeSignOut.add(

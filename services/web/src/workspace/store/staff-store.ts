@@ -39,6 +39,7 @@ import { FollowedChats } from "./followed-chats";
 import { applyChangeOfOtherTab } from "./other-tabs";
 import { ReplyOriginals } from "./reply-originals";
 import { requestErrorText } from "./request-error-texts";
+import { createRoomList } from "./room-list";
 import { serialTask } from "./serial-task";
 import { getRequestKind, StaffActions } from "./staff-actions";
 import { StaffRequestList, staffRequestTitle } from "./staff-requests";
@@ -69,6 +70,7 @@ export class StaffStore extends ObservableStore {
     onChange: () => this.notifyChange(),
   });
   readonly chats = new FollowedChats(this);
+  readonly rooms = createRoomList(this);
   readonly ownStatus = new OwnAgentStatus();
   readonly staffRequestList = new StaffRequestList();
   readonly connectionWarning = new ConnectionWarning(CONNECTION_WARNING_DELAY_MS, () =>
@@ -137,6 +139,8 @@ export class StaffStore extends ObservableStore {
     });
     const signal = this.ended;
     document.addEventListener("visibilitychange", () => this.#refreshIfVisible(), { signal });
+    const reloadRooms = () => this.rooms.revision && this.rooms.reload();
+    document.addEventListener("visibilitychange", reloadRooms, { signal });
     window.addEventListener("storage", (event) => applyChangeOfOtherTab(this, event), { signal });
     this.client.outbox.restoreEntries();
     this.originals = new ReplyOriginals(this.client, site, id);
@@ -361,6 +365,7 @@ export class StaffStore extends ObservableStore {
       if (inbox.definitionsTag !== this.#definitionsTag) void this.reloadTeam();
       this.#definitionsTag = inbox.definitionsTag;
       this.inboxChangedAt = inbox.changedAt;
+      this.rooms.followRevision(inbox.roomsRevision);
       this.#refreshIfVisible();
     }
     this.#receiveStaffRequest(frame);

@@ -15,6 +15,7 @@ import {
   LogInIcon,
   LogOutIcon,
   MailIcon,
+  MessagesSquareIcon,
   PhoneIcon,
   RotateCcwIcon,
   Trash2Icon,
@@ -52,6 +53,7 @@ const LOOKS = {
   priority: { Icon: ChevronsUpIcon },
   review: { Icon: ClipboardCheckIcon },
   copyLink: { Icon: LinkIcon },
+  share: { Icon: MessagesSquareIcon },
   download: { Icon: DownloadIcon },
   mail: { Icon: MailIcon },
   block: { Icon: BanIcon },
@@ -87,6 +89,7 @@ function findAllowedActions({ store, chat }: ChatProps): Partial<Record<ActionNa
     priority: store.isSupervisor && !isResolved,
     review: store.isSupervisor && store.unreadReviews !== undefined,
     copyLink: navigator.clipboard !== undefined,
+    share: true,
     download: true,
     mail: store.welcome?.sendsMail,
     block: isAssignee || store.isSupervisor,
@@ -96,6 +99,7 @@ function findAllowedActions({ store, chat }: ChatProps): Partial<Record<ActionNa
 
 async function runAction(context: ActionContext, name: ActionName): Promise<unknown> {
   const { store, chat, openDialog, onDone } = context;
+  const link = new URL(routeHref(["inbox", "all", chat.id]), location.href).href;
   switch (name) {
     case "resolve":
       if (findMissingFields(store.welcome?.fields, chat.ticket.fields).length > 0)
@@ -111,11 +115,11 @@ async function runAction(context: ActionContext, name: ActionName): Promise<unkn
       return store.actions.removeGuest(chat.id);
     case "review":
       return navigate(routeHref(["reviews", chat.id]));
+    case "share":
+      return navigate(routeHref(["rooms"], { share: `[${chat.ticket.reference}](${link})` }));
     case "copyLink":
       return store.attempt(async () => {
-        await navigator.clipboard.writeText(
-          new URL(routeHref(["inbox", "all", chat.id]), location.href).href,
-        );
+        await navigator.clipboard.writeText(link);
         store.showToast(t("linkCopied"));
       });
     default:

@@ -1,0 +1,216 @@
+//! Team rooms and direct messages. They must stay out of the journal, which feeds lists, search,
+//! reports and webhooks.
+
+pub(crate) mod store;
+
+use crate::api::{Call, Handlers, parse_optional};
+use crate::error::DeskError;
+use crate::validate::normalize_name;
+use frontdesk_core::conversation::MAX_MENTIONS;
+use frontdesk_core::ids::AgentId;
+use frontdesk_core::messages::mask_card_numbers;
+use frontdesk_proto::convert::timestamp_to_proto;
+use frontdesk_proto::v1::{self, Room};
+use frontdesk_rpc::{ApiError, Desk as _};
+use frontdesk_store::desk::{DeskStoreError, Row, StoreResult, as_json};
+use frontdesk_store::sql;
+use sha2::{Digest as _, Sha256};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+use store::next_revision_statement;
+use uuid::Uuid;
+
+const MAX_TEAM_ROOMS: u32 = 50;
+const MAX_TEXT_BYTES: usize = 4096;
+const PAGE_SIZE: usize = 100;
+const PUSH_DELAY: Duration = Duration::from_secs(5);
+
+pub(crate) fn add_handlers(handlers: &mut Handlers) {
+    handlers.add(list_rooms);
+    handlers.add(ensure_room);
+    handlers.add(delete_room);
+    handlers.add(read_room);
+    handlers.add(post_to_room);
+    handlers.add(delete_room_message);
+}
+
+async fn find_visible_room(call: &Call, id: &str) -> Result<(Uuid, Room), DeskError> {
+    let id: Uuid = id.parse().unwrap_or_default();
+    let mut found = call.desk.store.list_rooms(call.site(), call.author.id, Some(id)).await?;
+    Ok((id, found.pop().ok_or(DeskError::NotFound("room"))?))
+}
+
+async fn list_rooms(
+    call: Call,
+    _: v1::ListRoomsRequest,
+) -> Result<v1::ListRoomsResponse, DeskError> {
+    let rooms = call.desk.store.list_rooms(call.site(), call.author.id, None).await?;
+    Ok(v1::ListRoomsResponse { rooms })
+}
+
+async fn ensure_room(call: Call, request: v1::EnsureRoomRequest) -> Result<Room, DeskError> {
+    let (store, site, me) = (&call.desk.store, call.site(), call.author.id);
+    let insert = if let Some(other) = parse_optional("colleague_id", &request.colleague_id)? {
+        let account = store.find_account(site, other).await?;
+        if other == me || account.is_none_or(|account| account.profile.bot) {
+            return Err(DeskError::NotFound("colleague"));
+        }
+        sql!(
+            "INSERT INTO rooms (site, id, first_member, second_member) VALUES ($1, $2, $3, $4)
+            ON CONFLICT (site, first_member, second_member) DO UPDATE SET site = $1 RETURNING id",
+            site,
+            Uuid::now_v7(),
+            me.min(other),
+            me.max(other)
+        )
+    } else {
+        sql!(
+            "INSERT INTO rooms (site, id, name) SELECT $1::text, $2::uuid, $3::text
+            WHERE {MAX_TEAM_ROOMS} > (SELECT count(*) FROM rooms WHERE site = $1 AND name <> $3)
+            ON CONFLICT (site, name) DO UPDATE SET site = $1 RETURNING id",
+            site,
+            Uuid::now_v7(),
+            normalize_name(&request.name)?
+        )
+    };
+    let full = || ApiError::InvalidState(format!("{MAX_TEAM_ROOMS} rooms exist: delete one"));
+    let mut rows = store.transaction(vec![insert, next_revision_statement(site)]).await?;
+    let id: Uuid = rows.pop().ok_or_else(full)?.read()?;
+    Ok(find_visible_room(&call, &id.to_string()).await?.1)
+}
+
+async fn delete_room(call: Call, request: v1::DeleteRoomRequest) -> Result<Room, DeskError> {
+    let (store, site) = (&call.desk.store, call.site());
+    let (id, room) = find_visible_room(&call, &request.room_id).await?;
+    if !room.colleague_id.is_empty() {
+        return Err(DeskError::NotFound("team room"));
+    }
+    let select = sql!("SELECT id FROM room_messages WHERE room = $1 LIMIT 500", id);
+    store.erase_room_messages(site, select).await?;
+    let delete = sql!("DELETE FROM rooms WHERE site = $1 AND id = $2", site, id);
+    store.transaction(vec![delete, next_revision_statement(site)]).await?;
+    Ok(room)
+}
+
+async fn read_room(
+    call: Call,
+    request: v1::ReadRoomRequest,
+) -> Result<v1::ReadRoomResponse, DeskError> {
+    let (id, room) = find_visible_room(&call, &request.room_id).await?;
+    let last_seq = request.before_seq.checked_sub(1).unwrap_or(u32::MAX).min(room.last_seq);
+    let select = sql!(
+        "SELECT seq, author, author_name, sent_at, body, addressees LIKE $3
+        FROM room_messages WHERE room = $1 AND seq <= $2 ORDER BY seq DESC LIMIT {PAGE_SIZE}",
+        id,
+        last_seq,
+        format!("%{}%", call.author.id)
+    );
+    let messages = call.desk.store.fetch_all(select, read_room_message).await?;
+    if request.mark_read && room.unread_count > 0 {
+        let mark = sql!(
+            "INSERT INTO room_reads (room, account, read_seq) VALUES ($1, $2, $3)
+            ON CONFLICT (room, account) DO UPDATE SET read_seq = greatest(room_reads.read_seq, $3)",
+            id,
+            call.author.id,
+            last_seq
+        );
+        call.desk.store.execute(mark).await?;
+    }
+    Ok(v1::ReadRoomResponse { messages })
+}
+
+fn read_room_message(row: &mut Row) -> StoreResult<v1::RoomMessage> {
+    let (seq, id, name) = (row.read()?, row.read::<Uuid>()?.to_string(), row.read()?);
+    let author = Some(v1::Participant { kind: v1::ParticipantKind::Agent.into(), id, name });
+    let sent_at = Some(timestamp_to_proto(row.read()?));
+    Ok(v1::RoomMessage { seq, author, sent_at, text: row.read()?, addresses_caller: row.read()? })
+}
+
+async fn post_to_room(call: Call, request: v1::PostToRoomRequest) -> Result<Room, DeskError> {
+    let (id, room) = find_visible_room(&call, &request.room_id).await?;
+    let mut text = Arc::<str>::from(request.text.trim());
+    if !(1..=MAX_TEXT_BYTES).contains(&text.len()) || text.contains('\0') {
+        return Err(ApiError::invalid_field("text", "must have 1 to 4096 bytes, and no NUL").into());
+    }
+    if request.mention_agent_ids.len() > MAX_MENTIONS {
+        return Err(ApiError::invalid_field("mention_agent_ids", "must be at most 16").into());
+    }
+    let config = call.desk.find_site_config(call.site()).await?;
+    if config.is_none_or(|config| !config.privacy.keep_card_numbers) {
+        mask_card_numbers(&mut text);
+    }
+    let addressees: BTreeSet<AgentId> = match room.colleague_id.as_str() {
+        "" => request.mention_agent_ids.iter().map(|id| id.parse()).collect::<Result<_, _>>()?,
+        colleague => BTreeSet::from([colleague.parse()?]),
+    };
+    let stored = store_room_message(&call, id, &request, &text, &addressees).await;
+    if matches!(stored, Err(DeskStoreError::Taken(_))) {
+        return Ok(room);
+    }
+    let last_seq = stored?;
+    frontdesk_telemetry::tasks::spawn("desk.room_push", async move {
+        tokio::time::sleep(PUSH_DELAY).await;
+        for agent in addressees {
+            if let Err(error) = push_if_unread(&call, agent, id, last_seq).await {
+                tracing::debug!(%error, "failed to push a room's message, it stays unread");
+            }
+        }
+    });
+    Ok(Room { last_seq, ..room })
+}
+
+/// Returns the message's seq. A repetition fails with `Taken`.
+async fn store_room_message(
+    call: &Call,
+    room: Uuid,
+    request: &v1::PostToRoomRequest,
+    text: &str,
+    addressees: &BTreeSet<AgentId>,
+) -> StoreResult<u32> {
+    let seed = Some(request.request_id.as_bytes()).filter(|id| !id.is_empty());
+    let seed = seed.unwrap_or(call.random_bytes.as_slice());
+    let id = Sha256::digest([call.author.id.as_bytes().as_slice(), seed].concat()).to_vec();
+    let words = request.text.split(|c: char| !c.is_ascii_hexdigit() && c != '-');
+    let count =
+        sql!("UPDATE rooms SET last_seq = last_seq + 1 WHERE id = $1 RETURNING last_seq", room);
+    let insert = sql!(
+        "INSERT INTO room_messages
+            (site, room, seq, id, author, author_name, sent_at, addressees, links, body)
+        SELECT site, id, last_seq, $2::bytea, $3::uuid, $4::text, $5::bigint, $6::text, $7::text,
+            $8::text FROM rooms WHERE id = $1",
+        room,
+        id,
+        call.author.id,
+        call.author.name,
+        call.author.at,
+        as_json(addressees),
+        as_json(&Vec::from_iter(words.flat_map(Uuid::try_parse))),
+        text
+    );
+    let all = vec![count, insert, next_revision_statement(call.site())];
+    call.desk.store.transaction(all).await?.pop().ok_or(DeskStoreError::Missing("room"))?.read()
+}
+
+/// Only the last message of a quick series is pushed.
+async fn push_if_unread(call: &Call, agent: AgentId, id: Uuid, seq: u32) -> Result<(), DeskError> {
+    let room = call.desk.store.list_rooms(call.site(), agent, Some(id)).await?.pop();
+    let Some(room) = room.filter(|room| room.alert_seq == seq) else { return Ok(()) };
+    Ok(call.courier.webhooks.push_room_alert(call.site(), agent, room).await?)
+}
+
+async fn delete_room_message(
+    call: Call,
+    request: v1::DeleteRoomMessageRequest,
+) -> Result<Room, DeskError> {
+    let (id, room) = find_visible_room(&call, &request.room_id).await?;
+    let select = sql!(
+        "SELECT id FROM room_messages WHERE room = $1 AND seq = $2 AND (author = $3 OR $4)",
+        id,
+        request.seq,
+        call.author.id,
+        call.caller.role.may_supervise() && room.colleague_id.is_empty()
+    );
+    call.desk.store.erase_room_messages(call.site(), select).await?;
+    Ok(room)
+}

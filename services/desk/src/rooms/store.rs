@@ -1,0 +1,88 @@
+//! The statements that several handlers share, and the erasure of messages.
+
+use crate::store::DeskStore;
+use frontdesk_core::ids::{AgentId, SiteId};
+use frontdesk_core::time::Timestamp;
+use frontdesk_proto::v1;
+use frontdesk_store::desk::{Row, Statement, StoreResult, as_list};
+use frontdesk_store::sql;
+use uuid::Uuid;
+
+const LINKING: &str = "SELECT id FROM room_messages /*sqlite INDEXED BY room_messages_with_links*/
+    WHERE site = $1 AND links <> '[]'";
+const UNREAD: &str = "FROM room_messages m WHERE m.room = r.id AND author <> $2
+    AND seq > greatest(coalesce(read_seq, 0), last_seq - 1000)";
+
+impl DeskStore {
+    /// All rooms that `reader` may see, or `only` one. No other statement checks that right.
+    pub(super) async fn list_rooms(
+        &self,
+        site: &SiteId,
+        reader: AgentId,
+        only: Option<Uuid>,
+    ) -> StoreResult<Vec<v1::Room>> {
+        let select = sql!(
+            "SELECT r.id, coalesce(r.name, a.profile::json ->> 'name'), a.id, last_seq,
+                (SELECT count(*) {UNREAD}),
+                (SELECT coalesce(max(seq), 0) {UNREAD} AND addressees LIKE $3)
+            FROM rooms r LEFT JOIN room_reads d ON d.room = r.id AND d.account = $2
+            LEFT JOIN accounts a ON a.id IN (first_member, second_member) AND a.id <> $2
+            WHERE r.site = $1 AND r.id = coalesce($4, r.id)
+                AND (r.name IS NOT NULL OR $2 IN (first_member, second_member)) ORDER BY 2",
+            site,
+            reader,
+            format!("%{reader}%"),
+            only
+        );
+        self.fetch_all(select, read_listed_room).await
+    }
+
+    /// `target` is a conversation or a customer.
+    pub(crate) async fn erase_room_links(&self, site: &SiteId, target: Uuid) -> StoreResult<()> {
+        let select = sql!("{LINKING} AND links LIKE $2", site, format!("%{target}%"));
+        self.erase_room_messages(site, select.long_read()).await
+    }
+
+    /// Repeats `select` until it finds no more ids.
+    pub(crate) async fn erase_room_messages(
+        &self,
+        site: &SiteId,
+        select: Statement,
+    ) -> StoreResult<()> {
+        loop {
+            let ids: Vec<Vec<u8>> = self.fetch_all(select.clone(), Row::read).await?;
+            if ids.is_empty() {
+                return Ok(());
+            }
+            let clear =
+                sql!("UPDATE room_messages SET body = '' WHERE id = ANY($1)", as_list(&ids));
+            let delete = sql!("DELETE FROM room_messages WHERE id = ANY($1)", as_list(&ids));
+            self.erase_rows(clear, delete).await?;
+            self.execute(next_revision_statement(site)).await?;
+        }
+    }
+}
+
+pub(crate) fn select_old_room_messages(site: &SiteId, cutoff: Option<Timestamp>) -> Statement {
+    sql!("SELECT id FROM room_messages WHERE site = $1 AND sent_at <= $2 LIMIT 500", site, cutoff)
+}
+
+/// Makes the site's workspaces load their rooms again.
+pub(super) fn next_revision_statement(site: &SiteId) -> Statement {
+    sql!(
+        "INSERT INTO room_revisions (site, revision) VALUES ($1, 1)
+        ON CONFLICT (site) DO UPDATE SET revision = room_revisions.revision + 1",
+        site
+    )
+}
+
+fn read_listed_room(row: &mut Row) -> StoreResult<v1::Room> {
+    Ok(v1::Room {
+        room_id: row.read::<Uuid>()?.to_string(),
+        name: row.read()?,
+        colleague_id: row.read::<Option<Uuid>>()?.map(|id| id.to_string()).unwrap_or_default(),
+        last_seq: row.read()?,
+        unread_count: row.read()?,
+        alert_seq: row.read()?,
+    })
+}

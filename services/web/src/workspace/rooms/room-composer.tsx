@@ -1,0 +1,84 @@
+// Writes into a room. A text that was not stored comes back into the field.
+
+import type { Room } from "@frontdesk/client/api";
+import { createRandomId } from "@frontdesk/client/staff";
+import { SendHorizontalIcon } from "lucide-preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { countExcessCharacters, MAX_TEXT_BYTES } from "../../ui/text-limit";
+import { currentRoute, navigate } from "../app/router";
+import { ComposerField, type FieldControls } from "../composer/composer-field";
+import { ExcessNotice } from "../composer/excess-notice";
+import { listColleagues, useColleagueSuggestions } from "../composer/mention-picker";
+import { findMentionedColleagueIds } from "../composer/mentions";
+import { SuggestionList } from "../composer/suggestion-list";
+import { IconButton } from "../kit";
+import { useStaffStore, useWorkspace } from "../store/use-workspace";
+import { t } from "./texts";
+
+function useRoomDraft(roomId: string) {
+  const store = useWorkspace();
+  const draft = store.rooms.drafts.get(roomId) ?? { text: "", mentionedColleagues: [] };
+  const excess = countExcessCharacters(draft.text, MAX_TEXT_BYTES.roomMessage);
+  const write = (text: string, requestId = createRandomId()) => {
+    store.rooms.drafts.set(roomId, Object.assign(draft, { text, requestId }));
+    store.notifyChange();
+  };
+  const send = async () => {
+    const { text, requestId } = draft;
+    if (!text.trim() || excess > 0) return;
+    const mentionAgentIds = findMentionedColleagueIds(text, draft.mentionedColleagues);
+    const post = () => store.call("PostToRoom", { roomId, text, mentionAgentIds, requestId });
+    write("");
+    navigate(`#/rooms/${roomId}`);
+    if (await store.attempt(post)) await store.rooms.reload();
+    else if (draft.text) write(`${text}\n\n${draft.text}`);
+    else write(text, requestId);
+  };
+  return { draft, excess, write, send };
+}
+
+export function RoomComposer({ roomId = "", name = "", colleagueId }: Room) {
+  const colleagues = listColleagues(useStaffStore(), false);
+  const { draft, excess, write, send } = useRoomDraft(roomId);
+  const controls = useRef<FieldControls>(null);
+  const [typedText, setTypedText] = useState("");
+  const mentions = useColleagueSuggestions(colleagueId ? [] : colleagues, draft, {
+    typedText,
+    insert: (...text) => controls.current?.insert(...text),
+    closeLists: () => setTypedText(""),
+  });
+  useEffect(() => {
+    const shared = currentRoute().query.get("share");
+    if (shared) write(`${draft.text} ${shared}:`.trim());
+    if (shared) navigate(`#/rooms/${roomId}`, { replace: true });
+    controls.current?.focus();
+  }, []);
+  const onKeyDown = (event: KeyboardEvent) => {
+    if (mentions.onKeyDown(event)) return true;
+    const breaksLine = event.shiftKey || controls.current?.formats?.isInBlock();
+    const sends = event.key === "Enter" && (event.ctrlKey || event.metaKey || !breaksLine);
+    if (sends) void send();
+    return sends;
+  };
+  const label = t("writeTo", { name });
+  return (
+    <div class="composer cluster">
+      <SuggestionList label={t("mention")} suggestions={mentions} renderItem={(one) => one.name} />
+      <ComposerField
+        controls={controls}
+        markdown={draft.text}
+        placeholder={label}
+        attributes={{
+          class: "composer-field grow",
+          "aria-label": label,
+          ...mentions.ariaAttributes,
+        }}
+        onInput={write}
+        onCaret={setTypedText}
+        onKeyDown={onKeyDown}
+      />
+      <ExcessNotice excess={excess} />
+      <IconButton label={t("send")} Icon={SendHorizontalIcon} onClick={send} />
+    </div>
+  );
+}

@@ -1,0 +1,103 @@
+// One page of a room's messages. It loads again after each change, so erased messages disappear.
+
+import type { Room, RoomMessage } from "@frontdesk/client/api";
+import { ArrowLeftIcon, Trash2Icon } from "lucide-preact";
+import { useEffect, useState } from "preact/hooks";
+import { formatDay, formatTimeOfDay } from "../../ui/format";
+import { MessageText } from "../../ui/markdown-text";
+import { useScrollToEnd } from "../../ui/scroll-to-end";
+import { AgentAvatar } from "../agents/agent-avatar";
+import { navigate, usePageTitle, useRoute } from "../app/router";
+import { ConfirmDialog, EmptyState, IconButton, LoadFailure, Loading } from "../kit";
+import { PAGE_LANGUAGE } from "../page-language";
+import { closeWorkerNotifications } from "../push/service-worker";
+import { useQuery, useStaffStore, useWorkspace } from "../store/use-workspace";
+import { RoomComposer } from "./room-composer";
+import { t } from "./texts";
+
+const PAGE_SIZE = 100;
+
+export function RoomPane(room: Room) {
+  const { roomId = "", name, colleagueId } = room;
+  const store = useStaffStore();
+  const beforeSeq = Number(useRoute().query.get("before")) || 0;
+  const deleteRoom = () => store.call("DeleteRoom", { roomId }).then(() => navigate("#/rooms"));
+  usePageTitle(name);
+  return (
+    <section class="room" data-full-screen>
+      <header class="pane-header">
+        <IconButton label={t("rooms")} Icon={ArrowLeftIcon} onClick={() => navigate("#/rooms")} />
+        <h2 class="grow truncated">{name}</h2>
+        {store.isSupervisor && !colleagueId && <DeleteButton kind="room" run={deleteRoom} />}
+      </header>
+      <RoomLog key={beforeSeq} room={room} beforeSeq={beforeSeq} />
+      <RoomComposer {...room} />
+    </section>
+  );
+}
+
+function RoomLog({ room, beforeSeq }: { room: Room; beforeSeq: number }) {
+  const { rooms } = useWorkspace();
+  const request = { roomId: room.roomId, beforeSeq, markRead: !document.hidden };
+  const page = useQuery("ReadRoom", request, { deps: [rooms.revision, room.lastSeq] });
+  const messages = page.data?.messages?.toReversed() ?? [];
+  const { scrollContainer, onScroll } = useScrollToEnd();
+  const hasEarlier = messages.length === PAGE_SIZE && messages[0]?.seq !== 1;
+  const href = `#/rooms/${room.roomId}`;
+  useEffect(() => {
+    if (room.unreadCount && page.data) void rooms.reload();
+    if (!document.hidden) void closeWorkerNotifications(href);
+  }, [page.data]);
+  return (
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it.
+    <div ref={scrollContainer} class="message-scroller" onScroll={onScroll} tabIndex={0}>
+      <div role="log" aria-label={room.name} onClickCapture={keepOwnLinksInTab}>
+        {hasEarlier && <a href={`${href}?before=${messages[0]?.seq}`}>{t("earlier")}</a>}
+        {page.data && messages.length === 0 && <EmptyState title={t("empty")} />}
+        {messages.map((message) => (
+          <RoomLine key={message.seq} room={room} {...message} />
+        ))}
+        {beforeSeq > 0 && <a href={href}>{t("latest")}</a>}
+      </div>
+      {page.data || page.error ? <LoadFailure {...page} /> : <Loading />}
+    </div>
+  );
+}
+
+function keepOwnLinksInTab({ target }: MouseEvent): void {
+  const link = (target as Element).closest("a");
+  if (link?.href.startsWith(new URL("#/", location.href).href)) link.target = "";
+}
+
+function RoomLine({ room, seq, author = {}, ...message }: RoomMessage & { room: Room }) {
+  const store = useStaffStore();
+  const atMs = Date.parse(message.sentAt ?? "");
+  const mayDelete = author.id === store.me.id || (store.isSupervisor && !room.colleagueId);
+  const deleteMessage = () => store.call("DeleteRoomMessage", { roomId: room.roomId, seq });
+  return (
+    <article data-mentions-me={message.addressesCaller && !room.colleagueId}>
+      <AgentAvatar store={store} agent={author} />
+      <div class="grow">
+        <strong>{author.name}</strong>{" "}
+        <time class="caption">
+          {formatDay(atMs, PAGE_LANGUAGE)} {formatTimeOfDay(atMs, PAGE_LANGUAGE)}
+        </time>
+        <MessageText text={message.text ?? ""} by={author} />
+      </div>
+      {mayDelete && <DeleteButton kind="message" run={deleteMessage} />}
+    </article>
+  );
+}
+
+function DeleteButton({ kind, run }: { kind: "room" | "message"; run(): Promise<unknown> }) {
+  const store = useStaffStore();
+  const [isAsking, setAsking] = useState(false);
+  const title = t(`delete.${kind}`);
+  const actions = { confirm: () => store.attempt(run), close: () => setAsking(false) };
+  return (
+    <>
+      <IconButton label={title} Icon={Trash2Icon} onClick={() => setAsking(true)} />
+      {isAsking && <ConfirmDialog danger title={title} confirmLabel={t("forGood")} {...actions} />}
+    </>
+  );
+}

@@ -1,0 +1,34 @@
+//! Tests on PostgreSQL who reads the messages of rooms, and what erases them.
+
+use frontdesk_tests::cluster::TestCluster;
+use serde_json::json;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn direct_messages_stay_private_and_go_with_their_conversation() {
+    let cluster = TestCluster::start(&["--couriers", "1", "--extra-agents", "1"]).await;
+    let cluster = cluster.allow_fault_warnings().expect_log_event("desk.file_sweep_failed");
+    let site = cluster.gateway(0);
+    let sign_in = async |n| site.sign_in(&site.agent_account(n)).await;
+    let (lead, alex, kim) = (site.supervisor().await, sign_in(0).await, sign_in(1).await);
+    let colleague = json!({ "colleagueId": kim.subject.unwrap().id });
+    let (alex, kim) = (site.caller(&alex.token), site.caller(&kim.token));
+    let form = json!({ "kind": 1, "customer": { "email": "a@example.com" }, "text": "Hi" });
+    let linked = lead.call_json("CreateConversation", form).await["conversationId"].take();
+    let id = alex.call_json("EnsureRoom", colleague).await["roomId"].take();
+    let post = |text: &str| json!({ "roomId": id, "text": text, "requestId": text });
+    for text in ["4111111111111111", "4111111111111111", &format!("See {linked}")] {
+        alex.call_json("PostToRoom", post(text)).await;
+    }
+    for text in [" ", "a\0", &"a".repeat(4097)] {
+        assert_eq!(alex.call_over_http("PostToRoom", post(text)).await.status, 400);
+    }
+    assert_eq!(kim.call_json("ListRooms", json!({})).await["rooms"][0]["alertSeq"], 2);
+    assert_eq!(lead.call_json("ListRooms", json!({})).await, json!({}));
+    for method in ["ReadRoom", "PostToRoom", "DeleteRoom"] {
+        assert_eq!(lead.call_over_http(method, json!({ "roomId": id })).await.status, 404);
+    }
+    kim.call_json("DeleteRoomMessage", json!({ "roomId": id, "seq": 1 })).await;
+    lead.call_json("RemoveConversation", json!({ "conversationId": linked })).await;
+    let page = kim.call_json("ReadRoom", json!({ "roomId": id, "markRead": true })).await;
+    assert_eq!(page["messages"][0]["text"], "XXXXXXXXXXXX1111", "only its author deletes it");
+}
