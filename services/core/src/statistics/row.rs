@@ -18,12 +18,18 @@ const FIRST_DURATION_CODE: usize = 64;
 /// Each doubling of a duration has 8 buckets, so a bucket is at most 12.5 % wide.
 const BUCKET_BITS: u32 = 3;
 
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StatisticsRow {
     counts: [u64; CountStatistic::COUNT],
     /// By code and bucket: the number of durations, and their sum in milliseconds.
     durations: [Vec<(u64, u64)>; 3 * DurationStatistic::COUNT],
     busy_periods: Vec<BusyPeriod>,
+}
+
+impl Default for StatisticsRow {
+    fn default() -> Self {
+        Self { counts: [0; _], durations: Default::default(), busy_periods: Vec::new() }
+    }
 }
 
 /// The time during which an agent had a live conversation.
