@@ -29,6 +29,7 @@ pub(super) fn check_start_request(
         k.is_empty() || k.len() > MAX_ATTRIBUTE_KEY_BYTES || v.len() > MAX_ATTRIBUTE_VALUE_BYTES
     };
     let attribute_bytes: usize = start.attributes.iter().map(|(k, v)| k.len() + v.len()).sum();
+    let pages_id = start.visited_pages.as_ref().map(|pages| &pages.id);
     let problem = if start.attributes.len() > MAX_ATTRIBUTES {
         "more than 32 attributes"
     } else if start.attributes.iter().any(|(k, v)| too_long(k, v)) {
@@ -37,6 +38,8 @@ pub(super) fn check_start_request(
         "all attributes together are longer than 8 KiB"
     } else if start.page.len() > MAX_PAGE_URL_BYTES {
         "the page's address is too long"
+    } else if start.first_message.as_ref().is_some_and(|(id, _)| Some(id) == pages_id) {
+        "the id of the first message is reserved"
     } else if start.language.len() > MAX_LANGUAGE_BYTES {
         "the language tag is too long"
     } else if start.channel.as_deref().is_some_and(|channel| !is_valid_channel_name(channel)) {
