@@ -71,9 +71,14 @@ def test_requests_are_those_of_the_official_client(frontdesk, mailchimp, sub, st
     assert mailchimp.describe_calls() == [put, put, post]
 
 
-def test_nothing_is_sent_without_consent_and_an_address(frontdesk, mailchimp):
+def test_nothing_is_sent_without_consent_and_one_address(frontdesk, mailchimp):
     Visitor(frontdesk, "tea", sub="4711")
     answer_question(frontdesk, "no").request("send", clientMsgId="tea", text="tea")
+    eve = Visitor(frontdesk, "hello")
+    for number in range(6):
+        eve.request("provideContact", email=f"{number}@stranger.example")
+    eve.request("send", clientMsgId="news", text="newsletter")
+    eve.choose("yes")
     bob = answer_question(frontdesk, "yes", email="")
     bob.wait_for("Mailing list news: no address")
     bob.request("provideContact", email="bob@customer.example")

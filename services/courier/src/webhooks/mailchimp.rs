@@ -18,6 +18,8 @@ use serde_json::json;
 const MAX_ANSWER_BYTES: usize = 128 * 1024;
 /// An agreement counts within the last 2,000 events.
 const MAX_SEARCHED_PAGES: usize = 10;
+/// Mailchimp writes to each address, so one agreement must not serve for a list of strangers.
+const MAX_GIVEN_CONTACTS: usize = 5;
 
 pub(super) struct MailchimpAudience<'a> {
     pub(super) context: &'a CourierContext,
@@ -59,21 +61,20 @@ impl MailchimpAudience<'_> {
 
     /// The last answer counts, also for a retry or a replay of an earlier one.
     async fn find_agreement(&self, id: ConversationId) -> Result<Option<Event>, DeliveryError> {
-        let mut end = Seq::ZERO;
+        let (mut end, mut answer, mut contacts) = (Seq::ZERO, None, 0);
         for _ in 0..MAX_SEARCHED_PAGES {
             let page = read_events_before(self.context, id, end).await;
             let (events, has_more) = page.map_err(|_| DeliveryError::ConversationUnavailable)?;
             for event in events.into_iter().rev() {
-                if let Some(agrees) = self.webhook.read_agreement(&event) {
-                    return Ok(agrees.then_some(event));
-                }
                 end = event.seq;
+                contacts += usize::from(matches!(event.body, EventBody::ContactProvided(_)));
+                answer = answer.or(self.webhook.read_agreement(&event).zip(Some(event)));
             }
             if !has_more {
                 break;
             }
         }
-        Ok(None)
+        Ok(answer.and_then(|(yes, event)| (yes && contacts <= MAX_GIVEN_CONTACTS).then_some(event)))
     }
 
     /// Returns the state for the activity. With `pending`, Mailchimp asks the address's owner.
