@@ -16,6 +16,7 @@ use tempfile::TempDir;
 /// A desk with the site `demo`, whose calls come from an administrator.
 pub(crate) struct TestApi {
     pub(crate) desk: Arc<DeskService>,
+    pub(crate) visitor_data: Arc<VisitorDataService>,
     api: DeskApiService,
     _folder: TempDir,
 }
@@ -28,16 +29,17 @@ impl TestApi {
         let sessions = FakeRoles::new(clock.clone()).sessions;
         let files = Arc::new(LocalAttachments::open(folder.path().join("files")).unwrap());
         let statistics = StatisticsService::new(desk.clone(), sessions.clone(), clock.clone());
-        let visitor_data = VisitorDataService::new(desk.clone(), sessions.clone(), files, clock);
+        let visitor_data =
+            Arc::new(VisitorDataService::new(desk.clone(), sessions.clone(), files, clock));
         let api = DeskApiService::new(DeskApiDeps {
             desk: desk.clone(),
             statistics: Arc::new(statistics),
-            visitor_data: Arc::new(visitor_data),
+            visitor_data: visitor_data.clone(),
             sessions,
             courier: CourierCalls::absent(),
             assistant: Arc::new(frontdesk_rpc::AbsentAssistant),
         });
-        Self { desk, api, _folder: folder }
+        Self { desk, visitor_data, api, _folder: folder }
     }
 
     pub(crate) async fn call<R: UnaryRequest>(&self, request: R) -> Result<R::Answer, ApiError> {

@@ -34,7 +34,7 @@ async fn five_reviews_give_their_mean_and_stay_private() {
         json!({
             "conversationId": ids[n], "scorecard": "Card",
             "ratings": { "a": a, "b": b, "c": c, "d": d },
-            "comments": [{ "text": "Curt\0" }, { "seq": seq, "text": "Here" }],
+            "comments": [{ "text": "Curt\0" }, { "seq": seq, "text": "4111111111111111" }],
         })
     };
     assert_eq!(lead.call_over_http("SetReview", review(5, "a", seq)).await.status, 403, "own");
@@ -44,6 +44,7 @@ async fn five_reviews_give_their_mean_and_stay_private() {
     for (n, (good, score)) in scores.into_iter().enumerate() {
         let saved = lead.call_json("SetReview", review(n, good, seq)).await;
         assert_eq!(saved["score"].as_f64().unwrap_or_default(), score);
+        assert_eq!(saved["comments"][1]["text"], "XXXXXXXXXXXX1111");
     }
     assert_eq!(sample().await, json!({ "reviewedCount": 3, "totalSize": 3 }));
 

@@ -6,6 +6,7 @@ use crate::error::DeskError;
 use crate::import::derive_uuid;
 use frontdesk_core::conversation::{Event, EventBody};
 use frontdesk_core::ids::{AgentId, ConversationId, Seq};
+use frontdesk_core::messages::mask_card_numbers;
 use frontdesk_core::principal::{Audience, Participant};
 use frontdesk_core::statistics::RecordBuilder;
 use frontdesk_core::time::Timestamp;
@@ -87,7 +88,7 @@ impl ReviewableParts {
 
 pub(super) async fn set_review(
     call: Call,
-    request: v1::SetReviewRequest,
+    mut request: v1::SetReviewRequest,
 ) -> Result<v1::Review, DeskError> {
     let conversation: ConversationId = request.conversation_id.parse()?;
     let (site, reviewer, now) = (call.site(), call.caller.id, call.author.at);
@@ -100,6 +101,11 @@ pub(super) async fn set_review(
         return Ok(v1::Review::default());
     }
     let config = call.statistics.load_site_config(site).await?;
+    for comment in request.comments.iter_mut().filter(|_| !config.privacy.keep_card_numbers) {
+        let mut text = comment.text.as_str().into();
+        mask_card_numbers(&mut text);
+        comment.text = text.to_string();
+    }
     let scorecard = config.scorecards.iter().find(|one| one.name == request.scorecard);
     let scorecard = scorecard.ok_or(DeskError::NotFound("scorecard"))?;
     let score = scorecard.score_ratings(&request.ratings);

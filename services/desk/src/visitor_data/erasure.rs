@@ -82,9 +82,7 @@ impl VisitorDataService {
         let erasures: Vec<_> = found.all.values().map(erasure).collect();
         self.remember_erasures(&erasures).await?;
         store.forbid_learning_from(site, &Vec::from_iter(found.all.keys().copied())).await?;
-        store.erase_room_links(site, record.id.as_uuid()).await?;
         for &visitor in &record.visitors {
-            store.erase_room_links(site, visitor.as_uuid()).await?;
             self.desk.remove_blocks(site, VisitorBlockRemoval::OfVisitor(visitor)).await?;
             store.erase_kept_out_mails(site, KeptOutSelection::OfVisitor(visitor)).await?;
         }
@@ -95,11 +93,23 @@ impl VisitorDataService {
             let its_own = self.list_own_conversations(site, &other).await?;
             let is_emptied = its_own.values().all(|s| s.erased || found.all.contains_key(&s.id));
             if is_emptied && other.edits.is_empty() && other.attributes.is_empty() {
-                store.erase_customer(site, &other).await?;
+                self.erase_record(site, &other).await?;
             }
         }
-        store.erase_customer(site, record).await?;
+        self.erase_record(site, record).await?;
         Ok(remnants?)
+    }
+
+    /// The visitors include the record's id, and those of the records that were merged into it.
+    pub(super) async fn erase_record(
+        &self,
+        site: &SiteId,
+        record: &CustomerRecord,
+    ) -> Result<(), DeskError> {
+        for visitor in &record.visitors {
+            self.desk.store.erase_room_links(site, visitor.as_uuid()).await?;
+        }
+        Ok(self.desk.store.erase_customer(site, record).await?)
     }
 
     pub(super) async fn list_conversation_files(

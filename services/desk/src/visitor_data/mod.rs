@@ -6,6 +6,8 @@ mod erasure;
 mod pending_erasures;
 pub(crate) mod removal;
 mod retention;
+#[cfg(test)]
+mod room_tests;
 mod selection;
 #[cfg(test)]
 mod tests;

@@ -155,7 +155,7 @@ impl VisitorDataService {
             let last_event = own.values().filter(|s| !s.erased).map(|s| s.last_event_at).max();
             match last_event {
                 Some(at) => store.mark_customer_active(site, record.id, at).await?,
-                None => store.erase_customer(site, &record).await?,
+                None => self.erase_record(site, &record).await?,
             }
         }
         Ok(())

@@ -6,7 +6,8 @@ use frontdesk_proto::v1::{ApiKeyScope, Callers};
 use frontdesk_tests::caller::all_methods;
 use http::Method;
 
-const READ_CONVERSATIONS: &str = "GetConversation ListEvents ListConversations ListViews";
+const READ_CONVERSATIONS: &str =
+    "GetConversation ListEvents ListConversations ListViews ListReviews";
 const WRITE_CONVERSATIONS: &str = "CreateConversation CreateMessage CreateNote UpdateConversation \
     PickConversation AssignConversation UnassignConversation SnoozeConversation \
     ResolveConversation ReopenConversation BatchUpdateConversations CreateView UpdateView DeleteView";
@@ -65,11 +66,14 @@ fn keys_for_configuration_and_mail_reach_no_conversations_or_secrets() {
 
 #[test]
 fn site_wide_scopes_open_only_their_own_methods() {
-    let supervising =
-        "FollowConversation ListCountedConversations ReplayChats ListQuestions GetHelpSignals";
+    let supervising = "FollowConversation ListCountedConversations ReplayChats ListQuestions \
+                       GetHelpSignals GetReviewSample";
     for (scope, names) in [
         (ApiKeyScope::ConversationsRead, &*format!("{READ_CONVERSATIONS} {supervising}")),
-        (ApiKeyScope::ConversationsWrite, &*format!("{WRITE_CONVERSATIONS} SortQuestion")),
+        (
+            ApiKeyScope::ConversationsWrite,
+            &*format!("{WRITE_CONVERSATIONS} SortQuestion SetReview"),
+        ),
         (ApiKeyScope::CustomersRead, READ_CUSTOMERS),
         (ApiKeyScope::CustomersWrite, WRITE_CUSTOMERS),
         (

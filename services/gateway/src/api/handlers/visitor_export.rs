@@ -60,12 +60,12 @@ async fn export_customer(
     Ok(AnswerStream { download: Some(download), ..AnswerStream::new(stream) })
 }
 
-/// Only the staff sees transcriptions, visited pages and calls, but they are about the customer.
+/// Only the staff sees these activities, but they are about the customer.
 fn is_customers_data(event: &v1::Event) -> bool {
-    let kinds =
-        ["transcription", VISITED_PAGES_ACTIVITY, "call_offered", "call_started", "call_ended"];
+    let kinds = ["transcription", VISITED_PAGES_ACTIVITY, "mailing_list"];
+    let is_personal = |kind: &str| kinds.contains(&kind) || kind.starts_with("call_");
     event.audience() == v1::Audience::Public
-        || matches!(&event.body, Some(v1::event::Body::Activity(a)) if kinds.contains(&&*a.kind))
+        || matches!(&event.body, Some(v1::event::Body::Activity(a)) if is_personal(&a.kind))
 }
 
 async fn send_conversation_pages(

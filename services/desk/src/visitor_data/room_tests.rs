@@ -1,0 +1,55 @@
+//! Tests which messages of rooms go with retention, and with a customer's erasure.
+
+use super::retention::RetentionProgress;
+use crate::test_api::TestApi;
+use frontdesk_core::time::Millis;
+use frontdesk_proto::v1;
+use frontdesk_rpc::{Clock as _, SystemClock};
+
+async fn ensure_room(api: &TestApi) -> String {
+    let room = v1::EnsureRoomRequest { name: "All".into(), ..Default::default() };
+    api.call(room).await.unwrap().room_id
+}
+
+async fn post(api: &TestApi, text: &str, days_ago: u64) {
+    let room_id = ensure_room(api).await;
+    let post = v1::PostToRoomRequest { room_id, text: text.into(), ..Default::default() };
+    let at = SystemClock.now() - Millis::from_mins(days_ago * 24 * 60);
+    api.call_with(post, |call| call.author.at = at).await.unwrap();
+}
+
+async fn list_seqs(api: &TestApi) -> Vec<u32> {
+    let read = v1::ReadRoomRequest { room_id: ensure_room(api).await, ..Default::default() };
+    api.call(read).await.unwrap().messages.iter().map(|message| message.seq).collect()
+}
+
+#[tokio::test]
+async fn retention_erases_only_old_messages() {
+    let api = TestApi::start().await;
+    post(&api, "old", 11).await;
+    post(&api, "new", 9).await;
+    for (text, kept) in [("title: Shop", &[2, 1][..]), ("retention: { resolved: 10d }", &[2])] {
+        let change = v1::ApplyConfigurationRequest { document: text.into(), ..Default::default() };
+        api.call(change).await.unwrap();
+        api.visitor_data.erase_expired_data(&mut RetentionProgress::new()).await.unwrap();
+        assert_eq!(list_seqs(&api).await, kept);
+    }
+}
+
+#[tokio::test]
+async fn erasure_finds_links_to_both_of_two_merged_customers() {
+    let api = TestApi::start().await;
+    let create_and_link = async |name: &str| {
+        let new = v1::CreateCustomerRequest { name: name.into(), ..Default::default() };
+        let id = api.call(new).await.unwrap().customer_id;
+        post(&api, &format!("[See](https://desk.example/#/customers/{id})"), 0).await;
+        id
+    };
+    let customer_id = create_and_link("Ada").await;
+    let other_customer_id = create_and_link("Ada L.").await;
+    create_and_link("Bob").await;
+    let merged = api.call(v1::MergeCustomerRequest { customer_id, other_customer_id }).await;
+    let customer_id = merged.unwrap().customer_id;
+    api.call(v1::EraseCustomerRequest { customer_id, dry_run: false }).await.unwrap();
+    assert_eq!(list_seqs(&api).await, [3]);
+}
