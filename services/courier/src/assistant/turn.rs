@@ -180,7 +180,9 @@ impl AssistantTurn<'_> {
             let shop = ShopifyShop { sender: self.sender, site: &self.site.id, webhook };
             let queries = build_order_queries(identity.external_id, identity.email);
             let data = shop.find_orders(&queries).await?;
-            return Ok(ShopifyOrders { data: &data, language: &text.language }.to_look_up_values());
+            return Ok(
+                ShopifyOrders { data: &data, language: text.language.as_str() }.to_look_up_values()
+            );
         }
         let body = json!({
             "type": "look_up",
