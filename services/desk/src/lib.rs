@@ -131,7 +131,7 @@ const FEATURES: &[fn(&mut api::Handlers)] = &[
     sign_in::open_sign_ins::add_handlers,
     sign_in::second_factor::add_handlers,
     statistics::report::add_handlers,
-    visitor_data::api::add_handlers,
+    visitor_data::erasure::add_handlers,
     visitor_data::removal::add_handlers,
     webhooks::api::add_handlers,
 ];

@@ -16,10 +16,11 @@ mod store_tests;
 #[cfg(test)]
 mod tests;
 
+use crate::error::DeskError;
 use crate::service::DeskService;
 use async_trait::async_trait;
 use frontdesk_core::ids::{QueueId, SiteId};
-use frontdesk_core::rules::counts::RuleCount;
+use frontdesk_core::rules::counts::{RuleCount, UtcDay};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_proto::convert::timestamp_from_proto;
 use frontdesk_proto::protobuf_time;
@@ -79,6 +80,7 @@ impl Statistics for StatisticsService {
     }
 
     async fn add_rule_counts(&self, site: &SiteId, counts: Vec<RuleCount>) -> Result<(), ApiError> {
-        self.store_rule_counts(site, counts).await
+        let today = UtcDay::containing(self.clock.now());
+        Ok(self.desk.store.add_rule_counts(site, today, counts).await.map_err(DeskError::from)?)
     }
 }

@@ -215,6 +215,6 @@ fn durations_to_proto(durations: &DurationDistribution) -> v1::DurationDistribut
     }
 }
 
-pub(super) fn saturate_to_u32(count: u64) -> u32 {
+pub(crate) fn saturate_to_u32(count: u64) -> u32 {
     u32::try_from(count).unwrap_or(u32::MAX)
 }

@@ -14,15 +14,6 @@ use frontdesk_rpc::ApiError;
 pub(crate) const DEFAULT_PERIOD_DAYS: u32 = 30;
 
 impl StatisticsService {
-    pub(super) async fn store_rule_counts(
-        &self,
-        site: &SiteId,
-        counts: Vec<RuleCount>,
-    ) -> Result<(), ApiError> {
-        let today = UtcDay::containing(self.clock.now());
-        Ok(self.desk.store.add_rule_counts(site, today, counts).await.map_err(DeskError::from)?)
-    }
-
     pub(crate) async fn summarize_rule_counts(
         &self,
         site: &SiteId,

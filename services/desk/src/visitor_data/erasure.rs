@@ -1,6 +1,7 @@
 //! Erases a customer on request, and deletes files.
 
 use super::{MAX_FAILURES, VisitorDataService};
+use crate::api::{Call, Handlers};
 use crate::audit;
 use crate::blocks::store::VisitorBlockRemoval;
 use crate::error::DeskError;
@@ -14,6 +15,18 @@ use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, AttachmentFilter, Desk as _};
 use frontdesk_store::attachments::measure_file_operation;
 use frontdesk_store::desk::ChangeAttempts;
+
+pub(crate) fn add_handlers(handlers: &mut Handlers) {
+    handlers.add(erase_customer);
+}
+
+async fn erase_customer(
+    call: Call,
+    request: v1::EraseCustomerRequest,
+) -> Result<v1::EraseCustomerResponse, DeskError> {
+    let author = (!request.dry_run).then(|| call.author.clone());
+    call.visitor_data.erase_or_count_customer(call.site(), &request.customer_id, author).await
+}
 
 impl VisitorDataService {
     /// Erases a customer, after writing `author` to the audit log. Without `author` it only counts.

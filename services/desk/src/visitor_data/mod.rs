@@ -1,8 +1,7 @@
 //! Finds the stored data of visitors. Erases it when a supervisor requests it, or when the site's
 //! retention time is over. Logs must never contain such data. The audit log may contain only ids.
 
-pub(crate) mod api;
-mod erasure;
+pub(crate) mod erasure;
 mod pending_erasures;
 pub(crate) mod removal;
 mod retention;

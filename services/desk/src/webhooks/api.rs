@@ -2,6 +2,7 @@
 
 use crate::api::{Call, Handlers};
 use crate::error::DeskError;
+use crate::statistics::report::saturate_to_u32;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use frontdesk_core::ids::WebhookId;
@@ -148,7 +149,7 @@ async fn retry_webhook(
 ) -> Result<v1::RetryWebhookResponse, DeskError> {
     let webhook = find_and_audit_webhook(&call, &request.name, json!({})).await?;
     let retried = call.courier.webhooks.retry_webhook(call.site(), webhook.id).await?;
-    Ok(v1::RetryWebhookResponse { conversations: count_to_proto(retried) })
+    Ok(v1::RetryWebhookResponse { conversations: saturate_to_u32(retried) })
 }
 
 async fn replay_webhook(
@@ -172,7 +173,7 @@ async fn skip_webhook(
     let webhook = find_and_audit_webhook(&call, &request.name, details).await?;
     let skipped =
         call.courier.webhooks.skip_webhook_events(call.site(), webhook.id, request.all_events);
-    Ok(v1::SkipWebhookResponse { conversations: count_to_proto(skipped.await?) })
+    Ok(v1::SkipWebhookResponse { conversations: saturate_to_u32(skipped.await?) })
 }
 
 /// Not cached, because another desk may have changed them a moment ago.
@@ -219,18 +220,14 @@ fn webhook_status(
         url: config.url.clone(),
         header_names: config.headers.keys().cloned().collect(),
         state: state.into(),
-        pending: count_to_proto(backlog.pending),
-        failing: count_to_proto(backlog.failing),
-        stuck: count_to_proto(backlog.stuck),
+        pending: saturate_to_u32(backlog.pending),
+        failing: saturate_to_u32(backlog.failing),
+        stuck: saturate_to_u32(backlog.stuck),
         failing_since: backlog.failing_since.map(timestamp_to_proto),
         last_error: backlog.last_error.unwrap_or_default(),
         secret_created_at: secrets.last().map(|secret| timestamp_to_proto(secret.created_at)),
         previous_secret_expires_at: previous_expires_at.map(timestamp_to_proto),
     }
-}
-
-fn count_to_proto(count: u64) -> u32 {
-    count.try_into().unwrap_or(u32::MAX)
 }
 
 #[cfg(test)]
