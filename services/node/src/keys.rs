@@ -7,13 +7,12 @@ pub(crate) mod encryption;
 mod list;
 
 use frontdesk_gateway::{GatewaySettings, TokenKey, TokenKeyError, TokenKeyring};
+use frontdesk_rpc::write_file_durably;
 use frontdesk_telemetry::tasks;
 use rand::TryRng as _;
-use std::fs::{self, OpenOptions};
-use std::io::{self, Write as _};
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
+use std::{fs, io};
 use tokio::time::{MissedTickBehavior, interval};
 use tokio_util::task::AbortOnDropHandle;
 
@@ -146,18 +145,8 @@ pub(crate) fn derive_dev_key(data: &Path, purpose: &str) -> io::Result<[u8; 32]>
 fn create_token_key(path: &Path) -> io::Result<Vec<u8>> {
     let mut key = vec![0; KEY_BYTES];
     rand::rngs::SysRng.try_fill_bytes(&mut key).map_err(io::Error::other)?;
-    write_key_file(path, &key)?;
+    write_file_durably(path, &key)?;
     Ok(key)
-}
-
-fn write_key_file(path: &Path, key: &[u8]) -> io::Result<()> {
-    let temporary = path.with_extension("new");
-    let mut file =
-        OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(&temporary)?;
-    file.write_all(key)?;
-    file.sync_all()?;
-    fs::rename(&temporary, path)?;
-    path.parent().map_or(Ok(()), |folder| fs::File::open(folder)?.sync_all())
 }
 
 #[cfg(test)]

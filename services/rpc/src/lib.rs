@@ -23,6 +23,7 @@ mod metrics;
 mod network_range;
 pub mod outbound;
 mod placement;
+mod private_file;
 mod remote;
 pub mod tls;
 
@@ -44,6 +45,5 @@ pub use frontdesk_proto::ApiError;
 pub use local_roles::{GroupUpdateStreamFn, LocalRoles};
 pub use network_range::{InvalidNetworkRange, NetworkRange};
 pub use placement::{AcquireError, ShardHost, ShardOwnership, follow_placement};
-pub use remote::{
-    RemoteConversationObserver, RemoteDesk, RemotePresence, RemoteQueueing, RemoteRouting,
-};
+pub use private_file::write_file_durably;
+pub use remote::{RemoteConversationObserver, RemoteDesk, RemotePresence, RemoteQueueing};

@@ -6,9 +6,9 @@ use crate::commands::{command_service, sessions_service};
 use crate::direct_deliveries::direct_delivery_service;
 use crate::remote::{conversation_observer_service, stream_queue_changes};
 use crate::{
-    ApiError, Assistant, Channels, ClusterUpdate, Courier, CourierCalls, Desk, DeskApi,
-    IncomingMail, OutgoingMail, ProcessCalls, Queueing, Routing, Search, Sessions, Statistics,
-    VisitorData, Voter, Webhooks,
+    ApiError, Assistant, Channels, ClusterUpdate, ConversationObserver, Courier, CourierCalls,
+    Desk, DeskApi, IncomingMail, OutgoingMail, ProcessCalls, Queueing, Routing, Search, Sessions,
+    Statistics, VisitorData, Voter, Webhooks,
 };
 use bytes::Bytes;
 use frontdesk_core::ids::NodeId;
@@ -30,7 +30,7 @@ pub struct LocalRoles {
 /// Passes each request of a gRPC service to the role's `answer_call`.
 macro_rules! role_service {
     ($role:expr, $Role:ident) => {{
-        let role = $role;
+        let role: Arc<dyn $Role> = $role;
         RoleService::new(<dyn $Role>::SERVICE, move |call, request| {
             let role = role.clone();
             async move { role.answer_call(&call, &request).await }
@@ -49,15 +49,15 @@ impl LocalRoles {
     }
 
     /// A process may have this role or routing, not both.
-    pub fn add_queueing(self, queueing_role: Arc<dyn Queueing>) -> Self {
+    pub fn add_queueing(self, queueing_role: Arc<impl Queueing + ConversationObserver>) -> Self {
         let observer = conversation_observer_service(queueing_role.clone());
-        let changes = queueing_role.clone();
+        let changes: Arc<dyn Queueing> = queueing_role.clone();
         let service = role_service!(queueing_role, Queueing)
             .with_update_stream(move |_| stream_queue_changes(changes.clone()));
         self.add_service(observer).add_service(service)
     }
 
-    pub fn add_routing(self, routing_role: Arc<dyn Routing>) -> Self {
+    pub fn add_routing(self, routing_role: Arc<impl Routing + ConversationObserver>) -> Self {
         self.add_service(conversation_observer_service(routing_role.clone()))
             .add_service(role_service!(routing_role, Routing))
     }

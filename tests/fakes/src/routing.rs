@@ -5,7 +5,7 @@ use async_trait::async_trait;
 use frontdesk_core::conversation::{AssignRequest, Command, ConversationSummary, OfferOutcome};
 use frontdesk_core::ids::{AgentId, ConversationId, OfferId, SiteId};
 use frontdesk_core::principal::{Origin, Participant, Principal};
-use frontdesk_rpc::{ApiError, ConversationObserver, Routing, RoutingExplanation};
+use frontdesk_rpc::{ApiError, Routing, RoutingExplanation};
 use std::sync::Arc;
 
 pub struct FakeRouting {
@@ -31,16 +31,6 @@ impl FakeRouting {
     ) -> Result<Vec<ConversationId>, ApiError> {
         let ids = self.sessions.summaries().into_iter().filter(is_wanted).map(|s| s.id).collect();
         self.calls.answer("routing", call, || Ok(ids)).await
-    }
-}
-
-#[async_trait]
-impl ConversationObserver for FakeRouting {
-    async fn observe_changed_conversations(
-        &self,
-        _: Vec<Arc<ConversationSummary>>,
-    ) -> Result<(), ApiError> {
-        Ok(())
     }
 }
 

@@ -15,7 +15,7 @@ use frontdesk_gateway::{
 };
 use frontdesk_rpc::{
     ClusterClient, ClusterView, CourierCalls, LocalRoles, RemoteDesk, RemotePresence,
-    RemoteQueueing, RemoteRouting, RemoteSessions,
+    RemoteQueueing, RemoteSessions,
 };
 use frontdesk_telemetry::tasks;
 use futures::FutureExt as _;
@@ -46,7 +46,7 @@ pub(super) async fn run_gateway(mut process: RoleProcess) -> Result<(), ClusterR
         sessions,
         presence: Arc::new(RemotePresence::new(cluster.clone())),
         queueing,
-        routing: Arc::new(RemoteRouting::new(cluster.clone())),
+        routing: cluster.clone(),
         desk: desk.clone(),
         desk_api: desk.clone(),
         statistics: desk.clone(),

@@ -14,15 +14,14 @@ use frontdesk_core::presence::{FoundingProgress, FoundingStep, next_founding_ste
 use frontdesk_presence::{FounderSettings, has_raft_log};
 use frontdesk_rpc::{
     ChannelPool, ClusterClient, ClusterSettings, ClusterTasks, LocalRoles, ProcessCalls as _,
-    Voter as _, VoterClient, VoterId, VoterStatus,
+    Voter as _, VoterClient, VoterId, VoterStatus, write_file_durably,
 };
 use futures::FutureExt as _;
 use futures::future::join_all;
-use std::fs::{self, File};
-use std::io;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
+use std::{fs, io};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
@@ -109,7 +108,7 @@ pub(super) async fn wait_for_newer_id(
 pub(super) fn reset_voter_folder(folder: &Path, new_id: VoterId) -> io::Result<()> {
     fs::remove_dir_all(folder)?;
     create_private_folder(folder)?;
-    write_file_durably(folder, VOTER_ID_FILE, &new_id.to_string())
+    write_file_durably(&folder.join(VOTER_ID_FILE), new_id.to_string().as_bytes())
 }
 
 impl VoterIdentity {
@@ -162,7 +161,10 @@ impl<'f> VoterIdentityLookup<'f> {
             Some(founder) => VoterIdentity::from_founder_settings(founder, &self.section),
             None => {
                 let assigned_id = self.wait_for_assigned_id(address).await;
-                write_file_durably(self.folder, VOTER_ID_FILE, &assigned_id.to_string())?;
+                write_file_durably(
+                    &self.folder.join(VOTER_ID_FILE),
+                    assigned_id.to_string().as_bytes(),
+                )?;
                 VoterIdentity { voter_id: assigned_id, founders: Vec::new() }
             }
         };
@@ -185,7 +187,7 @@ impl<'f> VoterIdentityLookup<'f> {
             let prepared = *self.own_state.borrow() == FoundingProgress::Prepared;
             match next_founding_step(prepared, &founder_states) {
                 FoundingStep::Prepare => {
-                    write_file_durably(self.folder, FOUNDING_PREPARED_FILE, "")?;
+                    write_file_durably(&self.folder.join(FOUNDING_PREPARED_FILE), b"")?;
                     self.own_state.send_replace(FoundingProgress::Prepared);
                     continue;
                 }
@@ -271,15 +273,6 @@ fn read_voter_id(folder: &Path) -> Result<Option<VoterId>, ClusterRoleError> {
     }
 }
 
-/// Writes a file atomically, so that it survives a power failure.
-fn write_file_durably(folder: &Path, name: &str, text: &str) -> io::Result<()> {
-    let (new, file) = (folder.join(format!("{name}.new")), folder.join(name));
-    fs::write(&new, text)?;
-    File::open(&new)?.sync_all()?;
-    fs::rename(&new, &file)?;
-    File::open(folder)?.sync_all()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -288,9 +281,9 @@ mod tests {
     fn stored_voter_id_is_read_back() {
         let folder = tempfile::tempdir().unwrap();
         assert_eq!(read_voter_id(folder.path()).unwrap(), None);
-        write_file_durably(folder.path(), VOTER_ID_FILE, "1017").unwrap();
+        write_file_durably(&folder.path().join(VOTER_ID_FILE), b"1017").unwrap();
         assert_eq!(read_voter_id(folder.path()).unwrap(), Some(1_017));
-        write_file_durably(folder.path(), VOTER_ID_FILE, "first").unwrap();
+        write_file_durably(&folder.path().join(VOTER_ID_FILE), b"first").unwrap();
         assert!(read_voter_id(folder.path()).is_err());
         assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 1);
     }

@@ -1,7 +1,7 @@
 //! Finds the key that encrypts stored secrets. A lost or wrong key must never prevent a start.
 
-use super::{TOKEN_KEY_FILE, load_or_create_token_key, write_key_file};
-use frontdesk_rpc::encode_hex;
+use super::{TOKEN_KEY_FILE, load_or_create_token_key};
+use frontdesk_rpc::{encode_hex, write_file_durably};
 use frontdesk_store::desk::{DeskDatabase, UnreadableSecret};
 use frontdesk_store::sqlite::backup::ENCRYPTED_TOKEN_KEY_FILE;
 use schemars::JsonSchema;
@@ -55,7 +55,7 @@ impl EncryptionSettings {
         if path.exists() {
             fs::rename(&path, path.with_extension("damaged"))?;
         }
-        write_key_file(&path, format!("{secret}\n").as_bytes())?;
+        write_file_durably(&path, format!("{secret}\n").as_bytes())?;
         Ok(secret)
     }
 }
@@ -87,8 +87,10 @@ pub(crate) async fn register_encryption_key(database: &DeskDatabase) -> io::Resu
 pub(crate) fn sync_token_key_copy(data: &Path, database: &DeskDatabase) -> io::Result<()> {
     let (path, key) = (data.join(ENCRYPTED_TOKEN_KEY_FILE), load_or_create_token_key(data)?);
     match read_if_present(&path)?.map(|copy| database.decrypt_secret(TOKEN_KEY_CONTEXT, &copy)) {
-        None => write_key_file(&path, &database.encrypt_secret(TOKEN_KEY_CONTEXT, &key)),
-        Some(Ok(copied)) if copied != key => write_key_file(&data.join(TOKEN_KEY_FILE), &copied),
+        None => write_file_durably(&path, &database.encrypt_secret(TOKEN_KEY_CONTEXT, &key)),
+        Some(Ok(copied)) if copied != key => {
+            write_file_durably(&data.join(TOKEN_KEY_FILE), &copied)
+        }
         Some(_) => Ok(()),
     }
 }
@@ -100,7 +102,7 @@ pub(crate) fn reset_token_key_copy(data: &Path, database: &DeskDatabase) -> io::
         .is_some_and(|copy| database.decrypt_secret(TOKEN_KEY_CONTEXT, &copy).is_err());
     if is_unreadable {
         let key = fs::read(data.join(TOKEN_KEY_FILE))?;
-        write_key_file(&path, &database.encrypt_secret(TOKEN_KEY_CONTEXT, &key))?;
+        write_file_durably(&path, &database.encrypt_secret(TOKEN_KEY_CONTEXT, &key))?;
     }
     Ok(is_unreadable)
 }

@@ -4,10 +4,8 @@
 use super::serve::ServeSettings;
 use crate::ctl::now;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_rpc::tls::{
-    AcmeChallenge, TlsError, TlsFiles, TlsIdentity, read_validities_in_file, replace_private_file,
-};
-use frontdesk_rpc::{encode_hex, hash_secret};
+use frontdesk_rpc::tls::{AcmeChallenge, TlsError, TlsFiles, TlsIdentity, read_validities_in_file};
+use frontdesk_rpc::{encode_hex, hash_secret, write_file_durably};
 use frontdesk_telemetry::metric_catalog;
 use instant_acme::{
     Account, AuthorizationStatus, ChallengeType, Error, Identifier, NewAccount, NewOrder, Order,
@@ -30,7 +28,9 @@ enum RenewalError {
     #[error(transparent)]
     Authority(#[from] Error),
     #[error(transparent)]
-    File(#[from] TlsError),
+    File(#[from] io::Error),
+    #[error(transparent)]
+    Certificate(#[from] TlsError),
     #[error("the new certificate seems old already")]
     WrongClock,
 }
@@ -56,7 +56,7 @@ impl AcmeClient {
         if TlsIdentity::load_certificates(files.clone()).is_err() {
             fs::create_dir_all(file.with_file_name(""))?;
             let placeholder = expired_certificate(&settings.domain).map_err(io::Error::other)?;
-            replace_private_file(&file, &placeholder).map_err(io::Error::other)?;
+            write_file_durably(&file, placeholder.as_bytes())?;
         }
         std::os::unix::fs::symlink(file.canonicalize()?, data.join(CERTIFICATE_LINK))?;
         let settings = settings.clone();
@@ -105,7 +105,7 @@ impl AcmeClient {
             // The next attempt creates an account, or reports why it cannot write this file.
             let _ = fs::remove_file(account_file);
         }
-        replace_private_file(&self.certificate_file, &ordered?)?;
+        write_file_durably(&self.certificate_file, ordered?.as_bytes())?;
         tls.reload_if_changed()?;
         if self.time_until_renewal().is_zero() { Err(RenewalError::WrongClock) } else { Ok(()) }
     }
@@ -117,7 +117,7 @@ impl AcmeClient {
         let stored = fs::read_to_string(file).unwrap_or_default();
         if let Ok(credentials) = serde_json::from_str(&stored) {
             // On a full disk this fails before the authority issues one of its few certificates.
-            replace_private_file(file, &stored)?;
+            write_file_durably(file, stored.as_bytes())?;
             return Ok(builder.from_credentials(credentials).await?);
         }
         let contact = acme_email.as_ref().map(|address| format!("mailto:{address}"));
@@ -125,7 +125,7 @@ impl AcmeClient {
         let new =
             NewAccount { contact, terms_of_service_agreed: true, only_return_existing: false };
         let (account, credentials) = builder.create(&new, acme_directory.clone(), None).await?;
-        replace_private_file(file, &serde_json::to_string(&credentials).map_err(Error::Json)?)?;
+        write_file_durably(file, &serde_json::to_vec(&credentials).map_err(Error::Json)?)?;
         Ok(account)
     }
 

@@ -1,6 +1,5 @@
 //! The role `queueing`: the order in which conversations wait.
 
-use super::ConversationObserver;
 use crate::calls::{CallRoute, CallTarget, role_calls};
 use crate::remote::RemoteQueueing;
 use frontdesk_core::ids::{ConversationId, QueueId, SiteId};
@@ -69,7 +68,7 @@ role_calls! {
     "frontdesk.internal.v1.Queueing", RemoteQueueing;
     /// Keeps the order in which conversations wait. It learns about conversations as a
     /// `ConversationObserver`, and rebuilds its state from them when it starts.
-    pub trait Queueing: ConversationObserver, QueueChangeSource {
+    pub trait Queueing: QueueChangeSource {
         /// The first `limit` waiting conversations in order, without those that are offered to an
         /// agent. An entry contains no text of a client, so `limit` also bounds the bytes.
         async fn list_waiting_conversations(&queue: QueueKey, limit: u32) -> Vec<WaitingEntry>

@@ -2,7 +2,7 @@
 
 use crate::ApiError;
 use crate::calls::{CallRoute, role_calls};
-use crate::remote::RemoteRouting;
+use crate::cluster::ClusterClient;
 use async_trait::async_trait;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{AgentId, ConversationId, OfferId, QueueId, SiteId};
@@ -42,9 +42,9 @@ fn routing_owner_route(site: &SiteId) -> CallRoute {
 }
 
 role_calls! {
-    "frontdesk.internal.v1.Routing", RemoteRouting;
+    "frontdesk.internal.v1.Routing", ClusterClient;
     /// Assigns waiting conversations to agents.
-    pub trait Routing: ConversationObserver {
+    pub trait Routing {
         /// Accepts an offer for an agent: confirms the reservation, then assigns the conversation.
         /// Repeating it is harmless.
         async fn accept_offer(

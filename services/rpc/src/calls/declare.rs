@@ -7,7 +7,7 @@
 ///     "frontdesk.internal.v1.Desk", DeskClient;
 ///     /// Keeps configuration and accounts.
 ///     pub trait Desk {
-///         async fn sites() -> Vec<SiteId> => CallRoute::with_target(CallTarget::AnyNode(Desk));
+///         async fn sites() -> Vec<SiteId> => CallRoute::from_target(CallTarget::AnyNode(Desk));
 ///     }
 /// }
 /// ```

@@ -1,12 +1,11 @@
 //! Clients that implement the roles' traits for other processes. They send each call to the node
-//! that the placement names, and repeat it where that is safe. The courier's calls need no
-//! state, so `ClusterClient` itself implements them.
+//! that the placement names, and repeat it where that is safe. Calls to the courier and to routing
+//! need no state, so `ClusterClient` itself implements them.
 
 mod desk;
 mod observer;
 mod presence;
 mod queueing;
-mod routing;
 
 pub use desk::RemoteDesk;
 pub use observer::RemoteConversationObserver;
@@ -14,4 +13,3 @@ pub(crate) use observer::conversation_observer_service;
 pub use presence::RemotePresence;
 pub use queueing::RemoteQueueing;
 pub(crate) use queueing::stream_queue_changes;
-pub use routing::RemoteRouting;

@@ -1,15 +1,11 @@
 //! A client for queueing. Calls go to the owner of the site; routing receives the changes of every
 //! node of the role.
 
-use super::RemoteConversationObserver;
 use crate::calls::{CallRoute, RpcMethod, receive_updates};
 use crate::{
-    ApiError, ClusterClient, ClusterTasks, ConversationObserver, QueueChange, QueueChangeSource,
-    QueueKey, Queueing,
+    ApiError, ClusterClient, ClusterTasks, QueueChange, QueueChangeSource, QueueKey, Queueing,
 };
-use async_trait::async_trait;
 use bytes::Bytes;
-use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_telemetry::tasks;
@@ -31,7 +27,6 @@ const RECONNECT_PAUSE: Duration = Duration::from_millis(500);
 
 pub struct RemoteQueueing {
     cluster: Arc<ClusterClient>,
-    observer: RemoteConversationObserver,
     changes: broadcast::Sender<QueueChange>,
 }
 
@@ -41,8 +36,7 @@ impl RemoteQueueing {
         let receiving = receive_changes_from_all_nodes(cluster.clone(), changes.clone());
         let is_routing = cluster.has_role(NodeRole::Routing);
         let task = is_routing.then(|| tasks::spawn("cluster.queue_changes", receiving));
-        let observer = RemoteConversationObserver::new(cluster.clone(), NodeRole::Queueing);
-        (Arc::new(Self { cluster, observer, changes }), ClusterTasks(Vec::from_iter(task)))
+        (Arc::new(Self { cluster, changes }), ClusterTasks(Vec::from_iter(task)))
     }
 
     pub(crate) async fn send_call<T: DeserializeOwned>(
@@ -104,16 +98,6 @@ async fn receive_changes_from_node(channel: Channel, changes: broadcast::Sender<
             tracing::debug!(%error, "lost the stream of queue changes, connecting again");
         }
         tokio::time::sleep(RECONNECT_PAUSE).await;
-    }
-}
-
-#[async_trait]
-impl ConversationObserver for RemoteQueueing {
-    async fn observe_changed_conversations(
-        &self,
-        changed: Vec<Arc<ConversationSummary>>,
-    ) -> Result<(), ApiError> {
-        self.observer.observe_changed_conversations(changed).await
     }
 }
 

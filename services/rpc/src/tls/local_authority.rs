@@ -8,9 +8,7 @@ use rcgen::{
     BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
     KeyUsagePurpose,
 };
-use std::fs::{self, OpenOptions};
-use std::io::Write as _;
-use std::os::unix::fs::OpenOptionsExt as _;
+use std::fs;
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 
@@ -68,10 +66,11 @@ pub fn create_local_ca_and_certificate(folder: &Path) -> Result<TlsFiles, TlsErr
         vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
     let cert = leaf_params.signed_by(&leaf_key, &issuer).map_err(creation_error)?;
 
-    let path = |name: &str| folder.join(name);
-    replace_private_file(&path("ca.pem"), &ca_cert.pem())?;
-    replace_private_file(&path("cert.pem"), &cert.pem())?;
-    replace_private_file(&path("key.pem"), &leaf_key.serialize_pem())?;
+    let (ca, cert, key) = (ca_cert.pem(), cert.pem(), leaf_key.serialize_pem());
+    for (name, pem) in [("ca.pem", ca), ("cert.pem", cert), ("key.pem", key)] {
+        crate::write_file_durably(&folder.join(name), pem.as_bytes())
+            .map_err(|error| TlsError::AuthorityCreation(error.to_string()))?;
+    }
     Ok(tls_file_paths_in(folder))
 }
 
@@ -86,22 +85,6 @@ fn build_certificate_params(
     params.not_before = (now - CLOCK_MARGIN).into();
     params.not_after = (now + VALIDITY).into();
     Ok(params)
-}
-
-/// Replaces the file atomically, because another process may be reading it.
-pub fn replace_private_file(path: &Path, text: &str) -> Result<(), TlsError> {
-    let file_error = |source| TlsError::FileAccess { path: path.to_owned(), source };
-    let temporary = path.with_extension("new");
-    let mut file = OpenOptions::new()
-        .write(true)
-        .create(true)
-        .truncate(true)
-        .mode(0o600)
-        .open(&temporary)
-        .map_err(file_error)?;
-    file.write_all(text.as_bytes()).map_err(file_error)?;
-    file.sync_all().map_err(file_error)?;
-    fs::rename(&temporary, path).map_err(file_error)
 }
 
 #[cfg(test)]

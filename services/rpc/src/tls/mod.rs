@@ -17,9 +17,7 @@ mod tls_configs;
 pub use acme_challenge::AcmeChallenge;
 pub use certificate_validity::{CertificateValidity, read_validities_in_file};
 pub use error::TlsError;
-pub use local_authority::{
-    create_local_ca_and_certificate, load_or_renew_local_certificates, replace_private_file,
-};
+pub use local_authority::{create_local_ca_and_certificate, load_or_renew_local_certificates};
 pub use outbound::outbound_client_config;
 pub use reload::{TlsIdentity, TlsReloadTask};
 pub use stream::ServerStream;

@@ -25,7 +25,7 @@ use frontdesk_presence::{
 use frontdesk_rpc::{
     ApiError, ClusterClient, ClusterSettings, ClusterTasks, DirectDeliverySender, LocalRoles,
     Presence, ProcessCalls, RemoteConversationObserver, RemotePresence, RemoteQueueing,
-    RemoteRouting, RemoteSessions, ShardOwnership, SystemClock, follow_placement,
+    RemoteSessions, ShardOwnership, SystemClock, follow_placement,
 };
 use frontdesk_sessions::{SessionsDeps, SessionsService};
 use frontdesk_store::journal::Journal;
@@ -270,7 +270,7 @@ pub(crate) async fn run_gateway(
         sessions,
         presence: Arc::new(RemotePresence::new(cluster.clone())),
         queueing,
-        routing: Arc::new(RemoteRouting::new(cluster.clone())),
+        routing: cluster.clone(),
         desk: services.desk.clone(),
         desk_api: services.desk.clone(),
         statistics: services.desk.clone(),
