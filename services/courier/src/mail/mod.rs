@@ -9,6 +9,7 @@ mod status;
 use crate::channels::conversations::record_activity;
 
 const MAIL_CHANNEL: &str = "email";
+const MAX_MESSAGE_ID_BYTES: usize = 250;
 const REPLY_MARKER_START: &str = "##-";
 const REPLY_MARKER_END: &str = "-##";
 
@@ -20,6 +21,11 @@ fn reply_marker_line(words: &str) -> String {
 /// True in every language, and also if the line is quoted.
 fn is_reply_marker_line(line: &str) -> bool {
     line.split_once(REPLY_MARKER_START).is_some_and(|(_, rest)| rest.contains(REPLY_MARKER_END))
+}
+
+fn is_usable_message_id(id: &str) -> bool {
+    let is_allowed = |byte: u8| byte.is_ascii_graphic() && !matches!(byte, b'<' | b'>');
+    (1..=MAX_MESSAGE_ID_BYTES).contains(&id.len()) && id.bytes().all(is_allowed)
 }
 
 #[cfg(test)]

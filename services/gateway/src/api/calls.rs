@@ -7,10 +7,11 @@ use super::streams::{AnswerStream, StreamPermit};
 use crate::admission::call_refusal::CallRefusal;
 use crate::admission::limiter::LimitPermit;
 use crate::admission::peer_address::PeerAddress;
-use crate::deps::with_deadline;
+use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::audit;
+use crate::identity::auth::MAX_SITE_KEY_BYTES;
 use crate::identity::http_callers::{apply_key_scope, authenticate_request};
-use crate::identity::page_origins::{CallingPage, page_refused_error};
+use crate::identity::page_origins::{CallingPage, check_page_origin, page_refused_error};
 use crate::identity::sign_in::ClientDevice;
 use crate::identity::tokens::VerifiedToken;
 use crate::live::open_connections::revoked_sessions::close_revoked_connections_now;
@@ -23,7 +24,7 @@ use frontdesk_core::site::images::ImageKey;
 use frontdesk_proto::api_methods::ApiMethod;
 use frontdesk_proto::v1::{ApiKeyScope, Budget, CallRules, Callers};
 use frontdesk_rpc::convert::scope_from_proto;
-use frontdesk_rpc::{ApiError, ForwardedCall};
+use frontdesk_rpc::{ApiError, ForwardedCall, SiteConfig};
 use prost_reflect::{DynamicMessage, SerializeOptions};
 use serde_json::{Value, json};
 use std::ops::Deref;
@@ -129,6 +130,19 @@ impl PublicCall {
             }
             page => Ok(Self { gateway: gateway.clone(), peer, device, page }),
         }
+    }
+
+    /// The site of a widget's key, if the calling page may use the widget.
+    pub(super) async fn admit_widget(&self, key: &str) -> Result<Arc<SiteConfig>, ApiError> {
+        if key.is_empty() || key.len() > MAX_SITE_KEY_BYTES {
+            return Err(ApiError::InvalidArgument("site_key is missing or too long".into()));
+        }
+        let call = self.deps.desk.find_site_by_widget_key(key);
+        let site = with_deadline(CALL_DEADLINE, "desk", call).await?;
+        let site =
+            site.ok_or_else(|| ApiError::Unauthenticated("no site has this site_key".into()))?;
+        check_page_origin(self, &site, self.page.as_ref())?;
+        Ok(site)
     }
 }
 

@@ -41,16 +41,10 @@ impl RuleCounter {
 
 /// Runs until the gateway stops, and then passes on the last counts.
 pub(crate) async fn flush_rule_counts_regularly(shared: Arc<ApiState>) {
-    loop {
-        let is_stopping = tokio::select! {
-            () = shared.stopping.cancelled() => true,
-            () = sleep(FLUSH_INTERVAL) => false,
-        };
+    while shared.stopping.run_until_cancelled(sleep(FLUSH_INTERVAL)).await.is_some() {
         flush_rule_counts(&shared).await;
-        if is_stopping {
-            return;
-        }
     }
+    flush_rule_counts(&shared).await;
 }
 
 async fn flush_rule_counts(shared: &ApiState) {

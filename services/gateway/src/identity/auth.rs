@@ -3,17 +3,15 @@
 use crate::admission::call_refusal::CallRefusal;
 use crate::admission::limiter::LimitPermit;
 use crate::admission::peer_address::PeerAddress;
-use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::IdentityState;
 use crate::identity::api_keys::{is_api_key_revoked, verify_api_key};
 use crate::identity::conversation_links::check_link_not_ended;
 use crate::identity::customers::{check_anonymous_visitors_allowed, issue_customer_token};
-use crate::identity::page_origins::{CallingPage, check_page_origin};
 use crate::identity::proof_of_work::verify_proof;
 use crate::identity::session_basis::SessionBasis;
 use crate::identity::token_lifetimes::token_lifetime;
 use crate::identity::tokens::{IssuedToken, TokenContent, VerifiedToken};
-use frontdesk_core::ids::VisitorId;
+use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::limits::start_throttle::ArrivalStep;
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::principal::{Principal, UserRole};
@@ -28,22 +26,6 @@ use uuid::Uuid;
 /// An expired token can still identify its visitor for this long.
 pub(crate) const EXPIRED_VISITOR_TOKEN_GRACE: Millis = Millis::from_mins(30 * 24 * 60);
 pub(crate) const MAX_SITE_KEY_BYTES: usize = 200;
-
-/// The site of a widget's key, if the calling page may use the widget.
-pub(crate) async fn find_widget_site_checking_origin(
-    shared: &IdentityState,
-    key: &str,
-    page: Option<&CallingPage>,
-) -> Result<Arc<SiteConfig>, ApiError> {
-    if key.is_empty() || key.len() > MAX_SITE_KEY_BYTES {
-        return Err(ApiError::InvalidArgument("site_key is missing or too long".into()));
-    }
-    let site = with_deadline(CALL_DEADLINE, "desk", shared.deps.desk.find_site_by_widget_key(key))
-        .await?
-        .ok_or_else(|| ApiError::Unauthenticated("no site has this site_key".into()))?;
-    check_page_origin(shared, &site, page)?;
-    Ok(site)
-}
 
 /// Issues a token for an anonymous visitor or a customer of a site.
 pub(crate) async fn issue_visitor_token(
@@ -77,13 +59,7 @@ pub(crate) async fn issue_visitor_token(
         }
         None => {
             let id = admit_new_visitor(shared, peer, config, request.proof.as_ref())?;
-            Principal {
-                site: site.clone(),
-                role: UserRole::Visitor,
-                id,
-                name: "".into(),
-                is_bot: false,
-            }
+            visitor_principal(site, id, "".into())
         }
     };
     let basis = &SessionBasis::Ordinary;
@@ -140,6 +116,10 @@ pub(crate) fn issue_account_token(
     let principal = principal_of_account(account);
     let grant = TokenContent { principal: &principal, basis, generation: account.token_generation };
     issue_token(shared, grant)
+}
+
+pub(crate) fn visitor_principal(site: &SiteId, id: Uuid, name: Arc<str>) -> Principal {
+    Principal { site: site.clone(), role: UserRole::Visitor, id, name, is_bot: false }
 }
 
 pub(crate) fn principal_of_account(account: &AgentAccount) -> Principal {

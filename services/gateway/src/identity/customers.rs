@@ -5,7 +5,7 @@ use crate::admission::call_refusal::CallRefusal;
 use crate::admission::peer_address::PeerAddress;
 use crate::deps::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
 use crate::identity::IdentityState;
-use crate::identity::auth::issue_token_with_lifetime;
+use crate::identity::auth::{issue_token_with_lifetime, visitor_principal};
 use crate::identity::identity_secrets::derive_valid_secrets;
 use crate::identity::identity_token::{IdentityKeys, VerifiedIdentity, verify_identity_token};
 use crate::identity::session_basis::SessionBasis;
@@ -14,7 +14,7 @@ use frontdesk_core::conversation::{Command, ConversationPhase, CustomerSignIn};
 use frontdesk_core::customers::customer_visitor_id;
 use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::limits::Resource;
-use frontdesk_core::principal::{Origin, Principal, UserRole};
+use frontdesk_core::principal::{Origin, Principal};
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, CommandEnvelope, ConversationFilter, SiteConfig};
 use std::sync::Arc;
@@ -43,13 +43,7 @@ pub(crate) fn admit_customer(
     let identity = verify_identity_token(jwt, &keys, now)?;
     let customer = &identity.customer;
     let visitor = customer_visitor_id(&site.id, &customer.id);
-    let principal = Principal {
-        site: site.id.clone(),
-        role: UserRole::Visitor,
-        id: visitor.as_uuid(),
-        name: customer.name.clone(),
-        is_bot: false,
-    };
+    let principal = visitor_principal(&site.id, visitor.as_uuid(), customer.name.clone());
     // A customer does not depend on the budget that a flood of new visitors uses up.
     shared.limiter.spend(Resource::Requests, &peer.signed_in_requester(&principal), 1)?;
     Ok((principal, identity))

@@ -12,6 +12,7 @@ use crate::identity::session_basis::SessionBasis;
 use crate::identity::token_lifetimes::{staff_session_end, token_lifetime};
 use crate::identity::tokens::TokenContent;
 use axum::http::{HeaderMap, header};
+use frontdesk_core::conversation::MAX_EMAIL_BYTES;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::v1;
@@ -24,7 +25,6 @@ use frontdesk_telemetry::metric_catalog;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
-const MAX_EMAIL_BYTES: usize = 254;
 const MAX_USER_AGENT_CHARS: usize = 200;
 
 /// A client as the list of sign-ins shows it.

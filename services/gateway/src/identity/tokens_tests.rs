@@ -68,32 +68,34 @@ fn token_keys_rotate_without_a_restart() {
 }
 
 #[test]
-fn invalid_keys_replace_nothing() {
+fn invalid_keys_are_refused_and_replace_nothing() {
     let tokens = TokenIssuer::new(&[hmac_key("a", 1)]).unwrap();
     let token = issue_test_token(&tokens);
-    assert_eq!(tokens.replace_keys(&[]), Err(TokenKeyError::NoKeys));
-    let weak = TokenKey { secret: "c2hvcnQ=".into(), ..hmac_key("b", 1) };
-    assert_eq!(
-        tokens.replace_keys(&[hmac_key("c", 2), weak]),
-        Err(TokenKeyError::Malformed("b".into()))
-    );
+    let weak = TokenKey { secret: STANDARD.encode([1; 31]), ..hmac_key("b", 1) };
+    for (keys, error) in [
+        (vec![], TokenKeyError::NoKeys),
+        (vec![hmac_key("c", 2), weak], TokenKeyError::Malformed("b".into())),
+        (vec![hmac_key("c", 1), hmac_key("c", 2)], TokenKeyError::Duplicate("c".into())),
+    ] {
+        assert_eq!(check_token_keys(&keys), Err(error.clone()));
+        assert_eq!(tokens.replace_keys(&keys), Err(error));
+    }
     assert!(tokens.verify(&token, NOW).is_ok() && !tokens.accepts_key("c"));
 }
 
 #[test]
-fn token_of_another_key_is_refused() {
-    let ours = TokenIssuer::new(&[hmac_key("a", 1)]).unwrap();
-    let same_name = TokenIssuer::new(&[hmac_key("a", 2)]).unwrap();
-    let other_name = TokenIssuer::new(&[hmac_key("b", 1)]).unwrap();
-    assert_eq!(ours.verify(&issue_test_token(&same_name), NOW), Err(ClientTokenError::Untrusted));
-    assert_eq!(ours.verify(&issue_test_token(&other_name), NOW), Err(ClientTokenError::UnknownKey));
-}
-
-#[test]
-fn a_public_key_used_as_a_secret_is_refused() {
-    let ours = TokenIssuer::new(&[ed25519_key("e")]).unwrap();
-    let forged = sign_with_secret("e", &STANDARD.decode(ED_PUBLIC).unwrap(), AUDIENCE);
-    assert_eq!(ours.verify(&forged, NOW), Err(ClientTokenError::Untrusted));
+fn token_of_another_key_or_audience_is_refused() {
+    let ours = TokenIssuer::new(&[hmac_key("a", 1), ed25519_key("e")]).unwrap();
+    let public_key = STANDARD.decode(ED_PUBLIC).unwrap();
+    for (token, error) in [
+        (sign_with_secret("a", &[1; 32], AUDIENCE), None),
+        (sign_with_secret("a", &[2; 32], AUDIENCE), Some(ClientTokenError::Untrusted)),
+        (sign_with_secret("b", &[1; 32], AUDIENCE), Some(ClientTokenError::UnknownKey)),
+        (sign_with_secret("a", &[1; 32], "elsewhere"), Some(ClientTokenError::Untrusted)),
+        (sign_with_secret("e", &public_key, AUDIENCE), Some(ClientTokenError::Untrusted)),
+    ] {
+        assert_eq!(ours.verify(&token, NOW).err(), error, "{token}");
+    }
 }
 
 #[test]
@@ -115,25 +117,6 @@ fn expiry_is_exact_and_grace_is_bounded() {
     assert_eq!(tokens.verify(&token, end), Err(ClientTokenError::Expired));
     assert!(tokens.verify_with_grace(&token, end, HOUR).is_ok());
     assert_eq!(tokens.verify_with_grace(&token, end + HOUR, HOUR), Err(ClientTokenError::Expired));
-}
-
-#[test]
-fn token_for_another_audience_is_refused() {
-    let tokens = TokenIssuer::new(&[hmac_key("a", 1)]).unwrap();
-    assert!(tokens.verify(&sign_with_secret("a", &[1; 32], AUDIENCE), NOW).is_ok());
-    let token = sign_with_secret("a", &[1; 32], "elsewhere");
-    assert_eq!(tokens.verify(&token, NOW), Err(ClientTokenError::Untrusted));
-}
-
-#[test]
-fn weak_or_repeated_keys_are_refused() {
-    assert_eq!(TokenIssuer::new(&[]).err(), Some(TokenKeyError::NoKeys));
-    assert_eq!(
-        TokenIssuer::new(&[hmac_key("a", 1), hmac_key("a", 2)]).err(),
-        Some(TokenKeyError::Duplicate("a".into()))
-    );
-    let weak = TokenKey { secret: STANDARD.encode([1; 8]), ..hmac_key("w", 1) };
-    assert_eq!(TokenIssuer::new(&[weak]).err(), Some(TokenKeyError::Malformed("w".into())));
 }
 
 #[test]

@@ -24,8 +24,9 @@ const DELAY_PHRASES: [&str; 6] = [
     "still trying",
 ];
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) enum MailAuthor {
+    #[default]
     Person,
     /// A ticket system, a newsletter or a notification. The staff reads it, and no rule answers it.
     Machine,

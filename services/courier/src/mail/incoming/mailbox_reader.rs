@@ -259,21 +259,11 @@ impl<'a> MailboxReader<'a> {
         uid: u32,
         listed: Option<&ListedMail>,
     ) -> Result<MailProgress, MailboxError> {
-        let progress = self.fetch_and_receive_mail(connection, uid, listed).await?;
-        self.attempts.remove(&uid);
-        Ok(progress)
-    }
-
-    async fn fetch_and_receive_mail(
-        &mut self,
-        connection: &mut ImapConnection,
-        uid: u32,
-        listed: Option<&ListedMail>,
-    ) -> Result<MailProgress, MailboxError> {
         let attempts = self.attempts.entry(uid).or_default();
         let MailAttempts { faults, outages } = *attempts;
         if faults >= FAULTS_BEFORE_SKIPPING {
             log_refused_mail(uid, &"reading it has failed too often");
+            self.attempts.remove(&uid);
             return Ok(MailProgress::Handled);
         }
         let is_read_whole = faults < FAULTS_BEFORE_SHORTENING
@@ -289,12 +279,13 @@ impl<'a> MailboxReader<'a> {
         };
         let has_waited = outages >= OUTAGES_BEFORE_LEAVING_FILES;
         let file_need = if has_waited { FileNeed::Optional } else { FileNeed::Required };
+        let mut progress = MailProgress::Handled;
         match self.receiver.receive_raw_mail(None, raw, file_need).await {
             Ok(MailReceipt::Refused(reason)) => log_refused_mail(uid, &reason),
             Ok(MailReceipt::Robot) => tracing::info!(uid, "skipped the mail of a robot"),
             Ok(_) => {}
             // Waiting for one site's budget would hold up the other sites and all replies.
-            Err(ReceiveError::SiteLimit(site, _)) => return Ok(MailProgress::WaitsForLimit(site)),
+            Err(ReceiveError::SiteLimit(site, _)) => progress = MailProgress::WaitsForLimit(site),
             Err(ReceiveError::Other(error)) => {
                 match error {
                     ApiError::Unavailable { .. }
@@ -305,6 +296,7 @@ impl<'a> MailboxReader<'a> {
                 return Err(MailboxError::Append(error));
             }
         }
-        Ok(MailProgress::Handled)
+        self.attempts.remove(&uid);
+        Ok(progress)
     }
 }

@@ -7,7 +7,7 @@ use super::mime_parts::{LeafParts, MAX_READ_TEXT_BYTES, MimePart};
 use super::original_mail::{blank_signed_names, source_without_secrets};
 use super::quoted_text::{clean_mail_line, clean_mail_text, split_quoted_history};
 use crate::channels::files::NewFile;
-use crate::mail::is_reply_marker_line;
+use crate::mail::{is_reply_marker_line, is_usable_message_id};
 use bytes::Bytes;
 use frontdesk_core::conversation::{MAX_ATTACHMENTS, MAX_NAME_CHARS};
 use frontdesk_core::mail::MailAddress;
@@ -21,7 +21,6 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 const MAX_SUBJECT_BYTES: usize = 500;
-const MAX_MESSAGE_ID_BYTES: usize = 250;
 const MAX_RECIPIENTS: usize = 100;
 const MAX_REFERENCES: usize = 100;
 const MAX_ICON_BYTES: usize = 16 * 1024;
@@ -39,6 +38,7 @@ pub(super) enum MailOmission {
     FilesRefused,
 }
 
+#[derive(Default)]
 pub(super) struct ParsedMail {
     pub(super) headers: MailHeaders,
     pub(super) author: MailAuthor,
@@ -119,11 +119,6 @@ pub(super) fn parse_mail(raw: &RawMail) -> Option<ParsedMail> {
     Some(mail)
 }
 
-fn is_usable_message_id(id: &str) -> bool {
-    let is_allowed = |byte: u8| byte.is_ascii_graphic() && !matches!(byte, b'<' | b'>');
-    (1..=MAX_MESSAGE_ID_BYTES).contains(&id.len()) && id.bytes().all(is_allowed)
-}
-
 /// The first usable address with its name. `Falk, Jonas <…>` is parsed as a name and an address.
 fn read_mailbox(field: Option<&Address<'_>>) -> Option<(MailAddress, String)> {
     let mut names = Vec::new();
@@ -165,24 +160,15 @@ fn read_header(header: &Message<'_>) -> ParsedMail {
         sender_name: sender_name.unwrap_or_default(),
         reply_to: read_mailbox(header.reply_to()),
         has_several_senders: senders.filter(|one| one.contains('@')).count() > 1,
-        sent_by: None,
         sent_at: sent_secs.map(|secs| Timestamp::from_millis(secs * 1_000)),
         named_recipients,
         recipients,
         subject,
         language: language.map(|language| language.as_str().to_owned()).unwrap_or_default(),
         message_id: message_id.unwrap_or_default().to_owned(),
-        content_hash: [0; 32],
         references: references.take(MAX_REFERENCES).map(ToString::to_string).collect(),
-        whole_text: String::new(),
-        reply_text: String::new(),
-        folded_text: String::new(),
-        original: None,
-        has_card_number: false,
-        files: Vec::new(),
-        omissions: BTreeSet::new(),
-        delivery_failure: None,
         headers,
+        ..ParsedMail::default()
     }
 }
 

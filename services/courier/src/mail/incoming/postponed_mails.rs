@@ -3,7 +3,6 @@
 
 use super::store::PostponedMail;
 use crate::store::CourierStore;
-use frontdesk_core::ids::SiteId;
 use frontdesk_core::mail::incoming::MailboxCursor;
 use frontdesk_core::time::Timestamp;
 use frontdesk_store::desk::DeskStoreError;
@@ -14,21 +13,17 @@ pub(super) async fn postpone_mail(
     mailbox: &str,
     mail: PostponedMail,
 ) -> Result<(), DeskStoreError> {
-    log_postponed_mail(&mail.site, mail.uid);
-    store.add_postponed_mail(mailbox, mail).await
-}
-
-fn log_postponed_mail(site: &SiteId, uid: u32) {
     static LOG_LIMIT: LogLimit = LogLimit::new();
     if let Some(skipped_lines) = LOG_LIMIT.admit_line() {
         tracing::warn!(
             event = "mail.incoming_postponed",
-            %site,
-            uid,
+            site = %mail.site,
+            uid = mail.uid,
             skipped_lines,
             "the site has reached its limit, the mail waits in the mailbox"
         );
     }
+    store.add_postponed_mail(mailbox, mail).await
 }
 
 /// The UIDs of postponed mails mean nothing after a renumbering. This moves the cursor's time back

@@ -5,7 +5,7 @@ use super::dev_mailbox::DevMailbox;
 use super::layout::{MailContent, MailLayout};
 use super::mail_key::MailKey;
 use super::mime::{AnswerParts, ComposedMail, MailAuthor};
-use super::smtp::{SmtpFailure, SmtpServer};
+use super::smtp::SmtpServer;
 use super::texts::MailTexts;
 use crate::CourierContext;
 use crate::context::store_error_to_api_error;
@@ -14,7 +14,7 @@ use frontdesk_core::ids::ConversationId;
 use frontdesk_core::mail::{MailAddress, MailClass, MailLimit};
 use frontdesk_core::site::SiteConfig;
 use frontdesk_rpc::ApiError;
-use frontdesk_store::desk::SentMailRecord;
+use frontdesk_store::desk::{DeskStoreError, SentMailRecord};
 use frontdesk_telemetry::metric_catalog;
 use std::time::Duration;
 use tokio::sync::{OnceCell, Semaphore};
@@ -39,6 +39,7 @@ pub(super) enum MailFailure {
     Impossible(MailProblem),
     #[error("{0}")]
     LimitReached(MailLimit),
+    /// A later attempt may succeed.
     #[error("{0}")]
     ServerAway(String),
     #[error("{0}")]
@@ -46,6 +47,12 @@ pub(super) enum MailFailure {
     /// Another role or the database has failed.
     #[error(transparent)]
     Api(#[from] ApiError),
+}
+
+impl From<DeskStoreError> for MailFailure {
+    fn from(error: DeskStoreError) -> Self {
+        Self::Api(store_error_to_api_error(error))
+    }
 }
 
 /// A mail that the limits have counted. Only `Mailer::admit_mail` makes one.
@@ -119,22 +126,17 @@ impl Mailer {
         }
         let (store, site) = (&self.context.store, site.id.clone());
         let address = self.mail_key().await?.hash_address(&site, &to);
-        if class.allows_unsubscribing()
-            && store
-                .is_mail_address_suppressed(&site, address)
-                .await
-                .map_err(store_error_to_api_error)?
-        {
+        if class.allows_unsubscribing() && store.is_mail_address_suppressed(&site, address).await? {
             return Err(MailFailure::Impossible(MailProblem::Unsubscribed));
         }
         let at = self.context.clock.now();
         let record = SentMailRecord { site, message_id, class, address, conversation, at };
         let _turn = self.admission_turn.acquire().await;
-        let counts = store.count_sent_mails(&record).await.map_err(store_error_to_api_error)?;
+        let counts = store.count_sent_mails(&record).await?;
         if let Some(limit) = class.find_reached_limit(counts) {
             return Err(MailFailure::LimitReached(limit));
         }
-        store.add_sent_mail(&record).await.map_err(store_error_to_api_error)?;
+        store.add_sent_mail(&record).await?;
         Ok(AdmittedMail { to, record })
     }
 
@@ -150,10 +152,7 @@ impl Mailer {
         match &self.transport {
             MailTransport::Smtp(server) => {
                 let deadline = conversation.map_or(INTERACTIVE_DEADLINE, |_| BACKGROUND_DEADLINE);
-                server.send_mail(message, deadline).await.map_err(|failure| match failure {
-                    SmtpFailure::Temporary(reason) => MailFailure::ServerAway(reason),
-                    SmtpFailure::Permanent(reason) => MailFailure::Rejected(reason),
-                })
+                server.send_mail(message, deadline).await
             }
             MailTransport::DevMailbox(mailbox) => {
                 mailbox.add_mail(site, conversation, at, composed);

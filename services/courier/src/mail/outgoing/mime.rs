@@ -1,5 +1,6 @@
 //! Builds the MIME message of a mail. No text from outside can add a header or a recipient.
 
+use crate::mail::is_usable_message_id;
 use frontdesk_core::conversation::Attachment;
 use frontdesk_core::mail::MailAddress;
 use lettre::address::Envelope;
@@ -8,7 +9,6 @@ use lettre::message::{Mailbox, MessageBuilder, MultiPart, SinglePart};
 use lettre::{Address, Message};
 
 const MAX_SUBJECT_CHARS: usize = 200;
-const MAX_MESSAGE_ID_BYTES: usize = 250;
 
 /// Robots must not answer a mail that no person has written (RFC 3834).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -89,7 +89,7 @@ impl ComposedMail {
     }
 
     fn add_thread_headers(&self, builder: MessageBuilder) -> MessageBuilder {
-        let ids = self.references.iter().filter(|id| is_safe_message_id(id));
+        let ids = self.references.iter().filter(|id| is_usable_message_id(id));
         let ids: Vec<String> = ids.map(|id| format!("<{id}>")).collect();
         match ids.last() {
             Some(parent) => builder.in_reply_to(parent.clone()).references(ids.join(" ")),
@@ -133,11 +133,6 @@ fn single_line(text: &str) -> String {
     let words = text.split(|c: char| c.is_control() || c.is_whitespace());
     let line = words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ");
     line.chars().take(MAX_SUBJECT_CHARS).collect()
-}
-
-fn is_safe_message_id(id: &str) -> bool {
-    (1..=MAX_MESSAGE_ID_BYTES).contains(&id.len())
-        && id.bytes().all(|byte| byte.is_ascii_graphic() && !b"<>".contains(&byte))
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! Hands mails to the operator's SMTP server. It never sends a password without TLS, except to this
 //! machine.
 
+use super::mailer::MailFailure;
 use crate::CourierSettings;
 use crate::mail::oauth::MailTokens;
 use lettre::transport::smtp::authentication::{Credentials, Mechanism};
@@ -17,13 +18,6 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(8);
 const CHECK_DEADLINE: Duration = Duration::from_secs(10);
 /// These refusals are about the operator's login, not about the mail.
 const LOGIN_REFUSALS: [u16; 4] = [530, 534, 535, 538];
-
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum SmtpFailure {
-    /// A later attempt may succeed.
-    Temporary(String),
-    Permanent(String),
-}
 
 pub(super) struct SmtpServer {
     builder: AsyncSmtpTransportBuilder,
@@ -66,11 +60,11 @@ impl SmtpServer {
         &self,
         message: Message,
         deadline: Duration,
-    ) -> Result<(), SmtpFailure> {
-        let transport = self.build_transport().await.map_err(SmtpFailure::Temporary)?;
+    ) -> Result<(), MailFailure> {
+        let transport = self.build_transport().await.map_err(MailFailure::ServerAway)?;
         match tokio::time::timeout(deadline, transport.send(message)).await {
             Ok(sent) => sent.map(drop).inspect_err(|_| self.forget_token()).map_err(classify_error),
-            Err(_) => Err(SmtpFailure::Temporary("the SMTP server did not answer in time".into())),
+            Err(_) => Err(MailFailure::ServerAway("the SMTP server did not answer in time".into())),
         }
     }
 
@@ -120,11 +114,11 @@ fn choose_tls(url: &Url, ca_file: Option<&Path>) -> Result<Tls, String> {
     }
 }
 
-fn classify_error(error: smtp::Error) -> SmtpFailure {
+fn classify_error(error: smtp::Error) -> MailFailure {
     let is_login_refusal = error.status().is_some_and(|c| LOGIN_REFUSALS.contains(&u16::from(c)));
     match error.is_permanent() && !is_login_refusal {
-        true => SmtpFailure::Permanent(error.to_string()),
-        false => SmtpFailure::Temporary(error.to_string()),
+        true => MailFailure::Rejected(error.to_string()),
+        false => MailFailure::ServerAway(error.to_string()),
     }
 }
 
@@ -139,7 +133,7 @@ mod tests {
     }
 
     /// Sends a mail to a server that answers `RCPT` with this line.
-    async fn send_to_refusing_server(query: &str, refusal: &str) -> Result<(), SmtpFailure> {
+    async fn send_to_refusing_server(query: &str, refusal: &str) -> Result<(), MailFailure> {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("smtp://{}{query}", listener.local_addr().unwrap());
         let server = server_with_url(url).unwrap().unwrap();
@@ -164,17 +158,17 @@ mod tests {
     #[tokio::test]
     async fn only_a_final_refusal_of_the_mail_is_permanent() {
         let refused = send_to_refusing_server("", "550 no such user").await;
-        assert!(matches!(refused, Err(SmtpFailure::Permanent(text)) if text.contains("no such")));
+        assert!(matches!(refused, Err(MailFailure::Rejected(text)) if text.contains("no such")));
         for temporary in ["451 later", "530 sign in first"] {
             let refused = send_to_refusing_server("", temporary).await;
-            assert!(matches!(refused, Err(SmtpFailure::Temporary(_))), "{refused:?}");
+            assert!(matches!(refused, Err(MailFailure::ServerAway(_))), "{refused:?}");
         }
     }
 
     #[tokio::test]
     async fn required_tls_is_never_skipped() {
         let refused = send_to_refusing_server("?tls=required", "550 no").await;
-        assert!(matches!(refused, Err(SmtpFailure::Temporary(text)) if text.contains("STARTTLS")));
+        assert!(matches!(refused, Err(MailFailure::ServerAway(text)) if text.contains("STARTTLS")));
         for query in ["", "?tls=opportunistic"] {
             let refusal = server_with_url(format!("smtp://a:hunter2@mail.example{query}")).err();
             assert!(refusal.is_some_and(|text| !text.contains("hunter2")));

@@ -4,7 +4,7 @@ use super::Handlers;
 use crate::admission::call_refusal::CallRefusal;
 use crate::api::calls::PublicCall;
 use crate::identity::api_keys::sign_in_with_api_key;
-use crate::identity::auth::{self, find_widget_site_checking_origin};
+use crate::identity::auth;
 use crate::identity::page_origins::check_sign_in_origin;
 use crate::identity::proof_of_work::issue_challenge;
 use crate::identity::sign_in::{SignInProof, issue_tokens_after_password, verify_password};
@@ -21,8 +21,7 @@ async fn issue_visitor_token(
     call: PublicCall,
     request: v1::IssueVisitorTokenRequest,
 ) -> Result<v1::Token, CallRefusal> {
-    let site =
-        find_widget_site_checking_origin(&call, &request.site_key, call.page.as_ref()).await?;
+    let site = call.admit_widget(&request.site_key).await?;
     auth::issue_visitor_token(&call, call.peer, &site, &request).await
 }
 
@@ -30,8 +29,7 @@ async fn issue_visitor_challenge(
     call: PublicCall,
     request: v1::IssueVisitorChallengeRequest,
 ) -> Result<v1::VisitorChallenge, ApiError> {
-    let site =
-        find_widget_site_checking_origin(&call, &request.site_key, call.page.as_ref()).await?;
+    let site = call.admit_widget(&request.site_key).await?;
     issue_challenge(&call.token_issuer, &site, call.now())
 }
 

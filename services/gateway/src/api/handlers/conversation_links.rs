@@ -4,7 +4,9 @@
 use super::Handlers;
 use crate::api::calls::PublicCall;
 use crate::deps::{CALL_DEADLINE, with_deadline};
-use crate::identity::auth::{EXPIRED_VISITOR_TOKEN_GRACE, issue_token_with_lifetime};
+use crate::identity::auth::{
+    EXPIRED_VISITOR_TOKEN_GRACE, issue_token_with_lifetime, visitor_principal,
+};
 use crate::identity::conversation_links::current_link_basis;
 use crate::identity::page_origins::is_origin_allowed;
 use crate::identity::session_basis::ConversationScope;
@@ -14,7 +16,7 @@ use frontdesk_core::customers::{CustomerAddress, CustomerFacts};
 use frontdesk_core::identity::page_origins::PageOrigin;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::limits::Resource;
-use frontdesk_core::principal::{Audience, Principal, UserRole};
+use frontdesk_core::principal::Audience;
 use frontdesk_core::time::Millis;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, SiteConfig, is_link_for_address};
@@ -47,13 +49,7 @@ async fn open_conversation_link(
         true => find_widget_page(&call, &site, summary.id).await?,
         false => None,
     };
-    let principal = Principal {
-        site: link.site,
-        role: UserRole::Visitor,
-        id: summary.visitor.id,
-        name: summary.visitor.name,
-        is_bot: false,
-    };
+    let principal = visitor_principal(&link.site, summary.visitor.id, summary.visitor.name);
     let content = TokenContent { principal: &principal, basis: &basis, generation: 0 };
     Ok(v1::OpenConversationLinkResponse {
         token: Some(issue_token_with_lifetime(&call, content, now, LINK_TOKEN_LIFETIME)?),

@@ -2,7 +2,6 @@
 
 use super::Handlers;
 use crate::api::calls::PublicCall;
-use crate::identity::auth::find_widget_site_checking_origin;
 use crate::pages::help::HelpVisit;
 use frontdesk_core::articles::render_article;
 use frontdesk_core::help::{ArticleLink, HelpQuery, article_url};
@@ -20,7 +19,7 @@ pub(super) fn add_handlers(handlers: &mut Handlers) {
 }
 
 async fn admit_visit<'c>(call: &'c PublicCall, site_key: &str) -> Result<HelpVisit<'c>, ApiError> {
-    let site = find_widget_site_checking_origin(call, site_key, call.page.as_ref()).await?;
+    let site = call.admit_widget(site_key).await?;
     Ok(HelpVisit { shared: &call.gateway.pages, peer: call.peer, site })
 }
 

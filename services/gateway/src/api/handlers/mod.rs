@@ -13,7 +13,6 @@ mod passwords;
 mod routing;
 mod rule_counts;
 mod setup;
-mod setup_status;
 mod visitor_export;
 pub(super) mod widget;
 
@@ -55,7 +54,6 @@ impl Handlers {
         routing::add_handlers(&mut handlers);
         rule_counts::add_handlers(&mut handlers);
         setup::add_handlers(&mut handlers);
-        setup_status::add_handlers(&mut handlers);
         visitor_export::add_handlers(&mut handlers);
         widget::add_handlers(&mut handlers);
         for ApiMethod { descriptor, grpc_path: path, rules, .. } in methods {

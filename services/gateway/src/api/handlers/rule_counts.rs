@@ -4,7 +4,6 @@
 use super::Handlers;
 use crate::api::ApiState;
 use crate::api::calls::{Call, PublicCall};
-use crate::identity::auth::find_widget_site_checking_origin;
 use frontdesk_core::limits::Resource;
 use frontdesk_core::rules::counts::goals::GoalReport;
 use frontdesk_core::rules::counts::{CountedStep, RuleCount, RuleCountKey};
@@ -24,8 +23,7 @@ async fn count_invitation(
     call: PublicCall,
     request: v1::CountInvitationRequest,
 ) -> Result<v1::CountInvitationResponse, ApiError> {
-    let site =
-        find_widget_site_checking_origin(&call, &request.site_key, call.page.as_ref()).await?;
+    let site = call.admit_widget(&request.site_key).await?;
     call.limiter.spend(Resource::InvitationCounts, &call.peer.anonymous_requester(), 1)?;
     let step = match request.step() {
         v1::InvitationStep::Shown => CountedStep::Shown,
@@ -45,7 +43,7 @@ async fn count_goal(
     request: v1::CountGoalRequest,
 ) -> Result<v1::CountGoalResponse, ApiError> {
     let v1::CountGoalRequest { site_key, goal, value, groups } = request;
-    let site = find_widget_site_checking_origin(&call, &site_key, call.page.as_ref()).await?;
+    let site = call.admit_widget(&site_key).await?;
     call.limiter.spend(Resource::InvitationCounts, &call.peer.anonymous_requester(), 1)?;
     if !site.widget.goals.iter().any(|known| goal.is_empty() || *known == goal) {
         return Err(ApiError::NotFound("goal".into()));

@@ -1,17 +1,26 @@
-//! Passes the set-up link's form to the desk. It counts like a sign-in, because it hashes a password.
+//! Passes the set-up link's form to the desk, and shows how far a site's setup is.
 
 use super::Handlers;
-use crate::api::calls::PublicCall;
+use crate::api::calls::{Call, PublicCall};
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::auth::admit_password_check;
+use crate::identity::page_origins::is_origin_allowed;
+use frontdesk_core::identity::page_origins::PageOrigin;
 use frontdesk_core::ids::AgentId;
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, SignInTimeAndAddress};
+use frontdesk_rpc::{ApiError, ConversationFilter, SignInTimeAndAddress};
+
+/// An origin that has not loaded the widget for this long is no longer listed.
+const SEEN_ORIGIN_LIFETIME: Millis = Millis::from_mins(7 * 24 * 60);
 
 pub(super) fn add_handlers(handlers: &mut Handlers) {
     handlers.public.add(set_up_site);
+    handlers.signed_in.add(get_setup_status);
 }
 
+/// Counts like a sign-in, because it hashes a password.
 async fn set_up_site(
     call: PublicCall,
     request: v1::SetUpSiteRequest,
@@ -24,4 +33,30 @@ async fn set_up_site(
     let administrator = AgentId::from_uuid(uuid::Uuid::now_v7());
     with_deadline(CALL_DEADLINE, "desk", call.deps.desk.set_up_site(request, administrator, origin))
         .await
+}
+
+/// Whether an origin is allowed depends on the gateway's settings.
+async fn get_setup_status(
+    call: Call,
+    _: v1::GetSetupStatusRequest,
+) -> Result<v1::SetupStatus, ApiError> {
+    let id = call.site();
+    let (desk, sessions) = (&call.deps.desk, &call.deps.sessions);
+    let site = call.deps.load_site(id).await?;
+    let mut origins = with_deadline(CALL_DEADLINE, "desk", desk.list_seen_origins(id)).await?;
+    origins.retain(|(_, seen_at)| call.now().since(*seen_at) < SEEN_ORIGIN_LIFETIME);
+    let to_seen_origin = |(origin, seen_at): (String, Timestamp)| v1::SeenOrigin {
+        allowed: is_origin_allowed(&call, &site, &PageOrigin::from_header(&origin)),
+        last_seen_at: Some(timestamp_to_proto(seen_at)),
+        origin,
+    };
+    let seen_origins = origins.into_iter().map(to_seen_origin).collect();
+    let asked = sessions.list_conversation_summaries(id.clone(), ConversationFilter::AllOfSite, 1);
+    let conversations = with_deadline(CALL_DEADLINE, "sessions", asked).await?;
+    Ok(v1::SetupStatus {
+        site: id.to_string(),
+        widget_key: site.widget_key.clone(),
+        seen_origins,
+        has_conversations: !conversations.is_empty(),
+    })
 }

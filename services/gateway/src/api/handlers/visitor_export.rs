@@ -10,7 +10,7 @@ use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::visited_pages::VISITED_PAGES_ACTIVITY;
 use frontdesk_proto::convert::summary_to_conversation_state;
-use frontdesk_proto::v1;
+use frontdesk_proto::v1::{self, ExportCustomerPage};
 use frontdesk_rpc::{ApiError, AttachmentFilter, AttachmentRecord};
 use frontdesk_telemetry::tasks;
 use futures::TryStreamExt as _;
@@ -22,7 +22,7 @@ const EVENTS_PER_PAGE: usize = 20;
 /// Pages that may wait for the caller.
 const MAX_QUEUED_PAGES: usize = 4;
 
-type ExportPageSender = mpsc::Sender<Result<v1::ExportCustomerPage, ApiError>>;
+type ExportPageSender = mpsc::Sender<Result<ExportCustomerPage, ApiError>>;
 
 pub(super) fn add_handlers(handlers: &mut Handlers) {
     handlers.add_stream(export_customer);
@@ -31,7 +31,7 @@ pub(super) fn add_handlers(handlers: &mut Handlers) {
 async fn export_customer(
     call: Call,
     request: v1::ExportCustomerRequest,
-) -> Result<AnswerStream<v1::ExportCustomerPage>, ApiError> {
+) -> Result<AnswerStream<ExportCustomerPage>, ApiError> {
     let download = DownloadPlace::reserve(&call, &call.peer.signed_in_requester(call.caller()))?;
     let (first_page, conversations) =
         call.deps.visitor_data.begin_customer_export(call.site(), &request.customer_id).await?;
@@ -41,7 +41,7 @@ async fn export_customer(
     // The task ends when everything is sent, the caller disconnects or the gateway stops.
     tasks::spawn_tracked(&call.tasks.clone(), "gateway.export", async move {
         let send_all = async {
-            pages.send(Ok(first_page)).await.map_err(|_| caller_disconnected_error())?;
+            send(&pages, first_page).await?;
             for conversation in conversations {
                 send_conversation_pages(&call, conversation, &pages).await?;
             }
@@ -73,7 +73,6 @@ async fn send_conversation_pages(
     conversation: ConversationId,
     pages: &ExportPageSender,
 ) -> Result<(), ApiError> {
-    let send = async |page| pages.send(Ok(page)).await.map_err(|_| caller_disconnected_error());
     let complete_summary = shared.deps.sessions.read_conversation_summary(conversation, None);
     let summary = &with_deadline(CALL_DEADLINE, "sessions", complete_summary).await?;
     // The staff's own notes about a visitor are not part of the visitor's data.
@@ -84,14 +83,15 @@ async fn send_conversation_pages(
         extra_priority_minutes: 0,
         ..summary_to_conversation_state(summary, Audience::Internal)
     };
-    send(v1::ExportCustomerPage { conversation: Some(state), ..Default::default() }).await?;
+    send(pages, ExportCustomerPage { conversation: Some(state), ..Default::default() }).await?;
     let mut next_page = Some(Seq::ZERO);
     while let Some(after) = next_page {
         let call = shared.deps.sessions.scan_event_page(summary.id, Audience::Internal, after);
         let mut page = with_deadline(CALL_DEADLINE, "sessions", call).await?;
         page.events.retain(is_customers_data);
         for events in page.events.chunks(EVENTS_PER_PAGE) {
-            send(v1::ExportCustomerPage { events: events.to_vec(), ..Default::default() }).await?;
+            send(pages, ExportCustomerPage { events: events.to_vec(), ..Default::default() })
+                .await?;
         }
         next_page = page.next_page;
     }
@@ -111,19 +111,18 @@ async fn send_file_pages(
     file: AttachmentRecord,
     pages: &ExportPageSender,
 ) -> Result<(), ApiError> {
-    let send = async |page| pages.send(Ok(page)).await.map_err(|_| caller_disconnected_error());
     let chunks = open_attachment(shared, &file).await?;
     let attachment = Some(attachment_to_proto(file));
-    send(v1::ExportCustomerPage { attachment, ..Default::default() }).await?;
+    send(pages, ExportCustomerPage { attachment, ..Default::default() }).await?;
     let Some(mut chunks) = chunks else { return Ok(()) };
     let unreadable = |_| ApiError::unavailable("the attachment store is unavailable");
     while let Some(chunk) = chunks.try_next().await.map_err(unreadable)? {
         let attachment_content = chunk.to_vec();
-        send(v1::ExportCustomerPage { attachment_content, ..Default::default() }).await?;
+        send(pages, ExportCustomerPage { attachment_content, ..Default::default() }).await?;
     }
     Ok(())
 }
 
-fn caller_disconnected_error() -> ApiError {
-    ApiError::unavailable("the caller has disconnected")
+async fn send(pages: &ExportPageSender, page: ExportCustomerPage) -> Result<(), ApiError> {
+    pages.send(Ok(page)).await.map_err(|_| ApiError::unavailable("the caller has disconnected"))
 }

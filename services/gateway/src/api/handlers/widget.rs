@@ -5,7 +5,6 @@ use super::Handlers;
 use crate::admission::call_refusal::CallRefusal;
 use crate::api::calls::PublicCall;
 use crate::deps::{CALL_DEADLINE, GatewayDeps, with_deadline};
-use crate::identity::auth::find_widget_site_checking_origin;
 use crate::identity::customers::admit_customer;
 use frontdesk_core::conversation::page_input::PageInputCorrector;
 use frontdesk_core::help::{HelpContent, HelpQuery};
@@ -106,8 +105,7 @@ async fn describe_widget_home(
     call: PublicCall,
     request: v1::DescribeWidgetHomeRequest,
 ) -> Result<v1::WidgetHome, ApiError> {
-    let site =
-        find_widget_site_checking_origin(&call, &request.site_key, call.page.as_ref()).await?;
+    let site = call.admit_widget(&request.site_key).await?;
     let mut corrector = PageInputCorrector::default();
     let visit = VisitContext {
         page: &corrector.correct_page(&request.page, &site.privacy.page_parameters),
@@ -152,8 +150,7 @@ async fn check_unseen_conversation(
     call: PublicCall,
     request: v1::CheckUnseenConversationRequest,
 ) -> Result<v1::CheckUnseenConversationResponse, CallRefusal> {
-    let site =
-        find_widget_site_checking_origin(&call, &request.site_key, call.page.as_ref()).await?;
+    let site = call.admit_widget(&request.site_key).await?;
     let (principal, _) = admit_customer(&call, call.peer, &site, &request.identity_token)?;
     let listed = call.deps.sessions.list_conversation_summaries(
         site.id.clone(),

@@ -1,16 +1,17 @@
 //! Tests which actions and actors are recorded, and actions that cannot be recorded.
 
 use crate::testing::{GatewayFixture, TestClient, test_agent_id, test_supervisor_id, with_token};
-use frontdesk_core::audit::{AuditAction, AuditEntry};
+use frontdesk_core::audit::AuditAction;
 use frontdesk_core::principal::UserRole;
 use frontdesk_proto::v1::conversation_service_client::ConversationServiceClient;
 use frontdesk_proto::v1::{self, ErrorCode, client_frame::Request, server_frame::Frame};
 use frontdesk_rpc::ApiError;
 
-async fn start_conversation(fixture: &GatewayFixture) -> (TestClient, String) {
+async fn start_conversation() -> (GatewayFixture, TestClient, String) {
+    let fixture = GatewayFixture::start().await;
     let mut visitor = fixture.connect(fixture.new_visitor_token()).await;
     let id = visitor.start_conversation().await;
-    (visitor, id)
+    (fixture, visitor, id)
 }
 
 fn subscribe_request(id: &str) -> Request {
@@ -22,14 +23,9 @@ fn history_request(id: &str) -> Request {
     Request::GetHistory(v1::GetHistory { conversation_id: id.into(), ..v1::GetHistory::default() })
 }
 
-fn recorded_acts(log: &[AuditEntry]) -> Vec<(AuditAction, &str)> {
-    log.iter().map(|entry| (entry.action.clone(), entry.subject.as_str())).collect()
-}
-
 #[tokio::test]
 async fn supervisor_access_is_recorded_once_per_connection() {
-    let fixture = GatewayFixture::start().await;
-    let (_visitor, id) = start_conversation(&fixture).await;
+    let (fixture, _visitor, id) = start_conversation().await;
     let mut supervisor = fixture.connect(fixture.supervisor_token()).await;
     for request in
         [subscribe_request(&id), subscribe_request(&id), history_request(&id), history_request(&id)]
@@ -38,10 +34,8 @@ async fn supervisor_access_is_recorded_once_per_connection() {
         assert!(matches!(answer, Frame::Conversation(_) | Frame::History(_)), "{answer:?}");
     }
     let log = fixture.desk.audit_entries();
-    assert_eq!(
-        recorded_acts(&log),
-        [(AuditAction::WATCH, &*id), (AuditAction::READ_CONVERSATION, &*id)]
-    );
+    let acts: Vec<_> = log.iter().map(|e| (e.action.clone(), e.subject.as_str())).collect();
+    assert_eq!(acts, [(AuditAction::WATCH, &*id), (AuditAction::READ_CONVERSATION, &*id)]);
     let entry = &log[0];
     assert_eq!(
         (entry.author.id, entry.author.role),
@@ -60,8 +54,7 @@ async fn supervisor_access_is_recorded_once_per_connection() {
 
 #[tokio::test]
 async fn agent_and_visitor_access_is_not_recorded() {
-    let fixture = GatewayFixture::start().await;
-    let (mut visitor, id) = start_conversation(&fixture).await;
+    let (fixture, mut visitor, id) = start_conversation().await;
     let mut agent = fixture.connect(fixture.agent_token()).await;
     fixture.sessions.offer_to_agent(id.parse().unwrap(), test_agent_id());
     for client in [&mut visitor, &mut agent] {
@@ -74,8 +67,7 @@ async fn agent_and_visitor_access_is_not_recorded() {
 
 #[tokio::test]
 async fn supervisor_access_to_own_conversation_is_not_recorded() {
-    let fixture = GatewayFixture::start().await;
-    let (_visitor, id) = start_conversation(&fixture).await;
+    let (fixture, _visitor, id) = start_conversation().await;
     fixture.sessions.offer_to_agent(id.parse().unwrap(), test_supervisor_id());
     let mut supervisor = fixture.connect(fixture.supervisor_token()).await;
     let answer = supervisor.send_and_wait(subscribe_request(&id)).await;
@@ -85,8 +77,7 @@ async fn supervisor_access_to_own_conversation_is_not_recorded() {
 
 #[tokio::test]
 async fn requests_fail_while_audit_log_is_unavailable() {
-    let fixture = GatewayFixture::start().await;
-    let (_visitor, id) = start_conversation(&fixture).await;
+    let (fixture, _visitor, id) = start_conversation().await;
     let mut supervisor = fixture.connect(fixture.supervisor_token()).await;
     fixture.refuse_call("record_audit_entry", ApiError::Internal("no log".into()));
     for request in [subscribe_request(&id), history_request(&id)] {

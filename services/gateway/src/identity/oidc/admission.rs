@@ -105,8 +105,12 @@ mod tests {
     use frontdesk_core::principal::UserRole;
     use serde_json::json;
 
-    fn settings_with(overrides: Value) -> OidcSettings {
-        let mut all = json!({
+    fn admit_with(
+        overrides: Value,
+        claims: Value,
+        site: Option<&str>,
+    ) -> Result<ProviderSignIn, SignInProblem> {
+        let mut settings = json!({
             "issuer": "https://login.example", "client_id": "c",
             "public_address": "https://chat.example",
             "grants": [
@@ -115,26 +119,19 @@ mod tests {
                 { "site": "other", "role": "agent", "claim": "staff", "values": ["true"] },
             ],
         });
-        override_fields(&mut all, &overrides);
-        serde_json::from_value(all).unwrap()
-    }
-
-    fn admit_with_claims(
-        overrides: Value,
-        claims: Value,
-        site: Option<&str>,
-    ) -> Result<ProviderSignIn, SignInProblem> {
+        override_fields(&mut settings, &overrides);
+        let settings: OidcSettings = serde_json::from_value(settings).unwrap();
         let mut all = json!({ "email": "Ana@Shop.Example", "email_verified": true });
         override_fields(&mut all, &claims);
         let site = site.map(|site| site.parse().unwrap());
         let identity = OidcIdentity::new("https://login.example", "ana").unwrap();
-        let (settings, person) = (settings_with(overrides), (identity, all.as_object().unwrap()));
+        let person = (identity, all.as_object().unwrap());
         admit_person(&settings, person, site.as_ref(), (Timestamp::ZERO, "here"))
             .map_err(|r| r.problem)
     }
 
     fn admit(claims: Value) -> Result<ProviderSignIn, SignInProblem> {
-        admit_with_claims(json!({}), claims, None)
+        admit_with(json!({}), claims, None)
     }
 
     #[test]
@@ -146,15 +143,12 @@ mod tests {
         assert!(!lead.create_account);
         assert_eq!(lead.identity.subject, "ana");
         let nested = json!({ "realm": { "roles": "sales" } });
-        let agent = admit_with_claims(json!({ "create_accounts": true }), nested, None).unwrap();
+        let agent = admit_with(json!({ "create_accounts": true }), nested, None).unwrap();
         assert_eq!((agent.role, agent.name.as_str(), agent.create_account), (None, "ana", true));
         let flat = admit(json!({ "realm.roles": ["support"] }));
         assert!(flat.is_ok());
         let both = json!({ "groups": "leads", "staff": true });
-        assert_eq!(
-            admit_with_claims(json!({}), both, Some("other")).unwrap().site.as_str(),
-            "other"
-        );
+        assert_eq!(admit_with(json!({}), both, Some("other")).unwrap().site.as_str(), "other");
     }
 
     #[test]
@@ -165,14 +159,11 @@ mod tests {
             assert_eq!(admit(claims), Err(SignInProblem::NotAllowed));
         }
         let lead = || json!({ "groups": ["leads"] });
-        assert_eq!(
-            admit_with_claims(json!({}), lead(), Some("other")),
-            Err(SignInProblem::NotAllowed)
-        );
+        assert_eq!(admit_with(json!({}), lead(), Some("other")), Err(SignInProblem::NotAllowed));
         let shop = json!({ "allowed_domains": ["SHOP.example"] });
-        assert!(admit_with_claims(shop, lead(), None).is_ok());
+        assert!(admit_with(shop, lead(), None).is_ok());
         let others = json!({ "allowed_domains": ["example", "evil.shop.example"] });
-        assert_eq!(admit_with_claims(others, lead(), None), Err(SignInProblem::NotAllowed));
+        assert_eq!(admit_with(others, lead(), None), Err(SignInProblem::NotAllowed));
     }
 
     #[test]
@@ -187,7 +178,7 @@ mod tests {
         assert_eq!(admit(none), Err(SignInProblem::UnverifiedEmail));
         let other = json!({ "email_claim": "upn" });
         assert_eq!(
-            admit_with_claims(other, json!({ "groups": ["leads"] }), None),
+            admit_with(other, json!({ "groups": ["leads"] }), None),
             Err(SignInProblem::UnverifiedEmail)
         );
     }

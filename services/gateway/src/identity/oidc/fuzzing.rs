@@ -2,7 +2,7 @@
 //! `crate::fuzzing`.
 
 use super::id_token::{self, ExpectedIdToken};
-use super::provider::{DiscoveryDocument, OidcProvider, ProviderKeySet};
+use super::provider::{DiscoveryDocument, ProviderKeySet};
 use super::provider_http::ProviderEndpoint;
 use super::sealed_cookies::CookieSealer;
 use super::{OidcSettings, PendingSignIn, admission};
@@ -104,7 +104,7 @@ pub fn fuzz_provider_key_set(bytes: &[u8]) -> bool {
 /// machine.
 pub fn fuzz_discovery_document(bytes: &[u8]) -> bool {
     let Ok(document) = serde_json::from_slice::<DiscoveryDocument>(bytes) else { return false };
-    let Ok(metadata) = OidcProvider::new(ISSUER.into()).validate_discovery(document) else {
+    let Ok(metadata) = document.validate(ISSUER) else {
         return false;
     };
     for endpoint in [

@@ -30,7 +30,7 @@ use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{AgentAccount, ProviderSignIn};
 use id_token::ExpectedIdToken;
 use provider::{OidcProvider, ProviderMetadata, provider_unavailable_refusal};
-use provider_http::{ProviderEndpoint, ProviderHttpClient, encode_form, percent_encode};
+use provider_http::{ProviderEndpoint, ProviderHttpClient, percent_encode};
 use ring::digest::{SHA256, digest};
 use sealed_cookies::{CookieSealer, UsedIds};
 use serde::{Deserialize, Serialize};
@@ -91,7 +91,7 @@ pub(crate) struct OidcClient {
     pub(crate) settings: OidcSettings,
     client_secret: Option<String>,
     redirect_uri: String,
-    http_client: ProviderHttpClient,
+    public_address: ProviderEndpoint,
     provider: OidcProvider,
     cookie_sealer: CookieSealer,
     used_ids: UsedIds,
@@ -107,27 +107,18 @@ impl OidcClient {
     /// Sends no request yet. The error is one line about the invalid settings.
     pub(crate) fn new(settings: OidcSettings, keys: &[TokenKey]) -> Result<Self, String> {
         settings.validate()?;
+        let public_address = ProviderEndpoint::parse_endpoint(&settings.public_address);
+        let http = ProviderHttpClient::new(settings.ca.as_deref());
         Ok(Self {
             client_secret: settings.load_client_secret()?,
             redirect_uri: format!("{}{CALLBACK_PATH}", settings.public_address),
-            http_client: ProviderHttpClient::new(settings.ca.as_deref())?,
-            provider: OidcProvider::new(settings.issuer.clone()),
+            public_address: public_address.map_err(|error| error.to_string())?,
+            provider: OidcProvider::new(settings.issuer.clone(), http?),
             cookie_sealer: CookieSealer::new(keys),
             used_ids: UsedIds::default(),
             exchange_permits: Semaphore::new(MAX_PARALLEL_EXCHANGES),
             settings,
         })
-    }
-
-    pub(crate) fn public_origin(&self) -> String {
-        let endpoint = ProviderEndpoint::parse_endpoint(&self.settings.public_address);
-        endpoint.map(|endpoint| endpoint.origin()).unwrap_or_default()
-    }
-
-    /// Whether browsers connect with TLS.
-    pub(crate) fn is_public_address_https(&self) -> bool {
-        ProviderEndpoint::parse_endpoint(&self.settings.public_address)
-            .is_ok_and(|origin| origin.is_tls())
     }
 
     /// Returns the address to which the browser is sent, and the cookie it must keep.
@@ -136,7 +127,7 @@ impl OidcClient {
         site: Option<SiteId>,
         now: Timestamp,
     ) -> Result<(String, String), SignInRefusal> {
-        let metadata = self.provider.get_or_fetch_metadata(&self.http_client).await?;
+        let metadata = self.provider.get_or_fetch_metadata().await?;
         let pending = PendingSignIn {
             state: random_id(),
             nonce: random_id(),
@@ -180,7 +171,7 @@ impl OidcClient {
         if !self.used_ids.record_first_use(&pending.state, pending.expires_at, now) {
             return Err(expired("this sign-in was already completed"));
         }
-        let metadata = self.provider.get_or_fetch_metadata(&self.http_client).await?;
+        let metadata = self.provider.get_or_fetch_metadata().await?;
         let code = self.extract_authorization_code(callback, &metadata)?;
         let _permit = self.exchange_permits.try_acquire().map_err(|_| {
             SignInRefusal::new(SignInProblem::Busy, "too many sign-ins at the same time")
@@ -277,10 +268,8 @@ impl OidcClient {
                 authorization = Some(format!("Basic {}", STANDARD.encode(credentials)));
             }
         }
-        let answer = self
-            .http_client
-            .post_form(&metadata.token_endpoint, authorization, encode_form(&fields))
-            .await;
+        let answer =
+            self.provider.http.post_form(&metadata.token_endpoint, authorization, &fields).await;
         answer.map_err(|error| match error {
             // The code was already used, has expired or is not ours, or our secret is wrong.
             provider_http::ProviderHttpError::Status(status @ 400..500) => {
@@ -304,8 +293,7 @@ impl OidcClient {
             .ok_or_else(|| SignInRefusal::untrusted_answer("the answer contains no ID token"))?;
         let has_signing_key =
             |keys: &[jsonwebtoken::jwk::Jwk]| id_token::has_signing_key(token, keys);
-        let keys =
-            self.provider.get_or_fetch_keys(&self.http_client, metadata, has_signing_key).await?;
+        let keys = self.provider.get_or_fetch_keys(metadata, has_signing_key).await?;
         let access_token = tokens.access_token.as_deref();
         let expected = ExpectedIdToken {
             issuer: &self.settings.issuer,
@@ -316,16 +304,13 @@ impl OidcClient {
         let subject = id_token::verify_id_token(token, &keys, &expected, now)
             .map_err(|fault| SignInRefusal::untrusted_answer(fault.to_string()))?;
         let mut claims = subject.claims;
-        if let (false, Some(endpoint), Some(access_token)) = (
-            admission::has_required_claims(&self.settings, &claims),
-            &metadata.userinfo_endpoint,
-            access_token,
-        ) {
-            let userinfo: Map<String, Value> = self
-                .http_client
-                .get_json(endpoint, Some(access_token))
-                .await
-                .map_err(|error| provider_unavailable_refusal("userinfo", &error))?;
+        if !admission::has_required_claims(&self.settings, &claims)
+            && let Some(endpoint) = &metadata.userinfo_endpoint
+            && access_token.is_some()
+        {
+            let answer = self.provider.http.get_json(endpoint, access_token).await;
+            let userinfo: Map<String, Value> =
+                answer.map_err(|error| provider_unavailable_refusal("userinfo", &error))?;
             if userinfo.get("sub").and_then(Value::as_str) != Some(&subject.id) {
                 return Err(SignInRefusal::untrusted_answer(
                     "the userinfo answer is about another person",
@@ -367,10 +352,8 @@ pub async fn check_oidc_provider(
     let check = async {
         let oidc = OidcClient::new(oidc, &settings.token_keys)?;
         let details = |refusal: SignInRefusal| refusal.details.into_owned();
-        let metadata =
-            oidc.provider.get_or_fetch_metadata(&oidc.http_client).await.map_err(details)?;
-        let keys =
-            oidc.provider.get_or_fetch_keys(&oidc.http_client, &metadata, |keys| !keys.is_empty());
+        let metadata = oidc.provider.get_or_fetch_metadata().await.map_err(details)?;
+        let keys = oidc.provider.get_or_fetch_keys(&metadata, |keys| !keys.is_empty());
         match keys.await.map_err(details)?.is_empty() {
             true => Err("the provider publishes no keys".to_owned()),
             false => Ok(()),

@@ -54,6 +54,7 @@ pub(super) type ProviderKeys = Arc<Vec<Jwk>>;
 
 pub(super) struct OidcProvider {
     issuer: String,
+    pub(super) http: ProviderHttpClient,
     // Held during a request, so that simultaneous sign-ins share one request.
     cache: Mutex<ProviderCache>,
 }
@@ -67,14 +68,13 @@ struct ProviderCache {
 }
 
 impl OidcProvider {
-    pub(super) fn new(issuer: String) -> Self {
-        Self { issuer, cache: Mutex::default() }
+    pub(super) fn new(issuer: String, http: ProviderHttpClient) -> Self {
+        Self { issuer, http, cache: Mutex::default() }
     }
 
     /// The endpoints of the provider.
     pub(super) async fn get_or_fetch_metadata(
         &self,
-        fetch: &ProviderHttpClient,
     ) -> Result<Arc<ProviderMetadata>, SignInRefusal> {
         let mut cache = self.cache.lock().await;
         if let Some((at, metadata)) = &cache.metadata
@@ -83,7 +83,7 @@ impl OidcProvider {
             return Ok(metadata.clone());
         }
         cache.check_retry_pause()?;
-        let fetched = self.fetch_metadata(fetch).await;
+        let fetched = self.fetch_metadata().await;
         let metadata = Arc::new(fetched.map_err(|refusal| cache.remember_failure(refusal))?);
         cache.metadata = Some((Instant::now(), metadata.clone()));
         Ok(metadata)
@@ -93,7 +93,6 @@ impl OidcProvider {
     /// the rate limit allows it.
     pub(super) async fn get_or_fetch_keys(
         &self,
-        fetch: &ProviderHttpClient,
         metadata: &ProviderMetadata,
         has_wanted_key: impl Fn(&[Jwk]) -> bool,
     ) -> Result<ProviderKeys, SignInRefusal> {
@@ -106,7 +105,7 @@ impl OidcProvider {
             return Ok(keys);
         }
         cache.check_retry_pause()?;
-        match fetch.get_json::<ProviderKeySet>(&metadata.keys_endpoint, None).await {
+        match self.http.get_json::<ProviderKeySet>(&metadata.keys_endpoint, None).await {
             Ok(key_set) => {
                 let keys = Arc::new(key_set.into_supported_keys());
                 cache.keys = Some((Instant::now(), keys.clone()));
@@ -116,56 +115,44 @@ impl OidcProvider {
         }
     }
 
-    async fn fetch_metadata(
-        &self,
-        fetch: &ProviderHttpClient,
-    ) -> Result<ProviderMetadata, SignInRefusal> {
+    async fn fetch_metadata(&self) -> Result<ProviderMetadata, SignInRefusal> {
         let issuer = self.issuer.trim_end_matches('/');
         let endpoint =
             ProviderEndpoint::parse_endpoint(&format!("{issuer}/.well-known/openid-configuration"));
         let endpoint =
             endpoint.map_err(|e| SignInRefusal::untrusted_answer(format!("issuer: {e}")))?;
-        let document: DiscoveryDocument = fetch
-            .get_json(&endpoint, None)
-            .await
-            .map_err(|e| provider_unavailable_refusal("discovery", &e))?;
-        self.validate_discovery(document)
+        let document = self.http.get_json::<DiscoveryDocument>(&endpoint, None).await;
+        document.map_err(|e| provider_unavailable_refusal("discovery", &e))?.validate(&self.issuer)
     }
+}
 
-    pub(super) fn validate_discovery(
-        &self,
-        document: DiscoveryDocument,
-    ) -> Result<ProviderMetadata, SignInRefusal> {
+impl DiscoveryDocument {
+    pub(super) fn validate(self, issuer: &str) -> Result<ProviderMetadata, SignInRefusal> {
         let refusal =
             |reason: String| SignInRefusal::untrusted_answer(format!("discovery: {reason}"));
-        if document.issuer != self.issuer {
+        if self.issuer != issuer {
             return Err(refusal("the provider's issuer differs from the setting `issuer`".into()));
         }
-        let challenges = document.code_challenge_methods_supported;
+        let challenges = self.code_challenge_methods_supported;
         if challenges.is_some_and(|methods| !methods.iter().any(|method| method == "S256")) {
             return Err(refusal("the provider does not support PKCE with S256".into()));
         }
-        let parse_endpoint = |name: &str, text: &str| {
+        let parse = |name: &str, text: &str| {
             ProviderEndpoint::parse_endpoint(text)
                 .map_err(|error| refusal(format!("{name}: {error}")))
         };
-        let userinfo = document.userinfo_endpoint.as_deref();
+        let userinfo = self.userinfo_endpoint.as_deref();
         // Without this entry, the standard defines Basic authentication.
-        let auth_methods = document.token_endpoint_auth_methods_supported.unwrap_or_default();
+        let auth_methods = self.token_endpoint_auth_methods_supported.unwrap_or_default();
         let supports =
             |auth_method: &str| auth_methods.iter().any(|supported| supported == auth_method);
         Ok(ProviderMetadata {
-            authorization_endpoint: parse_endpoint(
-                "authorization_endpoint",
-                &document.authorization_endpoint,
-            )?,
-            token_endpoint: parse_endpoint("token_endpoint", &document.token_endpoint)?,
-            keys_endpoint: parse_endpoint("jwks_uri", &document.jwks_uri)?,
-            userinfo_endpoint: userinfo
-                .map(|text| parse_endpoint("userinfo_endpoint", text))
-                .transpose()?,
+            authorization_endpoint: parse("authorization_endpoint", &self.authorization_endpoint)?,
+            token_endpoint: parse("token_endpoint", &self.token_endpoint)?,
+            keys_endpoint: parse("jwks_uri", &self.jwks_uri)?,
+            userinfo_endpoint: userinfo.map(|text| parse("userinfo_endpoint", text)).transpose()?,
             secret_in_form: !supports("client_secret_basic") && supports("client_secret_post"),
-            answers_name_issuer: document.authorization_response_iss_parameter_supported,
+            answers_name_issuer: self.authorization_response_iss_parameter_supported,
         })
     }
 }

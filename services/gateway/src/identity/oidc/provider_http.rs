@@ -145,9 +145,9 @@ impl ProviderHttpClient {
         &self,
         endpoint: &ProviderEndpoint,
         authorization: Option<String>,
-        form: String,
+        form: &[(&str, &str)],
     ) -> Result<T, ProviderHttpError> {
-        let request = self.0.post(&endpoint.text).body(form);
+        let request = self.0.post(&endpoint.text).body(encode_form(form));
         let request = request.header(header::CONTENT_TYPE, "application/x-www-form-urlencoded");
         send_and_decode_json(match authorization {
             Some(value) => request.header(header::AUTHORIZATION, value),

@@ -13,8 +13,8 @@ use crate::identity::page_origins::{CallingPage, refuse_embedded_request};
 use crate::identity::sign_in::{ClientDevice, SignInProof, issue_staff_token};
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Extension, Query, State};
-use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
-use axum::response::{IntoResponse, Response};
+use axum::http::{HeaderMap, StatusCode, header};
+use axum::response::{AppendHeaders, IntoResponse, Response};
 use frontdesk_core::identity::page_origins::PageOrigin;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::limits::{Requester, Resource};
@@ -41,27 +41,20 @@ impl SignInCookieAttributes {
     /// The name of the cookie. With TLS it has a prefix that prevents other hosts of the domain
     /// from setting it.
     fn prefixed_cookie_name(&self, oidc: &OidcClient) -> String {
-        let prefix = if oidc.is_public_address_https() { "__Host-" } else { "" };
+        let prefix = if oidc.public_address.is_tls() { "__Host-" } else { "" };
         format!("{prefix}{}", self.name)
     }
 
-    fn build_set_cookie_header(
-        &self,
-        oidc: &OidcClient,
-        value: &str,
-        lifetime: Millis,
-    ) -> Option<(HeaderName, HeaderValue)> {
+    /// The value of a `Set-Cookie` header.
+    fn build_cookie(&self, oidc: &OidcClient, value: &str, lifetime: Millis) -> String {
         let (name, seconds) = (self.prefixed_cookie_name(oidc), lifetime.get() / 1_000);
-        let secure = if oidc.is_public_address_https() { "; Secure" } else { "" };
+        let secure = if oidc.public_address.is_tls() { "; Secure" } else { "" };
         let same_site = self.same_site;
-        let text = format!(
-            "{name}={value}; Path=/; Max-Age={seconds}; HttpOnly; SameSite={same_site}{secure}"
-        );
-        Some((header::SET_COOKIE, HeaderValue::try_from(text).ok()?))
+        format!("{name}={value}; Path=/; Max-Age={seconds}; HttpOnly; SameSite={same_site}{secure}")
     }
 
-    fn build_clear_cookie_header(&self, oidc: &OidcClient) -> Option<(HeaderName, HeaderValue)> {
-        self.build_set_cookie_header(oidc, "", Millis::ZERO)
+    fn build_expired_cookie(&self, oidc: &OidcClient) -> String {
+        self.build_cookie(oidc, "", Millis::ZERO)
     }
 
     fn read_cookie_value<'a>(&self, oidc: &OidcClient, headers: &'a HeaderMap) -> &'a str {
@@ -113,10 +106,10 @@ pub(crate) async fn serve_sign_in_start(
     Ok(match oidc.begin_sign_in(site, shared.now()).await {
         Ok((url, pending)) => {
             let lifetime = PENDING_SIGN_IN_LIFETIME;
-            let cookie = PENDING_SIGN_IN_COOKIE.build_set_cookie_header(oidc, &pending, lifetime);
+            let cookie = PENDING_SIGN_IN_COOKIE.build_cookie(oidc, &pending, lifetime);
             build_redirect(&url, &[cookie])
         }
-        Err(refusal) => redirect_with_result(oidc, Err(&refusal), &[]),
+        Err(refusal) => redirect_refused(oidc, &refusal, &[]),
     })
 }
 
@@ -142,13 +135,13 @@ pub(crate) async fn serve_provider_callback(
     }
     let outcome = if signed_in.is_ok() { "ok" } else { "refused" };
     metric_catalog::GATEWAY_SIGN_INS.with_labels([outcome]).increment(1);
-    let clear_cookie = PENDING_SIGN_IN_COOKIE.build_clear_cookie_header(oidc);
+    let clear_cookie = PENDING_SIGN_IN_COOKIE.build_expired_cookie(oidc);
     Ok(match signed_in {
         Ok(ticket) => {
-            let cookie = TICKET_COOKIE.build_set_cookie_header(oidc, &ticket, TICKET_LIFETIME);
-            redirect_with_result(oidc, Ok(()), &[clear_cookie, cookie])
+            let cookie = TICKET_COOKIE.build_cookie(oidc, &ticket, TICKET_LIFETIME);
+            redirect_with_result(oidc, "ok", &[clear_cookie, cookie])
         }
-        Err(refusal) => redirect_with_result(oidc, Err(&refusal), &[clear_cookie]),
+        Err(refusal) => redirect_refused(oidc, &refusal, &[clear_cookie]),
     })
 }
 
@@ -175,7 +168,7 @@ pub(crate) async fn serve_staff_token(
     let oidc = require_oidc_client(&shared)?;
     if let Some(page) = CallingPage::from_headers(&headers)
         && !page.is_served_by_gateway()
-        && page.origin != PageOrigin::from_header(&oidc.public_origin())
+        && page.origin != PageOrigin::from_header(&oidc.public_address.origin())
     {
         return Err(ApiError::Forbidden(
             "only pages of this gateway may fetch a sign-in token".into(),
@@ -197,9 +190,8 @@ pub(crate) async fn serve_staff_token(
         .ok_or_else(|| ApiError::Unauthenticated("the account is disabled".into()))?;
     let device = ClientDevice::new(PeerAddress(address), &headers);
     let token = issue_staff_token(&shared, &device, &account, SignInProof::Provider).await?;
-    let mut response = json_response(StatusCode::OK, &token);
-    response.headers_mut().extend(TICKET_COOKIE.build_clear_cookie_header(oidc));
-    Ok(response)
+    let cookie = [(header::SET_COOKIE, TICKET_COOKIE.build_expired_cookie(oidc))];
+    Ok((cookie, json_response(StatusCode::OK, &token)).into_response())
 }
 
 fn spend_sign_in_step(shared: &IdentityState, address: IpAddr) -> Result<(), ApiError> {
@@ -216,53 +208,35 @@ fn require_oidc_client(shared: &IdentityState) -> Result<&OidcClient, ApiError> 
 /// Sends a browser back because its address has made too many attempts.
 fn redirect_rate_limited(oidc: &OidcClient) -> Response {
     metric_catalog::GATEWAY_SIGN_INS.with_labels(["limited"]).increment(1);
-    build_redirect(&sign_in_result_url(oidc, SignInProblem::Busy.into()), &[])
+    redirect_with_result(oidc, SignInProblem::Busy.into(), &[])
 }
 
-fn sign_in_result_url(oidc: &OidcClient, result_code: &str) -> String {
-    format!("{}/#sign-in={result_code}", oidc.settings.public_address)
+fn redirect_refused(oidc: &OidcClient, refusal: &SignInRefusal, cookies: &[String]) -> Response {
+    let (problem, reason): (&str, _) = (refusal.problem.into(), &refusal.details);
+    if matches!(refusal.problem, SignInProblem::UntrustedAnswer | SignInProblem::Unavailable) {
+        tracing::warn!(
+            event = "sign_in.provider_failed",
+            problem,
+            %reason,
+            "sign-in through the OpenID provider failed"
+        );
+    } else {
+        tracing::info!(problem, %reason, "sign-in through the OpenID provider was refused");
+    }
+    redirect_with_result(oidc, problem, cookies)
 }
 
 /// Sends a browser back to the workspace, with the result as one word.
-fn redirect_with_result(
-    oidc: &OidcClient,
-    result: Result<(), &SignInRefusal>,
-    cookies: &[Option<(HeaderName, HeaderValue)>],
-) -> Response {
-    let result_code = match result {
-        Ok(()) => "ok",
-        Err(refusal) => {
-            let (problem, reason): (&str, _) = (refusal.problem.into(), &refusal.details);
-            if matches!(
-                refusal.problem,
-                SignInProblem::UntrustedAnswer | SignInProblem::Unavailable
-            ) {
-                tracing::warn!(
-                    event = "sign_in.provider_failed",
-                    problem,
-                    %reason,
-                    "sign-in through the OpenID provider failed"
-                );
-            } else {
-                tracing::info!(problem, %reason, "sign-in through the OpenID provider was refused");
-            }
-            problem
-        }
-    };
-    build_redirect(&sign_in_result_url(oidc, result_code), cookies)
+fn redirect_with_result(oidc: &OidcClient, result: &str, cookies: &[String]) -> Response {
+    build_redirect(&format!("{}/#sign-in={result}", oidc.settings.public_address), cookies)
 }
 
-fn build_redirect(url: &str, cookies: &[Option<(HeaderName, HeaderValue)>]) -> Response {
-    let Ok(url) = HeaderValue::try_from(url) else {
-        return StatusCode::INTERNAL_SERVER_ERROR.into_response();
-    };
-    let mut response = StatusCode::SEE_OTHER.into_response();
-    let headers = response.headers_mut();
-    headers.insert(header::LOCATION, url);
-    headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
-    headers.insert(header::REFERRER_POLICY, HeaderValue::from_static("no-referrer"));
-    for (name, value) in cookies.iter().flatten() {
-        headers.append(name, value.clone());
-    }
-    response
+fn build_redirect(url: &str, cookies: &[String]) -> Response {
+    let headers = [
+        (header::LOCATION, url),
+        (header::CACHE_CONTROL, "no-store"),
+        (header::REFERRER_POLICY, "no-referrer"),
+    ];
+    let cookies = AppendHeaders(cookies.iter().map(|cookie| (header::SET_COOKIE, cookie.as_str())));
+    (StatusCode::SEE_OTHER, headers, cookies, ()).into_response()
 }

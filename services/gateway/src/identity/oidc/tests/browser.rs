@@ -96,8 +96,7 @@ impl Browser {
         fixture: &GatewayFixture,
         provider: &HostileProvider,
     ) -> String {
-        let url = self.send_get(fixture, "/auth/oidc/start").await.location().to_owned();
-        callback_path(&provider.sign_person_in(&url))
+        provider.sign_person_in(self.send_get(fixture, "/auth/oidc/start").await.location())
     }
 
     /// Completes a whole sign-in. Returns the result for the page.
@@ -113,11 +112,4 @@ impl Browser {
     pub(super) async fn fetch_token(&mut self, fixture: &GatewayFixture) -> HttpAnswer {
         self.send_request(fixture, Method::POST, "/auth/oidc/token", &[]).await
     }
-}
-
-pub(super) fn callback_path(parameters: &HashMap<String, String>) -> String {
-    let pairs = parameters.iter().map(|(name, value)| {
-        format!("{name}={}", crate::identity::oidc::provider_http::percent_encode(value))
-    });
-    format!("/auth/oidc/callback?{}", pairs.collect::<Vec<_>>().join("&"))
 }

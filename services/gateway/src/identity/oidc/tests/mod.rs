@@ -7,12 +7,10 @@ mod provider;
 
 use crate::identity::auth::authenticate_bearer;
 use crate::identity::sign_in::verify_password;
-use crate::testing::{
-    AGENT_EMAIL, GatewayFixture, agent_sign_in_request, override_fields, test_agent_id,
-};
+use crate::testing::{AGENT_EMAIL, GatewayFixture, agent_sign_in_request, test_agent_id};
 use axum::http::{Method, StatusCode};
 use browser::{
-    Browser, ORIGIN, callback_path, oidc_settings, sign_in, start_gateway, start_gateway_with,
+    Browser, ORIGIN, oidc_settings, sign_in, start_gateway, start_gateway_with,
     start_provider_and_gateway,
 };
 use frontdesk_rpc::ApiError;
@@ -26,7 +24,7 @@ async fn sign_in_works_across_gateways() {
     let (one, two) = (start_gateway(&provider).await, start_gateway(&provider).await);
     let mut browser = Browser::default();
     let start = browser.send_get(&one, "/auth/oidc/start?site=demo").await;
-    let back = callback_path(&provider.sign_person_in(start.location()));
+    let back = provider.sign_person_in(start.location());
     let page = browser.send_get(&two, &back).await;
     assert_eq!(page.location(), "http://127.0.0.1:8080/#sign-in=ok");
     assert_eq!(browser.cookies.len(), 1, "only the ticket is left");
@@ -78,10 +76,8 @@ async fn used_or_invented_code_is_refused() {
     // Another gateway does not know about the first use, so the provider must refuse the code.
     assert_eq!(thief.send_get(&two, &back).await.sign_in_result(), "refused");
 
-    let url = browser.send_get(&one, "/auth/oidc/start").await.location().to_owned();
-    let mut made_up = provider.sign_person_in(&url);
-    made_up.insert("code".into(), "made-up".into());
-    assert_eq!(browser.send_get(&one, &callback_path(&made_up)).await.sign_in_result(), "refused");
+    let made_up = browser.sign_in_at_provider(&one, &provider).await.replace("code=", "code=x");
+    assert_eq!(browser.send_get(&one, &made_up).await.sign_in_result(), "refused");
 }
 
 #[tokio::test]
@@ -107,25 +103,19 @@ async fn id_tokens_of_other_sign_ins_are_refused() {
         json!({ "at_hash": "another" }),
     ];
     for wrong_value in wrong_values {
-        provider.override_claims(wrong_value.clone());
+        provider.behaviour().claims = wrong_value.clone();
         assert_eq!(sign_in(&fixture, &provider).await, "refused", "{wrong_value}");
     }
     let good = [
         json!({ "aud": [CLIENT_ID, "another"], "azp": CLIENT_ID }),
         json!({ "nbf": seconds + 5, "iat": seconds + 5 }),
         // The left half of SHA-256 of "access".
-        json!({ "at_hash": expected_access_token_hash() }),
+        json!({ "at_hash": "oFYf1knNtrqnhAVfBRuteQ" }),
     ];
     for overrides in good {
-        provider.override_claims(overrides.clone());
+        provider.behaviour().claims = overrides.clone();
         assert_eq!(sign_in(&fixture, &provider).await, "ok", "{overrides}");
     }
-}
-
-fn expected_access_token_hash() -> String {
-    use base64::Engine as _;
-    let hash = ring::digest::digest(&ring::digest::SHA256, b"access");
-    base64::engine::general_purpose::URL_SAFE_NO_PAD.encode(&hash.as_ref()[..16])
 }
 
 #[tokio::test]
@@ -167,7 +157,7 @@ async fn unverified_or_unknown_person_is_refused() {
         (json!({ "email": "stranger@example.com" }), "no-account"),
         (json!({}), "ok"),
     ] {
-        provider.override_claims(overrides);
+        provider.behaviour().claims = overrides;
         assert_eq!(sign_in(&fixture, &provider).await, result);
     }
     fixture.desk.change_accounts(|account| account.disabled = true);
@@ -186,11 +176,11 @@ async fn identity_reaches_desk_and_foreign_account_is_refused() {
     assert_eq!(sign_in(&fixture, &provider).await, "ok");
     let identity = fixture.desk.provider_sign_ins.lock().remove(0).identity;
     assert_eq!((identity.issuer, &*identity.subject), (provider.issuer.clone(), "ana"));
-    for odd in [json!("x".repeat(256)), json!("a\u{0}b")] {
-        provider.behaviour().claims = Box::new(move |claims| claims["sub"] = odd.clone());
+    for odd in ["x".repeat(256), "a\u{0}b".to_owned()] {
+        provider.behaviour().claims = json!({ "sub": odd });
         assert_eq!(sign_in(&fixture, &provider).await, "refused");
     }
-    provider.behaviour().claims = Box::new(|_| {});
+    provider.behaviour().claims = json!({});
     fixture.refuse_call("sign_in_with_provider", ApiError::Forbidden("linked".into()));
     assert_eq!(sign_in(&fixture, &provider).await, "not-allowed");
 }
@@ -198,9 +188,7 @@ async fn identity_reaches_desk_and_foreign_account_is_refused() {
 #[tokio::test]
 async fn missing_claims_are_read_from_userinfo() {
     let (provider, fixture) = start_provider_and_gateway().await;
-    provider.behaviour().claims = Box::new(|claims| {
-        claims.as_object_mut().unwrap().retain(|name, _| !name.starts_with("email"));
-    });
+    provider.behaviour().claims = json!({ "email": null, "email_verified": null });
     let mut userinfo = json!({ "sub": "ana", "email": EMAIL, "email_verified": true });
     provider.behaviour().userinfo = userinfo.clone();
     assert_eq!(sign_in(&fixture, &provider).await, "ok");
@@ -241,9 +229,7 @@ async fn untrusted_discovery_is_refused() {
         json!({ "code_challenge_methods_supported": ["plain"] }),
     ] {
         let (provider, fixture) = start_provider_and_gateway().await;
-        let overrides = wrong_value.clone();
-        provider.behaviour().discovery =
-            Box::new(move |document| override_fields(document, &overrides));
+        provider.behaviour().discovery = wrong_value.clone();
         let start = Browser::default().send_get(&fixture, "/auth/oidc/start").await;
         assert_eq!(start.location(), format!("{ORIGIN}/#sign-in=refused"), "{wrong_value}");
     }
@@ -264,9 +250,8 @@ async fn foreign_issuer_and_denial_give_different_results() {
         let answer = browser.send_get(&fixture, &back).await;
         assert_eq!(answer.sign_in_result(), result, "{name}={value}");
     }
-    provider.behaviour().discovery = Box::new(|document| {
-        document["authorization_response_iss_parameter_supported"] = json!(true);
-    });
+    provider.behaviour().discovery =
+        json!({ "authorization_response_iss_parameter_supported": true });
     let fixture = start_gateway(&provider).await;
     assert_eq!(sign_in(&fixture, &provider).await, "refused");
 }
@@ -328,7 +313,7 @@ async fn sign_in_works_below_a_path() {
     let mut browser = Browser::default();
     let start = browser.send_get(&fixture, "/auth/oidc/start").await;
     assert!(start.location().contains("%2Fchat%2Fauth%2Foidc%2Fcallback"), "{}", start.location());
-    let back = callback_path(&provider.sign_person_in(start.location()));
+    let back = provider.sign_person_in(start.location());
     let answer = browser.send_get(&fixture, &back).await;
     assert_eq!(answer.location(), format!("{public_address}/#sign-in=ok"));
     let own = [("origin", ORIGIN), ("host", "10.0.0.1")];

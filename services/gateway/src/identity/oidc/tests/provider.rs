@@ -1,7 +1,7 @@
 //! A test provider that can be told to misbehave.
 
-use crate::testing::override_fields;
-use axum::extract::State;
+use crate::identity::oidc::provider_http::encode_form;
+use axum::extract::{Query, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
@@ -23,8 +23,9 @@ pub(super) const CLIENT_SECRET: &str = "s3cret&more";
 pub(super) const EMAIL: &str = crate::testing::AGENT_EMAIL;
 
 /// The signature of ID tokens.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default)]
 pub(super) enum SigningMode {
+    #[default]
     Valid,
     /// `alg: none`, without a signature.
     Unsigned,
@@ -34,13 +35,13 @@ pub(super) enum SigningMode {
     OtherKey,
 }
 
-/// The behaviour of the provider.
+#[derive(Default)]
 pub(super) struct ProviderBehaviour {
     pub(super) signing: SigningMode,
-    /// Changes the claims of ID tokens.
-    pub(super) claims: Box<dyn FnMut(&mut Value) + Send>,
-    /// Changes the discovery document.
-    pub(super) discovery: Box<dyn FnMut(&mut Value) + Send>,
+    /// Replaces claims of ID tokens.
+    pub(super) claims: Value,
+    /// Replaces fields of the discovery document.
+    pub(super) discovery: Value,
     pub(super) userinfo: Value,
     /// The status of all responses, if set.
     pub(super) error_status: Option<StatusCode>,
@@ -48,17 +49,13 @@ pub(super) struct ProviderBehaviour {
     pub(super) accepts_used_codes: bool,
     /// Sends a token of this size instead of a real one.
     pub(super) oversized_answer_bytes: usize,
-    codes: HashMap<String, IssuedCode>,
+    /// Each with the query that has asked for it.
+    codes: HashMap<String, HashMap<String, String>>,
     key: ProviderKeyPair,
     pub(super) key_fetches: usize,
 }
 
-#[derive(Clone)]
-struct IssuedCode {
-    nonce: String,
-    challenge: String,
-}
-
+#[derive(Default)]
 struct ProviderKeyPair {
     kid: String,
     pkcs8: Vec<u8>,
@@ -100,18 +97,8 @@ impl HostileProvider {
     pub(super) async fn start() -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let issuer = format!("http://{}", listener.local_addr().unwrap());
-        let behaviour = Arc::new(Mutex::new(ProviderBehaviour {
-            signing: SigningMode::Valid,
-            claims: Box::new(|_| {}),
-            discovery: Box::new(|_| {}),
-            userinfo: json!({}),
-            error_status: None,
-            accepts_used_codes: false,
-            oversized_answer_bytes: 0,
-            codes: HashMap::new(),
-            key: ProviderKeyPair::new("first"),
-            key_fetches: 0,
-        }));
+        let key = ProviderKeyPair::new("first");
+        let behaviour = Arc::new(Mutex::new(ProviderBehaviour { key, ..Default::default() }));
         let router = Router::new()
             .route("/.well-known/openid-configuration", get(serve_discovery))
             .route("/keys", get(serve_keys))
@@ -126,45 +113,42 @@ impl HostileProvider {
         self.behaviour.lock().unwrap()
     }
 
-    pub(super) fn override_claims(&self, overrides: Value) {
-        self.behaviour().claims = Box::new(move |claims| override_fields(claims, &overrides));
-    }
-
     pub(super) fn rotate_key(&self, kid: &str) {
         self.behaviour().key = ProviderKeyPair::new(kid);
     }
 
     /// Signs a person in. `url` is the address to which the browser was sent. Returns the
-    /// parameters with which it is sent back.
-    pub(super) fn sign_person_in(&self, url: &str) -> HashMap<String, String> {
+    /// path to which it is sent back.
+    pub(super) fn sign_person_in(&self, url: &str) -> String {
         let (endpoint, query) = url.split_once('?').unwrap();
         assert_eq!(endpoint, format!("{}/authorize", self.issuer));
-        let query_parameters = parse_query(query);
-        assert_eq!(query_parameters["response_type"], "code");
-        assert_eq!(query_parameters["client_id"], CLIENT_ID);
-        assert_eq!(query_parameters["code_challenge_method"], "S256");
+        let query = parse_query(query);
+        assert_eq!(query["response_type"], "code");
+        assert_eq!(query["client_id"], CLIENT_ID);
+        assert_eq!(query["code_challenge_method"], "S256");
         // One test serves the gateway below this path.
-        let callback = query_parameters["redirect_uri"].replace("/chat/", "/");
+        let callback = query["redirect_uri"].replace("/chat/", "/");
         assert_eq!(callback, "http://127.0.0.1:8080/auth/oidc/callback");
         let code = uuid::Uuid::now_v7().to_string();
-        let issued = IssuedCode {
-            nonce: query_parameters["nonce"].clone(),
-            challenge: query_parameters["code_challenge"].clone(),
-        };
-        self.behaviour().codes.insert(code.clone(), issued);
-        HashMap::from([("code".into(), code), ("state".into(), query_parameters["state"].clone())])
+        let back = encode_form(&[("code", code.as_str()), ("state", query["state"].as_str())]);
+        self.behaviour().codes.insert(code, query);
+        format!("/auth/oidc/callback?{back}")
     }
 }
 
 pub(super) fn parse_query(query: &str) -> HashMap<String, String> {
-    let decode =
-        |text: &str| percent_encoding::percent_decode_str(text).decode_utf8().unwrap().into_owned();
-    let pairs = query.split('&').filter_map(|pair| pair.split_once('='));
-    pairs.map(|(name, value)| (name.to_owned(), decode(value))).collect()
+    Query::try_from_uri(&format!("/?{query}").parse().unwrap()).unwrap().0
+}
+
+/// `null` removes a field.
+fn patch_fields(object: &mut Value, patch: &Value) {
+    let fields = object.as_object_mut().unwrap();
+    fields.extend(patch.as_object().cloned().unwrap_or_default());
+    fields.retain(|_, value| !value.is_null());
 }
 
 async fn serve_discovery(State((issuer, behaviour)): ProviderState) -> Response {
-    let mut behaviour = behaviour.lock().unwrap();
+    let behaviour = behaviour.lock().unwrap();
     if let Some(status) = behaviour.error_status {
         return status.into_response();
     }
@@ -176,7 +160,7 @@ async fn serve_discovery(State((issuer, behaviour)): ProviderState) -> Response 
         "userinfo_endpoint": format!("{issuer}/me"),
         "code_challenge_methods_supported": ["S256"],
     });
-    (behaviour.discovery)(&mut document);
+    patch_fields(&mut document, &behaviour.discovery);
     Json(document).into_response()
 }
 
@@ -222,16 +206,16 @@ async fn serve_token(
         return StatusCode::BAD_REQUEST.into_response();
     };
     let challenge = URL_SAFE_NO_PAD.encode(digest(&SHA256, form["code_verifier"].as_bytes()));
-    if challenge != code.challenge {
+    if challenge != code["code_challenge"] {
         return StatusCode::BAD_REQUEST.into_response();
     }
     let seconds = crate::testing::system_time().as_millis() / 1_000;
     let mut claims = json!({
-        "iss": issuer, "sub": "ana", "aud": CLIENT_ID, "nonce": code.nonce,
+        "iss": issuer, "sub": "ana", "aud": CLIENT_ID, "nonce": code["nonce"],
         "iat": seconds, "exp": seconds + 300, "email": EMAIL, "email_verified": true,
         "name": "Ana",
     });
-    (behaviour.claims)(&mut claims);
+    patch_fields(&mut claims, &behaviour.claims);
     let signed = sign_claims(&behaviour, &claims);
     Json(json!({ "id_token": signed, "access_token": "access", "token_type": "Bearer" }))
         .into_response()
