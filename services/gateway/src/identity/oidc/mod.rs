@@ -168,9 +168,6 @@ impl OidcClient {
         if callback.state.as_ref() != Some(&pending.state) {
             return Err(expired("the state belongs to another sign-in"));
         }
-        if !self.used_ids.record_first_use(&pending.state, pending.expires_at, now) {
-            return Err(expired("this sign-in was already completed"));
-        }
         let metadata = self.provider.get_or_fetch_metadata().await?;
         let code = self.extract_authorization_code(callback, &metadata)?;
         let _permit = self.exchange_permits.try_acquire().map_err(|_| {
@@ -182,7 +179,13 @@ impl OidcClient {
         let identity = OidcIdentity::new(&self.settings.issuer, &subject)
             .map_err(|error| SignInRefusal::untrusted_answer(error.to_string()))?;
         let site = pending.site.as_ref();
-        admission::admit_person(&self.settings, (identity, &claims), site, (now, origin))
+        let person =
+            admission::admit_person(&self.settings, (identity, &claims), site, (now, origin))?;
+        // Only now, because a stranger could otherwise fill the table and lock everybody out.
+        if !self.used_ids.record_first_use(&pending.state, pending.expires_at, now) {
+            return Err(expired("this sign-in was already completed"));
+        }
+        Ok(person)
     }
 
     /// Creates the cookie with which the page fetches its token.

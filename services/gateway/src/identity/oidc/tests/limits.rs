@@ -61,3 +61,13 @@ async fn started_sign_ins_are_limited_per_address() {
     tokio::time::advance(std::time::Duration::from_secs(1)).await;
     assert!(begin().await.starts_with(&provider.issuer));
 }
+
+#[tokio::test]
+async fn failed_sign_in_takes_no_place_among_the_used_ids() {
+    let (provider, fixture) = start_provider_and_gateway().await;
+    let mut browser = Browser::default();
+    let back = browser.sign_in_at_provider(&fixture, &provider).await;
+    let denied = browser.clone().send_get(&fixture, &format!("{back}&error=access_denied")).await;
+    assert_eq!(denied.sign_in_result(), "denied");
+    assert_eq!(browser.send_get(&fixture, &back).await.sign_in_result(), "ok");
+}
