@@ -76,6 +76,8 @@ pub enum MigrationError {
     NewerFormat(#[from] ProgramTooOld),
     #[error("{0} differs from the one that has run here: use the build that created this database")]
     Edited(String),
+    #[error("a migration needs data format {0}: first activate it with the release that added it")]
+    InactiveFormat(DataFormat),
     #[error("{migration} failed: {reason}")]
     Failed { migration: String, reason: String },
 }
@@ -99,6 +101,21 @@ impl PendingMigration {
 
 pub(crate) fn require_known_format(format: i64) -> Result<(), MigrationError> {
     Ok(DataFormat(u32::try_from(format).unwrap_or(u32::MAX)).check_is_known()?)
+}
+
+/// Refuses a missing migration that would break an older program which may still run.
+pub(crate) fn require_active_format(
+    active: DataFormat,
+    schemas: &[Schema],
+    applied: &[AppliedMigration],
+) -> Result<(), MigrationError> {
+    let missing = schemas.iter().filter_map(|schema| {
+        let count = applied.iter().filter(|(name, ..)| name == schema.name).count();
+        // No program uses a schema that lacks even its first migration.
+        schema.later_migrations.get(count.checked_sub(1)?..)
+    });
+    let needed = missing.flatten().map(|one| one.oldest_format).max().unwrap_or(active);
+    if needed <= active { Ok(()) } else { Err(MigrationError::InactiveFormat(needed)) }
 }
 
 /// The missing migrations, in order. Unknown ones are accepted if they allow this program.

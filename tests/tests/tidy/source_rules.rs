@@ -75,3 +75,23 @@ fn lints_are_silenced_only_with_a_reason() {
     }
     assert_no_violations("lints silenced without a reason", lines_without_reason);
 }
+
+/// PostgreSQL would stop writes to build any other index, and skip one whose name exists.
+#[test]
+fn later_index_stands_alone_and_has_a_new_name() {
+    let mut names = std::collections::BTreeSet::new();
+    for RepositoryFile { path, text } in read_files_with_endings(&[".sql"]) {
+        let code = text.lines().filter_map(|line| line.split("--").next());
+        let words = code.flat_map(str::split_whitespace).collect::<Vec<_>>();
+        let sql = words.join(" ").replace("CREATE UNIQUE", "CREATE");
+        let lower = sql.to_lowercase().replace("create unique", "create");
+        let is_alone = sql.starts_with("CREATE INDEX ")
+            && sql.split(' ').nth(3) == Some("ON")
+            && !sql.trim_end_matches(';').contains(';');
+        for index in lower.split("create index ").skip(1).filter(|_| !path.contains("/sqlite/")) {
+            let name = index.split(' ').next().unwrap();
+            assert!(names.insert(name.to_owned()), "{path}: the name {name} is taken");
+            assert!(is_alone || path.ends_with("schema.sql"), "{path}: see CONTRIBUTING.md");
+        }
+    }
+}

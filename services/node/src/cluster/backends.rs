@@ -32,7 +32,8 @@ pub(super) async fn open_when_postgres_is_reachable<T>(
     process: &mut RoleProcess,
     open: impl AsyncFn(&PostgresSettings) -> Result<T, PostgresOpenError>,
 ) -> Result<Option<T>, ClusterRoleError> {
-    let settings = process.settings.postgres.clone();
+    let mut settings = process.settings.postgres.clone();
+    settings.active_format = frontdesk_rpc::active_format();
     tokio::select! {
         opened = retry_while_postgres_unreachable(DATABASE_WAIT_LIMIT, || open(&settings)) => Ok(Some(opened?)),
         () = process.wait_for_stop_signal() => Ok(None),

@@ -6,6 +6,7 @@ use super::cluster_files::ClusterFiles;
 use super::layout::ClusterLayout;
 use super::supervised_process::ProcessSpec;
 use crate::desk_schemas::all_desk_schemas;
+use frontdesk_core::format::DataFormat;
 use frontdesk_store::desk::DeskDatabase;
 use frontdesk_store::postgres::PostgresSettings;
 use frontdesk_store::postgres::local_server::{
@@ -89,7 +90,9 @@ pub(super) async fn open_desk_store(
     files: &ClusterFiles,
     time_limit: Duration,
 ) -> Result<DeskDatabase, LocalClusterError> {
-    let settings = PostgresSettings { url: files.postgres_url(layout), ..Default::default() };
+    // All processes of a local cluster run this program.
+    let (url, active_format) = (files.postgres_url(layout), DataFormat::NEWEST);
+    let settings = PostgresSettings { url, active_format, ..Default::default() };
     let deadline = Instant::now() + time_limit;
     loop {
         match DeskDatabase::open_postgres(&settings, &all_desk_schemas()).await {

@@ -53,6 +53,19 @@ async fn waiting_migration_stops_neither_writes_nor_older_programs() {
     }
 }
 
+#[tokio::test]
+async fn destructive_migration_of_used_tables_needs_its_format_active() {
+    const DROP: Migration = Migration { sql: "DROP TABLE notes;", oldest_format: DataFormat(2) };
+    let schemas = [NOTES.with_migrations(&[DROP])];
+    for (old, active, runs) in [(Some(NOTES), 1, false), (Some(NOTES), 2, true), (None, 1, true)] {
+        let mut settings = create_empty_database().await;
+        settings.active_format = DataFormat(active);
+        migrate_schemas(&settings, old.as_slice()).await.unwrap();
+        assert_eq!(migrate_schemas(&settings, &schemas).await.is_ok(), runs);
+        assert_eq!(execute_sql(&settings, "DELETE FROM notes").await.is_err(), runs);
+    }
+}
+
 /// Also fails if a released migration was edited. See `tests/stored/README.md`.
 #[tokio::test]
 async fn stored_samples_of_the_journal_are_readable() {

@@ -8,7 +8,7 @@ use super::settings::PostgresSettings;
 use crate::desk::Dialect;
 use crate::migrations::{
     AppliedMigration, PendingMigration, SELECT_APPLIED_MIGRATIONS, Schema, plan_migrations,
-    split_sql_words,
+    require_active_format, split_sql_words,
 };
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -51,6 +51,7 @@ pub(super) async fn migrate_schemas(
         let pending = plan_migrations(Dialect::Postgres, &schemas, &applied)?;
         let Some(next) = pending.first() else { return Ok(()) };
         if has_lock {
+            require_active_format(settings.active_format, &schemas, &applied)?;
             tracing::info!(count = pending.len(), first = next.label, "running migrations");
             for migration in &pending {
                 let result = run_migration(&connection, migration, deadline).await;

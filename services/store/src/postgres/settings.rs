@@ -2,6 +2,7 @@
 
 use super::connection_target::{self, ConnectionTarget};
 use super::error::PostgresOpenError;
+use frontdesk_core::format::DataFormat;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -48,6 +49,9 @@ pub struct PostgresSettings {
     pub connect_timeout_seconds: u64,
     /// How long the server may work on one statement.
     pub statement_timeout_ms: u64,
+    /// All running processes know this format. A migration that needs a newer one is refused.
+    #[serde(skip)]
+    pub active_format: DataFormat,
 }
 
 impl Default for PostgresSettings {
@@ -62,6 +66,7 @@ impl Default for PostgresSettings {
             other_connections: 4,
             connect_timeout_seconds: 3,
             statement_timeout_ms: 3_000,
+            active_format: DataFormat::FIRST,
         }
     }
 }

@@ -4,6 +4,7 @@
 use super::PostgresSettings;
 use super::connection_pool::PostgresConnection;
 use super::test_server::TestPostgresServer;
+use frontdesk_core::format::DataFormat;
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU32, Ordering};
 
@@ -26,6 +27,7 @@ fn settings_with_long_timeouts(url: String) -> PostgresSettings {
         url,
         connect_timeout_seconds: 60,
         statement_timeout_ms: 60_000,
+        active_format: DataFormat(u32::MAX),
         ..Default::default()
     }
 }
