@@ -22,10 +22,10 @@ class SpeechModel(Platform):
 def test_automatic_sms_end_and_a_person_can_still_write(connect):
     channel = connect(Twilio)
     customer, other = channel.new_customer(), channel.new_customer()
-    *_, last = [customer.reply(str(number), as_bot=True) for number in range(53)]
+    *_, last = [customer.reply("a" * 400, as_bot=True) for _ in range(19)]
     assert "person_automatic_sms_per_day" in customer.wait_for_delivery(last, "failed")["reason"]
-    # The last SMS overdraws the budget.
-    assert len(customer.sent()) == 51
+    # Each SMS has three segments, and the last one overdraws the budget.
+    assert len(customer.sent()) == 17
     customer.wait_for_delivery(customer.reply("A person"), "sent")
     other.wait_for_delivery(other.reply("A bot", as_bot=True), "sent")
 

@@ -167,7 +167,8 @@ impl Channel {
             Err(error) => return self.record_failure(batch, part, error).await,
         };
         if is_automatic_sms {
-            budgets.spend_budget_afterwards(Resource::AutomaticSms, &requester, 1);
+            let segments = estimate_sms_segments(&part.content);
+            budgets.spend_budget_afterwards(Resource::AutomaticSms, &requester, segments);
         }
         self.record_delivery(id, &part.record_of_success(&told, now)).await.map(|()| None)
     }
@@ -268,4 +269,25 @@ fn choose_template(
         Some(PartContent::Template { name, language, parameters: parameters.collect() })
     });
     found.ok_or_else(|| PlatformError::Never(NO_TEMPLATE.into()))
+}
+
+/// One character outside GSM's alphabet makes all segments shorter. This ignores that a few
+/// characters, such as brackets, take two places.
+fn estimate_sms_segments(content: &PlannedPartContent) -> u64 {
+    const GSM_EXTRAS: &str = "\n\r£¥€¤§¡¿èéùìòàÇØøÅåÆæßÉÄÖÑÜäöñüΔΦΓΛΩΠΨΣΘΞ";
+    let PlannedPartContent::Text(text) = content else { return 1 };
+    let is_gsm = text.chars().all(|c| matches!(c, ' '..='_' | 'a'..='~') || GSM_EXTRAS.contains(c));
+    let (single, joined) = if is_gsm { (160, 153) } else { (70, 67) };
+    let length = text.encode_utf16().count() as u64;
+    if length <= single { 1 } else { length.div_ceil(joined) }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn alphabet_decides_the_length_of_a_segment() {
+        let texts = ["aü".repeat(80), "a".repeat(307), "a’".repeat(35), "😀".repeat(800)];
+        let parts = texts.map(super::PlannedPartContent::Text);
+        assert_eq!(parts.each_ref().map(super::estimate_sms_segments), [1, 3, 1, 24]);
+    }
 }
