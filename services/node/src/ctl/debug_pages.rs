@@ -74,7 +74,8 @@ fn merge_debug_rows(answers: &[(String, Value)]) -> (Vec<String>, Vec<Vec<String
     let merged_rows = answers.iter().flat_map(|(process, rows)| {
         rows.as_array().into_iter().flatten().map(move |entry| row(process, entry))
     });
-    (heading, merged_rows.collect())
+    let rows: Vec<_> = merged_rows.collect();
+    (if rows.is_empty() { vec!["The page is empty.".into()] } else { heading }, rows)
 }
 
 #[cfg(test)]
@@ -92,10 +93,9 @@ mod tests {
         assert_eq!(heading, ["PROCESS", "NAME", "DEPTH"]);
         assert_eq!(rows.len(), 4);
         assert_eq!(rows[3], ["s2", "b", "-"]);
+        assert_eq!(merge_debug_rows(&[("s1".to_owned(), json!([]))]).0, ["The page is empty."]);
         let (heading, rows) = merge_debug_rows(&[("s1".to_owned(), json!(["queues", "tasks"]))]);
-        assert_eq!(
-            (heading, rows),
-            (vec!["PAGE".to_owned()], vec![vec!["queues".into()], vec!["tasks".into()]])
-        );
+        assert_eq!(heading, ["PAGE"]);
+        assert_eq!(rows, [["queues"], ["tasks"]]);
     }
 }
