@@ -5,6 +5,7 @@ tests/stored/record.sh runs this program, and test_stored_folder.py reads the re
 
 import asyncio
 import json
+import re
 import subprocess
 import sys
 import tempfile
@@ -16,7 +17,7 @@ from pathlib import Path
 
 from servers import BINARY, ENVIRONMENT, Frontdesk
 
-READ_PATHS = """apiKeys blocks configuration/versions/3 customers
+READ_PATHS = """apiKeys blocks channels configuration/versions/3 customers
     identitySecrets models passwordLinks reviews rooms views conversations?ratings=5"""
 
 
@@ -30,6 +31,8 @@ def call(server, token, path, body=None, headers=None):
         answer = connection.getresponse()
         text = answer.read().decode()
     assert answer.status < 300, f"{path}: {text}"
+    # The port changes with each start.
+    text = re.sub(rf"\b(localhost|127.0.0.1):{connection.port}\b", "server", text)
     return json.loads(text) if "json" in answer.headers["content-type"] else text
 
 
@@ -55,6 +58,9 @@ def add_to_sample_week(server, token):
     post("identitySecrets")
     post("views", name="Sales", query={"queue": "sales"}, shared=True)
     post("models/chat", url="http://127.0.0.1:9/v1", model="sample", apiKey="sample")
+    sms = {"account_sid": "AC1", "auth_token": "sample", "phone_number": "+15551234567"}
+    post("channels/sms", kind="twilio", settings=sms | {"api_url": "http://127.0.0.1:9"})
+    post("channels/sms/test")
     room = post("rooms", name="Sample")["roomId"]
     post(f"rooms/{room}/messages", text="Hello, team")
     link = post(
@@ -76,6 +82,8 @@ def add_to_sample_week(server, token):
         *([token, path] for path in paths),
         # A repeated message is stored only once.
         [token, f"{chat}/messages", reply],
+        # The server would replace a key that it cannot decrypt.
+        [token, "pushKey:ensure", {}],
         [token, f"rooms/{room}:read", {}],
         [token, "conversations:search", {"text": "parcel", "state": "SEARCHED_STATE_RESOLVED"}],
         [None, "passwordLinks:read", {"token": link["token"]}],

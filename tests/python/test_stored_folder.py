@@ -64,8 +64,8 @@ async def test_released_data_gives_the_same_answers(tmp_path, archive, source):
         shutil.copy(old / "encryption-key", data)
     server = Frontdesk(tmp_path)
     server.passwords = recording["passwords"]
+    server.start(**clock_variables(recording["time"]))
     try:
-        server.start(**clock_variables(recording["time"]))
         for request, answer in recording["answers"]:
             assert_soon(lambda request=request: call(server, *request), answer)
         assert call(server, sign_in(server), f"conversations/{await start_chat(server)}/events")
@@ -88,9 +88,12 @@ def test_too_old_program_touches_nothing(tmp_path, change):
     # The desk opens before the journal, and would stamp its file.
     execute_sql(data / "desk.db", "PRAGMA user_version = 0")
     before = read_files()
-    for command in (["dev", "--listen", "127.0.0.1:0"], ["recover", "secrets"]):
+    listen = ["--listen", "127.0.0.1:0"]
+    serve = ["serve", "--domain", "shop.example", "--behind-proxy", *listen]
+    # After code 2, systemd does not start the server again.
+    for command, code in ((serve, 2), (["dev", *listen], 1), (["recover", "secrets"], 1)):
         refusal = run(data, *command)
-        assert refusal.returncode != 0
+        assert refusal.returncode == code
         assert "has format 99, but this program supports up to" in refusal.stderr
         assert "--data" not in refusal.stderr
     assert read_files() == before

@@ -20,7 +20,7 @@ async fn send_test(url: &str, allowed: &[&str], proxy: Option<&str>) -> Result<(
     let sender = WebhookSender::new(client, (**store).clone(), Arc::new(SystemClock));
     let mut webhook: WebhookConfig =
         serde_json::from_value(serde_json::json!({ "name": "crm", "url": url })).unwrap();
-    let key = EncryptedWebhookKey(store.encrypt_secret(&webhook.encryption_context(), b"key"));
+    let key = EncryptedWebhookKey(store.encrypt_secret("webhook crm", b"key"));
     webhook.secrets.rotate(key, Timestamp::ZERO, Timestamp::ZERO);
     sender.send(&webhook, WebhookRequest::test(&"demo".parse().unwrap(), Timestamp::ZERO)).await
 }

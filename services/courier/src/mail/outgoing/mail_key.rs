@@ -147,6 +147,20 @@ impl MailKey {
 mod tests {
     use super::*;
 
+    #[tokio::test]
+    async fn stored_samples_of_tokens_stay_valid() {
+        let database = crate::store::TestStore::on_sqlite(crate::COURIER_SCHEMAS).await;
+        let store = CourierStore::from((**database).clone().with_encryption_secret("key"));
+        store.load_or_create_mail_key([7; 32]).await.unwrap();
+        let key = MailKey::load_from_store(&store).await.unwrap();
+        let id = "fd.answers.7.00000000000000000000000000000abc.4d58d01fdc1863b0@shop.example";
+        assert!(key.parse_message_id(id).is_some());
+        assert!(key.parse_plus_tag("00000000000000000000000000000abc953385797f0fcf4e").is_some());
+        let (site, address) = ("demo".parse().unwrap(), "ada@shop.example".parse().unwrap());
+        let token = key.unsubscribe_token(&site, &address);
+        assert_eq!(token, "9de6e7ccf841e816d5a4882f3f97cbcf57b6587e45f58b05");
+    }
+
     #[test]
     fn only_unchanged_tokens_of_this_key_are_accepted() {
         let [key, other_key] = [b"one", b"two"].map(|key| MailKey::from_secrets(key, b"stored"));

@@ -7,11 +7,13 @@ use crate::tests::{
     sign_in_origin,
 };
 use SecondFactorRefusal::{Missing, Setup, Unreadable, Wrong};
+use frontdesk_core::ids::AgentId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{Desk as _, PasswordLinkUse, PasswordOutcome, PasswordSignIn};
 use futures::future::join_all;
 
 frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
+    stored_form_stays,
     each_code_works_once,
     guesses_are_delayed_on_all_desks,
     password_link_needs_the_second_factor,
@@ -61,6 +63,16 @@ async fn set_up(store: &TestStore) -> (DeskService, Totp, Vec<String>) {
     let codes = verdict_of(desk.sign_in_with_password(call.clone()).await).unwrap();
     assert_eq!(verdict_of(desk.sign_in_with_password(call).await).unwrap(), codes, "repeated");
     (desk, app, codes)
+}
+
+async fn stored_form_stays(store: &mut TestStore) {
+    let (desk, ..) = set_up(store).await;
+    let select = frontdesk_store::sql!("SELECT account, secret FROM second_factors");
+    let found = store.fetch_one(select, |row| Ok((row.read()?, row.read()?))).await;
+    let (id, sealed): (AgentId, Vec<u8>) = found.unwrap();
+    let secret = desk.store.decrypt_secret(&format!("second factor {id}"), &sealed).unwrap();
+    assert_eq!(secret.len(), SECRET_BYTES);
+    assert!(hash_code("AB-12").starts_with("59d937723564937c"));
 }
 
 async fn each_code_works_once(store: &mut TestStore) {
