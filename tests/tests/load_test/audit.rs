@@ -27,7 +27,7 @@ const THREE_CONVERSATIONS_SCENARIO: &str = r#"
     conversations = 3
 "#;
 
-/// What a violation must name besides its conversation or agent.
+/// The report of a violation must contain this detail, besides the conversation or agent.
 enum Named {
     Nothing,
     Visitor,

@@ -5,6 +5,7 @@ mod protocol;
 mod sender;
 
 use crate::CourierContext;
+use crate::budgets::CourierBudgets;
 use crate::follow::{
     BatchOutcome, EventBatch, NextCall, Pace, Subject, Subscriber, SubscriberProfile,
     SubscriberStart,
@@ -38,12 +39,12 @@ pub(crate) struct PushSubject {
     pub(crate) sender: Arc<WebhookSender>,
 }
 
-impl PushSubject {
+impl CourierBudgets {
     /// Each cause has its own budget, so that a flood keeps no other push from the agent.
     fn spend_push(&self, site: &SiteId, agent: AgentId, cause: &str) -> bool {
         let as_person = derive_visitor_id(&format!("{agent}/{cause}")).as_uuid();
         let requester = Requester::of_mail(site.clone()).with_person(as_person);
-        self.context.budgets.spend_budget(Resource::Pushes, &requester, 1).is_ok()
+        self.spend_budget(Resource::Pushes, &requester, 1).is_ok()
     }
 }
 
@@ -127,7 +128,7 @@ impl PushSubscriber {
             PushRecipients::Agent(agent) => {
                 let conversation = batch.summary.id.to_string();
                 let cause = push.author.as_deref().unwrap_or(&conversation);
-                return self.subject.spend_push(&batch.site.id, *agent, cause);
+                return self.context.budgets.spend_push(&batch.site.id, *agent, cause);
             }
         };
         let mut last_pushes = self.last_queue_pushes.lock();
@@ -136,5 +137,19 @@ impl PushSubscriber {
             last_pushes.insert(queue.clone(), Instant::now());
         }
         is_due
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn flood_of_pushes_spares_other_causes_and_agents() {
+        let (budgets, site) = (CourierBudgets::new(&Default::default()), "demo".parse().unwrap());
+        let [ana, ben] = [1, 2].map(|id| AgentId::from_uuid(uuid::Uuid::from_u128(id)));
+        for (agent, cause) in [(ana, "chat"), (ana, "room"), (ben, "chat")] {
+            assert_eq!((0..40).filter(|_| budgets.spend_push(&site, agent, cause)).count(), 20);
+        }
     }
 }

@@ -83,7 +83,7 @@ impl PushSubject {
         agent: AgentId,
         room: v1::Room,
     ) -> Result<(), ApiError> {
-        if !self.spend_push(site, agent, &room.room_id) {
+        if !self.context.budgets.spend_push(site, agent, &room.room_id) {
             return Ok(());
         }
         let (desk, now) = (&self.context.desk, self.context.clock.now());

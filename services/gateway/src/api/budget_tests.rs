@@ -1,8 +1,10 @@
 //! Tests the bounds on what a request can make Frontdesk store, pass on or repeat.
 
 use super::tests::call;
-use crate::testing::{GatewayFixture, send_request};
+use crate::testing::{GatewayFixture, send_request, test_principal};
 use axum::http::Method;
+use frontdesk_core::conversation::MAX_TEXT_BYTES;
+use frontdesk_core::principal::UserRole;
 use serde_json::json;
 
 #[tokio::test]
@@ -54,5 +56,18 @@ async fn impossible_host_reaches_no_route() {
     for (host, status) in [("[::1]:80", 200), ("a-b.example", 200), ("a/b", 400), (&long, 400)] {
         let answer = send_request(&fixture, Method::GET, "/livez", &[("host", host)], "").await;
         assert_eq!(answer.status, status, "{host}");
+    }
+}
+
+#[tokio::test]
+async fn overlong_text_reaches_no_shard() {
+    let fixture = GatewayFixture::start().await;
+    let visitor = test_principal(UserRole::Visitor, uuid::Uuid::now_v7());
+    let id = fixture.sessions.start_conversation(&visitor);
+    let route = format!("POST /v1/conversations/{id}/notes");
+    for (bytes, commands) in [(MAX_TEXT_BYTES + 1, 0), (MAX_TEXT_BYTES, 1)] {
+        let body = json!({ "text": "a".repeat(bytes) }).to_string();
+        let status = call(&fixture, &fixture.supervisor_token(), &route, &body).await.status;
+        assert_eq!(fixture.calls.count("submit_command"), commands, "{status}");
     }
 }
