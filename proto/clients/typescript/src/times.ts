@@ -4,8 +4,7 @@ const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** `"1.5s"` is 1500. Returns `fallback` when the value is absent or invalid. */
 export function parseDurationMs(duration: string | undefined, fallback: number): number {
-  if (duration === undefined) return fallback;
-  const seconds = /^(-?\d{1,12}(?:\.\d{1,9})?)s$/.exec(duration)?.[1];
+  const seconds = /^(-?\d{1,12}(?:\.\d{1,9})?)s$/.exec(duration ?? "")?.[1];
   return seconds === undefined ? fallback : Number(seconds) * 1000;
 }
 
@@ -19,8 +18,7 @@ export function clampTimerMs(ms: number): number {
 
 /** Milliseconds since 1970. Returns `fallback` when the value is absent or invalid. */
 export function parseTimestampMs(timestamp: string | undefined, fallback: number): number {
-  if (timestamp === undefined) return fallback;
-  const parsed = Date.parse(timestamp);
+  const parsed = Date.parse(timestamp ?? "");
   return Number.isNaN(parsed) ? fallback : parsed;
 }
 

@@ -2,10 +2,6 @@
 
 import type { ServerFrame } from "../generated/schema.js";
 import type { ClientFrame } from "../wire/client-requests.js";
-
-/** The board of a large site has several megabytes. All other batches are much smaller. */
-export const MAX_BATCH_LENGTH = 16 * 1024 * 1024;
-
 import type { ConnectionOptions, Transport } from "./connection-types.js";
 import { LOST_CLOSE_CODE } from "./reconnect-policy.js";
 
@@ -33,6 +29,8 @@ export interface Carrier {
 
 export type OpenCarrier = (host: CarrierHost) => Carrier;
 
+/** The board of a large site has several megabytes. All other batches are much smaller. */
+export const MAX_BATCH_LENGTH = 16 * 1024 * 1024;
 const SUBPROTOCOL = "frontdesk.v1.json";
 const NORMAL_CLOSE_CODE = 1000;
 

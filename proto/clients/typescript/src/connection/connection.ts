@@ -9,8 +9,7 @@ import type { ServerFrame, Welcome } from "../generated/schema.js";
 import { parseDurationMs, restartTimer, type Timer } from "../times.js";
 import type { ClientFrame, ClientRequest, EventCursor } from "../wire/client-requests.js";
 import { decodeJson } from "../wire/decoder.js";
-import type { Carrier, CarrierHost, OpenCarrier } from "./carrier.js";
-import { MAX_BATCH_LENGTH } from "./carrier.js";
+import { type Carrier, type CarrierHost, MAX_BATCH_LENGTH, type OpenCarrier } from "./carrier.js";
 import type { Transport } from "./connection-types.js";
 import { LOST_CLOSE_CODE } from "./reconnect-policy.js";
 

@@ -3,31 +3,20 @@
 
 import { Refused } from "../errors.js";
 import type {
-  ConversationEvent,
   ConversationState,
   EventPush,
   ServerError,
   ServerFrame,
   Welcome,
 } from "../generated/schema.js";
-import { clampTimerMs } from "../times.js";
+import { restartTimer, type Timer } from "../times.js";
 import type { ClientRequest, EventCursor } from "../wire/client-requests.js";
+import type { ChatClientHandlers } from "./chat-client-types.js";
 import { ConversationCursor } from "./conversation-cursor.js";
 import { retryDelayMs } from "./reconnect-policy.js";
 
-export interface ConversationFollowerOptions {
+export interface ConversationFollowerOptions extends ChatClientHandlers {
   sendRequest(request: ClientRequest): Promise<ServerFrame>;
-  /** Called once for each event, in order of seq. */
-  onEvent(event: ConversationEvent): void;
-  onConversationState(state: ConversationState): void;
-  /** The server no longer shows this conversation to this person. */
-  onConversationAccessLost(conversationId: string): void;
-  /** All events will be sent again from the first. Remove those already shown. */
-  onConversationReplay(conversationId: string): void;
-  /**
-   * Follow new conversations when their first event arrives. Agents need this; visitors start
-   * conversations themselves.
-   */
   followNewConversations: boolean;
   random: () => number;
 }
@@ -40,7 +29,7 @@ const MISSING_EVENTS_TIMEOUT_MS = 3_000;
 export class ConversationFollower {
   readonly #options: ConversationFollowerOptions;
   readonly #cursors = new Map<string, ConversationCursor>();
-  readonly #subscriptionTimers = new Map<string, ReturnType<typeof setTimeout>>();
+  readonly #subscriptionTimers = new Map<string, Timer>();
   /**
    * Conversations that Hello asked for but Welcome did not confirm. An error push follows for each.
    */
@@ -80,13 +69,12 @@ export class ConversationFollower {
 
   /** Call this after Welcome. `resumedCursors` are the cursors that Hello contained. */
   handleWelcome(welcome: Welcome, resumedCursors: EventCursor[]): void {
-    const resumed = welcome.resumedConversations ?? [];
-    this.#unresumedConversationIds = new Set(resumedCursors.map((cursor) => cursor.conversationId));
-    for (const state of resumed) {
+    const inHello = new Set(resumedCursors.map((cursor) => cursor.conversationId));
+    this.#unresumedConversationIds = new Set(inHello);
+    for (const state of welcome.resumedConversations ?? []) {
       this.#unresumedConversationIds.delete(state.conversationId);
       this.receiveConversationState(state);
     }
-    const inHello = new Set(resumedCursors.map((cursor) => cursor.conversationId));
     for (const [conversationId, cursor] of this.#cursors) {
       if (cursor.isConfirmed && !inHello.has(conversationId))
         void this.#subscribeToConversation(conversationId);
@@ -184,13 +172,13 @@ export class ConversationFollower {
 
   /** Subscribes again, unless the missing events arrive before. */
   #scheduleSubscription(conversationId: string, delayMs: number): void {
-    clearTimeout(this.#subscriptionTimers.get(conversationId));
-    const timer = setTimeout(() => {
+    const subscribeIfBehind = () => {
       this.#subscriptionTimers.delete(conversationId);
       const cursor = this.#cursors.get(conversationId);
       if (cursor?.isBehind || cursor?.isSubscribing)
         void this.#subscribeToConversation(conversationId);
-    }, clampTimerMs(delayMs));
-    this.#subscriptionTimers.set(conversationId, timer);
+    };
+    const timer = this.#subscriptionTimers.get(conversationId);
+    this.#subscriptionTimers.set(conversationId, restartTimer(timer, subscribeIfBehind, delayMs));
   }
 }
