@@ -129,7 +129,6 @@ describe("createThreadLines", () => {
         outboxEntries: entries,
         me: alex,
         peerReadSeq: 3,
-        isOurs: (by) => by.kind !== "PARTICIPANT_KIND_VISITOR",
         isShownAsNotice: () => true,
       });
       const others = lines.filter((line) => line.kind !== "day");

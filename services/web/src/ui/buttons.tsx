@@ -1,4 +1,4 @@
-// Buttons that never submit their form.
+// Buttons that do not submit their form, unless their `type` says so.
 
 import type { ComponentProps, ComponentType } from "preact";
 

@@ -1,25 +1,17 @@
 // Keeps a scrolled view at its end when lines are added, a picture has loaded or the view's height
 // changes. Does nothing when the reader has scrolled up.
 
-import type { RefObject } from "preact";
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 
 /** A reader within this distance counts as being at the end. */
 const NEAR_END_PX = 80;
-
-interface ScrollToEndControls {
-  scrollContainer: RefObject<HTMLDivElement | null>;
-  onScroll(): void;
-  /** Stops following the end, because the reader wants to see earlier lines. */
-  stopFollowingEnd(): void;
-}
 
 const measureView = (view: Element) => ({
   top: view.scrollTop,
   area: view.clientWidth * view.clientHeight,
 });
 
-export function useScrollToEnd(): ScrollToEndControls {
+export function useScrollToEnd() {
   const view = useRef<HTMLDivElement>(null);
   const followsEnd = useRef(true);
   const last = useRef({ top: 0, area: 0 });
@@ -50,6 +42,7 @@ export function useScrollToEnd(): ScrollToEndControls {
         followsEnd.current = false;
       last.current = now;
     },
+    /** Call this when the reader wants to see earlier lines. */
     stopFollowingEnd() {
       followsEnd.current = false;
     },

@@ -27,7 +27,6 @@ function threadLines(view: Partial<ThreadContent>) {
     outboxEntries: [],
     me,
     peerReadSeq: 0,
-    isOurs: (by) => by.kind === "PARTICIPANT_KIND_VISITOR",
     isShownAsNotice: () => false,
     ...view,
   });

@@ -57,27 +57,21 @@ export interface ThreadContent {
   me: Participant;
   /** The seq up to which the other side has read. */
   peerReadSeq: number;
-  isOurs(by: Participant): boolean;
   /** Whether an event that is not a message gets a line. */
   isShownAsNotice(event: ConversationEvent): boolean;
 }
 
 const MAX_MESSAGE_GROUP_GAP_MS = 5 * 60_000;
 
+/** The lines that the staff sees. */
 export function createThreadLines(content: ThreadContent): ThreadLine[] {
-  const lines: ThreadLine[] = [];
-  for (const event of content.events) {
-    const line = createEventLine(event, content);
-    if (line) lines.push(line);
-  }
-  const confirmedMessageIds = new Set(content.events.map((event) => getClientMsgId(event)));
-  for (const entry of content.outboxEntries) {
-    const line = confirmedMessageIds.has(entry.id)
-      ? undefined
-      : createOutboxLine(entry, content.me);
-    if (line) lines.push(line);
-  }
-  return arrangeThreadLines(lines);
+  const { events, outboxEntries, me } = content;
+  const confirmedIds = new Set(events.map((event) => getMessageBody(event)?.clientMsgId));
+  const unconfirmed = outboxEntries.filter(({ id }) => !confirmedIds.has(id));
+  return arrangeThreadLines([
+    ...events.flatMap((event) => createEventLine(event, content) ?? []),
+    ...unconfirmed.flatMap((entry) => createOutboxLine(entry, me) ?? []),
+  ]);
 }
 
 /** Groups the messages of one writer, and puts a line before each day. */
@@ -88,11 +82,6 @@ export function arrangeThreadLines(lines: ThreadLine[]): ThreadLine[] {
 /** Such an activity gets no line, because the assistant's messages tell the same. */
 export function isAssistantStep({ activity }: ConversationEvent): boolean {
   return !!activity?.kind?.startsWith("assistant_");
-}
-
-/** The id that the sender gave to a message or note. */
-export function getClientMsgId(event: ConversationEvent): string | undefined {
-  return getMessageBody(event)?.clientMsgId;
 }
 
 function getMessageBody(event: ConversationEvent) {
@@ -113,7 +102,7 @@ function createEventLine(event: ConversationEvent, content: ThreadContent): Thre
     key: isOwn && body.clientMsgId ? `m${body.clientMsgId}` : key,
     timeMs,
     by,
-    ours: content.isOurs(by),
+    ours: by.kind !== "PARTICIPANT_KIND_VISITOR",
     messageKind: event.note ? "note" : event.whisper ? "whisper" : "message",
     text: body.text ?? "",
     attachments: event.message?.attachments ?? [],
@@ -137,11 +126,10 @@ function createOutboxLine(entry: OutboxEntry, me: Participant): MessageLine | un
     files = request.send.attachmentIds?.length ?? 0;
   } else if ("addNote" in request) text = request.addNote.text;
   else if ("whisper" in request) text = request.whisper.text;
-  else if ("start" in request) text = request.start.firstMessage?.text;
   if (text === undefined) return undefined;
   return {
     kind: "message",
-    key: `m${"start" in request ? request.start.firstMessage?.clientMsgId : entry.id}`,
+    key: `m${entry.id}`,
     timeMs: entry.createdAt,
     by: me,
     ours: true,

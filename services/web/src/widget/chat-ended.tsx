@@ -1,5 +1,6 @@
 // The next steps after a chat.
 
+import { Button } from "../ui/buttons";
 import type { ChatViewProps } from "./conversation-view";
 import { FieldError } from "./form-field";
 import { refusalText, useDelivery } from "./use-delivery";
@@ -13,23 +14,17 @@ export function ChatEndedView({ store, chat }: ChatViewProps) {
       <FieldError text={refusalText(reopening.refusal, texts)} />
       <div class="row">
         {wasServed(chat.state) && (
-          <button
-            type="button"
-            class="secondary"
-            onClick={() => reopening.isSending || watchReopening(chat.reopen())}
-          >
+          <Button onClick={() => reopening.isSending || watchReopening(chat.reopen())}>
             {texts.continueChat}
-          </button>
+          </Button>
         )}
         {!store.host.portal && (
-          <button
-            type="button"
-            class="secondary"
+          <Button
             // This button can appear under the second half of a double click on "Start chat".
             onClick={(event) => event.detail > 1 || store.desk.forgetChat()}
           >
             {texts.newChat}
-          </button>
+          </Button>
         )}
       </div>
     </div>

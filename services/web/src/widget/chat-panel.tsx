@@ -2,6 +2,7 @@
 // conversation.
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { Button } from "../ui/buttons";
 import { ChatEndedView } from "./chat-ended";
 import { ContactForm } from "./contact-form";
 import { type ChatViewProps, ConversationView } from "./conversation-view";
@@ -83,7 +84,7 @@ export function ChatPanel({ store }: { store: PanelStore }) {
           )}
         </p>
       )}
-      {(overloaded || store.showsConnectionWarning) && (
+      {(overloaded || store.connectionWarning.visible) && (
         <p class="connection-warning" role="status">
           <span class="spinner" />
           {overloaded ? texts.overloaded : texts.reconnecting}
@@ -179,9 +180,7 @@ function EndChatDialog({ texts, onAnswer }: { texts: WidgetTexts; onAnswer(yes: 
     <div class="panel-dialog" role="alertdialog" aria-label={texts.endChatQuestion}>
       <p>{texts.endChatQuestion}</p>
       <div class="row">
-        <button type="button" class="secondary" onClick={() => onAnswer(false)}>
-          {texts.endChatCancel}
-        </button>
+        <Button onClick={() => onAnswer(false)}>{texts.endChatCancel}</Button>
         <button ref={confirmButton} type="button" class="primary" onClick={() => onAnswer(true)}>
           {texts.endChat}
         </button>

@@ -6,17 +6,12 @@ import { AttachmentView } from "../ui/attachment-view";
 import { formatDay, formatTimeOfDay } from "../ui/format";
 import { MessageText } from "../ui/markdown-text";
 import { useScrollToEnd } from "../ui/scroll-to-end";
-import {
-  type DeliveryStatus,
-  isAssistantStep,
-  type MessageLine,
-  type ThreadLine,
-} from "../ui/thread-lines";
+import { isAssistantStep, type MessageLine, type ThreadLine } from "../ui/thread-lines";
 import type { PanelStore } from "./panel-store";
 import { OpenQuestion } from "./questions/open-question";
 import { createVisitorLines, findContactReason } from "./visitor-lines";
 import { expectedWaitText, staffName, visitorNoticeText } from "./visitor-notices";
-import { fillPlaceholders, type WidgetTexts } from "./widget-texts";
+import { fillPlaceholders } from "./widget-texts";
 
 export interface ChatViewProps {
   store: PanelStore;
@@ -113,6 +108,7 @@ function VisitorMessageMeta({ line, store }: { line: MessageLine; store: PanelSt
   const { texts, chat } = store;
   const { deliveryStatus, key } = line;
   if (!line.lastInGroup && deliveryStatus !== "failed" && deliveryStatus !== "waiting") return null;
+  const mark = deliveryStatus && DELIVERY_STATUS_ICONS[deliveryStatus];
   return (
     <p class="message-meta">
       {deliveryStatus === "failed" ? (
@@ -130,7 +126,16 @@ function VisitorMessageMeta({ line, store }: { line: MessageLine; store: PanelSt
           {formatTimeOfDay(line.timeMs, store.language)}
         </time>
       )}
-      {deliveryStatus && <VisitorDeliveryStatusIcon status={deliveryStatus} texts={texts} />}
+      {mark && (
+        <span
+          class="delivery-status"
+          data-delivery-status={deliveryStatus}
+          title={texts[mark.text]}
+        >
+          <mark.Icon />
+          <span class="visually-hidden">{texts[mark.text]}</span>
+        </span>
+      )}
     </p>
   );
 }
@@ -141,22 +146,6 @@ const DELIVERY_STATUS_ICONS = {
   read: { Icon: CheckCheckIcon, text: "statusRead" },
   failed: { Icon: CircleAlertIcon, text: "statusFailed" },
 } as const;
-
-function VisitorDeliveryStatusIcon({
-  status,
-  texts,
-}: {
-  status: DeliveryStatus;
-  texts: WidgetTexts;
-}) {
-  const { Icon, text } = DELIVERY_STATUS_ICONS[status];
-  return (
-    <span class="delivery-status" data-delivery-status={status} title={texts[text]}>
-      <Icon />
-      <span class="visually-hidden">{texts[text]}</span>
-    </span>
-  );
-}
 
 /** Shows no place in the queue while nobody serves the queue. */
 function QueuePositionNotice({ store, chat }: ChatViewProps) {

@@ -2,6 +2,7 @@
 // click, because a stranger may have sent their own link.
 
 import { useState } from "preact/hooks";
+import { Button } from "../ui/buttons";
 import type { PanelStore } from "./panel-store";
 
 export function CustomerLinkDialog({ store: { desk, texts } }: { store: PanelStore }) {
@@ -22,9 +23,7 @@ export function CustomerLinkDialog({ store: { desk, texts } }: { store: PanelSto
     <div class="panel-dialog">
       <p role="alert">{texts[step]}</p>
       <div class="row">
-        <button type="button" class="secondary" onClick={close}>
-          {outcome ? texts.done : texts.cancel}
-        </button>
+        <Button onClick={close}>{outcome ? texts.done : texts.cancel}</Button>
         {step === "joinQuestion" && (
           <button type="button" class="primary" onClick={join}>
             {texts.join}

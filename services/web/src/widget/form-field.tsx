@@ -1,5 +1,7 @@
 // A labelled field with its error. Each field takes its direction from its first strong letter.
 
+import { SendHorizontalIcon } from "lucide-preact";
+import { IconButton } from "../ui/buttons";
 import type { PanelStore } from "./panel-store";
 import { fillCount } from "./widget-texts";
 
@@ -56,6 +58,18 @@ export function FormField({
       </label>
       <FieldError text={error} />
     </div>
+  );
+}
+
+export function SendButton(props: { label: string; disabled: boolean }) {
+  return (
+    <IconButton
+      type="submit"
+      class="send-button"
+      part="button"
+      Icon={SendHorizontalIcon}
+      {...props}
+    />
   );
 }
 

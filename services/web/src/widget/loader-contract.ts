@@ -116,19 +116,7 @@ export interface WidgetAppModule {
 }
 
 /** The loader, as the code for invitations sees it. */
-export interface InviterHost
-  extends Pick<
-    WidgetHost,
-    | "baseUrl"
-    | "siteKey"
-    | "isOpen"
-    | "siteDocument"
-    | "preview"
-    | "visits"
-    | "addStyles"
-    | "launcher"
-    | "open"
-  > {
+export interface InviterHost extends WidgetHost {
   /** Whether the panel or a chat is open, or a message is unread. */
   readonly isInUse: boolean;
   /** The language tags of the page and the browser, the most wanted one first. */

@@ -2,7 +2,8 @@
 
 import { ChevronDownIcon, ChevronLeftIcon, EllipsisIcon, MessageCircleIcon } from "lucide-preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { Avatar } from "../ui/avatar";
+import { IconButton } from "../ui/buttons";
+import { initials } from "../ui/format";
 import { saveBlob } from "../ui/save-blob";
 import type { ChatViewProps } from "./conversation-view";
 import type { PanelStore } from "./panel-store";
@@ -25,19 +26,18 @@ export function PanelHeader({ store, showDialog }: MenuProps) {
     <div class="panel-header" part="header">
       {portal && <h1 class="visually-hidden">{portal.siteTitle || texts.chatTitle}</h1>}
       {chat && !portal && !store.isChatLive && !store.shownArticle && (
-        <button
-          type="button"
+        <IconButton
           class="icon-button back-button"
+          Icon={ChevronLeftIcon}
+          label={texts.backToHome}
           onClick={() => store.showHome()}
-          aria-label={texts.backToHome}
-          title={texts.backToHome}
-        >
-          <ChevronLeftIcon />
-        </button>
+        />
       )}
       {agent?.name ? (
         <Picture class="avatar" url={store.findAgentPictureUrl(agent)}>
-          <Avatar name={agent.name} />
+          <span class="avatar" aria-hidden="true">
+            {initials(agent.name)}
+          </span>
         </Picture>
       ) : (
         <Picture class="logo" url={store.findImageUrl("logo")}>
@@ -47,7 +47,7 @@ export function PanelHeader({ store, showDialog }: MenuProps) {
         </Picture>
       )}
       <div class="panel-title">
-        <h2>{agent?.name || portal?.siteTitle || texts.chatTitle}</h2>
+        <h2 class="truncated">{agent?.name || portal?.siteTitle || texts.chatTitle}</h2>
         {agent && phase === "assigned" && (
           <p class="online-status">{isBot ? texts.botLabel : texts.agentOnline}</p>
         )}
@@ -56,15 +56,11 @@ export function PanelHeader({ store, showDialog }: MenuProps) {
         <ChatMenu store={store} chat={chat} showDialog={showDialog} />
       )}
       {!portal && (
-        <button
-          type="button"
-          class="icon-button"
+        <IconButton
+          Icon={ChevronDownIcon}
+          label={texts.closeChat}
           onClick={() => store.host.close()}
-          aria-label={texts.closeChat}
-          title={texts.closeChat}
-        >
-          <ChevronDownIcon />
-        </button>
+        />
       )}
     </div>
   );
@@ -111,19 +107,15 @@ function ChatMenu({ store, chat, showDialog }: ChatViewProps & MenuProps) {
   };
   return (
     <div ref={menu} class="chat-menu">
-      <button
+      <IconButton
         ref={toggle}
-        type="button"
-        class="icon-button"
-        aria-label={texts.chatOptions}
-        title={texts.chatOptions}
+        Icon={EllipsisIcon}
+        label={texts.chatOptions}
         aria-expanded={isOpen}
         onClick={() => setOpen(!isOpen)}
-      >
-        <EllipsisIcon />
-      </button>
+      />
       {isOpen && (
-        <div class="menu-items">
+        <div class="menu-items popup">
           <button type="button" onClick={() => choose(() => store.toggleMuted())}>
             {store.isMuted ? texts.turnSoundOn : texts.turnSoundOff}
           </button>

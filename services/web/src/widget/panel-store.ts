@@ -2,14 +2,12 @@
 // nothing.
 
 import {
-  type Attachment,
   type Chat,
   Frontdesk,
   hasOpenChat,
   type Message,
   type Participant,
   Refused,
-  type UploadOptions,
 } from "@frontdesk/client";
 import { methods } from "@frontdesk/client/api";
 import { ConnectionWarning } from "../ui/connection-warning";
@@ -36,7 +34,7 @@ export class PanelStore extends ObservableStore {
   readonly desk: Frontdesk;
   readonly uploads: UploadList;
   readonly #storage: SiteStorage;
-  readonly #connectionWarning = new ConnectionWarning(CONNECTION_WARNING_DELAY_MS, () =>
+  readonly connectionWarning = new ConnectionWarning(CONNECTION_WARNING_DELAY_MS, () =>
     this.notifyChange(),
   );
   readonly #unsubscribeFromClient: () => void;
@@ -80,7 +78,7 @@ export class PanelStore extends ObservableStore {
       program: PROGRAM,
     });
     this.uploads = new UploadList(
-      (file, options) => this.#uploadFile(file, options),
+      (file, options) => this.chat?.upload(file, options) ?? Promise.reject(new Error("no chat")),
       () => this.notifyChange(),
       () => this.desk.state.welcome,
     );
@@ -109,11 +107,6 @@ export class PanelStore extends ObservableStore {
   /** By the server's clock: the computer's may be wrong. */
   get nowMs(): number {
     return this.desk.serverTimeMs();
-  }
-
-  /** Whether the connection has been lost for long enough to show a message. */
-  get showsConnectionWarning(): boolean {
-    return this.#connectionWarning.visible;
   }
 
   /** The name from the customer's JWT. */
@@ -324,11 +317,7 @@ export class PanelStore extends ObservableStore {
     this.#unsubscribeFromClient();
     this.uploads.removeAllUploads();
     this.desk.close();
-    this.#connectionWarning.hide();
-  }
-
-  #uploadFile(file: File, options: UploadOptions): Promise<Attachment> {
-    return this.chat?.upload(file, options) ?? Promise.reject(new Error("no chat"));
+    this.connectionWarning.hide();
   }
 
   #returnToForm(text: string): void {
@@ -362,8 +351,8 @@ export class PanelStore extends ObservableStore {
     this.#knowsPerson ||= ready;
     if (ready && owner !== this.#draftOwner) this.#restoreDraft(owner);
     if (connection === "connecting" || connection === "waiting")
-      this.#connectionWarning.showAfterDelay();
-    else this.#connectionWarning.hide();
+      this.connectionWarning.showAfterDelay();
+    else this.connectionWarning.hide();
     if (chat !== this.chat) {
       this.#unsubscribeFromChat?.();
       this.#unsubscribeFromChat = chat?.subscribe(() => {

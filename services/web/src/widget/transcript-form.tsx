@@ -1,6 +1,7 @@
 // Asks for the address to which the site mails the transcript.
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { Button } from "../ui/buttons";
 import type { ChatViewProps } from "./conversation-view";
 import { EMAIL_PATTERN, FieldError, FormField } from "./form-field";
 import { refusalText, useDelivery } from "./use-delivery";
@@ -46,11 +47,7 @@ export function TranscriptForm({ store, chat, onDone }: ChatViewProps & { onDone
       )}
       <FieldError text={refusalText(delivery.refusal, texts, texts.emailInvalid)} />
       <div class="row">
-        {!isSent && (
-          <button type="button" class="secondary" onClick={onDone}>
-            {texts.cancel}
-          </button>
-        )}
+        {!isSent && <Button onClick={onDone}>{texts.cancel}</Button>}
         <button type="submit" class="primary">
           {isSent ? texts.done : texts.sendContactDetails}
         </button>

@@ -1,14 +1,14 @@
 // The visitor's text field. Enter sends and Shift+Enter inserts a line break. Files can be chosen,
 // pasted or dropped.
 
-import { MicIcon, SendHorizontalIcon } from "lucide-preact";
+import { MicIcon } from "lucide-preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { IconButton } from "../ui/buttons";
 import { EmojiPicker } from "../ui/emoji-picker";
 import { FilePicker, UploadListView, type UploadTexts } from "../ui/file-upload";
 import { countExcessCharacters } from "../ui/text-limit";
 import type { ChatViewProps } from "./conversation-view";
-import { directionOfField, excessText, FieldError } from "./form-field";
+import { directionOfField, excessText, FieldError, SendButton } from "./form-field";
 import type { PanelStore } from "./panel-store";
 import { canRecord, type RecordingEnd, VoiceRecorder } from "./voice-recorder";
 import { fillPlaceholders } from "./widget-texts";
@@ -83,10 +83,7 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
           placeholder={dropping ? texts.dropFiles : texts.writeMessage}
           value={draft}
           onInput={({ currentTarget }) => handleInput(currentTarget.value)}
-          onKeyDown={(event) => {
-            // Enter also selects a word in an input method. That must not send the message.
-            if (event.key === "Enter" && !event.shiftKey) send(event);
-          }}
+          onKeyDown={(event) => event.key === "Enter" && !event.shiftKey && send(event)}
           onPaste={(event) => addFiles(event.clipboardData?.files)}
         />
         {!hasContent && canRecord(store) && (
@@ -97,16 +94,7 @@ export function VisitorComposer({ store, chat }: ChatViewProps) {
             onClick={({ detail }) => detail < 2 && setVoice("recording")}
           />
         )}
-        <button
-          type="submit"
-          class="send-button"
-          part="button"
-          disabled={!canSend}
-          aria-label={texts.send}
-          title={texts.send}
-        >
-          <SendHorizontalIcon />
-        </button>
+        <SendButton label={texts.send} disabled={!canSend} />
       </div>
       <FieldError text={voice === "refused" ? texts.microphoneRefused : error} />
       {sharesTyping && (

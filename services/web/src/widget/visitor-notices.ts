@@ -37,9 +37,8 @@ export function visitorNoticeText(
   const nameOf = (participant: Participant | undefined) => ({
     name: staffName(participant, texts),
   });
-  if (event.assigned) return fillPlaceholders(texts.agentJoined, nameOf(event.assigned.agent));
-  if (event.guestJoined)
-    return fillPlaceholders(texts.agentJoined, nameOf(event.guestJoined.agent));
+  const joined = event.assigned ?? event.guestJoined;
+  if (joined) return fillPlaceholders(texts.agentJoined, nameOf(joined.agent));
   if (event.guestLeft) return fillPlaceholders(texts.agentLeft, nameOf(event.guestLeft.agent));
   if (event.released) {
     const { agent, reason, nextAgentName } = event.released;

@@ -3,6 +3,7 @@
 import { type HelpArticle, methods } from "@frontdesk/client/api";
 import { ChevronLeftIcon } from "lucide-preact";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { Button } from "../../ui/buttons";
 import type { PanelStore } from "../panel-store";
 import { postAnonymously } from "../post-anonymously";
 import { fillCount } from "../widget-texts";
@@ -42,12 +43,8 @@ export function ArticleReader({ store, name }: { store: PanelStore; name: Articl
             </div>
             <div class="row" role="status">
               <p>{hasVoted ? texts.ratingThanks : texts.helpQuestion}</p>
-              {!hasVoted &&
-                (["HELPED", "DID_NOT_HELP"] as const).map((outcome) => (
-                  <button key={outcome} type="button" class="secondary" onClick={vote(outcome)}>
-                    {outcome === "HELPED" ? texts.helpYes : texts.helpNo}
-                  </button>
-                ))}
+              {!hasVoted && <Button onClick={vote("HELPED")}>{texts.helpYes}</Button>}
+              {!hasVoted && <Button onClick={vote("DID_NOT_HELP")}>{texts.helpNo}</Button>}
             </div>
           </>
         ) : article ? (

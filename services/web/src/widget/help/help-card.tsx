@@ -1,9 +1,9 @@
 // The card of the home screen that searches articles. Without a search it has those for the page.
 
 import { type HelpArticle, methods } from "@frontdesk/client/api";
-import { ChevronRightIcon } from "lucide-preact";
 import { useEffect, useState } from "preact/hooks";
 import { SEARCH_DELAY_MS, SEARCH_FINISHED_MS } from "../../help/search-times";
+import { HomeRow } from "../home/home-row";
 import type { PanelStore } from "../panel-store";
 import { postAnonymously } from "../post-anonymously";
 
@@ -52,18 +52,10 @@ export function HelpCard({ store }: { store: PanelStore }) {
       <div aria-live="polite">
         {found?.notice && <small class="help-notice">{found.notice}</small>}
         {found?.articles.map(({ slug = "", title, excerpt }) => (
-          <button
-            key={slug}
-            type="button"
-            class="home-row"
-            onClick={() => store.showArticle({ slug, language })}
-          >
-            <span>
-              <bdi>{title}</bdi>
-              <small class="truncated">{excerpt}</small>
-            </span>
-            <ChevronRightIcon />
-          </button>
+          <HomeRow key={slug} onClick={() => store.showArticle({ slug, language })}>
+            <bdi>{title}</bdi>
+            <small class="truncated">{excerpt}</small>
+          </HomeRow>
         ))}
       </div>
     </div>

@@ -3,7 +3,6 @@
 
 import type { ConversationState } from "@frontdesk/client";
 import type { WidgetHome } from "@frontdesk/client/api";
-import { ChevronRightIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { formatDay, formatTimeOfDay, initials } from "../../ui/format";
 import { HelpCard } from "../help/help-card";
@@ -13,6 +12,7 @@ import { SiteMessage } from "../questions/open-question";
 import { availabilityTexts } from "../visitor-notices";
 import { fillPlaceholders } from "../widget-texts";
 import { useEarlierChats, useWidgetHome } from "./home-content";
+import { HomeRow } from "./home-row";
 import { StartForm } from "./start-form";
 
 const FOLDED_CHAT_COUNT = 2;
@@ -41,17 +41,9 @@ export function HomeScreen({ store }: { store: PanelStore }) {
         <div class="home-card" part="card">
           <h4>{texts.commonQuestions}</h4>
           {home.quickReplies.map((label) => (
-            <button
-              key={label}
-              type="button"
-              class="home-row"
-              onClick={() => chooseQuickReply(label)}
-            >
-              <span>
-                <bdi>{label}</bdi>
-              </span>
-              <ChevronRightIcon />
-            </button>
+            <HomeRow key={label} onClick={() => chooseQuickReply(label)}>
+              <bdi>{label}</bdi>
+            </HomeRow>
           ))}
         </div>
       )}
@@ -96,16 +88,13 @@ function EarlierChatsCard({ store, chats }: { store: PanelStore; chats: Conversa
       <h4>{texts.earlierChats}</h4>
       {(showsAll ? chats : chats.slice(0, FOLDED_CHAT_COUNT)).map(
         ({ conversationId: id, preview, startedAt = "", customerState }) => (
-          <button key={id} type="button" class="home-row" onClick={() => store.openChat(id)}>
-            <span>
-              <bdi class="truncated">{preview || texts.messageFromTeam}</bdi>
-              <small data-state={customerState}>
-                {formatStart(Date.parse(startedAt) || nowMs)}
-                {customerState && ` · ${texts[STATE_TEXT_KEYS[customerState]]}`}
-              </small>
-            </span>
-            <ChevronRightIcon />
-          </button>
+          <HomeRow key={id} onClick={() => store.openChat(id)}>
+            <bdi class="truncated">{preview || texts.messageFromTeam}</bdi>
+            <small data-state={customerState}>
+              {formatStart(Date.parse(startedAt) || nowMs)}
+              {customerState && ` · ${texts[STATE_TEXT_KEYS[customerState]]}`}
+            </small>
+          </HomeRow>
         ),
       )}
     </div>

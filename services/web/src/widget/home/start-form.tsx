@@ -2,12 +2,11 @@
 // itself, because the browser's messages are not in the page's language.
 
 import type { ConsentText } from "@frontdesk/client";
-import { SendHorizontalIcon } from "lucide-preact";
 import type { ComponentChildren } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { parseWebAddress } from "../../ui/links";
 import { countExcessCharacters } from "../../ui/text-limit";
-import { directionOfField, excessText, FieldError, FormField } from "../form-field";
+import { directionOfField, excessText, FieldError, FormField, SendButton } from "../form-field";
 import type { PanelStore } from "../panel-store";
 import { refusalText } from "../use-delivery";
 import { chooseTranslation } from "../widget-texts";
@@ -111,16 +110,7 @@ function FirstMessageField({ store, isValid, canStart, submit }: FirstMessagePro
         onInput={({ currentTarget }) => store.setDraft(currentTarget.value)}
         onKeyDown={(event) => event.key === "Enter" && !event.shiftKey && submit(event)}
       />
-      <button
-        type="submit"
-        class="send-button"
-        part="button"
-        disabled={!canStart}
-        aria-label={texts.startChat}
-        title={texts.startChat}
-      >
-        <SendHorizontalIcon />
-      </button>
+      <SendButton label={texts.startChat} disabled={!canStart} />
     </div>
   );
 }

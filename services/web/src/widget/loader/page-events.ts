@@ -1,4 +1,4 @@
-// The page's listeners, and the reports of its mistakes in the browser's console.
+// The page's listeners for the events of the widget.
 
 import type { PageEvents } from "../loader-contract";
 
@@ -37,10 +37,5 @@ export class PageEventEmitter {
       for (const listener of this.#listeners.get(name) ?? [])
         queueMicrotask(() => listener(detail));
     });
-  }
-
-  reportProblem(code: string, message: string): void {
-    console.error(`Frontdesk: ${message}`);
-    this.emit("error", { code, message });
   }
 }

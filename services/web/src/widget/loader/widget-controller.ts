@@ -26,7 +26,7 @@ import { type ElementState, WidgetElement } from "./widget-element";
 /** After this time the launcher appears in its default colour. */
 const MAX_DOCUMENT_WAIT_MS = 1_500;
 
-export class WidgetController implements WidgetHost, InviterHost {
+export class WidgetController implements InviterHost {
   readonly baseUrl: string;
   readonly siteKey: string;
   readonly events = new PageEventEmitter();
@@ -226,7 +226,8 @@ export class WidgetController implements WidgetHost, InviterHost {
   }
 
   reportProblem(code: string, message: string): void {
-    this.events.reportProblem(code, message);
+    console.error(`Frontdesk: ${message}`);
+    this.emit("error", { code, message });
   }
 
   // ---- Calls of the inviter ------------------------------------------------

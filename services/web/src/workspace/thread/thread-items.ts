@@ -41,7 +41,6 @@ export function createThreadItems(
           : [],
       me,
       peerReadSeq: chat.visitorReadSeq,
-      isOurs: (by) => by.kind !== "PARTICIPANT_KIND_VISITOR",
       isShownAsNotice: (event) =>
         (index === 0 || standsOut(event)) && isShownAsNotice(event, chat.findEvent(event.seq - 1)),
     }).flatMap((line) => (line.kind === "day" ? [] : { ...line, key: chat.id + line.key })),
