@@ -122,6 +122,8 @@ impl DialogueReplay {
         let expected = lines.iter().map(String::as_str).zip(SIDES.into_iter().cycle());
         assert_eq!(spoken_lines(events), Vec::from_iter(expected));
         assert!(events.iter().map(|event| event.seq).eq(1..=events.len() as u32), "{events:?}");
+        let has_internal = events.iter().any(|event| event.audience() == Audience::Internal);
+        assert!(has_internal, "{id} has nothing to hide from its visitor");
         let acknowledged = self.acknowledged.borrow();
         for (sent, line) in acknowledged.iter().filter(|(sent, _)| sent.conversation_id == id) {
             let event = &events[sent.seq as usize - 1];

@@ -37,6 +37,7 @@ async fn cluster_is_upgraded_rolled_back_and_upgraded_under_load() {
         replace_processes(&cluster, |process| process.kind == "presence").await;
         cluster.gateway(0).apply_document(change);
     }
+    assert!(has_rows(&cluster, "events OFFSET 60"), "an upgrade without chats proves nothing");
     assert!(has_rows(&cluster, "pg_tables WHERE tablename = 'next_format'"));
 
     install_program("new");

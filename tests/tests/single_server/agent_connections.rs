@@ -71,8 +71,9 @@ async fn accepting_an_offer_on_two_devices_assigns_once() {
     for state in [first, second] {
         assert_eq!(state.phase(), ConversationPhase::Assigned);
     }
-    let load = desktop.set_status(AgentStatus::Online).await.used_slots;
-    assert_eq!(load, 1, "one conversation must use one slot");
+    let agent = desktop.set_status(AgentStatus::Online).await;
+    assert_eq!(agent.used_slots, 1, "one conversation must use one slot");
+    assert_eq!(agent.connection_count, 2);
     desktop.send_message(&id, "Hi").await;
     phone.wait_for_message("Hi").await;
     visitor.wait_for_message("Hi").await;
