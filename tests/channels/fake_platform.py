@@ -10,7 +10,7 @@ import threading
 import time
 import traceback
 from collections import defaultdict
-from contextlib import suppress
+from contextlib import closing, suppress
 from dataclasses import dataclass, field
 from email.parser import BytesParser
 from email.policy import HTTP
@@ -110,13 +110,10 @@ def send_request(url, request):
     address = urlsplit(url)
     query = "&".join(filter(None, [address.query, urlencode(request.query)]))
     target = address.path + request.path + (f"?{query}" if query else "")
-    connection = HTTPConnection(address.netloc, timeout=30)
-    try:
+    with closing(HTTPConnection(address.netloc, timeout=30)) as connection:
         connection.request(request.method, target, request.body or None, request.headers)
         answer = connection.getresponse()
         return Response(answer.read(), answer.status, answer.headers)
-    finally:
-        connection.close()
 
 
 class Refusal(Exception):
@@ -261,10 +258,8 @@ class PlatformHandler(BaseHTTPRequestHandler):
     def write_response(self, response):
         body, headers = response.body, response.headers
         if not isinstance(body, bytes):
-            body, headers = (
-                json.dumps(body).encode(),
-                {"Content-Type": "application/json"} | headers,
-            )
+            body = json.dumps(body).encode()
+            headers = {"Content-Type": "application/json"} | headers
         self.send_response_only(response.status)
         for name, value in (headers | {"Content-Length": len(body)}).items():
             self.send_header(name, value)

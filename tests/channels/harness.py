@@ -218,6 +218,9 @@ class Customer:
     def wait_for_text(self, text):
         return self.wait_until(lambda: self.find_message(text))
 
+    def wait_for_files(self):
+        return self.wait_until(lambda: self.messages()[-1].get("attachments"))
+
     def deliveries(self, seq):
         activities = [event.get("activity", {}) for event in self.events()]
         reports = [one.get("data") for one in activities if one.get("kind") == "delivery"]

@@ -51,9 +51,8 @@ class Visitor:
 
     def wait_for(self, text):
         """The last event whose JSON has the text."""
-        return wait_until(lambda: [e for e in self.events() if text in json.dumps(e)], self.events)[
-            -1
-        ]
+        found = wait_until(lambda: [e for e in self.events() if text in json.dumps(e)], self.events)
+        return found[-1]
 
     def choose(self, value):
         answer = {"askSeq": self.wait_for('"ask": {')["seq"], "value": value}

@@ -118,7 +118,7 @@ def test_unknown_kind_becomes_a_placeholder(channel):
 def test_files_travel_both_ways(channel):
     customer = channel.new_customer()
     customer.write(file=File(PICTURE))
-    [stored] = customer.wait_until(lambda: customer.messages()[-1].get("attachments"))
+    [stored] = customer.wait_for_files()
     assert channel.frontdesk.send("GET", f"/v1/attachments/{stored['id']}").body == PICTURE
     for file in [File(PICTURE), File(b"%PDF-1.4 bill", "Größe.pdf", "application/pdf")]:
         customer.wait_for_delivery(customer.reply("", file), "sent")

@@ -21,7 +21,7 @@ def test_slow_file_follows_its_text_and_is_removed_with_it(connect):
     message = customer.write("My sofa", file=File(PICTURE))
     assert customer.texts()[-1] == "My sofa\n[photo.png]"
     release.set()
-    [file] = customer.wait_until(lambda: customer.messages()[-1].get("attachments"))
+    [file] = customer.wait_for_files()
     removal = {"type": "removal", "sender": customer.sender, "id": message.number}
     customer.channel.deliver(customer.platform.build_items(removal))
     assert customer.frontdesk.send("GET", f"/v1/attachments/{file['id']}").status == 404

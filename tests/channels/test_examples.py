@@ -124,11 +124,7 @@ def test_weibo_example_carries_private_messages(connect):
     body = json.dumps({"type": "text", "sender_id": 42, "text": "你好 & hello"}).encode()
     with run_example("weibo.py", channel := connect(Weibo)) as send:
         assert send(query=old | {"echostr": "dnPdpTZz85"}, method="GET").body == b"dnPdpTZz85"
-        for query, status in [
-            (old, 403),
-            (fresh | {"nonce": "8"}, 403),
-            (fresh, 200),
-            (fresh, 200),
-        ]:
+        forged = fresh | {"nonce": "8"}
+        for query, status in [(old, 403), (forged, 403), (fresh, 200), (fresh, 200)]:
             assert send(body, query=query).status == status
         check_conversation(channel)

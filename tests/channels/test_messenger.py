@@ -88,7 +88,7 @@ def test_batch_with_a_reaction_a_story_and_an_edit_is_shown_as_text(connect):
 def test_unsent_picture_disappears_with_its_file(connect, frontdesk):
     customer = connect(Instagram).new_customer()
     picture = customer.write("Private", file=File(PICTURE))
-    [file] = customer.wait_until(lambda: customer.messages()[-1].get("attachments"))
+    [file] = customer.wait_for_files()
     notify(customer, message={"mid": f"m_{picture.number}", "is_deleted": True})
     wait_until(lambda: frontdesk.send("GET", f"/v1/attachments/{file['id']}").status == 404)
     customer.channel.deliver(customer.platform.build_request(picture))

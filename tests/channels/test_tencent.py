@@ -19,7 +19,7 @@ def test_expired_access_token_is_renewed_without_a_delay(connect, platform):
     assert "delayed" not in str(customer.deliveries(seq))
     customer.platform.token_suffix = "-3"
     customer.write(file=File(PICTURE))
-    customer.wait_until(lambda: customer.messages()[-1].get("attachments"))
+    customer.wait_for_files()
 
 
 def test_wechat_takes_a_key_with_stray_bits_and_reports_a_short_one(connect):
@@ -52,7 +52,7 @@ def test_wechat_shows_places_links_and_videos_but_not_followers(connect):
         xml = customer.platform.build_xml(Incoming(customer.sender), **fields)
         assert customer.channel.post(customer.platform.encrypt(xml)).body == b"success"
     assert customer.texts()[1:3] == ["广州\n23.1, 113.3", "Sofa\nhttps://shop.example/?a&b"]
-    [stored] = customer.wait_until(lambda: customer.messages()[-1].get("attachments"))
+    [stored] = customer.wait_for_files()
     assert customer.frontdesk.send("GET", f"/v1/attachments/{stored['id']}").body == video.content
 
 

@@ -46,7 +46,7 @@ def test_messages_without_a_webhook_are_fetched_after_a_restart(connect, frontde
     old = Incoming(CALLER, "Before the channel", at=int(time.time()) - 60)
     customer.platform.listed = [Incoming(CALLER, "New"), customer.greeting, picture, old]
     frontdesk.restart()
-    customer.wait_until(lambda: customer.messages()[-1].get("attachments"))
+    customer.wait_for_files()
     assert [text.split()[0] for text in customer.texts() if text] == ["Hello", "New", "Photo"]
 
 
@@ -85,16 +85,10 @@ def test_unanswered_call_becomes_a_voice_message(connect):
     assert canonicalize(ring(channel)) == canonicalize(str(expected))
     assert "<Hangup" in ring(channel, action)
     url = channel.platform.add_file(File(b"ID3\x04" + bytes(99), media_type="audio/mpeg")).url
-    ring(
-        channel,
-        callback,
-        From="",
-        RecordingStatus="completed",
-        RecordingSid="RE1",
-        RecordingUrl=url,
-    )
+    recording = {"RecordingStatus": "completed", "RecordingSid": "RE1", "RecordingUrl": url}
+    ring(channel, callback, From="", **recording)
     customer = channel.find_customer(CALLER, "[Missed call]")
-    [file] = customer.wait_until(lambda: customer.messages()[-1].get("attachments"))
+    [file] = customer.wait_for_files()
     assert "audio/mpeg" in file.values() and customer.texts().count("[Missed call]") == 1
 
 

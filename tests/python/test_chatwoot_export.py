@@ -27,11 +27,8 @@ async def test_chatwoot_history_is_imported(frontdesk, tmp_path):
     question, picture, note, reply = mail["messages"]
     assert question == {"at": "2025-03-01T09:01:00Z", "text": "My cup is broken"}
     assert picture["text"].endswith("cup.jpg")
-    assert (note["note"], reply["agent"]["email"], mail["rating"]) == (
-        True,
-        "agent@demo.example",
-        4,
-    )
+    assert note["note"] is True
+    assert (reply["agent"]["email"], mail["rating"]) == ("agent@demo.example", 4)
     assert "externalId" not in chat["customer"]
     (tmp_path / "history.jsonl").write_bytes(lines)
     assert "imported: 2" in frontdesk.ctl("import", "-f", tmp_path / "history.jsonl")

@@ -4,7 +4,6 @@ That library is from 2019, and knows neither Instagram nor `metadata`.
 """
 
 import time
-from types import MappingProxyType
 from unittest.mock import Mock
 
 from fake_platform import Refusal, Response, Sent, new_secret
@@ -25,14 +24,10 @@ class Messenger(Meta):
     kind = "messenger"
     webhook_object = "page"
     max_text = 2000
-    error_codes = MappingProxyType(
-        {
-            "token": (190, 460),
-            "rate": (613, 0),
-            "unreachable": (551, 1545041),
-            "window": (10, 2018278),
-        }
-    )
+
+    def error_codes(self):
+        limits = {"rate": (613, 0), "window": (10, 2018278)}
+        return limits | {"token": (190, 460), "unreachable": (551, 1545041)}
 
     def sign_events(self, *events):
         entry = {"id": "1000", "messaging": events}
@@ -82,13 +77,15 @@ class Instagram(Messenger):
     webhook_object = "instagram"
     max_text = 1000
     counts_bytes = True
-    error_codes = Messenger.error_codes | {"window": (10, 2534022), "unreachable": (100, 2534014)}
     token_seconds = 60 * DAY
 
     def __init__(self):
         super().__init__()
         # For each renewed token, the one that the administrator had entered.
         self.renewals = {}
+
+    def error_codes(self):
+        return super().error_codes() | {"window": (10, 2534022), "unreachable": (100, 2534014)}
 
     def check_token(self, token):
         super().check_token(self.renewals.get(token, token))

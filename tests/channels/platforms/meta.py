@@ -37,6 +37,6 @@ class Meta(Platform):
         self.check_token(request.headers["authorization"].removeprefix("Bearer "))
 
     def refuse(self, reason):
-        code, subcode = self.error_codes[reason]
+        code, subcode = self.error_codes()[reason]
         error = {"message": REFUSAL_TEXT, "code": code, "error_subcode": subcode}
         return Response({"error": error}, 400)

@@ -2,7 +2,6 @@
 
 import json
 import time
-from types import MappingProxyType
 
 import httpx
 import pywa
@@ -24,25 +23,22 @@ def build_change(sender, number_id=NUMBER_ID, **lists):
 
 def build_event(sender, kind, content, number=None, at=None):
     event = {"id": f"wamid.{number or next_number()}", "timestamp": str(at or int(time.time()))}
-    return event | {
-        "from_user_id" if "." in sender else "from": sender,
-        "type": kind,
-        kind: content,
-    }
+    sender_field = "from_user_id" if "." in sender else "from"
+    return event | {sender_field: sender, "type": kind, kind: content}
 
 
 class WhatsApp(Meta):
     kind = "whatsapp"
     max_text = 4096
-    error_codes = MappingProxyType(
-        {
+    templates = ()
+
+    def error_codes(self):
+        return {
             "token": (errors.ExpiredAccessToken.__error_codes__[0], 463),
             "rate": (errors.RateLimitHit.__error_codes__[0], 0),
             "unreachable": (errors.MessageUndeliverable.__error_codes__[0], 0),
             "window": (errors.ReEngagementMessage.__error_codes__[0], 0),
         }
-    )
-    templates = ()
 
     def settings(self):
         ids = {"phone_number_id": NUMBER_ID, "business_account_id": ACCOUNT_ID}

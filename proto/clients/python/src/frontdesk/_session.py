@@ -88,11 +88,6 @@ class Session:
     def server_time(self) -> datetime:
         return self.connection.server_time() if self.connection else datetime.now(UTC)
 
-    def start(self) -> None:
-        if not self._is_started:
-            self._is_started = True
-            self.spawn(self._stay_connected())
-
     def spawn(self, work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
         """Runs work until it returns or the session ends."""
         task = asyncio.create_task(work)
@@ -109,7 +104,9 @@ class Session:
             await self.connection.close()
 
     async def wait_for_connection(self) -> Connection:
-        self.start()
+        if not self._is_started:
+            self._is_started = True
+            self.spawn(self._stay_connected())
         await self._changed.wait_until(lambda: self.end or self.is_connected)
         if self.end:
             raise self.end

@@ -57,33 +57,23 @@ impl ClientSession {
             }
         };
         let Some(open) = &mut self.connection else { return false };
-        match open.halves.receiver.poll_receive_batch(cx) {
-            Poll::Pending => match write_failure {
-                Some(ended) => {
-                    self.handle_disconnect(&ended);
-                    true
-                }
-                None => false,
-            },
-            Poll::Ready(Ok(batch)) => {
+        match (open.halves.receiver.poll_receive_batch(cx), write_failure) {
+            (Poll::Ready(Ok(batch)), _) => {
                 self.last_received_at = Instant::now();
                 self.handle_server_batch(batch);
-                true
             }
-            Poll::Ready(Err(ended)) => {
-                self.handle_disconnect(&ended);
-                true
-            }
+            (Poll::Ready(Err(end)), _) | (Poll::Pending, Some(end)) => self.handle_disconnect(&end),
+            (Poll::Pending, None) => return false,
         }
+        true
     }
 
     /// Writes as much as the network takes, many frames in a batch.
     fn write_outgoing_items(&mut self, cx: &mut Context<'_>) -> Result<(), ClientSessionError> {
         let Some(open) = &mut self.connection else { return Ok(()) };
         while !self.outgoing_items.is_empty() {
-            match open.halves.sender.poll_ready(cx)? {
-                Poll::Ready(()) => {}
-                Poll::Pending => return Ok(()),
+            if open.halves.sender.poll_ready(cx)?.is_pending() {
+                return Ok(());
             }
             let mut packer = BatchPacker::new(self.settings.transport, self.batch_limits);
             while let Some(next) = self.outgoing_items.front() {

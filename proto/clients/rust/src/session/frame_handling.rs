@@ -10,9 +10,7 @@ use crate::{duration_from_proto, timestamp_from_proto};
 use frontdesk_schema::protobuf_time::ProtoTimestamp;
 use frontdesk_schema::v1::client_frame::Request;
 use frontdesk_schema::v1::server_frame::Frame;
-use frontdesk_schema::v1::{
-    Error, ErrorCode, EventPush, Pong, ServerBatch, ServerFrame, TokenRefreshed, Welcome,
-};
+use frontdesk_schema::v1::{Error, ErrorCode, EventPush, Pong, ServerBatch, ServerFrame, Welcome};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -54,21 +52,20 @@ impl ClientSession {
         None
     }
 
-    fn handle_welcome(&mut self, welcome_frame: Box<Welcome>) {
-        let (bytes, frames) =
-            (welcome_frame.max_batch_bytes as usize, welcome_frame.max_batch_frames as usize);
+    fn handle_welcome(&mut self, welcome: Box<Welcome>) {
+        let (bytes, frames) = (welcome.max_batch_bytes as usize, welcome.max_batch_frames as usize);
         if bytes > 0 && frames > 0 {
             self.batch_limits = BatchLimits { max_bytes: bytes, max_frames: frames };
         }
-        if let Some(interval) = &welcome_frame.ping_interval {
+        if let Some(interval) = &welcome.ping_interval {
             self.ping_interval =
                 duration_from_proto(Some(interval)).max(Duration::from_millis(100));
         }
         self.silence_check_at = self.silence_deadline();
         self.server_time_at_welcome =
-            welcome_frame.server_time.map(|time| (timestamp_from_proto(time), Instant::now()));
-        self.schedule_token_refresh(welcome_frame.token_expires_at);
-        self.updates.push_back(SessionUpdate::Connected(welcome_frame));
+            welcome.server_time.map(|time| (timestamp_from_proto(time), Instant::now()));
+        self.schedule_token_refresh(welcome.token_expires_at);
+        self.updates.push_back(SessionUpdate::Connected(welcome));
     }
 
     /// A token is refreshed when three quarters of its remaining life are over. Only the server's
@@ -119,7 +116,8 @@ impl ClientSession {
         let Some(pending) = self.pending_requests.finish_request(id) else { return };
         self.allow_repeated_events(&pending);
         if let Frame::TokenRefreshed(refreshed) = &frame {
-            self.store_refreshed_token(refreshed);
+            self.settings.token.clone_from(&refreshed.token);
+            self.schedule_token_refresh(refreshed.expires_at);
         }
         let frame = Box::new(frame);
         match pending.initiator {
@@ -143,33 +141,20 @@ impl ClientSession {
         }
     }
 
-    fn store_refreshed_token(&mut self, new_token: &TokenRefreshed) {
-        self.settings.token.clone_from(&new_token.token);
-        self.schedule_token_refresh(new_token.expires_at);
-    }
-
-    fn handle_error_frame(&mut self, id: u32, server_error: Error) {
-        let conversation = self
-            .pending_requests
-            .find_request(id)
-            .and_then(PendingRequest::subscribed_conversation);
-        match self.pending_requests.handle_request_error(
-            id,
-            &server_error,
-            Instant::now(),
-            rand::random(),
-        ) {
+    fn handle_error_frame(&mut self, id: u32, error: Error) {
+        let pending = &mut self.pending_requests;
+        let conversation =
+            pending.find_request(id).and_then(PendingRequest::subscribed_conversation);
+        match pending.handle_request_error(id, &error, Instant::now(), rand::random()) {
             RequestErrorOutcome::WillRetry => {
-                self.updates.push_back(SessionUpdate::RetryScheduled { id, error: server_error })
+                self.updates.push_back(SessionUpdate::RetryScheduled { id, error })
             }
             RequestErrorOutcome::Final(RequestInitiator::User) => {
-                self.updates.push_back(SessionUpdate::Answer {
-                    id,
-                    frame: Box::new(Frame::Error(server_error)),
-                });
+                self.updates
+                    .push_back(SessionUpdate::Answer { id, frame: Box::new(Frame::Error(error)) });
             }
             RequestErrorOutcome::Final(RequestInitiator::Resubscription) => {
-                self.handle_refused_subscription(conversation.unwrap_or_default(), server_error);
+                self.handle_refused_subscription(conversation.unwrap_or_default(), error);
             }
             // The server extends neither a customer's token nor a staff session that is too old.
             RequestErrorOutcome::Final(RequestInitiator::TokenRefresh) => {
@@ -179,12 +164,12 @@ impl ClientSession {
                 }
             }
             RequestErrorOutcome::UnknownRequest
-                if self.event_trackers.contains_key(&server_error.conversation_id) =>
+                if self.event_trackers.contains_key(&error.conversation_id) =>
             {
-                self.handle_failed_resume(server_error);
+                self.handle_failed_resume(error);
             }
             RequestErrorOutcome::UnknownRequest => {
-                self.updates.push_back(SessionUpdate::Push(Box::new(Frame::Error(server_error))))
+                self.updates.push_back(SessionUpdate::Push(Box::new(Frame::Error(error))))
             }
         }
     }

@@ -135,7 +135,8 @@ impl PendingRequests {
         }
     }
 
-    fn remove_request(&mut self, id: u32) -> Option<PendingRequest> {
+    /// Removes and returns a request that has received its final answer.
+    pub(super) fn finish_request(&mut self, id: u32) -> Option<PendingRequest> {
         let pending = self.requests.remove(&id)?;
         if let Some(Request::Send(send)) = &pending.frame.request
             && let Some(messages) = self.message_ids_by_conversation.get_mut(&send.conversation_id)
@@ -164,11 +165,6 @@ impl PendingRequests {
         self.requests.len()
     }
 
-    /// Removes and returns a request that has received its final answer.
-    pub(super) fn finish_request(&mut self, id: u32) -> Option<PendingRequest> {
-        self.remove_request(id)
-    }
-
     /// Decides whether to repeat a refused request. `random_fraction` (0–1) sets the jitter.
     pub(super) fn handle_request_error(
         &mut self,
@@ -184,7 +180,7 @@ impl PendingRequests {
             error.code() == ErrorCode::Internal && pending.refusal_count > 0;
         if !error.retryable || is_second_internal_error {
             let initiator = pending.initiator;
-            self.remove_request(id);
+            self.finish_request(id);
             return RequestErrorOutcome::Final(initiator);
         }
         pending.refusal_count += 1;
@@ -230,6 +226,8 @@ impl PendingRequests {
 
 #[cfg(test)]
 mod tests {
+    use super::RequestErrorOutcome::{Final, UnknownRequest, WillRetry};
+    use super::RequestInitiator::{Resubscription, TokenRefresh, User};
     use super::*;
     use frontdesk_schema::protobuf_time;
     use frontdesk_schema::v1::{ListTeam, RefreshToken, SendMessage};
@@ -239,8 +237,13 @@ mod tests {
         Error { code: code.into(), retryable, retry_after, ..Error::default() }
     }
 
+    fn message(id: &str, conversation: &str) -> Request {
+        let (client_msg_id, conversation_id) = (id.to_owned(), conversation.to_owned());
+        Request::Send(SendMessage { client_msg_id, conversation_id, ..SendMessage::default() })
+    }
+
     fn add_sample_request(requests: &mut PendingRequests) -> u32 {
-        requests.add_request(Request::ListTeam(ListTeam {}), RequestInitiator::User).unwrap()
+        requests.add_request(Request::ListTeam(ListTeam {}), User).unwrap()
     }
 
     #[test]
@@ -249,10 +252,7 @@ mod tests {
         let mut requests = PendingRequests::new(10);
         let id = add_sample_request(&mut requests);
         let unavailable = sample_error(ErrorCode::Unavailable, true);
-        assert_eq!(
-            requests.handle_request_error(id, &unavailable, now, 0.0),
-            RequestErrorOutcome::WillRetry
-        );
+        assert_eq!(requests.handle_request_error(id, &unavailable, now, 0.0), WillRetry);
         assert_eq!(requests.take_due_repeat(now + Duration::from_millis(1_999)), None);
         assert_eq!(requests.take_due_repeat(now + Duration::from_secs(2)), Some(id));
         assert_eq!(requests.next_repeat_at(), None);
@@ -265,43 +265,19 @@ mod tests {
         let mut requests = PendingRequests::new(10);
         let id = add_sample_request(&mut requests);
         let defect = sample_error(ErrorCode::Internal, true);
-        assert_eq!(
-            requests.handle_request_error(id, &defect, now, 0.0),
-            RequestErrorOutcome::WillRetry
-        );
-        assert_eq!(
-            requests.handle_request_error(id, &defect, now, 0.0),
-            RequestErrorOutcome::Final(RequestInitiator::User)
-        );
+        assert_eq!(requests.handle_request_error(id, &defect, now, 0.0), WillRetry);
+        assert_eq!(requests.handle_request_error(id, &defect, now, 0.0), Final(User));
         let id = add_sample_request(&mut requests);
         let refused = sample_error(ErrorCode::NotFound, false);
-        assert_eq!(
-            requests.handle_request_error(id, &refused, now, 0.0),
-            RequestErrorOutcome::Final(RequestInitiator::User)
-        );
-        assert_eq!(
-            requests.handle_request_error(id, &refused, now, 0.0),
-            RequestErrorOutcome::UnknownRequest
-        );
+        assert_eq!(requests.handle_request_error(id, &refused, now, 0.0), Final(User));
+        assert_eq!(requests.handle_request_error(id, &refused, now, 0.0), UnknownRequest);
     }
 
     #[test]
     fn message_names_its_unanswered_predecessor() {
-        let message = |id: &str, conversation: &str| {
-            Request::Send(SendMessage {
-                client_msg_id: id.into(),
-                conversation_id: conversation.into(),
-                ..SendMessage::default()
-            })
-        };
         let mut requests = PendingRequests::new(10);
-        let mut add = |request| requests.add_request(request, RequestInitiator::User).unwrap();
-        let (a1, b1, a2, a3) = (
-            add(message("a1", "a")),
-            add(message("b1", "b")),
-            add(message("a2", "a")),
-            add(message("a3", "a")),
-        );
+        let [a1, b1, a2, a3] = [("a1", "a"), ("b1", "b"), ("a2", "a"), ("a3", "a")]
+            .map(|(id, chat)| requests.add_request(message(id, chat), User).unwrap());
         let mut after = |id| match &requests.prepare_frame(id).unwrap().request {
             Some(Request::Send(send)) => send.previous_client_msg_id.clone(),
             _ => panic!("a message"),
@@ -315,19 +291,12 @@ mod tests {
 
     #[test]
     fn refused_message_waits_for_its_predecessor() {
-        let message = |id: &str| {
-            let client_msg_id = id.to_owned();
-            Request::Send(SendMessage { client_msg_id, ..SendMessage::default() })
-        };
         let mut requests = PendingRequests::new(10);
-        let ids = ["m1", "m2", "m3"]
-            .map(|id| requests.add_request(message(id), RequestInitiator::User).unwrap());
+        let ids =
+            ["m1", "m2", "m3"].map(|id| requests.add_request(message(id, "a"), User).unwrap());
         let (now, unavailable) = (Instant::now(), sample_error(ErrorCode::Unavailable, true));
         for id in ids {
-            assert_eq!(
-                requests.handle_request_error(id, &unavailable, now, 0.0),
-                RequestErrorOutcome::WillRetry
-            );
+            assert_eq!(requests.handle_request_error(id, &unavailable, now, 0.0), WillRetry);
         }
         let later = now + Duration::from_secs(60);
         assert_eq!(requests.take_due_repeat(later), Some(ids[0]));
@@ -342,7 +311,7 @@ mod tests {
         let mut requests = PendingRequests::new(1);
         let id = add_sample_request(&mut requests);
         let refresh = Request::RefreshToken(RefreshToken::default());
-        let refresh_id = requests.add_request(refresh, RequestInitiator::TokenRefresh);
+        let refresh_id = requests.add_request(refresh, TokenRefresh);
         assert_eq!(refresh_id, Some(id + 1));
     }
 
@@ -350,13 +319,8 @@ mod tests {
     fn reconnect_keeps_request_order_and_ids() {
         let mut requests = PendingRequests::new(3);
         let ids = [add_sample_request(&mut requests), add_sample_request(&mut requests)];
-        requests
-            .add_request(Request::ListTeam(ListTeam {}), RequestInitiator::Resubscription)
-            .unwrap();
-        assert_eq!(
-            requests.add_request(Request::ListTeam(ListTeam {}), RequestInitiator::User),
-            None
-        );
+        requests.add_request(Request::ListTeam(ListTeam {}), Resubscription).unwrap();
+        assert_eq!(requests.add_request(Request::ListTeam(ListTeam {}), User), None);
         assert_eq!(requests.prepare_repeats_after_reconnect(), ids);
         assert_eq!(requests.len(), 2);
     }
