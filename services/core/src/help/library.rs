@@ -74,6 +74,8 @@ impl ArticleLibrary {
                 edition.places.push(Some(place));
             }
         }
+        // Each search visits all editions, so a language that is gone must not leave one.
+        self.editions.retain(|_, edition| edition.places.iter().any(Option::is_some));
         for (language, edition) in &mut self.editions {
             edition.list_visible_articles(language, articles);
         }

@@ -177,6 +177,7 @@ async fn store_next_version(
     if count_text_bytes(&article) > count_text_bytes(latest) {
         call.desk.check_room_for_articles(call.site()).await?;
     }
+    call.desk.check_room_for_languages(call.site(), &article).await?;
     let (updated_at, author_name) = (call.author.at, call.author.name.to_string());
     let article = Article { version: latest.version + 1, updated_at, author_name, ..article };
     call.audit(article.id, json!({ "version": article.version })).await?;

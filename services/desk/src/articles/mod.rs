@@ -11,12 +11,15 @@ use crate::error::DeskError;
 use crate::service::DeskService;
 use frontdesk_core::articles::Article;
 use frontdesk_core::ids::SiteId;
+use frontdesk_core::site::language::Language;
 use frontdesk_rpc::ApiError;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 /// The latest versions stay in memory, and any agent can write drafts.
 const MAX_SITE_TEXT_BYTES: usize = 128 * 1024 * 1024;
+/// Each language has its own index, and each search of a visitor reads them all.
+const MAX_SITE_LANGUAGES: usize = 60;
 /// An import would be slow if each article loaded the whole list.
 const MAX_UNCOUNTED_CHANGES: u64 = 16;
 
@@ -26,6 +29,7 @@ pub(crate) struct SiteArticles {
     pub(crate) revision: u64,
     pub(crate) articles: Vec<Arc<Article>>,
     text_bytes: usize,
+    languages: HashSet<Language>,
 }
 
 /// The inner lock lets one call load a site's changes while the others wait.
@@ -47,9 +51,31 @@ impl DeskService {
         if cached.revision != revision {
             let articles = self.store.list_articles(site, &cached).await?;
             let text_bytes = articles.iter().map(|article| count_text_bytes(article)).sum();
-            *cached = Arc::new(SiteArticles { revision, articles, text_bytes });
+            let texts = articles.iter().flat_map(|article| &article.texts);
+            let languages = texts.map(|text| text.language.clone()).collect();
+            *cached = Arc::new(SiteArticles { revision, articles, text_bytes, languages });
         }
         Ok(cached.clone())
+    }
+
+    async fn check_room_for_languages(
+        &self,
+        site: &SiteId,
+        article: &Article,
+    ) -> Result<(), DeskError> {
+        let used: HashSet<Language> =
+            article.texts.iter().map(|text| text.language.clone()).collect();
+        let entry = self.articles.lock().entry(site.clone()).or_default().clone();
+        let known = entry.lock().await.clone();
+        if used.is_subset(&known.languages) {
+            return Ok(());
+        }
+        let latest = self.load_site_articles(site).await?;
+        if latest.languages.union(&used).count() > MAX_SITE_LANGUAGES {
+            let reason = format!("a site's articles have at most {MAX_SITE_LANGUAGES} languages");
+            return Err(ApiError::InvalidState(reason).into());
+        }
+        Ok(())
     }
 
     async fn check_room_for_articles(&self, site: &SiteId) -> Result<(), DeskError> {

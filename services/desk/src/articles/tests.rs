@@ -103,6 +103,20 @@ async fn publishing_needs_a_supervisor_and_a_look_up_an_administrator() {
 }
 
 #[tokio::test]
+async fn site_has_a_limited_number_of_languages() {
+    let api = TestApi::start().await;
+    for (group, is_allowed) in [('a', true), ('b', true), ('c', true), ('d', false), ('a', true)] {
+        let codes = ('a'..='t').map(|letter| format!("q{group}{letter}"));
+        let texts =
+            codes.map(|code| ArticleText::new(code.parse().unwrap(), "Title", "")).collect();
+        let article = Some(article_to_proto(&Article { texts, ..new_article("") }, true));
+        let request_id = uuid::Uuid::now_v7().to_string();
+        let answer = api.call(v1::CreateArticleRequest { article, request_id }).await;
+        assert_eq!(answer.is_ok(), is_allowed, "{answer:?}");
+    }
+}
+
+#[tokio::test]
 async fn full_site_lets_articles_only_shrink() {
     let (api, site) = (TestApi::start().await, site_id("demo"));
     let article = create(&api, "first").await;
@@ -110,8 +124,8 @@ async fn full_site_lets_articles_only_shrink() {
     assert!(loaded.text_bytes > article.texts[0].body.len());
     let full = SiteArticles {
         text_bytes: MAX_SITE_TEXT_BYTES,
-        articles: Vec::new(),
         revision: loaded.revision,
+        ..SiteArticles::default()
     };
     api.desk.articles.lock().insert(site, Arc::new(Arc::new(full).into()));
     let lengthen = |article: &v1::Article| edit(article, |new| new.texts[0].body.push('!'));
