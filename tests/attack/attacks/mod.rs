@@ -54,6 +54,7 @@ static ATTACKS: &[Attack] = &[
     attack!("http-polls", http_frames::hold_polls_and_streams, accepted: 50, refused: 0),
     attack!("http-reconnects", http_frames::flood_with_short_connections, accepted: 3, refused: 0),
     attack!("costly-text", texts::start_with_costly_text, accepted: 5, refused: 0),
+    attack!("costly-markdown", texts::preview_costly_markdown, accepted: 3, refused: 0),
     attack!("control-characters", texts::send_control_characters, accepted: 0, refused: 40),
     attack!("statistics-flood", queries::flood_with_statistics, accepted: 0, refused: 50),
     attack!("slow-readers", readers::read_slowly, accepted: 50, refused: 0),

@@ -4,6 +4,7 @@ use crate::clients::{Refusal, new_chat_request};
 use crate::suite::{ATTACKER_CHANNEL, Attacker, Pace};
 use frontdesk_proto::v1::{ErrorCode, SendMessage, StartConversation};
 use frontdesk_tests::test_connection::new_message;
+use serde_json::json;
 use tokio::sync::Mutex;
 
 /// Makes all text rules of the site search a long text. The lower case of a sigma depends on its
@@ -16,6 +17,19 @@ pub(super) async fn start_with_costly_text(attacker: &Attacker) -> Result<(), Re
         start_as_new_visitor(attacker, start).await
     };
     attacker.repeat(Pace { at_once: 5, per_second: 50 }, start_chat).await
+}
+
+/// A stolen account previews articles on which a parser's time grows with the square of the size.
+pub(super) async fn preview_costly_markdown(attacker: &Attacker) -> Result<(), Refusal> {
+    let client = &attacker.client;
+    let token = client.sign_in(&attacker.site.stolen_agent).await?;
+    let starts = ["- ".repeat(10_000), ">".repeat(20_000), "[a](b \"".to_owned()];
+    let bodies = starts.map(|start| format!("{start}{}", "a\n".repeat(20_000)));
+    let preview = async |number: usize| {
+        let request = json!({ "body": bodies[number % bodies.len()] });
+        client.post_json("/v1/articles:preview", &token, request).await.map(drop)
+    };
+    attacker.repeat(Pace { at_once: 3, per_second: 10 }, preview).await
 }
 
 /// Starts chats whose attributes grow sixfold as JSON. Every other chat stays below 8 KiB.

@@ -1,6 +1,7 @@
 //! Shows the Markdown of articles as HTML and as plain text. The HTML never runs a script, and never
 //! loads anything from another server.
 
+use crate::messages::parse_within_limits;
 use pulldown_cmark::{Alignment, Event, HeadingLevel, LinkType, Options, Parser, Tag, TagEnd};
 use std::collections::BTreeMap;
 use url::Url;
@@ -9,18 +10,20 @@ use url::Url;
 const DROPPED_TAGS: &str = "a b blockquote br center code dd details div dl dt em figure h1 h2 h3 \
     h4 hr i li ol p pre small span strong sub summary sup table tbody td th thead tr u ul wbr";
 const MAX_TABLE_CELLS: usize = 100_000;
+const MAX_TABLE_CELLS_PER_BYTE: usize = 8;
 /// Anybody can ask for a page with 50 first paragraphs, so their cost must not grow with the articles.
 const LAST_START_OF_FIRST_PARAGRAPH: usize = 4_000;
 
-fn parse_markdown(markdown: &str) -> Parser<'_> {
+fn choose_options(markdown: &str) -> Options {
     let mut options = Options::ENABLE_STRIKETHROUGH;
     // The parser fills up short rows, so 100 KB of tables could have millions of cells.
     let lines = || markdown.split(['\n', '\r']);
     let columns = lines().map(|line| line.matches('|').count()).max().unwrap_or(0);
-    options.set(Options::ENABLE_TABLES, columns * lines().count() <= MAX_TABLE_CELLS);
+    let max_cells = MAX_TABLE_CELLS.min(MAX_TABLE_CELLS_PER_BYTE * markdown.len());
+    options.set(Options::ENABLE_TABLES, columns * lines().count() <= max_cells);
     // This option would also swallow the end of a heading such as `GET /orders/{id}`.
     options.set(Options::ENABLE_HEADING_ATTRIBUTES, markdown.contains("{#"));
-    Parser::new_ext(markdown, options)
+    options
 }
 
 /// `resolve` completes relative addresses: the path of a picture, or the slug of another article.
@@ -69,9 +72,10 @@ pub fn article_plain_text(markdown: &str) -> String {
     text.trim().to_owned()
 }
 
-/// The addresses of all links and pictures, as written.
+/// The addresses of all links and pictures, as written. It must miss none, so it has no limits.
 pub fn find_addresses(markdown: &str) -> Vec<String> {
-    let addresses = parse_markdown(markdown).filter_map(|event| match event {
+    let parser = Parser::new_ext(markdown, choose_options(markdown));
+    let addresses = parser.filter_map(|event| match event {
         Event::Start(Tag::Link { dest_url, .. } | Tag::Image { dest_url, .. }) => Some(dest_url),
         _ => None,
     });
@@ -89,7 +93,7 @@ pub fn slugify(text: &str) -> String {
 pub(super) fn first_paragraph(markdown: &str, max_bytes: usize) -> Option<&str> {
     // A paragraph that this cuts is too long anyway.
     let end = markdown.floor_char_boundary(LAST_START_OF_FIRST_PARAGRAPH + 2 * max_bytes);
-    let mut events = parse_markdown(&markdown[..end]).into_offset_iter();
+    let mut events = parse_within_limits(&markdown[..end], choose_options(&markdown[..end]));
     let (_, range) = events.find(|(event, range)| {
         let is_prose = |text: &str| !text.trim().starts_with("![") && !text.contains("<!--");
         *event == Event::Start(Tag::Paragraph)
@@ -111,7 +115,7 @@ pub(super) fn first_paragraph(markdown: &str, max_bytes: usize) -> Option<&str> 
 }
 
 fn parse_without_html(markdown: &str) -> impl Iterator<Item = Event<'_>> {
-    parse_markdown(markdown).into_offset_iter().flat_map(|(event, range)| {
+    parse_within_limits(markdown, choose_options(markdown)).flat_map(|(event, range)| {
         let events = match event {
             Event::Start(Tag::HtmlBlock) => {
                 let text = drop_known_tags(&markdown[range]);

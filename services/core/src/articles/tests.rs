@@ -49,7 +49,7 @@ fn short_table_cannot_become_a_huge_page() {
         let table = ["|a", "|-", "a\n"].map(|part| part.repeat(size)).join("\n");
         render_article(&table, str::to_owned)
     };
-    assert!(render(20).starts_with("<table") && render(500).len() < 10_000);
+    assert!(render(20).starts_with("<table") && render(300).len() < 10_000);
 }
 
 #[test]

@@ -1,7 +1,8 @@
 //! Shows the Markdown of staff, bots and rules as HTML and as plain text. A customer's text must
 //! never get here. `services/web/src/ui/markdown-text.tsx` shows the same subset.
 
-use pulldown_cmark::{Event, LinkType, Parser, Tag, TagEnd};
+use super::parse_within_limits;
+use pulldown_cmark::{Event, LinkType, Options, Tag, TagEnd};
 use std::ops::RangeFrom;
 
 /// Bounds the indentation of plain text, which each line repeats.
@@ -10,7 +11,7 @@ const MAX_INDENT_LEVELS: usize = 6;
 /// HTML becomes text, a heading a paragraph, and a picture a link. So nothing runs or loads.
 fn parse_safe_subset(markdown: &str) -> impl Iterator<Item = Event<'_>> {
     let mut safe_links = Vec::<bool>::new();
-    Parser::new(markdown).filter_map(move |event| match event {
+    parse_within_limits(markdown, Options::empty()).filter_map(move |(event, _)| match event {
         Event::Start(
             Tag::Link { link_type, dest_url, title, id }
             | Tag::Image { link_type, dest_url, title, id },

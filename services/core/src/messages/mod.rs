@@ -2,6 +2,8 @@
 
 mod cards;
 mod markdown;
+mod parser;
 
 pub use cards::mask_card_numbers;
 pub use markdown::{escape_markdown, markdown_to_html, markdown_to_text};
+pub(crate) use parser::parse_within_limits;
