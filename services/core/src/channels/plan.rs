@@ -8,6 +8,10 @@ use crate::ids::Seq;
 use crate::principal::ParticipantKind;
 use crate::time::Timestamp;
 
+/// Each further answer parses the joined ones again, and long Markdown can give a short text.
+const MAX_JOINED_ANSWERS: usize = 20;
+const MAX_JOINED_BYTES: usize = 8 * 1024;
+
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum DeliveryStep {
     Send(Box<PlannedPart>),
@@ -38,6 +42,14 @@ impl PlannedPart {
 
 fn is_by_person(event: &Event) -> bool {
     matches!(event.by.kind, ParticipantKind::Agent | ParticipantKind::Supervisor)
+}
+
+fn are_cheap_to_join(answers: &[&Event]) -> bool {
+    let sizes = answers.iter().map(|answer| match &answer.body {
+        EventBody::Message { text, .. } => text.len(),
+        _ => 0,
+    });
+    answers.len() <= MAX_JOINED_ANSWERS && sizes.sum::<usize>() <= MAX_JOINED_BYTES
 }
 
 impl ChannelHistory {
@@ -94,6 +106,7 @@ impl ChannelHistory {
                 self.limits.allowance.is_some()
                     && attachments.is_empty()
                     && is_by_person(answers[0]) == is_by_person(answers[*next])
+                    && are_cheap_to_join(&answers[..=*next])
                     && self.limits.cut_into_parts(&answers[..=*next]).len() == 1
             }
             (None, _) => false,

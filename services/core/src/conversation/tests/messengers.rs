@@ -66,6 +66,18 @@ fn late_replies_leave_as_one_part() {
 }
 
 #[test]
+fn many_or_long_replies_are_not_all_joined() {
+    for (count, unseen_lines) in [(21, 0), (2, 1_000)] {
+        let mut chat = start(vec![], "Hello");
+        let text = format!("{}a", "[b]: c\n".repeat(unseen_lines));
+        for number in 0..count {
+            chat.run_command(&supervisor_origin(), &send_command(&format!("r{number}"), &text));
+        }
+        assert_eq!(deliver(&mut chat)[1..], ["sent", r#"Text("a")"#, "sent"]);
+    }
+}
+
+#[test]
 fn lost_answer_reopens_the_conversation_and_a_lost_survey_does_not() {
     let mut chat = start(vec![asking_rule(RuleTrigger::Resolved, "stars")], "Hello");
     reply(&mut chat, "Done");
