@@ -9,7 +9,7 @@ use crate::log_warnings;
 use crate::process::TestProcess;
 use crate::program_paths;
 use crate::ready_message::ServerReadyMessage;
-use std::ops::Deref;
+use derive_more::Deref;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus, Output};
 use std::time::Duration;
@@ -128,8 +128,9 @@ pub fn frontdesk_dev_command(
 }
 
 /// A running server. Stopped when dropped.
-#[derive(Debug)]
+#[derive(Debug, Deref)]
 pub struct TestServer {
+    #[deref]
     gateway: TestGateway,
     process: Option<TestProcess>,
     /// The message of the first start, which alone contains the passwords. The port never changes.
@@ -247,14 +248,6 @@ impl TestServer {
     /// An HTTP client for the health checks, metrics and debug pages.
     pub fn operator_http_client(&self) -> TestHttpClient {
         TestHttpClient::new(self.ready_message().health.expect("the server has no health address"))
-    }
-}
-
-impl Deref for TestServer {
-    type Target = TestGateway;
-
-    fn deref(&self) -> &TestGateway {
-        &self.gateway
     }
 }
 

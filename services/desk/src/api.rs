@@ -7,6 +7,7 @@ use crate::calls::CallKeeper;
 use crate::error::DeskError;
 use crate::{DeskService, StatisticsService, VisitorDataService};
 use async_trait::async_trait;
+use derive_more::Deref;
 use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditEntry};
 use frontdesk_core::calls::CallState;
 use frontdesk_core::identity::open_sign_ins::SignInId;
@@ -19,7 +20,6 @@ use frontdesk_rpc::{
     Sessions,
 };
 use serde_json::Value;
-use std::ops::Deref;
 use std::str::FromStr;
 use std::sync::Arc;
 
@@ -107,7 +107,9 @@ impl DeskApi for DeskApiService {
 }
 
 /// One call of a method: who makes it, and what its handler may use.
+#[derive(Deref)]
 pub(crate) struct Call {
+    #[deref(forward)]
     deps: Arc<DeskApiDeps>,
     pub(crate) caller: Principal,
     pub(crate) sign_in: Option<SignInId>,
@@ -116,14 +118,6 @@ pub(crate) struct Call {
     audit_action: Option<AuditAction>,
     /// For a secret that the call creates. A repetition of the call has the same bytes.
     pub(crate) random_bytes: [u8; 32],
-}
-
-impl Deref for Call {
-    type Target = DeskApiDeps;
-
-    fn deref(&self) -> &DeskApiDeps {
-        &self.deps
-    }
 }
 
 impl Call {

@@ -9,7 +9,6 @@ use prost_reflect::{FieldDescriptor, Kind, MessageDescriptor};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
 use rand::{RngExt as _, SeedableRng as _};
-use std::fmt;
 use std::sync::LazyLock;
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -17,22 +16,13 @@ const ODD_TEXTS: [&str; 7] = ["", "a", "\0", "ΣΣ\u{202e}İ", "'; --", "%_*\\",
 const ODD_NUMBERS: [u64; 4] = [0, 200, i32::MAX as u64, u64::MAX];
 
 /// A request of the live protocol, or a call of gRPC.
+#[derive(derive_more::Display)]
 pub(super) enum SchemaRequest {
     /// A field of `ClientFrame`.
+    #[display("{}", _0.name())]
     Live(FieldDescriptor),
-    Call {
-        method: String,
-        input_type: MessageDescriptor,
-    },
-}
-
-impl fmt::Display for SchemaRequest {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Live(field) => f.write_str(field.name()),
-            Self::Call { method, .. } => f.write_str(method),
-        }
-    }
+    #[display("{method}")]
+    Call { method: String, input_type: MessageDescriptor },
 }
 
 pub(super) fn all_requests() -> &'static [SchemaRequest] {

@@ -5,11 +5,12 @@ use frontdesk_proto::v1::Error;
 use http::StatusCode;
 use std::fmt;
 
-#[derive(Debug)]
+#[derive(Debug, derive_more::From)]
 pub(crate) enum Refusal {
     Http(StatusCode, String),
     Grpc(tonic::Code),
     Request(Box<Error>),
+    #[from]
     Disconnected(DisconnectReason),
     Other(String),
 }
@@ -46,12 +47,6 @@ impl fmt::Display for Refusal {
             Self::Disconnected(reason) => reason.fmt(f),
             Self::Grpc(_) | Self::Other(_) => f.write_str(&self.label()),
         }
-    }
-}
-
-impl From<DisconnectReason> for Refusal {
-    fn from(reason: DisconnectReason) -> Self {
-        Self::Disconnected(reason)
     }
 }
 

@@ -3,12 +3,12 @@
 //! delivers an event twice.
 
 use frontdesk_schema::protobuf_time::ProtoTimestamp;
-use std::fmt;
 
 /// A way in which the server violated the order of events.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum EventOrderViolation {
     /// The predecessor of an event never arrived.
+    #[error("event {seq} follows {previous_seq}, had {last_seen_seq}")]
     Gap {
         /// The `seq` of the last delivered event.
         last_seen_seq: u32,
@@ -18,6 +18,7 @@ pub enum EventOrderViolation {
         previous_seq: u32,
     },
     /// An event arrived again although the client did not request a replay.
+    #[error("event {seq} again, had {last_seen_seq}")]
     Repeated {
         /// The `seq` of the last delivered event.
         last_seen_seq: u32,
@@ -25,6 +26,7 @@ pub enum EventOrderViolation {
         seq: u32,
     },
     /// An event arrived after one with a higher `seq`.
+    #[error("event {seq} after {later_seq}")]
     OutOfOrder {
         /// The `seq` of the late event.
         seq: u32,
@@ -32,6 +34,7 @@ pub enum EventOrderViolation {
         later_seq: u32,
     },
     /// An event names a predecessor that is older than the last delivered event.
+    #[error("event {seq} follows {previous_seq} and denies {last_seen_seq}")]
     InconsistentPrevious {
         /// The `seq` of the last delivered event.
         last_seen_seq: u32,
@@ -42,30 +45,11 @@ pub enum EventOrderViolation {
     },
     /// The server has lost events that it had already sent. The session reads the conversation
     /// again from its first event, so discard the events that you have received.
+    #[error("the server no longer knows event {last_seen_seq}")]
     LostByServer {
         /// The `seq` of the last delivered event.
         last_seen_seq: u32,
     },
-}
-
-impl fmt::Display for EventOrderViolation {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Gap { last_seen_seq, seq, previous_seq } => {
-                write!(f, "event {seq} follows {previous_seq}, had {last_seen_seq}")
-            }
-            Self::Repeated { last_seen_seq, seq } => {
-                write!(f, "event {seq} again, had {last_seen_seq}")
-            }
-            Self::OutOfOrder { seq, later_seq } => write!(f, "event {seq} after {later_seq}"),
-            Self::InconsistentPrevious { last_seen_seq, seq, previous_seq } => {
-                write!(f, "event {seq} follows {previous_seq} and denies {last_seen_seq}")
-            }
-            Self::LostByServer { last_seen_seq } => {
-                write!(f, "the server no longer knows event {last_seen_seq}")
-            }
-        }
-    }
 }
 
 /// The actions to take for a received event.

@@ -1,11 +1,11 @@
 //! Identifies the trace to which a piece of work belongs (W3C Trace Context). The context is only
 //! passed on and compared. No decision depends on it.
 
-use std::fmt;
 use std::num::{NonZeroU64, NonZeroU128};
 
 /// A span of a trace. Other spans can be created below it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, derive_more::Display)]
+#[display("00-{trace_id:032x}-{span_id:016x}-{:02x}", u8::from(*sampled))]
 pub struct TraceContext {
     pub trace_id: NonZeroU128,
     pub span_id: NonZeroU64,
@@ -47,12 +47,6 @@ impl TraceContext {
 
     pub fn from_trace_id_halves(high: u64, low: u64, span: u64, sampled: bool) -> Option<Self> {
         Self::new(u128::from(high) << 64 | u128::from(low), span, sampled)
-    }
-}
-
-impl fmt::Display for TraceContext {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "00-{:032x}-{:016x}-{:02x}", self.trace_id, self.span_id, u8::from(self.sampled))
     }
 }
 

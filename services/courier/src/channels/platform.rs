@@ -6,12 +6,12 @@ use super::items::OutgoingFile;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use bytes::Bytes;
+use derive_more::Deref;
 use frontdesk_core::time::Millis;
 use frontdesk_rpc::outbound::{OutboundClient, OutboundError};
 use reqwest::Method;
 use reqwest::header::HeaderMap;
 use serde_json::Value;
-use std::ops::Deref;
 use std::time::Duration;
 use url::{Url, form_urlencoded};
 
@@ -21,22 +21,15 @@ const MAX_REDIRECTS: usize = 3;
 const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 const FILE_TIMEOUT: Duration = Duration::from_secs(40);
 
-#[derive(Clone)]
+#[derive(Clone, Deref)]
 pub(crate) struct Platform {
+    #[deref]
     pub(super) setup: ChannelSetup,
     /// From `Adapter::renew_token`, or empty.
     pub(crate) token: String,
     pub(super) adapter: &'static dyn Adapter,
     pub(super) client: OutboundClient,
     pub(super) max_file_bytes: usize,
-}
-
-impl Deref for Platform {
-    type Target = ChannelSetup;
-
-    fn deref(&self) -> &ChannelSetup {
-        &self.setup
-    }
 }
 
 impl Platform {

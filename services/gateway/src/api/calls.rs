@@ -16,6 +16,7 @@ use crate::identity::sign_in::ClientDevice;
 use crate::identity::tokens::VerifiedToken;
 use crate::live::open_connections::revoked_sessions::close_revoked_connections_now;
 use axum::http::{HeaderMap, Method};
+use derive_more::Deref;
 use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::limits::Resource;
@@ -27,7 +28,6 @@ use frontdesk_rpc::convert::scope_from_proto;
 use frontdesk_rpc::{ApiError, ForwardedCall, SiteConfig};
 use prost_reflect::{DynamicMessage, SerializeOptions};
 use serde_json::{Value, json};
-use std::ops::Deref;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -43,7 +43,9 @@ pub(super) enum Answer {
 
 /// A call that needs no token. Its handler draws on the budgets, and checks `page` if the method
 /// has `cross_origin`.
+#[derive(Deref)]
 pub(super) struct PublicCall {
+    #[deref(forward)]
     pub(super) gateway: Arc<ApiState>,
     pub(super) peer: PeerAddress,
     pub(super) device: ClientDevice,
@@ -51,7 +53,9 @@ pub(super) struct PublicCall {
 }
 
 /// A call of the staff or of an API key that has passed its method's rules.
+#[derive(Deref)]
 pub(super) struct Call {
+    #[deref(forward)]
     pub(super) gateway: Arc<ApiState>,
     method: &'static ApiMethod,
     pub(super) peer: PeerAddress,
@@ -256,20 +260,4 @@ fn check_access(rules: &CallRules, token: &mut VerifiedToken) -> Result<(), ApiE
 
 fn forbidden(reason: &str) -> ApiError {
     ApiError::Forbidden(reason.into())
-}
-
-impl Deref for PublicCall {
-    type Target = ApiState;
-
-    fn deref(&self) -> &ApiState {
-        &self.gateway
-    }
-}
-
-impl Deref for Call {
-    type Target = ApiState;
-
-    fn deref(&self) -> &ApiState {
-        &self.gateway
-    }
 }

@@ -22,15 +22,17 @@ pub(crate) use over_grpc::grpc_routes;
 use crate::admission::route_list::RouteList;
 use crate::pages::PagesState;
 use axum::routing::any;
+use derive_more::Deref;
 use frontdesk_proto::api_methods::{ApiMethod, SchemaError, api_methods};
 use frontdesk_telemetry::tasks::spawn_tracked;
 use handlers::Handlers;
 use over_http::HttpMethods;
 use rule_counter::{RuleCounter, flush_rule_counts_regularly};
-use std::ops::Deref;
 use std::sync::Arc;
 
+#[derive(Deref)]
 pub(crate) struct ApiState {
+    #[deref(forward)]
     pub(crate) pages: Arc<PagesState>,
     pub(crate) methods: &'static [ApiMethod],
     handlers: Handlers,
@@ -47,14 +49,6 @@ impl ApiState {
         let api = Arc::new(Self { pages, methods, handlers, rule_counter, site_teams });
         spawn_tracked(&api.tasks, "gateway.rule_counts", flush_rule_counts_regularly(api.clone()));
         Ok(api)
-    }
-}
-
-impl Deref for ApiState {
-    type Target = PagesState;
-
-    fn deref(&self) -> &PagesState {
-        &self.pages
     }
 }
 

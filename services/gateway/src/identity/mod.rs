@@ -21,13 +21,15 @@ pub(crate) mod visitor_blocks;
 
 use crate::admission::AdmissionState;
 use crate::admission::route_list::RouteList;
+use derive_more::Deref;
 use oidc::OidcClient;
 use page_origins::RefusedPages;
-use std::ops::Deref;
 use std::sync::Arc;
 use tokens::TokenIssuer;
 
+#[derive(Deref)]
 pub(crate) struct IdentityState {
+    #[deref(forward)]
     pub(crate) admission: Arc<AdmissionState>,
     pub(crate) token_issuer: TokenIssuer,
     /// Signs staff in with an OpenID provider, if one is set.
@@ -45,14 +47,6 @@ impl IdentityState {
         let block_checks = visitor_blocks::start_block_checks(admission.clone());
         let refused_pages = RefusedPages::default();
         Arc::new(Self { admission, token_issuer, oidc, refused_pages, block_checks })
-    }
-}
-
-impl Deref for IdentityState {
-    type Target = AdmissionState;
-
-    fn deref(&self) -> &AdmissionState {
-        &self.admission
     }
 }
 

@@ -20,13 +20,13 @@ use delivery::dispatch::{
     dispatch_bus_deliveries, forward_presence_changes, reattach_moved_shards,
 };
 use delivery::registry::ReaderRegistry;
+use derive_more::Deref;
 use frames::outbox::Outbox;
 use frontdesk_core::ids::ConnectionId;
 use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_telemetry::tasks::spawn_tracked;
 use open_connections::connection_table::ConnectionTable;
 use open_connections::revoked_sessions::watch_revoked_sessions;
-use std::ops::Deref;
 use std::sync::Arc;
 use std::time::Duration;
 use supervisor_board::BoardWatchers;
@@ -35,7 +35,9 @@ use transports::{frames_route, websocket_upgrade};
 
 const PING_TICK: Duration = Duration::from_millis(50);
 
+#[derive(Deref)]
 pub(crate) struct LiveState {
+    #[deref(forward)]
     pub(crate) identity: Arc<IdentityState>,
     pub(crate) connection_table: ConnectionTable,
     registry: ReaderRegistry,
@@ -95,14 +97,6 @@ impl LiveState {
     /// Asks all connections to end.
     pub(crate) fn close_all_connections(&self, code: CloseCode) {
         self.connection_table.outboxes().iter().for_each(|outbox| outbox.request_close(code));
-    }
-}
-
-impl Deref for LiveState {
-    type Target = IdentityState;
-
-    fn deref(&self) -> &IdentityState {
-        &self.identity
     }
 }
 

@@ -15,13 +15,15 @@ pub(crate) mod widget_document;
 use crate::admission::route_list::RouteList;
 use crate::live::LiveState;
 use built_pages::serve_web_file;
+use derive_more::Deref;
 use files::attachments;
 use images::ImageCache;
-use std::ops::Deref;
 use std::sync::Arc;
 use widget_document::WidgetDocumentCache;
 
+#[derive(Deref)]
 pub(crate) struct PagesState {
+    #[deref(forward)]
     pub(crate) live: Arc<LiveState>,
     pub(crate) images: ImageCache,
     widget_documents: WidgetDocumentCache,
@@ -31,14 +33,6 @@ impl PagesState {
     pub(crate) fn new(live: Arc<LiveState>) -> Arc<Self> {
         let (images, widget_documents) = Default::default();
         Arc::new(Self { live, images, widget_documents })
-    }
-}
-
-impl Deref for PagesState {
-    type Target = LiveState;
-
-    fn deref(&self) -> &LiveState {
-        &self.live
     }
 }
 

@@ -53,16 +53,12 @@ pub(super) struct PersonalMail<'a> {
 }
 
 /// The mail is not handled yet.
+#[derive(derive_more::From)]
 pub(super) enum ReceiveError {
     /// Only mails to this site must wait.
     SiteLimit(SiteId, ApiError),
+    #[from]
     Other(ApiError),
-}
-
-impl From<ApiError> for ReceiveError {
-    fn from(error: ApiError) -> Self {
-        Self::Other(error)
-    }
 }
 
 fn refusal(reason: &str) -> MailReceipt {

@@ -7,12 +7,12 @@
 
 use crate::live::frames::codec::{MAX_BATCH_BYTES, MAX_BATCH_FRAMES, WireFormat};
 use crate::live::frames::frame_queue::FrameQueue;
+use derive_more::{Deref, DerefMut};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_telemetry::traces::Span;
 use futures::task::AtomicWaker;
 use parking_lot::{Mutex, MutexGuard};
-use std::ops::{Deref, DerefMut};
 use std::sync::atomic::{AtomicU8, Ordering};
 use std::task::Waker;
 
@@ -133,22 +133,12 @@ pub(crate) struct Outbox {
 }
 
 /// The lock. Releasing it updates `flags`.
+#[derive(Deref, DerefMut)]
 struct OutboxGuard<'a> {
+    #[deref]
+    #[deref_mut]
     state: MutexGuard<'a, OutboxState>,
     flags: &'a AtomicU8,
-}
-
-impl Deref for OutboxGuard<'_> {
-    type Target = OutboxState;
-    fn deref(&self) -> &OutboxState {
-        &self.state
-    }
-}
-
-impl DerefMut for OutboxGuard<'_> {
-    fn deref_mut(&mut self) -> &mut OutboxState {
-        &mut self.state
-    }
 }
 
 impl Drop for OutboxGuard<'_> {
