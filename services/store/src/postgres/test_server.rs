@@ -88,19 +88,10 @@ impl TestPostgresServer {
 
     /// Ends the server at once, like a crash. Committed data is kept.
     pub fn kill_server(&mut self) {
-        // SIGQUIT is PostgreSQL's immediate shutdown: all processes end without writing anything.
-        self.end_server_process("-QUIT");
-    }
-
-    /// Ends the server in an orderly way.
-    pub fn stop_server(&mut self) {
-        self.end_server_process("-INT");
-    }
-
-    fn end_server_process(&mut self, signal: &str) {
         let Some(mut server_process) = self.server_process.take() else { return };
+        // SIGQUIT is PostgreSQL's immediate shutdown: all processes end without writing anything.
         // Fails only if the server has already ended.
-        let _ = Command::new("kill").arg(signal).arg(server_process.id().to_string()).status();
+        let _ = Command::new("kill").arg("-QUIT").arg(server_process.id().to_string()).status();
         let _ = server_process.wait();
     }
 }
