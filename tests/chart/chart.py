@@ -3,7 +3,6 @@
 import functools
 import json
 import pickle
-import tempfile
 import tomllib
 from pathlib import Path
 
@@ -445,10 +444,3 @@ def read_settings_text(objects):
 
 def read_settings(objects):
     return tomllib.loads(read_settings_text(objects))
-
-
-def write_temporary_file(text, suffix):
-    file = tempfile.NamedTemporaryFile("w", suffix=suffix, delete=False)
-    file.write(text)
-    file.close()
-    return Path(file.name)

@@ -3,6 +3,7 @@
 import os
 import re
 import subprocess
+import tempfile
 import tomllib
 import unittest
 
@@ -26,13 +27,15 @@ def run_binary(binary, *arguments, **variables):
     )
 
 
+def run_with_settings(text, *arguments, **variables):
+    with tempfile.NamedTemporaryFile("w", suffix=".toml") as file:
+        print(text, file=file, flush=True)
+        return run_binary(FRONTDESK_BINARY, *arguments, FRONTDESK_CONFIG=file.name, **variables)
+
+
 def load_effective_settings(text, **variables):
     """The settings that the binary prints after it has read this settings file."""
-    file = chart.write_temporary_file(text, ".toml")
-    try:
-        result = run_binary(FRONTDESK_BINARY, "config", FRONTDESK_CONFIG=str(file), **SECRET_VARIABLES, **variables)
-    finally:
-        file.unlink()
+    result = run_with_settings(text, "config", **SECRET_VARIABLES, **variables)
     assert result.returncode == 0, result.stderr
     return tomllib.loads(result.stdout)
 
@@ -55,9 +58,7 @@ class RenderedSettings(unittest.TestCase):
 
     def test_check_accepts_every_case_and_refuses_wrong_settings(self):
         def check(values):
-            file = chart.write_temporary_file(chart.read_settings_text(chart.render_objects(values)), ".toml")
-            self.addCleanup(file.unlink)
-            return run_binary(FRONTDESK_BINARY, "cluster", "check", "--config", file)
+            return run_with_settings(chart.read_settings_text(chart.render_objects(values)), "cluster", "check")
 
         for name, values in chart.chart_cases().items():
             self.assertEqual(check(values).stderr, "", name)

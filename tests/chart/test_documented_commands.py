@@ -3,6 +3,7 @@
 Helm commands must render, kubectl commands must name existing objects, and the binary must know
 all frontdesk commands."""
 
+import itertools
 import os
 import re
 import shlex
@@ -196,21 +197,17 @@ class DocumentedCommands(unittest.TestCase):
         self.assertIn(key, [*keys, defaults["setup"]["existingSecret"]["emailKey"], defaults["mail"]["existingSecret"]["smtpKey"]])
 
     def test_frontdesk_commands_exist(self):
-        documented = [(document, words) for document, words in commands_of_program("frontdesk")]
+        documented = commands_of_program("frontdesk")
         for document, words in commands_of_program("kubectl"):
             if "--" in words:
                 documented.append((document, words[words.index("--") + 2 :]))
         seen = set()
         for document, words in documented:
             # Checks the words before the first placeholder.
-            literal_words = []
-            for word in words:
-                if re.search(r"[<>…A-Z]", word):
-                    break
-                literal_words.append(word)
-            if tuple(literal_words) in seen:
+            literal_words = tuple(itertools.takewhile(lambda word: not re.search(r"[<>…A-Z]", word), words))
+            if literal_words in seen:
                 continue
-            seen.add(tuple(literal_words))
+            seen.add(literal_words)
             with self.subTest(document=document, command=" ".join(literal_words)):
                 result = run_frontdesk(*literal_words, "--help")
                 self.assertEqual((result.returncode, result.stderr), (0, ""))

@@ -51,8 +51,9 @@ def find_selectors(expression):
     return names, labels
 
 
-def alert_rules():
-    rules = chart.find_objects(chart.render_objects(chart.chart_cases()["metrics"]), "PrometheusRule")[0]
+def alert_rules(release="fd", namespace=chart.NAMESPACE, **rule_values):
+    values = chart.values_with("monitoring.rules", rule_values, chart.chart_cases()["metrics"])
+    [rules] = chart.find_objects(chart.render_objects(values, release, namespace), "PrometheusRule")
     return [rule for group in rules["spec"]["groups"] for rule in group["rules"]]
 
 
@@ -80,9 +81,8 @@ def all_expressions():
                 inner = re.fullmatch(r"label_values\((.+), (\w+)\)", query["query"])
                 assert inner, query
                 yield f"{file}: ${variable['name']}", inner[1]
-    for case in ["keda"]:
-        trigger = chart.find_objects(chart.render_objects(chart.chart_cases()[case]), "ScaledObject")[0]
-        yield "ScaledObject", trigger["spec"]["triggers"][0]["metadata"]["query"]
+    [trigger] = chart.find_objects(chart.render_objects(chart.chart_cases()["keda"]), "ScaledObject")
+    yield "ScaledObject", trigger["spec"]["triggers"][0]["metadata"]["query"]
 
 
 class Metrics(unittest.TestCase):
@@ -159,10 +159,7 @@ class Metrics(unittest.TestCase):
 
     def test_alerts_of_two_releases_differ(self):
         """Alertmanager merges alerts with the same labels."""
-        others = chart.render_objects(chart.chart_cases()["metrics"], "other", "elsewhere")
-        [other] = chart.find_objects(others, "PrometheusRule")
-        of_other = [rule for group in other["spec"]["groups"] for rule in group["rules"]]
-        seen = [json.dumps([r["alert"], r["labels"]], sort_keys=True) for r in alert_rules() + of_other]
+        seen = [json.dumps([r["alert"], r["labels"]], sort_keys=True) for r in alert_rules() + alert_rules("other", "elsewhere")]
         self.assertEqual(len(seen), len(set(seen)))
 
     def test_alert_limits_follow_the_values(self):
@@ -178,9 +175,7 @@ class Metrics(unittest.TestCase):
 
     def test_alerts_can_be_disabled_by_name(self):
         def rule_names(*disabled):
-            values = {"rules": {"enabled": True, "disabled": list(disabled)}}
-            [resource] = chart.find_objects(chart.render_objects(chart.minimal_values(monitoring=values)), "PrometheusRule")
-            return {r["alert"] for group in resource["spec"]["groups"] for r in group["rules"]}
+            return {rule["alert"] for rule in alert_rules(disabled=disabled)}
 
         disabled_alerts = {"FrontdeskWaitsLong", "FrontdeskRoleGone"}
         self.assertEqual(rule_names() - rule_names(*disabled_alerts), disabled_alerts)
@@ -204,11 +199,7 @@ class Metrics(unittest.TestCase):
         for page in RUNBOOK_FOLDER.glob("*.md"):
             for alert, section in re.findall(r"^## (Frontdesk\w+)\n(.*?)(?=^##|\Z)", page.read_text(), re.M | re.S):
                 sections[f"https://r.example/{page.name}#{alert.lower()}"] = section
-        values = chart.merge_values(
-            chart.chart_cases()["metrics"], {"monitoring": {"rules": {"runbookBase": "https://r.example/"}}}
-        )
-        [rules] = chart.find_objects(chart.render_objects(values), "PrometheusRule")
-        links = {rule["annotations"]["runbook_url"] for group in rules["spec"]["groups"] for rule in group["rules"]}
+        links = {rule["annotations"]["runbook_url"] for rule in alert_rules(runbookBase="https://r.example/")}
         self.assertEqual(set(sections), links)
         for link, section in sections.items():
             with self.subTest(link=link):

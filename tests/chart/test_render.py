@@ -121,16 +121,11 @@ class Rendering(unittest.TestCase):
             self.assertRegex(pod, re.compile(r"^[a-z][a-z0-9-]{0,50}$"), pod)
 
     def test_packaged_chart_renders_the_same(self):
+        """Tools like Argo CD compare renderings, so nothing is random if the values name all secrets."""
         values = chart.chart_cases()["metrics"]
         with helm.Chart.load(helm.package(str(chart.CHART_FOLDER), destination="target")) as packed:
             again = packed.render(values, name="fd", namespace=chart.NAMESPACE)
         self.assertEqual(again, chart.render_templates(values))
-
-    def test_rendering_is_repeatable(self):
-        """Tools like Argo CD compare renderings, so nothing is random if the values name all secrets."""
-        values = chart.minimal_values()
-        again = chart.load_chart().render(values, name="fd", namespace=chart.NAMESPACE)
-        self.assertEqual(chart.render_templates(values), again)
 
     def test_new_chart_version_replaces_no_pods(self):
         """Pod templates must not contain the version of the chart."""

@@ -135,15 +135,10 @@ async fn conversation_start_limits_are_enforced() {
         attributes: (0..count).map(|n| (format!("{n:0key$}"), "v".repeat(value))).collect(),
         ..new_start_request()
     };
-    let invalid_starts = [
-        StartConversation { conversation_id: "mine".into(), ..new_start_request() },
-        // A UUID that contains no time.
-        StartConversation {
-            conversation_id: "9b2f3c1e-5d4a-4f6b-8c7d-0e1f2a3b4c5d".into(),
-            ..new_start_request()
-        },
-    ];
-    for request in invalid_starts {
+    let without_time = "9b2f3c1e-5d4a-4f6b-8c7d-0e1f2a3b4c5d";
+    let from_1970 = "00000000-0001-7000-8000-000000000001";
+    for id in ["mine", without_time, from_1970] {
+        let request = StartConversation { conversation_id: id.into(), ..Default::default() };
         expect_invalid(&mut connection, Request::Start(request)).await;
     }
     let corrected_starts = [
@@ -172,12 +167,9 @@ async fn conversation_start_limits_are_enforced() {
     for _ in 2..5 {
         connection.request_or_panic(new_start_request()).await;
     }
-    expect_refusal(
-        &mut connection,
-        Request::Start(new_start_request()),
-        ErrorCode::FailedPrecondition,
-    )
-    .await;
+    let sixth_start = Request::Start(new_start_request());
+    expect_refusal(&mut connection, sixth_start, ErrorCode::FailedPrecondition).await;
+    connection.request_or_panic(repeated_start).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -3,14 +3,14 @@
 //!
 //! The disk is a small tmpfs, which only root can mount.
 
-use crate::wait_retry_delay;
+use crate::{assert_retryable, repeat_until_accepted};
 use frontdesk_client::Transport;
 use frontdesk_core::presence::{PresenceAction, RequestId, build_node_id};
 use frontdesk_presence::{FounderSettings, LocalRouter, PresenceService, PresenceSettings};
 use frontdesk_proto::v1::client_frame::Request;
-use frontdesk_proto::v1::{AgentStatus, Error, ErrorCode, GetBackupStatusRequest, SendMessage};
+use frontdesk_proto::v1::{AgentStatus, ErrorCode, GetBackupStatusRequest, SendMessage};
 use frontdesk_rpc::{ApiError, SystemClock, Voter};
-use frontdesk_tests::deadline::{wait_until, with_step_timeout};
+use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::program_paths;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{TestConnection, message_texts, new_message};
@@ -75,13 +75,6 @@ impl Drop for SmallDisk {
     }
 }
 
-/// Whether the server answered that it has no space.
-fn is_unavailable(error: &Error) -> bool {
-    assert_eq!(error.code(), ErrorCode::Unavailable, "{error:?}");
-    assert!(error.retryable && error.retry_after.is_some(), "{error:?}");
-    true
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn full_disk_refuses_messages_until_space_is_free() {
     let disk = SmallDisk::mount();
@@ -100,13 +93,10 @@ async fn full_disk_refuses_messages_until_space_is_free() {
     // Reading still works and shows exactly the acknowledged messages.
     assert_eq!(message_texts(&visitor.read_history(&id).await), acknowledged_texts);
     let repeated_send = visitor.request_reply(Request::Send(refused_message.clone())).await;
-    assert!(
-        repeated_send.is_err_and(|e| is_unavailable(&e)),
-        "a full disk must keep refusing messages"
-    );
+    assert_retryable(&repeated_send.expect_err("the disk is still full"), ErrorCode::Unavailable);
 
     fs::remove_file(filler).expect("cannot remove the filler file");
-    repeat_until_accepted(&mut visitor, &refused_message).await;
+    repeat_until_accepted(&mut visitor, refused_message.clone(), ErrorCode::Unavailable).await;
     acknowledged_texts.push(refused_message.text);
     agent.send_message(&id, "I can hear you again").await;
     visitor.wait_for_message("I can hear you again").await;
@@ -167,11 +157,8 @@ async fn failed_backup_on_full_disk_leaves_no_files() {
     let filler = disk.fill_except(2 * 1024 * 1024);
     let mut backup = Command::new(program_paths::frontdesk_program_path());
     backup.args(["ctl", "backup"]).arg(disk.path().join("backup")).arg("--data").arg(&data);
-    let backup_output = visitor
-        .read_frames_until(
-            async move { tokio::task::spawn_blocking(move || backup.output()).await },
-        )
-        .await;
+    let backup_output =
+        visitor.read_frames_until(tokio::task::spawn_blocking(move || backup.output())).await;
     let backup_output =
         backup_output.expect("the backup task panicked").expect("cannot run the program");
     let error_text = String::from_utf8_lossy(&backup_output.stderr);
@@ -185,7 +172,7 @@ async fn failed_backup_on_full_disk_leaves_no_files() {
     assert_eq!(list_file_names(disk.path()), names_before, "the failed backup must leave no files");
 
     let later_message = new_message(&id, "after the backup");
-    repeat_until_accepted(&mut visitor, &later_message).await;
+    repeat_until_accepted(&mut visitor, later_message.clone(), ErrorCode::Unavailable).await;
     acknowledged_texts.push(later_message.text);
     assert_messages_survive_restart(&mut server, &token, &id, &acknowledged_texts).await;
 }
@@ -260,23 +247,12 @@ async fn send_until_disk_is_full(
         match visitor.request_reply(Request::Send(sent_message.clone())).await {
             Ok(_) => acknowledged_texts.push(sent_message.text),
             Err(error) => {
-                assert!(is_unavailable(&error));
+                assert_retryable(&error, ErrorCode::Unavailable);
                 return sent_message;
             }
         }
     }
     panic!("the server accepted {MAX_MESSAGES_UNTIL_DISK_FULL} messages on a full disk");
-}
-
-/// Repeats a message for as long as the server asks for it.
-async fn repeat_until_accepted(visitor: &mut TestConnection, message: &SendMessage) {
-    with_step_timeout("the server accepts the message", async {
-        while let Err(error) = visitor.request_reply(Request::Send(message.clone())).await {
-            assert!(is_unavailable(&error));
-            wait_retry_delay(&error).await;
-        }
-    })
-    .await;
 }
 
 async fn assert_messages_survive_restart(

@@ -1,11 +1,10 @@
 //! Tests invalid settings and a data folder that another program uses.
 
 use frontdesk_client::Transport;
-use frontdesk_tests::process::TestProcess;
+use frontdesk_tests::process::{TestProcess, expect_success};
 use frontdesk_tests::program_paths;
 use frontdesk_tests::server::{TestServer, frontdesk_dev_command};
 use std::path::Path;
-use std::process::{Command, Output};
 use std::time::Duration;
 
 /// A failing start must end within this time.
@@ -78,25 +77,17 @@ async fn occupied_data_folder_and_address_are_refused() {
     let server = TestServer::start().await;
     let (mut visitor, id) = server.start_chat(Transport::WebSocketJson, "before").await;
 
-    let mut second_process =
-        TestProcess::start(&mut frontdesk_dev_command(server.data_folder(), "127.0.0.1:0", &[]));
-    assert!(!second_process.wait_for_exit(FAILED_START_TIMEOUT).success());
-    let error_text = second_process.recent_output();
-    assert!(
-        error_text.lines().any(|l| l.contains("frontdesk:") && l.contains("in use")),
-        "{error_text}"
-    );
-
     let other_folder = tempfile::tempdir().expect("cannot create a temporary folder");
-    let address = server.listen_address().to_string();
-    let mut third_process =
-        TestProcess::start(&mut frontdesk_dev_command(other_folder.path(), &address, &[]));
-    assert!(!third_process.wait_for_exit(FAILED_START_TIMEOUT).success());
-    let error_text = third_process.recent_output();
-    assert!(
-        error_text.lines().any(|l| l.contains("frontdesk:") && l.contains(&address)),
-        "{error_text}"
-    );
+    let used_address = server.listen_address().to_string();
+    for (folder, address, cause) in [
+        (server.data_folder(), "127.0.0.1:0", "in use"),
+        (other_folder.path(), used_address.as_str(), used_address.as_str()),
+    ] {
+        let mut process = TestProcess::start(&mut frontdesk_dev_command(folder, address, &[]));
+        assert!(!process.wait_for_exit(FAILED_START_TIMEOUT).success());
+        let errors = process.recent_output();
+        assert!(errors.lines().any(|l| l.contains("frontdesk:") && l.contains(cause)), "{errors}");
+    }
 
     visitor.send_message(&id, "after").await;
     visitor.wait_for_message("after").await;
@@ -104,19 +95,12 @@ async fn occupied_data_folder_and_address_are_refused() {
 
 #[test]
 fn effective_settings_are_printed_without_secrets() {
-    let print_settings = |settings: &[(&str, &str)]| -> Output {
-        let mut command = Command::new(program_paths::frontdesk_program_path());
-        command.arg("config").envs(settings.iter().copied());
-        command.output().expect("cannot run the program")
-    };
     let keys = "[{kid=\"a\",algorithm=\"hs256\",\
                 secret=\"c2VjcmV0LXNlY3JldC1zZWNyZXQtc2VjcmV0LXNlYw==\"}]";
-    let output = print_settings(&[
-        ("FRONTDESK_GATEWAY__PING_INTERVAL_SECONDS", "17"),
-        ("FRONTDESK_GATEWAY__TOKEN_KEYS", keys),
-    ]);
-    let printed = String::from_utf8_lossy(&output.stdout);
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let mut command = program_paths::frontdesk_command();
+    command.arg("config").env("FRONTDESK_GATEWAY__PING_INTERVAL_SECONDS", "17");
+    command.env("FRONTDESK_GATEWAY__TOKEN_KEYS", keys);
+    let printed = expect_success(command.output().expect("cannot run the program"));
     assert!(printed.contains("ping_interval_seconds = 17"), "{printed}");
     assert!(!printed.contains("c2VjcmV0"), "{printed}");
 }

@@ -21,7 +21,8 @@ mod websocket_handshake;
 
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::server_frame::Frame;
-use frontdesk_proto::v1::{Error, ErrorCode};
+use frontdesk_proto::v1::{Error, ErrorCode, SendMessage};
+use frontdesk_tests::deadline::with_step_timeout;
 use frontdesk_tests::test_connection::TestConnection;
 use std::time::Duration;
 
@@ -48,11 +49,21 @@ async fn expect_invalid(connection: &mut TestConnection, request: Request) -> Er
     expect_refusal(connection, request, ErrorCode::InvalidArgument).await
 }
 
-/// Waits for the time that a retryable error contains.
-async fn wait_retry_delay(error: &Error) {
-    let delay = error.retry_after.as_ref().expect("the retryable error has no delay");
-    let delay = Duration::new(delay.seconds as u64, delay.nanos as u32);
-    tokio::time::sleep(delay).await;
+#[track_caller]
+fn assert_retryable(error: &Error, code: ErrorCode) {
+    assert!(error.code() == code && error.retryable && error.retry_after.is_some(), "{error:?}");
+}
+
+/// Repeats a message for as long as the server asks for it with this code.
+async fn repeat_until_accepted(sender: &mut TestConnection, message: SendMessage, code: ErrorCode) {
+    with_step_timeout("the server accepts the message", async {
+        while let Err(error) = sender.request_reply(Request::Send(message.clone())).await {
+            assert_retryable(&error, code);
+            let delay = error.retry_after.as_ref().expect("the retryable error has no delay");
+            tokio::time::sleep(Duration::new(delay.seconds as u64, delay.nanos as u32)).await;
+        }
+    })
+    .await;
 }
 
 /// Waits for an error that does not answer a request.

@@ -1,6 +1,6 @@
 //! Sends messages as fast as possible.
 
-use crate::wait_retry_delay;
+use crate::{assert_retryable, repeat_until_accepted};
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::server_frame::Frame;
@@ -39,8 +39,7 @@ async fn flood_is_rate_limited_and_accepted_messages_are_stored() {
             Ok(Frame::Sent(_)) => accepted_texts.push(format!("message {answered_count}")),
             Ok(other) => panic!("unexpected answer to a message: {other:?}"),
             Err(error) => {
-                assert_eq!(error.code(), ErrorCode::RateLimited, "{error:?}");
-                assert!(error.retryable && error.retry_after.is_some(), "{error:?}");
+                assert_retryable(&error, ErrorCode::RateLimited);
                 limited_count += 1;
             }
         }
@@ -52,15 +51,7 @@ async fn flood_is_rate_limited_and_accepted_messages_are_stored() {
 
     // The connection stays open and works again when the rate limit allows it.
     let message_after_flood = new_message(&id, "after the flood");
-    loop {
-        match connection.request_reply(Request::Send(message_after_flood.clone())).await {
-            Ok(_) => break,
-            Err(error) => {
-                assert_eq!(error.code(), ErrorCode::RateLimited);
-                wait_retry_delay(&error).await;
-            }
-        }
-    }
+    repeat_until_accepted(&mut connection, message_after_flood, ErrorCode::RateLimited).await;
     accepted_texts.push("after the flood".to_owned());
     server.kill_and_restart().await;
     let mut connection = server.connect_with_token(Transport::WebSocketJson, &token).await;

@@ -14,14 +14,6 @@ const CLOSE_OPCODE: u8 = 8;
 /// Small, so that the server soon notices a client that does not read.
 const RECEIVE_BUFFER_BYTES: u32 = 4 * 1024;
 
-fn hello_request(token: &str) -> Request {
-    Request::Hello(Hello { token: token.to_owned(), ..Hello::default() })
-}
-
-fn single_request_batch(request: Request) -> ClientBatch {
-    ClientBatch { frames: vec![ClientFrame { id: 1, request: Some(request) }] }
-}
-
 /// `first_byte` has the bit for the final fragment, three reserved bits, and the opcode.
 pub(crate) fn encode_frame(first_byte: u8, payload: &[u8]) -> Vec<u8> {
     const MASK: [u8; 4] = [0x37, 0xfa, 0x21, 0x3d];
@@ -75,13 +67,14 @@ impl RawWebSocket {
     /// Connects and sends Hello with this token, without waiting for Welcome.
     pub(crate) async fn connect_and_send_hello(server: &TestServer, token: &str) -> Self {
         let mut websocket = Self::connect(server).await;
-        websocket.send_request(hello_request(token)).await;
+        let hello = Hello { token: token.to_owned(), ..Hello::default() };
+        websocket.send_request(Request::Hello(hello)).await;
         websocket
     }
 
     pub(crate) async fn send_request(&mut self, request: Request) {
-        let text = serde_json::to_vec(&single_request_batch(request))
-            .expect("cannot encode the batch as JSON");
+        let batch = ClientBatch { frames: vec![ClientFrame { id: 1, request: Some(request) }] };
+        let text = serde_json::to_vec(&batch).expect("cannot encode the batch as JSON");
         self.send_message(TEXT_OPCODE, &text).await.expect("the server does not accept data");
     }
 
@@ -98,12 +91,8 @@ impl RawWebSocket {
     pub(crate) async fn wait_for_close_code(mut self) -> Option<u16> {
         with_step_timeout("the server closes the connection", async {
             loop {
-                match self.read_frame().await {
-                    Ok((CLOSE_OPCODE, payload)) => {
-                        return payload.first_chunk().map(|code| u16::from_be_bytes(*code));
-                    }
-                    Ok(_) => {}
-                    Err(_) => return None,
+                if let (CLOSE_OPCODE, payload) = self.read_frame().await.ok()? {
+                    return payload.first_chunk().map(|code| u16::from_be_bytes(*code));
                 }
             }
         })

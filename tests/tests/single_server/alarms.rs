@@ -8,7 +8,7 @@ use frontdesk_proto::v1::{
     AlarmKind, ConversationPhase, Event, QueuedReason, ReopenConversation, ResolvedReason,
 };
 use frontdesk_tests::server::TestServer;
-use frontdesk_tests::test_connection::{TestConnection, message_texts};
+use frontdesk_tests::test_connection::message_texts;
 use std::time::Duration;
 
 const ALARM_CONFIGURATION: &str = "
@@ -41,18 +41,8 @@ async fn start_server_with_alarms() -> TestServer {
     server
 }
 
-async fn connect_supervisor(server: &TestServer) -> TestConnection {
-    let mut connection = server.connect_supervisor(Transport::WebSocketJson).await;
-    connection.set_timeout(ALARM_TIMEOUT);
-    connection
-}
-
 fn is_alarm_event(event: &Event, kind: AlarmKind) -> bool {
     matches!(&event.body, Some(Body::AlarmRaised(raised)) if raised.kind() == kind)
-}
-
-fn is_resolved_event(event: &Event, reason: ResolvedReason) -> bool {
-    matches!(&event.body, Some(Body::Resolved(resolved)) if resolved.reason() == reason)
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -63,7 +53,8 @@ async fn long_wait_triggers_each_alarm_action_once() {
     let id = visitor.start_conversation("Anybody?").await.conversation_id;
     visitor.wait_for_message("Sorry for the wait.").await;
     assert_eq!(wait_until_queued(&mut visitor, QueuedReason::Alarm).await, "sales");
-    let mut supervisor = connect_supervisor(&server).await;
+    let mut supervisor = server.connect_supervisor(Transport::WebSocketJson).await;
+    supervisor.set_timeout(ALARM_TIMEOUT);
     let state = supervisor.subscribe_to_conversation(&id).await;
     assert_eq!((state.phase(), &*state.queue), (ConversationPhase::Waiting, "sales"));
     assert_eq!(state.alarms, [i32::from(AlarmKind::AnswerOverdue)]);
@@ -105,11 +96,8 @@ async fn conversation_of_absent_visitor_resolves_and_can_reopen() {
     visitor.read_frames_until(tokio::time::sleep(Duration::from_secs(12))).await;
     drop(visitor);
     agent.wait_for_message("You are gone.").await;
-    agent
-        .wait_for_event("the conversation resolves", |e| {
-            is_resolved_event(e, ResolvedReason::VisitorLost)
-        })
-        .await;
+    let resolved = agent.wait_for_event_type("resolved").await;
+    assert!(matches!(resolved, Body::Resolved(end) if end.reason() == ResolvedReason::VisitorLost));
 
     let mut returned_visitor = server.connect_with_token(Transport::Grpc, &token).await;
     assert_eq!(

@@ -16,10 +16,8 @@ const SHORT_ANSWER: &str = "We refund in 14 days.";
 #[tokio::test(flavor = "multi_thread")]
 async fn customer_reads_only_the_sentences_of_public_articles() {
     let options = ServerOptions::default().expect_log_event("assistant.model_failed");
-    let (mut server, model) = (options.start_server().await, ScriptedModel::start().await);
-    server.apply_document("assistant: { enabled: true }");
-    // New settings take up to 2 s to reach chats.
-    server.kill_and_restart().await;
+    let server = crate::start_configured_server(options, "assistant: { enabled: true }").await;
+    let model = ScriptedModel::start().await;
     let staff = server.supervisor().await;
     for (title, staff_only) in [("Refunds", false), ("Refunds for friends", true)] {
         let body = format!("{SHORT_ANSWER}\n\nGift cards are excluded.");

@@ -18,13 +18,6 @@ fn read_audit_log_without_sign_ins(server: &TestServer, arguments: &[&str]) -> V
     entries
 }
 
-fn action_names(entries: &[Value]) -> Vec<&str> {
-    entries
-        .iter()
-        .map(|record| record["action"].as_str().expect("the audit entry has no action"))
-        .collect()
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn watching_and_configuring_are_logged() {
     let mut server = TestServer::start().await;
@@ -47,7 +40,8 @@ async fn watching_and_configuring_are_logged() {
     server.replace_document(document);
 
     let entries = read_audit_log_without_sign_ins(&server, &[]);
-    assert_eq!(action_names(&entries), ["apply_configuration", "read_conversation", "watch"]);
+    let actions: Vec<_> = entries.iter().filter_map(|entry| entry["action"].as_str()).collect();
+    assert_eq!(actions, ["apply_configuration", "read_conversation", "watch"]);
     let (apply_entry, watch_entry) = (&entries[0], &entries[2]);
     assert_eq!(watch_entry["subject"], *id);
     assert_eq!(watch_entry["actor"]["kind"], "PARTICIPANT_KIND_SUPERVISOR");
@@ -157,11 +151,8 @@ async fn audit_log_is_exported_line_by_line() {
     let empty_export = server.run_ctl(&["audit", "export", "--action", "apply_configuration"]);
     assert_eq!(empty_export, "", "the export must be empty");
     let arguments = ["ctl", "audit", "export", "--output-file", &file];
-    let repeated_export = server
-        .terminal_command(Some(&supervisor), &arguments)
-        .output()
-        .expect("cannot run the program");
-    assert!(!repeated_export.status.success(), "an export must not overwrite a file");
+    let repeated = server.terminal_command(Some(&supervisor), &arguments).output().unwrap();
+    assert!(!repeated.status.success(), "an export must not overwrite a file");
     assert_eq!(std::fs::read_to_string(&file).expect("cannot read the exported file"), text);
 }
 

@@ -2,9 +2,10 @@
 
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::{AgentStatus, Attachment, RateConversation, SetTags, StartConversation};
+use frontdesk_tests::process::expect_success;
 use frontdesk_tests::program_paths;
 use frontdesk_tests::server::{ServerOptions, TestServer};
-use frontdesk_tests::test_connection::{TestConnection, new_message, new_note, new_uuid};
+use frontdesk_tests::test_connection::{TestConnection, new_message, new_note};
 use serde_json::Value;
 use std::path::Path;
 use std::process::Output;
@@ -17,7 +18,10 @@ fn run_ctl_offline(arguments: &[&str]) -> Output {
     program_paths::run_frontdesk(&[&["ctl"], arguments].concat())
 }
 
-fn error_text(output: &Output) -> String {
+/// Returns the error output of a command that must end with this code.
+fn expect_failure(arguments: &[&str], code: i32) -> String {
+    let output = run_ctl_offline(arguments);
+    assert_eq!(output.status.code(), Some(code), "{output:?}");
     String::from_utf8_lossy(&output.stderr).trim().to_owned()
 }
 
@@ -70,13 +74,7 @@ async fn backup_made_under_load_restores_all_conversations() {
         create_resolved_conversation(&server, &mut visitor, &visitor_token, &mut agent).await;
     // No agent is available, so the backup also contains a waiting conversation.
     agent.set_status(AgentStatus::Away).await;
-    let open_id = visitor
-        .request_or_panic(StartConversation {
-            conversation_id: new_uuid(),
-            ..StartConversation::default()
-        })
-        .await
-        .conversation_id;
+    let open_id = visitor.request_or_panic(StartConversation::default()).await.conversation_id;
     let sent_before_backup = visitor.send_message(&open_id, "before the backup").await;
 
     let backup = folder.path().join("backup");
@@ -93,8 +91,7 @@ async fn backup_made_under_load_restores_all_conversations() {
         // Keeps the visitor below the rate limit.
         visitor.read_frames_until(tokio::time::sleep(Duration::from_millis(60))).await;
     }
-    let backup_output = backup_task.await.expect("the backup task panicked");
-    assert!(backup_output.status.success(), "{}", error_text(&backup_output));
+    expect_success(backup_task.await.expect("the backup task panicked"));
     assert!(sent_during_backup > 0, "no message was sent during the backup");
     let check_output = run_ctl_offline(&["-o", "json", "backup", &backup_path, "--check"]);
     let manifest: Value =
@@ -103,21 +100,12 @@ async fn backup_made_under_load_restores_all_conversations() {
 
     let restored_folder = folder.path().join("restored");
     let restored_path = restored_folder.display().to_string();
-    let restore_output = run_ctl_offline(&["restore", &backup_path, "--data", &restored_path]);
-    assert!(restore_output.status.success(), "{}", error_text(&restore_output));
-    let repeated_restore = run_ctl_offline(&["restore", &backup_path, "--data", &restored_path]);
-    assert_eq!(
-        (repeated_restore.status.code(), error_text(&repeated_restore).lines().count()),
-        (Some(2), 1)
-    );
+    let restore = ["restore", &backup_path, "--data", &restored_path];
+    expect_success(run_ctl_offline(&restore));
+    assert_eq!(expect_failure(&restore, 2).lines().count(), 1);
     corrupt_file(&backup.join("journal.db"));
-    let damaged_check = run_ctl_offline(&["backup", &backup_path, "--check"]);
-    assert_eq!(damaged_check.status.code(), Some(1));
-    assert!(
-        error_text(&damaged_check).contains("its checksum differs"),
-        "{}",
-        error_text(&damaged_check)
-    );
+    let errors = expect_failure(&["backup", &backup_path, "--check"], 1);
+    assert!(errors.contains("its checksum differs"), "{errors}");
 
     let key = "encryption-key";
     std::fs::copy(server.data_folder().join(key), restored_folder.join(key)).unwrap();

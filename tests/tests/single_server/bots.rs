@@ -54,14 +54,8 @@ async fn one_command_creates_a_bot_that_visitors_recognise() {
     bot.send_message(&id, "On its way").await;
     let author = visitor.wait_for_message("On its way").await.by.expect("there is no author");
     assert_eq!((author.kind(), &*author.name), (ParticipantKind::Bot, "Parcel Helper"));
-    let assigned = visitor.wait_for_push("the assignment", |frame| match frame {
-        Frame::Event(push) => match &push.event.as_ref()?.body {
-            Some(Body::Assigned(assigned)) => assigned.agent.clone(),
-            _ => None,
-        },
-        _ => None,
-    });
-    assert_eq!(assigned.await, author);
+    let assigned = visitor.wait_for_event_type("assigned").await;
+    assert!(matches!(assigned, Body::Assigned(to) if to.agent.as_ref() == Some(&author)));
 
     let (_, secret) = key.rsplit_once('_').expect("the key has no parts");
     assert!(!crate::is_in_data_folder(&server, secret), "the key is stored");

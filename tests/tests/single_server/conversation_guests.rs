@@ -71,19 +71,11 @@ impl ConversationGuestFixture {
 }
 
 async fn wait_for_invitation(connection: &mut TestConnection) -> InvitationPush {
-    let select = |frame: &Frame| match frame {
-        Frame::Invitation(invitation) => Some(invitation.clone()),
-        _ => None,
-    };
-    connection.wait_for_push("the invitation", select).await
+    connection.wait_for_push("an invitation", pick_frame!(Frame::Invitation(i) => i.clone())).await
 }
 
 async fn wait_for_mention(connection: &mut TestConnection) -> MentionPush {
-    let select = |frame: &Frame| match frame {
-        Frame::Mention(mention) => Some(mention.clone()),
-        _ => None,
-    };
-    connection.wait_for_push("the mention", select).await
+    connection.wait_for_push("a mention", pick_frame!(Frame::Mention(m) => m.clone())).await
 }
 
 async fn wait_until_listed(connection: &mut TestConnection, id: &str) {
@@ -218,10 +210,6 @@ async fn transfer_to_a_skill_reaches_a_skilled_agent() {
     fixture.colleague.wait_for_offer_and_accept(&id).await;
     fixture.colleague.send_message(&id, "Tax department, hello.").await;
     fixture.visitor.wait_for_message("Tax department, hello.").await;
-    let transfer_event =
-        fixture.agent.wait_for_event("the transfer with the required skill", |e| match &e.body {
-            Some(Body::Transferred(to)) => to.to_skills.get("tax") == Some(&4),
-            _ => false,
-        });
-    transfer_event.await;
+    let transfer = fixture.agent.wait_for_event_type("transferred").await;
+    assert!(matches!(transfer, Body::Transferred(to) if to.to_skills.get("tax") == Some(&4)));
 }

@@ -11,15 +11,6 @@ use std::time::{Duration, UNIX_EPOCH};
 const DOCUMENT: &str = "rules: [{ name: seen, on: started, do: [{ tag: by-rule }] }]\n\
                         queues: [{ name: sales, resolve_within: 1h }]";
 
-async fn wait_for_list(server: &TestServer, length: usize) -> Value {
-    let supervisor = server.supervisor().await;
-    let read_list = || async {
-        let mut page = supervisor.call_json("ListConversations", json!({})).await;
-        (page["totalSize"] == length).then(|| page["conversations"].take())
-    };
-    wait_until(format!("the list has {length} conversations"), read_list).await
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn import_is_silent_and_the_next_reply_is_not() {
     let (server, receiver) =
@@ -46,7 +37,8 @@ async fn import_is_silent_and_the_next_reply_is_not() {
     let errors = server.try_ctl(&server.supervisor_account(), &arguments).expect_err("no refusal");
     assert_eq!(Vec::from_iter(errors.split(".jsonl:").skip(1).map(|rest| &rest[..1])), ["2", "5"]);
 
-    let (listed, supervisor) = (wait_for_list(&server, 2).await, server.supervisor().await);
+    let supervisor = server.supervisor().await;
+    let listed = json!(supervisor.wait_for_list(json!({}), 2).await.conversations);
     assert_eq!((&listed[0]["tags"], &listed[0]["assignee"]), (&open["tags"], &Value::Null));
     assert_eq!(listed[1]["lastEventAt"], "2025-03-01T09:00:00Z");
     let id = listed[0]["conversationId"].as_str().expect("the row has no id");

@@ -1,5 +1,15 @@
 //! Tests complete conversations from both sides with the real binary.
 
+/// A selector for `wait_for_push`: it takes a value from a frame that matches the pattern.
+macro_rules! pick_frame {
+    ($pattern:pat $(if $guard:expr)? => $value:expr) => {
+        |frame: &frontdesk_proto::v1::server_frame::Frame| match frame {
+            $pattern $(if $guard)? => Some($value),
+            _ => None,
+        }
+    };
+}
+
 mod agent_connections;
 mod alarms;
 mod articles;
@@ -59,8 +69,8 @@ mod widget_home;
 
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::server_frame::Frame;
-use frontdesk_proto::v1::{AgentState, OfferRemovedPush, QueuePosition, QueuedReason};
-use frontdesk_tests::server::TestServer;
+use frontdesk_proto::v1::{AgentState, QueuePosition, QueuedReason};
+use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::TestConnection;
 
 /// 69 bytes in Base64.
@@ -74,17 +84,10 @@ async fn wait_for_queue_position(
     position: u32,
 ) -> QueuePosition {
     let description = format!("position {position} in the queue for {conversation_id}");
-    connection
-        .wait_for_push(&description, |frame| match frame {
-            Frame::QueuePosition(queue_position)
-                if queue_position.conversation_id == conversation_id
-                    && queue_position.position == position =>
-            {
-                Some(queue_position.clone())
-            }
-            _ => None,
-        })
-        .await
+    let is_wanted =
+        |p: &QueuePosition| p.conversation_id == conversation_id && p.position == position;
+    let select = pick_frame!(Frame::QueuePosition(place) if is_wanted(place) => place.clone());
+    connection.wait_for_push(&description, select).await
 }
 
 /// Waits until the conversation enters a queue for this reason. Returns the queue.
@@ -104,10 +107,7 @@ async fn wait_for_agent_state(
     description: &str,
     is_wanted: impl Fn(&AgentState) -> bool,
 ) -> AgentState {
-    let select_state = |frame: &Frame| match frame {
-        Frame::AgentState(state) if is_wanted(state) => Some(state.clone()),
-        _ => None,
-    };
+    let select_state = pick_frame!(Frame::AgentState(state) if is_wanted(state) => state.clone());
     connection.wait_for_push(description, select_state).await
 }
 
@@ -117,19 +117,12 @@ async fn wait_for_agent_load(connection: &mut TestConnection, load: u32) -> Agen
     wait_for_agent_state(connection, &description, |state| state.used_slots == load).await
 }
 
-/// Waits until an offer of this conversation has ended.
-async fn wait_for_offer_end(
-    connection: &mut TestConnection,
-    conversation_id: &str,
-) -> OfferRemovedPush {
-    connection
-        .wait_for_push("the end of the offer", |frame| match frame {
-            Frame::OfferRemoved(closed) if closed.conversation_id == conversation_id => {
-                Some(closed.clone())
-            }
-            _ => None,
-        })
-        .await
+/// Restarts the server, so that every role has the document from the first request on.
+async fn start_configured_server(options: ServerOptions, document: &str) -> TestServer {
+    let mut server = options.start_server().await;
+    server.apply_document(document);
+    server.kill_and_restart().await;
+    server
 }
 
 /// Whether any file of the server contains this text.

@@ -90,16 +90,10 @@ async fn routing_rules_match_channel_hours_and_attributes() {
         (&route_during_hours["queue"], &route_during_hours["route"]),
         (&"vip".into(), &"app by day".into())
     );
-    let failed_condition =
-        |answer: &serde_json::Value| answer["rejectedRoutes"][0]["failedCondition"].clone();
-    assert_eq!(
-        failed_condition(&explain_queue_choice("2026-11-23T20:00:00+01:00", "app")),
-        "during"
-    );
-    assert_eq!(
-        failed_condition(&explain_queue_choice("2026-11-23T10:00:00+01:00", "web")),
-        "channel"
-    );
+    for (hour, channel, condition) in [(20, "app", "during"), (10, "web", "channel")] {
+        let answer = explain_queue_choice(&format!("2026-11-23T{hour}:00:00+01:00"), channel);
+        assert_eq!(answer["rejectedRoutes"][0]["failedCondition"], condition);
+    }
 
     let mut visitor = server.connect_visitor(Transport::WebSocketProtobuf).await;
     let plain_conversation = visitor.request_or_panic(new_start_request("", "en")).await;
@@ -120,11 +114,6 @@ async fn routing_rules_match_channel_hours_and_attributes() {
     );
     // An agent with one slot gets the later conversation first, because it has a higher priority.
     let mut agent = server.connect_online_agent(Transport::Grpc, 0).await;
-    let first_offered_id = agent
-        .wait_for_push("the first offer", |frame| match frame {
-            Frame::Offer(offer) => Some(offer.conversation_id.clone()),
-            _ => None,
-        })
-        .await;
-    assert_eq!(first_offered_id, gold_id);
+    let offered_id = pick_frame!(Frame::Offer(offer) => offer.conversation_id.clone());
+    assert_eq!(agent.wait_for_push("the first offer", offered_id).await, gold_id);
 }

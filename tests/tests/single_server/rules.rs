@@ -1,13 +1,13 @@
 //! Tests rules, questions and macros from the document to the clients.
 
-use crate::is_in_data_folder;
+use crate::{is_in_data_folder, start_configured_server};
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{
     AcceptedInvitation, Answer, Event, ListMacros, RunMacro, SendMessage, StartConversation,
 };
-use frontdesk_tests::server::TestServer;
+use frontdesk_tests::server::ServerOptions;
 use frontdesk_tests::test_connection::{TestConnection, message_texts, new_message, new_uuid};
 
 const FIVE_QUESTIONS: &str =
@@ -25,15 +25,6 @@ questions:
   - { name: stars, kind: stars, text: { en: 'How was it?' }, do: [{ ask: nps }] }
   - { name: nps, kind: score, text: { en: 'Would you recommend us?' } }
 ";
-
-/// Restarts the server after the document is applied, so its very first chat must see the rules.
-async fn start_server_with_rules(document: &str) -> TestServer {
-    let mut server = TestServer::start().await;
-    server.apply_document(document);
-    server.terminate();
-    server.start_again().await;
-    server
-}
 
 /// Waits for the question and answers it.
 pub(crate) async fn answer_question(
@@ -58,7 +49,7 @@ pub(crate) async fn answer_question(
 
 #[tokio::test(flavor = "multi_thread")]
 async fn example_for_shops_offers_a_chat_only_after_its_quick_replies() {
-    let server = start_server_with_rules(FIVE_QUESTIONS).await;
+    let server = start_configured_server(ServerOptions::default(), FIVE_QUESTIONS).await;
     let mut browsing = server.connect_visitor(Transport::WebSocketJson).await;
     let state = browsing.request_or_panic(StartConversation::default()).await;
     assert!(state.in_quick_replies && state.queue_position.is_none(), "{state:?}");
@@ -86,7 +77,7 @@ async fn example_for_shops_offers_a_chat_only_after_its_quick_replies() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn chat_goes_from_invitation_to_survey_and_is_erased() {
-    let server = start_server_with_rules(SURVEY_RULES).await;
+    let server = start_configured_server(ServerOptions::default(), SURVEY_RULES).await;
     let mut visitor = server.connect_visitor(Transport::WebSocketJson).await;
     let invitation = AcceptedInvitation { rule: "help".into(), variant: "a".into() };
     let start = StartConversation {

@@ -33,13 +33,8 @@ async fn revoked_agent_is_signed_out_everywhere() {
     assert_eq!(audit_entries[0]["details"]["email"], *email);
 
     server.kill_and_restart().await;
-    assert_eq!(
-        (
-            http_status_with_token(&server, &old_token).await,
-            http_status_with_token(&server, &new_token).await
-        ),
-        (401, 404)
-    );
+    assert_eq!(http_status_with_token(&server, &old_token).await, 401);
+    assert_eq!(http_status_with_token(&server, &new_token).await, 404);
 
     // A disabled account is also signed out, which closes its connections.
     let mut agent = server.connect_with_token(Transport::WebSocketProtobuf, &new_token).await;

@@ -6,7 +6,6 @@ use frontdesk_proto::v1::StartConversation;
 use frontdesk_tests::documented_commands::find_code_blocks;
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::{new_message, new_uuid};
-use std::path::Path;
 
 /// The complete example with which the handbook begins.
 fn first_guide_example() -> String {
@@ -19,30 +18,20 @@ fn guide_examples() -> Vec<String> {
     blocks.into_iter().filter(|block| block.contains("queues:")).collect()
 }
 
-fn write_configuration(folder: &Path, text: &str) -> String {
-    let file = folder.join("desk.yaml");
-    std::fs::write(&file, text).expect("cannot write the file");
-    file.display().to_string()
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn skilled_agent_gets_conversation_and_ctl_explains_it() {
-    let folder = tempfile::tempdir().expect("cannot create a temporary folder");
     let server = ServerOptions::default().with_extra_agents(1).start_server().await;
     // Both are connected before the configuration changes.
     let _unskilled_agent = server.connect_online_agent(Transport::WebSocketJson, 1).await;
     let mut skilled_agent = server.connect_online_agent(Transport::Grpc, 0).await;
 
-    let file = write_configuration(folder.path(), &first_guide_example());
-    let dry_run_output = server.run_ctl(&["apply", "--prune", "-f", &file, "--dry-run"]);
-    assert!(
-        dry_run_output.contains("+ queue tax") && dry_run_output.contains("not applied"),
-        "{dry_run_output}"
-    );
-    let apply_output = server.run_ctl(&["apply", "--prune", "-f", &file]);
-    assert!(apply_output.contains("is in force"), "{apply_output}");
-    let repeated_apply_output = server.run_ctl(&["apply", "--prune", "-f", &file]);
-    assert!(repeated_apply_output.starts_with("no changes"), "{repeated_apply_output}");
+    let document = first_guide_example();
+    let plan = server.run_ctl_with_document(&["apply", "--prune", "--dry-run"], &document);
+    assert!(plan.contains("+ queue tax") && plan.contains("not applied"), "{plan}");
+    for expected in ["is in force", "no changes"] {
+        let output = server.run_ctl_with_document(&["apply", "--prune"], &document);
+        assert!(output.contains(expected), "{output}");
+    }
 
     wait_for_agent_state(&mut skilled_agent, "the new capacity", |s| s.capacity == 6).await;
     let mut visitor = server.connect_visitor(Transport::WebSocketProtobuf).await;
@@ -56,18 +45,11 @@ async fn skilled_agent_gets_conversation_and_ctl_explains_it() {
         (&explained["queue"], &explained["requiredSkills"]["tax"]),
         (&"tax".into(), &4.into())
     );
-    let find_verdict = |name: &str| {
-        let candidates = explained["candidates"].as_array().expect("not a JSON list");
-        let found = candidates
-            .iter()
-            .find(|c| c["name"] == name)
-            .expect("the agent is not among the candidates");
-        found["verdict"].as_str().expect("the candidate has no verdict").to_owned()
-    };
-    assert_eq!(
-        (find_verdict("Agent 1"), find_verdict("Alex")),
-        ("unskilled".into(), "chosen".into())
-    );
+    let candidates = explained["candidates"].as_array().expect("not a JSON list");
+    for (name, verdict) in [("Agent 1", "unskilled"), ("Alex", "chosen")] {
+        let found = candidates.iter().find(|candidate| candidate["name"] == name);
+        assert_eq!(found.expect(name)["verdict"], verdict);
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -83,17 +65,14 @@ async fn routing_rules_choose_queue_and_ctl_explains_it() {
         first_message: Some(new_message("", text)),
         ..StartConversation::default()
     };
-    let vat_conversation =
-        visitor.request_or_panic(new_start_request("", "fr", "My VAT number, please")).await;
-    assert_eq!(vat_conversation.queue, "tax");
-    let page_conversation = visitor
-        .request_or_panic(new_start_request("https://shop.example/tax/2", "de-AT", "Hallo"))
-        .await;
-    assert_eq!(page_conversation.queue, "tax");
-    let other_conversation = visitor
-        .request_or_panic(new_start_request("https://shop.example/tax/2", "fr", "Salut"))
-        .await;
-    assert_eq!(other_conversation.queue, "general");
+    for (page, language, text, queue) in [
+        ("", "fr", "My VAT number, please", "tax"),
+        ("https://shop.example/tax/2", "de-AT", "Hallo", "tax"),
+        ("https://shop.example/tax/2", "fr", "Salut", "general"),
+    ] {
+        let chat = visitor.request_or_panic(new_start_request(page, language, text)).await;
+        assert_eq!(chat.queue, queue, "{text}");
+    }
 
     let arguments = ["test-routing", "--text", "my vat", "--attribute", "tier=gold"];
     assert_eq!(server.run_ctl(&arguments).trim(), "tax");
@@ -125,12 +104,10 @@ async fn every_configuration_in_the_guide_is_valid() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn invalid_configuration_is_refused_with_its_line() {
-    let folder = tempfile::tempdir().expect("cannot create a temporary folder");
     let server = TestServer::start().await;
-    let file = write_configuration(
-        folder.path(),
-        "queues:\n  - name: a\n  - { name: b, slots_per_chat: 500 }\n",
-    );
+    let file = server.data_folder().with_file_name("desk.yaml").display().to_string();
+    let document = "queues:\n  - name: a\n  - { name: b, slots_per_chat: 500 }\n";
+    std::fs::write(&file, document).expect("cannot write the file");
     let arguments = ["apply", "--prune", "-f", &file];
     let errors = server.try_ctl(&server.supervisor_account(), &arguments).unwrap_err();
     assert!(

@@ -52,14 +52,12 @@ async fn statistics_count_conversations_and_work() {
             .expect("the statistics have no such row")
     };
     let (unserved_row, agent_row) = (find_row(false), find_row(true));
-    assert_eq!(
-        (&unserved_row["counts"]["arrivals"], &unserved_row["counts"]["abandoned"]),
-        (&1.into(), &1.into())
-    );
-    assert_eq!(
-        (&agent_row["counts"]["served"], &agent_row["counts"]["staff_messages"]),
-        (&1.into(), &1.into())
-    );
+    for name in ["arrivals", "abandoned"] {
+        assert_eq!(unserved_row["counts"][name], 1, "{name}");
+    }
+    for (name, count) in [("served", 1), ("staff_messages", 1), ("resolved", 1), ("requeued", 0)] {
+        assert_eq!(agent_row["counts"][name], count, "{name}");
+    }
     assert_eq!(agent_row["durations"]["handling"]["count"], 1);
     assert_eq!((&agent_row["rating"], &agent_row["concurrency"]), (&5.0.into(), &1.0.into()));
     let id = agent_row["key"][1].as_str().expect("the id is missing");
@@ -83,10 +81,6 @@ async fn statistics_count_conversations_and_work() {
     assert!(
         staffing.iter().any(|hour| hour["handlingByConcurrency"][0]["conversationsAtOnce"] == 1),
         "{staffing:?}"
-    );
-    assert_eq!(
-        (&agent_row["counts"]["resolved"], &agent_row["counts"]["requeued"]),
-        (&1.into(), &0.into())
     );
     assert_eq!(agent_row["occupancy"].as_f64(), Some(0.25), "one chat uses one of four slots");
     let empty_statistics =

@@ -4,7 +4,7 @@ use crate::{wait_for_agent_load, wait_for_queue_position, wait_until_queued};
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::{
-    AgentStatus, ConversationPhase, ErrorCode, Event, ForceRelease, QueuedReason, ReleasedReason,
+    AgentStatus, ConversationPhase, ErrorCode, ForceRelease, QueuedReason, ReleasedReason,
     SetPriority,
 };
 use frontdesk_tests::server::TestServer;
@@ -14,11 +14,10 @@ use frontdesk_tests::test_connection::TestConnection;
 /// Alex and Sue, and the conversation's id.
 async fn start_watched_chat(
     server: &TestServer,
-    transport: Transport,
 ) -> (TestConnection, TestConnection, TestConnection, String) {
     let mut supervisor = server.connect_supervisor(Transport::WebSocketJson).await;
-    let mut agent = server.connect_online_agent(transport, 0).await;
-    let (visitor, id) = server.start_chat(transport, "Hello").await;
+    let mut agent = server.connect_online_agent(Transport::WebSocketJson, 0).await;
+    let (visitor, id) = server.start_chat(Transport::WebSocketJson, "Hello").await;
     agent.wait_for_offer_and_accept(&id).await;
     let state = supervisor.subscribe_to_conversation(&id).await;
     assert_eq!(state.phase(), ConversationPhase::Assigned);
@@ -26,17 +25,10 @@ async fn start_watched_chat(
     (visitor, agent, supervisor, id)
 }
 
-async fn wait_for_release(connection: &mut TestConnection, reason: ReleasedReason) {
-    let is_released =
-        |e: &Event| matches!(&e.body, Some(Body::Released(r)) if r.reason() == reason);
-    connection.wait_for_event(&format!("the release as {reason:?}"), is_released).await;
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn released_conversation_returns_to_its_old_position() {
     let server = TestServer::start().await;
-    let (mut visitor, mut agent, mut supervisor, id) =
-        start_watched_chat(&server, Transport::WebSocketJson).await;
+    let (mut visitor, mut agent, mut supervisor, id) = start_watched_chat(&server).await;
     let reason = "you are needed elsewhere".into();
     let release = ForceRelease { conversation_id: id.clone(), reason, agent_id: String::new() };
     agent.set_status(AgentStatus::Busy).await;
@@ -44,7 +36,8 @@ async fn released_conversation_returns_to_its_old_position() {
     wait_for_queue_position(&mut second_visitor, &second_id, 1).await;
     supervisor.request_or_panic(release.clone()).await;
     supervisor.request_or_panic(release.clone()).await;
-    wait_for_release(&mut visitor, ReleasedReason::Forced).await;
+    let released = visitor.wait_for_event_type("released").await;
+    assert!(matches!(released, Body::Released(end) if end.reason() == ReleasedReason::Forced));
     wait_until_queued(&mut visitor, QueuedReason::Released).await;
     wait_for_queue_position(&mut visitor, &id, 1).await;
     wait_for_queue_position(&mut second_visitor, &second_id, 2).await;
@@ -58,8 +51,7 @@ async fn released_conversation_returns_to_its_old_position() {
 #[tokio::test(flavor = "multi_thread")]
 async fn priority_change_reorders_the_queue_at_once() {
     let server = TestServer::start().await;
-    let (_visitor, mut agent, mut supervisor, _id) =
-        start_watched_chat(&server, Transport::WebSocketJson).await;
+    let (_visitor, mut agent, mut supervisor, _id) = start_watched_chat(&server).await;
     agent.set_status(AgentStatus::Busy).await;
     let (mut first_visitor, first_id) =
         server.start_chat(Transport::WebSocketProtobuf, "I came first").await;

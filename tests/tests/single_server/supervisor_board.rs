@@ -17,12 +17,8 @@ async fn wait_for_board(
     description: &str,
     is_wanted: impl Fn(&BoardPush) -> bool,
 ) -> BoardPush {
-    connection
-        .wait_for_push(description, |frame| match frame {
-            Frame::Board(board) if is_wanted(board) => Some(board.clone()),
-            _ => None,
-        })
-        .await
+    let select = pick_frame!(Frame::Board(board) if is_wanted(board) => board.clone());
+    connection.wait_for_push(description, select).await
 }
 
 fn general_queue(board: &BoardPush) -> &BoardQueue {

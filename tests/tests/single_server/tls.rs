@@ -16,9 +16,11 @@ use std::time::Duration;
 const SMOKE_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Creates a certificate for this machine's names and addresses.
-fn create_local_certificates(folder: &Path) {
-    let folder = folder.display().to_string();
-    expect_success(program_paths::run_frontdesk(&["cluster", "certificates", &folder]));
+fn create_local_certificates() -> tempfile::TempDir {
+    let folder = tempfile::tempdir().expect("cannot create a temporary folder");
+    let path = folder.path().display().to_string();
+    expect_success(program_paths::run_frontdesk(&["cluster", "certificates", &path]));
+    folder
 }
 
 /// Creates a certificate for this name, which does not resolve.
@@ -87,14 +89,19 @@ fn run_smoke_scenario(
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_program_and_transport_supports_tls() {
-    let folder = tempfile::tempdir().expect("cannot create a temporary folder");
-    create_local_certificates(folder.path());
+    let folder = create_local_certificates();
     let server = start_tls_server(folder.path()).await;
     assert!(server.base_url().starts_with("https://"), "{}", server.base_url());
     let trusted_authority = folder.path().join("ca.pem");
 
     expect_success(run_ctl_queues(&server, &trusted_authority, &[]));
     run_smoke_scenario(&server, &[("SSL_CERT_FILE", &trusted_authority)], &[]);
+
+    let unknown_authority = create_local_certificates();
+    let refused = run_ctl_queues(&server, &unknown_authority.path().join("ca.pem"), &[]);
+    let errors = String::from_utf8_lossy(&refused.stderr);
+    assert!(!refused.status.success());
+    assert!(errors.lines().count() == 1 && errors.contains("certificate"), "{errors}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -112,8 +119,7 @@ async fn tls_name_option_replaces_the_dialled_name() {
     let authority_folder = tempfile::tempdir().expect("cannot create a temporary folder");
     fs::copy(&trusted_authority, authority_folder.path().join("ca.crt"))
         .expect("cannot write the file");
-    let other_authorities = tempfile::tempdir().expect("cannot create a temporary folder");
-    create_local_certificates(other_authorities.path());
+    let other_authorities = create_local_certificates();
     let other_authority = other_authorities.path().join("ca.pem");
     let trust_variables =
         [("SSL_CERT_FILE", &*other_authority), ("SSL_CERT_DIR", authority_folder.path())];
@@ -140,18 +146,4 @@ async fn tls_name_option_replaces_the_dialled_name() {
             );
         }
     }
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn an_unknown_authority_is_refused_in_one_line() {
-    let folder = tempfile::tempdir().expect("cannot create a temporary folder");
-    create_local_certificates(folder.path());
-    let server = start_tls_server(folder.path()).await;
-    let other = tempfile::tempdir().expect("cannot create a temporary folder");
-    create_local_certificates(other.path());
-    let refused = run_ctl_queues(&server, &other.path().join("ca.pem"), &[]);
-    let errors = String::from_utf8_lossy(&refused.stderr).into_owned();
-    assert!(!refused.status.success());
-    assert_eq!(errors.lines().count(), 1, "{errors}");
-    assert!(errors.contains("certificate"), "the error does not name the certificate: {errors}");
 }

@@ -12,7 +12,6 @@ use frontdesk_tests::trace_collector::{
     MESSAGE_SPAN_NAMES, ReceivedSpan, TraceCollector, find_message_trace,
 };
 use futures::{SinkExt as _, StreamExt as _};
-use http::header::SEC_WEBSOCKET_PROTOCOL;
 use http::{HeaderName, HeaderValue};
 use opentelemetry_proto::tonic::trace::v1::status::StatusCode;
 use prost::Message as _;
@@ -120,17 +119,13 @@ struct TracedWebSocket(WebSocketStream<MaybeTlsStream<TcpStream>>);
 impl TracedWebSocket {
     async fn connect(server: &TestServer, token: &str, traceparent: &str) -> Self {
         let uri = format!("ws://{}/v1/ws", server.listen_address()).parse().expect("invalid URL");
-        let build_header =
-            |name, value| (name, HeaderValue::from_str(value).expect("invalid header value"));
-        let headers = [
-            build_header(SEC_WEBSOCKET_PROTOCOL, "frontdesk.v1.proto"),
-            build_header(HeaderName::from_static("traceparent"), traceparent),
-        ];
-        let builder = headers.into_iter().fold(ClientBuilder::from_uri(uri), |builder, header| {
-            builder
-                .add_header(header.0, header.1)
-                .expect("the header belongs to the WebSocket handshake")
-        });
+        let mut builder = ClientBuilder::from_uri(uri);
+        for (name, value) in
+            [("sec-websocket-protocol", "frontdesk.v1.proto"), ("traceparent", traceparent)]
+        {
+            let value = HeaderValue::from_str(value).expect("invalid header value");
+            builder = builder.add_header(HeaderName::from_static(name), value).expect(name);
+        }
         let (socket, _) = builder.connect().await.expect("the WebSocket handshake failed");
         let mut connection = Self(socket);
         let hello = Hello { token: token.to_owned(), ..Hello::default() };

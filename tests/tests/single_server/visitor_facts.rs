@@ -11,10 +11,7 @@ use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::TestConnection;
 
 async fn wait_until_visitor_has_left(agent: &mut TestConnection, has_left: bool) {
-    let is_wanted = |frame: &Frame| {
-        matches!(frame, Frame::VisitorPresence(push) if push.left_at.is_some() == has_left)
-            .then_some(())
-    };
+    let is_wanted = pick_frame!(Frame::VisitorPresence(p) if p.left_at.is_some() == has_left => ());
     agent.wait_for_push("a change of the visitor's connection", is_wanted).await;
 }
 
@@ -60,10 +57,7 @@ async fn type_text(
 ) -> String {
     let typing = Typing { conversation_id: id.into(), typing: true, text: text.into() };
     writer.request_reply(Request::Typing(typing)).await.expect("the hint was refused");
-    let typed_text = |frame: &Frame| match frame {
-        Frame::Typing(push) => Some(push.text.clone()),
-        _ => None,
-    };
+    let typed_text = pick_frame!(Frame::Typing(push) => push.text.clone());
     reader.wait_for_push("a typing hint", typed_text).await
 }
 

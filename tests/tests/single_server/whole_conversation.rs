@@ -2,7 +2,7 @@
 //! reopening. It includes two agents, a declined offer, transfers in both directions, a file and a
 //! note.
 
-use crate::{wait_for_agent_load, wait_for_offer_end, wait_for_queue_position, wait_until_queued};
+use crate::{wait_for_agent_load, wait_for_queue_position, wait_until_queued};
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::event::Body;
@@ -39,18 +39,10 @@ impl WholeConversationFixture {
             .start_conversation_with_attributes("Hello, is anybody there?", attributes)
             .await;
         assert_eq!(state.phase(), ConversationPhase::Waiting);
-        assert_eq!(
-            state.attributes.get("plan").map(String::as_str),
-            None,
-            "a visitor must not see the attributes"
-        );
+        assert!(!state.attributes.contains_key("plan"), "a visitor must not see the attributes");
         let second_agent_id = welcome.participant.expect("Welcome names no participant").id;
         let conversation_id = state.conversation_id;
         Self { server, visitor, first_agent, second_agent, second_agent_id, conversation_id }
-    }
-
-    fn conversation_id(&self) -> String {
-        self.conversation_id.clone()
     }
 }
 
@@ -80,7 +72,7 @@ async fn run_whole_conversation(transport: Transport) {
 }
 
 async fn decline_and_accept_offer(fixture: &mut WholeConversationFixture) {
-    let id = fixture.conversation_id();
+    let id = fixture.conversation_id.clone();
     let waiting = wait_for_queue_position(&mut fixture.visitor, &id, 1).await;
     assert!(!waiting.has_agents_online);
 
@@ -99,7 +91,8 @@ async fn decline_and_accept_offer(fixture: &mut WholeConversationFixture) {
         reason: "lunch".into(),
     };
     fixture.first_agent.request_or_panic(decline).await;
-    let closed = wait_for_offer_end(&mut fixture.first_agent, &id).await;
+    let select = pick_frame!(Frame::OfferRemoved(end) if end.conversation_id == id => end.clone());
+    let closed = fixture.first_agent.wait_for_push("the end of the offer", select).await;
     assert_eq!((closed.offer_id, closed.outcome), (offer.offer_id, OfferOutcome::Declined.into()));
 
     let state = fixture.second_agent.wait_for_offer_and_accept(&id).await;
@@ -110,21 +103,19 @@ async fn decline_and_accept_offer(fixture: &mut WholeConversationFixture) {
 }
 
 async fn exchange_messages_and_notes(fixture: &mut WholeConversationFixture) {
-    let id = fixture.conversation_id();
+    let id = fixture.conversation_id.clone();
+    let hint = pick_frame!(Frame::Typing(push) if push.conversation_id == id && push.typing => ());
     let typing = Typing { conversation_id: id.clone(), typing: true, text: String::new() };
     fixture.visitor.send_request(Request::Typing(typing.clone())).await;
-    fixture.second_agent.wait_for_push("the visitor's typing", match_typing_push(&id)).await;
+    fixture.second_agent.wait_for_push("the visitor's typing", hint).await;
     fixture.second_agent.send_request(Request::Typing(typing)).await;
-    fixture.visitor.wait_for_push("the agent's typing", match_typing_push(&id)).await;
+    fixture.visitor.wait_for_push("the agent's typing", hint).await;
 
     let sent = fixture.second_agent.send_message(&id, "Yes: how can I help?").await;
     fixture.visitor.wait_for_message("Yes: how can I help?").await;
     fixture.visitor.request_or_panic(MarkRead { conversation_id: id.clone(), seq: sent.seq }).await;
-    let read = fixture.second_agent.wait_for_push("the visitor's read mark", |frame| match frame {
-        Frame::ReadReceipt(read) if read.conversation_id == id => Some(read.seq),
-        _ => None,
-    });
-    assert_eq!(read.await, sent.seq);
+    let read_seq = pick_frame!(Frame::ReadReceipt(read) if read.conversation_id == id => read.seq);
+    assert_eq!(fixture.second_agent.wait_for_push("the read mark", read_seq).await, sent.seq);
 
     let note = new_note(&id, "A regular, be nice.");
     let first = fixture.second_agent.request_or_panic(note.clone()).await;
@@ -146,15 +137,8 @@ async fn exchange_messages_and_notes(fixture: &mut WholeConversationFixture) {
     fixture.visitor.wait_for_message("Let me look.").await;
 }
 
-fn match_typing_push(id: &str) -> impl Fn(&Frame) -> Option<()> {
-    move |frame| match frame {
-        Frame::Typing(typing) if typing.conversation_id == id && typing.typing => Some(()),
-        _ => None,
-    }
-}
-
 async fn transfer_to_queue(fixture: &mut WholeConversationFixture) {
-    let id = fixture.conversation_id();
+    let id = fixture.conversation_id.clone();
     fixture.second_agent.set_status(AgentStatus::Away).await;
     send_transfer(&mut fixture.second_agent, &id, Target::Queue("sales".into()), "wants to buy")
         .await;
@@ -169,7 +153,7 @@ async fn transfer_to_queue(fixture: &mut WholeConversationFixture) {
 }
 
 async fn transfer_to_agent(fixture: &mut WholeConversationFixture) {
-    let id = fixture.conversation_id();
+    let id = fixture.conversation_id.clone();
     fixture.second_agent.set_status(AgentStatus::Online).await;
     let team = fixture.first_agent.request_or_panic(ListTeam {}).await;
     assert_eq!(team.agents.len(), 2);
@@ -196,7 +180,7 @@ async fn send_transfer(agent: &mut TestConnection, id: &str, target: Target, not
 }
 
 async fn resolve_and_rate(fixture: &mut WholeConversationFixture) {
-    let id = fixture.conversation_id();
+    let id = fixture.conversation_id.clone();
     fixture.second_agent.resolve_conversation(&id).await;
     fixture.second_agent.resolve_conversation(&id).await;
     fixture.visitor.wait_for_event_type("resolved").await;
@@ -213,7 +197,7 @@ async fn resolve_and_rate(fixture: &mut WholeConversationFixture) {
 }
 
 async fn reopen_and_check_history(fixture: &mut WholeConversationFixture) {
-    let id = fixture.conversation_id();
+    let id = fixture.conversation_id.clone();
     fixture.first_agent.set_status(AgentStatus::Away).await;
     let reopen = ReopenConversation { conversation_id: id.clone() };
     fixture.visitor.request_or_panic(reopen).await;

@@ -19,7 +19,7 @@ async fn start_servers(rules: &str) -> (MailServer, TestServer) {
 async fn reply_to_all_has_signature_and_file_and_gives_the_colleague_no_secret() {
     let (mail, server) = start_servers("").await;
     let (poster, supervisor) = (MailPoster::new(&server), Supervisor::sign_in(&server).await);
-    let (caller, ivo) = (server.caller(&supervisor.token), "ivo.brandt@example.com");
+    let (caller, ivo) = (&supervisor.caller, "ivo.brandt@example.com");
     let id = poster.post_sample("started", "first-mail").await;
     caller.call_json("SetOwnMailSignature", json!({ "text": "Sam, *Lamps*" })).await;
     caller.call_json("SetMailCopies", json!({ "conversationId": id, "addresses": [ivo] })).await;

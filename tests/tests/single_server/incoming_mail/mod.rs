@@ -10,6 +10,7 @@ use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::{
     Activity, ConversationState, Event, ListConversationsRequest, ListKeptOutMailsRequest, Message,
 };
+use frontdesk_tests::caller::TestCaller;
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::TestConnection;
@@ -25,38 +26,30 @@ fn compose_mail(from: &str, message_id: &str, headers: &str, text: &str) -> Stri
 
 struct Supervisor<'a> {
     server: &'a TestServer,
-    token: String,
+    caller: TestCaller,
 }
 
 impl<'a> Supervisor<'a> {
     async fn sign_in(server: &'a TestServer) -> Self {
-        Self { server, token: server.sign_in(&server.supervisor_account()).await.token }
+        Self { server, caller: server.supervisor().await }
     }
 
     async fn connect(&self) -> TestConnection {
-        self.server.connect_with_token(Transport::Grpc, &self.token).await
+        self.server.connect_with_token(Transport::Grpc, &self.caller.token).await
     }
 
     async fn list_conversations(&self) -> Vec<ConversationState> {
-        self.server
-            .caller(&self.token)
-            .call(ListConversationsRequest::default())
-            .await
-            .conversations
+        self.caller.call(ListConversationsRequest::default()).await.conversations
     }
 
     /// The reasons, newest first.
     async fn list_kept_out(&self) -> Vec<String> {
-        let list = self.server.caller(&self.token).call(ListKeptOutMailsRequest::default()).await;
+        let list = self.caller.call(ListKeptOutMailsRequest::default()).await;
         list.mails.into_iter().map(|mail| mail.reason).collect()
     }
 
     async fn wait_for_list(&self, length: usize) -> Vec<ConversationState> {
-        self.server
-            .caller(&self.token)
-            .wait_for_list(serde_json::json!({}), length)
-            .await
-            .conversations
+        self.caller.wait_for_list(serde_json::json!({}), length).await.conversations
     }
 
     async fn wait_for_conversation(&self, first_text: &str) -> ConversationState {

@@ -44,10 +44,9 @@ fn reply_to_first(from: &str, message_id: &str, headers: &str, text: &str) -> St
 }
 
 async fn wait_until_indexed(supervisor: &Supervisor<'_>, reference: &str, id: &str) {
-    let caller = supervisor.server.caller(&supervisor.token);
     let query = json!({ "reference": reference });
     wait_until("the index has the reference", || async {
-        let found = caller.call_json("SearchConversations", query.clone()).await;
+        let found = supervisor.caller.call_json("SearchConversations", query.clone()).await;
         found.to_string().contains(id).then_some(())
     })
     .await;
@@ -208,9 +207,7 @@ async fn hostile_mails_are_shortened_or_refused_with_a_reason() {
     }
     let [stored] = &messages[0].attachments[..] else { panic!("expected one file") };
     assert_eq!((&*stored.name, &*stored.media_type), ("a.pdf", "application/pdf"));
-    let path = format!("/v1/attachments/{}", stored.id);
-    let download = server.http_client().get_with_token(&supervisor.token, &path).await;
-    assert_eq!(download.body_text(), "%PDF-1");
+    assert_eq!(supervisor.caller.download_file(&stored.id).await.body_text(), "%PDF-1");
     assert_eq!(messages[1].text, "A film");
     assert_eq!(messages[3].text, "ä".repeat(16_384));
     let suspicions = messages.iter().flat_map(|message| &message.origin).map(|m| m.may_be_robot);

@@ -5,7 +5,7 @@ use axum::Router;
 use axum::routing::{get, post};
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::{
-    AgentStatus, ConversationPhase, MailTranscript, SenderCheck, SnoozeConversation, WakesOn,
+    ConversationPhase, MailTranscript, SenderCheck, SnoozeConversation, WakesOn,
 };
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::mail_server::MailServer;
@@ -55,9 +55,7 @@ async fn reply_by_mail_wakes_its_conversation_and_robots_and_strangers_do_not() 
     let mail = MailServer::start().await;
     let server = start_reading_server(options_for_mailbox(&mail)).await;
     let supervisor = Supervisor::sign_in(&server).await;
-    let account = server.agent_account(0);
-    let mut agent = server.connect_staff(Transport::Grpc, &account).await;
-    agent.set_status(AgentStatus::Online).await;
+    let mut agent = server.connect_online_agent(Transport::Grpc, 0).await;
     send_to_support(&mail, ADA, "Subject: Shoes\n", "Do you have them?").await;
     let id = supervisor.wait_for_conversation("Do you have them?").await.conversation_id;
     let seen_seq = agent.send_message(&id, "Which size?").await.seq;
@@ -279,7 +277,7 @@ async fn oauth_opens_both_servers_and_the_status_shows_a_refusal() {
         .expect_log_event("mail.mailbox_away");
     let server = options.start_server().await;
     let supervisor = Supervisor::sign_in(&server).await;
-    let caller = server.caller(&supervisor.token);
+    let caller = &supervisor.caller;
     let status = async |field: &str| {
         caller.call_json("GetMailboxStatus", json!({})).await.get(field).cloned()
     };

@@ -33,10 +33,7 @@ rules:
 ";
 
 pub(super) async fn start_shop(options: ServerOptions, rules: &str) -> TestServer {
-    let mut server = options.with_setting("courier.check_secs", 1).start_server().await;
-    server.apply_document(&format!("{SITE}{rules}"));
-    server.kill_and_restart().await;
-    server
+    crate::outgoing_mail::start_server_with_document(options, &format!("{SITE}{rules}")).await
 }
 
 pub(super) fn read_sample(name: &str) -> Vec<u8> {
@@ -84,8 +81,7 @@ async fn first_mails_keep_their_customer_and_their_text() {
         assert_eq!(state.visitor.expect("there is no visitor").name, name);
         let origin = message.origin.expect("it came by mail");
         assert!(!origin.may_be_robot && !origin.data["subject"].contains('\u{fffd}'), "{origin:?}");
-        let original =
-            server.caller(&supervisor.token).download_file(&origin.data["original"]).await;
+        let original = supervisor.caller.download_file(&origin.data["original"]).await;
         assert_eq!(original.body, read_sample(sample));
     }
     let id = poster.post_sample("started", "icons-push-out-the-file").await;
@@ -94,7 +90,7 @@ async fn first_mails_keep_their_customer_and_their_text() {
     assert_eq!(supervisor.list_kept_out().await, ["bounce"]);
 
     let removal = json!({ "conversationId": id, "seq": 2 });
-    server.caller(&supervisor.token).call_json("RemoveMessage", removal).await;
+    supervisor.caller.call_json("RemoveMessage", removal).await;
     let card = "4242 4242 4242 4242";
     poster.expect_outcome("started", &compose_mail("a@b.example", "card@x", "", card)).await;
     let parts = format!("--b\n\n{card}\n--b\nContent-Type: text/html\n\nOther words\n--b--");
@@ -144,7 +140,6 @@ async fn history_is_folded_and_only_a_colleague_in_cc_joins() {
 async fn rules_see_subject_and_sender_and_answer_no_machine_or_old_mail() {
     let server = start_shop(ServerOptions::default(), RULES).await;
     let (poster, supervisor) = (MailPoster::new(&server), Supervisor::sign_in(&server).await);
-    let caller = server.caller(&supervisor.token);
     for (sample, answer, tag) in [
         ("from-a-ticket-system", "", "buyer"),
         ("old-mail-imported", "", ""),
@@ -155,7 +150,8 @@ async fn rules_see_subject_and_sender_and_answer_no_machine_or_old_mail() {
         assert_eq!(supervisor.wait_for_conversation(&messages[0].text).await.tags.concat(), tag);
     }
     wait_until("the search finds the subject", || async {
-        let found = caller.call_json("SearchConversations", json!({ "text": "884213" })).await;
+        let found =
+            supervisor.caller.call_json("SearchConversations", json!({ "text": "884213" })).await;
         found.to_string().contains("Refund for order").then_some(())
     })
     .await;

@@ -25,12 +25,11 @@ rules:
   - { name: offer, on: resolved, when: { by: visitor }, do: [{ mail: come-back }] }
 ";
 
-/// Restarts the server, so that every role has the document.
-async fn start_server_with_document(options: ServerOptions, document: &str) -> TestServer {
-    let mut server = options.with_setting("courier.check_secs", 1).start_server().await;
-    server.apply_document(document);
-    server.kill_and_restart().await;
-    server
+pub(crate) async fn start_server_with_document(
+    options: ServerOptions,
+    document: &str,
+) -> TestServer {
+    crate::start_configured_server(options.with_setting("courier.check_secs", 1), document).await
 }
 
 /// A chat that the agent has accepted. Its visitor has given the address in the pre-chat form.

@@ -7,36 +7,6 @@ use frontdesk_proto::v1::{self, ErrorCode, client_frame::Request, server_frame::
 use std::time::Duration;
 
 #[tokio::test]
-async fn rapid_sends_are_limited_without_disconnect() {
-    let fixture = GatewayFixture::start_with_limit("person_requests_per_second", 21).await;
-    let mut client = fixture.connect(fixture.new_visitor_token()).await;
-    let id = client.start_conversation().await;
-    let (mut sent, mut limited) = (0, 0);
-    for batch in 0..3 {
-        let frames = (0..40)
-            .map(|n| v1::ClientFrame {
-                id: 1_000 + n,
-                request: Some(send_message_request(&id, &format!("{batch}-{n}"), "x")),
-            })
-            .collect();
-        client.send_batch(&v1::ClientBatch { frames }).await;
-        for n in 0..40 {
-            match client.wait_for_answer(1_000 + n).await {
-                Frame::Sent(_) => sent += 1,
-                other => {
-                    let (code, e) = expect_error(other);
-                    assert_eq!(code, ErrorCode::RateLimited);
-                    assert!(e.retryable && e.retry_after.is_some());
-                    limited += 1;
-                }
-            }
-        }
-    }
-    assert!(sent >= 40 && limited >= 40, "{sent} sent, {limited} refused");
-    assert_eq!(client.close_code, None);
-}
-
-#[tokio::test]
 async fn connections_per_person_and_hello_time_are_limited() {
     let fixture = GatewayFixture::start_with_settings(|s| {
         s.limits.set_limit("person_connections", 1).unwrap();
@@ -166,31 +136,6 @@ async fn requests_in_the_batch_of_the_hello_draw_on_the_budgets() {
             .map(|(id, request)| v1::ClientFrame { id, request: Some(request) });
     client.send_batch(&v1::ClientBatch { frames: frames.into() }).await;
     assert_eq!(expect_error(client.wait_for_answer(2).await).0, ErrorCode::RateLimited);
-}
-
-#[tokio::test]
-async fn open_conversations_are_limited_and_start_is_validated() {
-    let fixture = GatewayFixture::start().await;
-    let mut client = fixture.connect(fixture.new_visitor_token()).await;
-    let mut last = String::new();
-    for _ in 0..5 {
-        last = client.start_conversation().await;
-    }
-    let start_request = |conversation_id: String, queue: &str| {
-        let queue = queue.into();
-        Request::Start(v1::StartConversation { conversation_id, queue, ..Default::default() })
-    };
-    assert!(matches!(client.send_and_wait(start_request(last, "")).await, Frame::Conversation(_)));
-    let full = client.send_and_wait(start_request(String::new(), "")).await;
-    assert_eq!(expect_error(full).0, ErrorCode::FailedPrecondition);
-    let mut other = fixture.connect(fixture.new_visitor_token()).await;
-    let no_queue = other.send_and_wait(start_request(String::new(), "nowhere")).await;
-    assert!(matches!(no_queue, Frame::Conversation(state) if state.warnings.len() == 1));
-    let v4 =
-        other.send_and_wait(start_request("b2f7e2c0-3c1f-4d6e-9d9b-111111111111".into(), "")).await;
-    assert_eq!(expect_error(v4).0, ErrorCode::InvalidArgument);
-    let ancient = "00000000-0001-7000-8000-000000000001".to_owned();
-    assert_eq!(other.refusal_of(start_request(ancient, "")).await, ErrorCode::InvalidArgument);
 }
 
 #[tokio::test]

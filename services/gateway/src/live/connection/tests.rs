@@ -238,14 +238,6 @@ async fn disconnect_signs_off_agent_and_detaches_conversation() {
 }
 
 #[tokio::test]
-async fn gateway_stop_tells_clients_to_reconnect() {
-    let fixture = GatewayFixture::start().await;
-    let mut client = fixture.connect_with_json(fixture.new_visitor_token()).await;
-    let (code, ()) = tokio::join!(client.wait_for_close_code(), fixture.gateway.stop());
-    assert_eq!(code, Some(4000));
-}
-
-#[tokio::test]
 async fn disabled_account_cannot_connect() {
     let fixture = GatewayFixture::start().await;
     fixture.desk.change_accounts(|account| account.disabled = true);

@@ -72,20 +72,18 @@ impl BoardFixture {
     }
 
     /// Runs `script` while one reader watches from the start.
-    async fn run_with_watcher<F: Future<Output = ()>>(
-        &self,
-        script: impl FnOnce(Arc<ReaderConnection>) -> F,
-    ) {
+    async fn run_with_watcher(script: impl AsyncFnOnce(&Self, Arc<ReaderConnection>)) {
+        let fixture = Self::default();
         let first = new_watcher();
-        let watchers_changed = self.watchers.add_watcher(&first).expect("the first watcher");
+        let watchers_changed = fixture.watchers.add_watcher(&first).expect("the first watcher");
         let (site, metrics): (SiteId, GatewayMetrics) = (demo_site(), GatewayMetrics::new());
-        let updater = BoardUpdater::new(&self.watchers, &site, &watchers_changed);
+        let updater = BoardUpdater::new(&fixture.watchers, &site, &watchers_changed);
         // The order matters: a change by the script must be visible to an update at the same
         // moment.
         tokio::select! {
             biased;
-            () = script(first) => {}
-            () = updater.update_until_unwatched(|| self.load_board(), &metrics) => {}
+            () = script(&fixture, first) => {}
+            () = updater.update_until_unwatched(|| fixture.load_board(), &metrics) => {}
         }
     }
 
@@ -96,76 +94,70 @@ impl BoardFixture {
 
 #[tokio::test(start_paused = true)]
 async fn board_is_sent_at_once_and_after_changes() {
-    let fixture = BoardFixture::default();
-    fixture
-        .run_with_watcher(async |reader| {
-            sleep(Duration::from_millis(1)).await;
-            assert_eq!(take_waiting_counts(&reader), [0]);
-            sleep(Duration::from_secs(10)).await;
-            assert_eq!(take_waiting_counts(&reader), [0; 0], "nothing has changed");
-            for waiting in 1..=5 {
-                fixture.set_waiting_count(waiting + 100);
-                sleep(Duration::from_millis(10)).await;
-                fixture.set_waiting_count(waiting);
-                sleep(JUST_OVER_A_SECOND).await;
-                assert_eq!(take_waiting_counts(&reader), [waiting]);
-            }
-            sleep(Duration::from_secs(16)).await;
-            assert_eq!(take_waiting_counts(&reader), [5], "an unchanged board is sent again");
-            let loads = fixture.load_count.load(Ordering::Relaxed);
-            assert!((25..=33).contains(&loads), "{loads} loads in 31 s");
-        })
-        .await;
+    BoardFixture::run_with_watcher(async |fixture, reader| {
+        sleep(Duration::from_millis(1)).await;
+        assert_eq!(take_waiting_counts(&reader), [0]);
+        sleep(Duration::from_secs(10)).await;
+        assert_eq!(take_waiting_counts(&reader), [0; 0], "nothing has changed");
+        for waiting in 1..=5 {
+            fixture.set_waiting_count(waiting + 100);
+            sleep(Duration::from_millis(10)).await;
+            fixture.set_waiting_count(waiting);
+            sleep(JUST_OVER_A_SECOND).await;
+            assert_eq!(take_waiting_counts(&reader), [waiting]);
+        }
+        sleep(Duration::from_secs(16)).await;
+        assert_eq!(take_waiting_counts(&reader), [5], "an unchanged board is sent again");
+        let loads = fixture.load_count.load(Ordering::Relaxed);
+        assert!((25..=33).contains(&loads), "{loads} loads in 31 s");
+    })
+    .await;
 }
 
 #[tokio::test(start_paused = true)]
 async fn watchers_share_one_board_load() {
-    let fixture = BoardFixture::default();
-    fixture
-        .run_with_watcher(async |first| {
-            sleep(Duration::from_millis(100)).await;
-            let others: Vec<_> = (0..50).map(|_| new_watcher()).collect();
-            assert!(others.iter().all(|other| fixture.watchers.add_watcher(other).is_none()));
-            assert!(
-                fixture.watchers.add_watcher(&others[0]).is_none(),
-                "a second call adds no watcher"
-            );
-            sleep(Duration::from_millis(1)).await;
-            assert_eq!(
-                fixture.load_count.load(Ordering::Relaxed),
-                1,
-                "the latest board is sent without loading it again"
-            );
-            fixture.set_waiting_count(7);
-            sleep(JUST_OVER_A_SECOND).await;
-            assert_eq!(take_waiting_counts(&first), [0, 7]);
-            for other in &others {
-                assert_eq!(take_waiting_counts(other), [0, 7]);
-            }
-            assert_eq!(fixture.load_count.load(Ordering::Relaxed), 2);
-        })
-        .await;
+    BoardFixture::run_with_watcher(async |fixture, first| {
+        sleep(Duration::from_millis(100)).await;
+        let others: Vec<_> = (0..50).map(|_| new_watcher()).collect();
+        assert!(others.iter().all(|other| fixture.watchers.add_watcher(other).is_none()));
+        assert!(
+            fixture.watchers.add_watcher(&others[0]).is_none(),
+            "a second call adds no watcher"
+        );
+        sleep(Duration::from_millis(1)).await;
+        assert_eq!(
+            fixture.load_count.load(Ordering::Relaxed),
+            1,
+            "the latest board is sent without loading it again"
+        );
+        fixture.set_waiting_count(7);
+        sleep(JUST_OVER_A_SECOND).await;
+        assert_eq!(take_waiting_counts(&first), [0, 7]);
+        for other in &others {
+            assert_eq!(take_waiting_counts(other), [0, 7]);
+        }
+        assert_eq!(fixture.load_count.load(Ordering::Relaxed), 2);
+    })
+    .await;
 }
 
 #[tokio::test(start_paused = true)]
 async fn slow_watcher_receives_only_newest_board() {
-    let fixture = BoardFixture::default();
-    fixture
-        .run_with_watcher(async |quick| {
-            let slow = new_watcher();
-            slow.outbox.push_frame(&vec![0; 100_000], FrameDurability::Durable);
-            fixture.watchers.add_watcher(&slow);
-            for waiting in 1..=4 {
-                fixture.set_waiting_count(waiting);
-                sleep(JUST_OVER_A_SECOND).await;
-            }
-            assert_eq!(take_waiting_counts(&quick), [1, 2, 3, 4]);
-            assert_eq!((slow.outbox.depth(), slow.outbox.close_code()), (1, None));
-            assert_eq!(take_waiting_counts(&slow), [0; 0], "only the data that filled the outbox");
+    BoardFixture::run_with_watcher(async |fixture, quick| {
+        let slow = new_watcher();
+        slow.outbox.push_frame(&vec![0; 100_000], FrameDurability::Durable);
+        fixture.watchers.add_watcher(&slow);
+        for waiting in 1..=4 {
+            fixture.set_waiting_count(waiting);
             sleep(JUST_OVER_A_SECOND).await;
-            assert_eq!(take_waiting_counts(&slow), [4]);
-        })
-        .await;
+        }
+        assert_eq!(take_waiting_counts(&quick), [1, 2, 3, 4]);
+        assert_eq!((slow.outbox.depth(), slow.outbox.close_code()), (1, None));
+        assert_eq!(take_waiting_counts(&slow), [0; 0], "only the data that filled the outbox");
+        sleep(JUST_OVER_A_SECOND).await;
+        assert_eq!(take_waiting_counts(&slow), [4]);
+    })
+    .await;
 }
 
 #[tokio::test(start_paused = true)]
@@ -196,19 +188,17 @@ async fn board_loading_stops_without_watchers() {
 
 #[tokio::test(start_paused = true)]
 async fn board_is_sent_after_failed_loads() {
-    let fixture = BoardFixture::default();
-    fixture.set_waiting_count(FAILED_CALL);
-    fixture
-        .run_with_watcher(async |reader| {
-            sleep(Duration::from_secs(3)).await;
-            assert_eq!(take_waiting_counts(&reader), [0; 0]);
-            fixture.set_waiting_count(3);
-            sleep(JUST_OVER_A_SECOND).await;
-            fixture.set_waiting_count(FAILED_CALL);
-            sleep(Duration::from_secs(3)).await;
-            assert_eq!(take_waiting_counts(&reader), [3], "the latest board is sent");
-        })
-        .await;
+    BoardFixture::run_with_watcher(async |fixture, reader| {
+        fixture.set_waiting_count(FAILED_CALL);
+        sleep(Duration::from_secs(3)).await;
+        assert_eq!(take_waiting_counts(&reader), [0; 0]);
+        fixture.set_waiting_count(3);
+        sleep(JUST_OVER_A_SECOND).await;
+        fixture.set_waiting_count(FAILED_CALL);
+        sleep(Duration::from_secs(3)).await;
+        assert_eq!(take_waiting_counts(&reader), [3], "the latest board is sent");
+    })
+    .await;
 }
 
 #[tokio::test]

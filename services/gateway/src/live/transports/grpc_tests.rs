@@ -1,6 +1,5 @@
 //! Tests of the gRPC transport with a tonic client.
 
-use crate::live::frames::codec::MAX_BATCH_BYTES;
 use crate::testing::{GatewayFixture, SITE_KEY, agent_sign_in_request, hello_request, with_token};
 use frontdesk_proto::v1::auth_service_client::AuthServiceClient;
 use frontdesk_proto::v1::chat_service_client::ChatServiceClient;
@@ -48,19 +47,6 @@ async fn half_closed_client_receives_all_answers() {
     assert!(frames.iter().any(|f| matches!(f, Frame::Conversation(_))));
     let events = frames.iter().filter(|f| matches!(f, Frame::Event(_))).count();
     assert_eq!(events, 2, "started and queued");
-}
-
-#[tokio::test]
-async fn oversized_batch_closes_the_connection() {
-    let fixture = GatewayFixture::start().await;
-    let (out, mut stream) = open_chat_stream(&fixture).await;
-    let oversized = hello_request("x".repeat(MAX_BATCH_BYTES));
-    out.send(client_batch(vec![oversized])).await.unwrap();
-    let frames = remaining_frames(&mut stream).await;
-    let Some(Frame::ConnectionClosing(closing)) = frames.last() else {
-        panic!("no ConnectionClosing: {frames:?}")
-    };
-    assert_eq!(closing.code, 4203);
 }
 
 #[tokio::test]
