@@ -38,6 +38,13 @@ fn model_only_chooses_whole_sentences_in_their_order() {
 }
 
 #[test]
+fn line_that_is_costly_to_split_stays_one_sentence() {
+    let body = format!("First.{}Second.", " ".repeat(1_000));
+    let text = ArticleText::new("en".parse().unwrap(), "Refunds", &body);
+    assert_eq!(AnswerWording::new(&text, false).read_answer(r#"{"sentences": [1]}"#), Some(body));
+}
+
+#[test]
 fn free_wording_needs_the_numbers_and_links_of_the_source() {
     for (answer, is_sent) in [
         ("Within 14 days, see shop.example/returns.", true),

@@ -10,6 +10,7 @@ use std::collections::BTreeSet;
 use unicode_segmentation::UnicodeSegmentation as _;
 
 const MAX_SOURCE_BYTES: usize = 6_000;
+const MAX_SIGNS_IN_A_ROW: usize = 100;
 const MAX_QUESTION_BYTES: usize = 1_000;
 const MAX_CHOSEN_SENTENCES: usize = 4;
 const MAX_FREE_ANSWER_BYTES: usize = 1_500;
@@ -32,7 +33,8 @@ impl AnswerWording {
     pub fn new(source: &ArticleText, is_free: bool) -> Self {
         let text = article_plain_text(&format!("{}\n\n{}", source.short_answer, source.body));
         let (mut sentences, mut bytes) = (Vec::new(), 0);
-        for sentence in text.lines().flat_map(split_sentences) {
+        for sentence in cut_to_bytes(&text, 2 * MAX_SOURCE_BYTES).lines().flat_map(split_sentences)
+        {
             bytes += sentence.len();
             if bytes <= MAX_SOURCE_BYTES && !sentences.contains(&sentence) {
                 sentences.push(sentence);
@@ -88,6 +90,10 @@ impl AnswerWording {
 
 /// A dot after a short word may belong to "z. B." or "24. Mai", so the sentence goes on.
 fn split_sentences(line: &str) -> Vec<String> {
+    // For each space or bracket after a dot, the library searches the next letter.
+    if line.split(char::is_alphabetic).any(|signs| signs.len() > MAX_SIGNS_IN_A_ROW) {
+        return vec![line.trim().into()];
+    }
     let may_go_on = |sentence: &&mut String| {
         let words = sentence.trim_end().strip_suffix('.').map(|start| start.rsplit([' ', '.']));
         words.and_then(|mut words| words.next()).is_some_and(|word| word.len() <= 3)
