@@ -5,7 +5,7 @@
 mod tests;
 
 use crate::api::{Call, Handlers, parse_optional};
-use crate::customers::{find_or_create_customer, refuse_hidden_customer};
+use crate::customers::{find_or_create_customer, find_queue_limit, refuse_hidden_customer};
 use crate::error::DeskError;
 use frontdesk_core::conversation::{
     Command, ContactDetails, EMAIL_ATTRIBUTE, MAX_TEXT_BYTES, MessageOrigin, ReceivedMessage,
@@ -50,7 +50,15 @@ async fn create_conversation(
             start_conversation(&call, id, &request).await?;
             read_summary().await?
         }
-        repeated => repeated?,
+        repeated => {
+            // A repetition must not show what has happened since in a queue of others.
+            let (summary, limit) = (repeated?, find_queue_limit(&call).await?);
+            if limit.is_some_and(|queues| !queues.allow_assigning(&call.caller, &summary)) {
+                let conversation_id = id.to_string();
+                return Ok(v1::ConversationState { conversation_id, ..Default::default() });
+            }
+            summary
+        }
     };
     // The courier would do this a moment later, but the caller may ask for the customer at once.
     if let Some(record) = call.desk.store.link_customer(&summary, &[]).await? {

@@ -44,12 +44,33 @@ async fn writing_first_neither_merges_customers_nor_shows_hidden_ones() {
     let ada = mail_visitor_id(&site, "ada@x.example");
     assert!(api.desk.store.find_customer(&site, ada).await.unwrap().is_none());
 
+    let alex = limit_agent_to_sales(&api).await;
+    let error = api.call_with(first, |call| call.caller = alex).await.unwrap_err();
+    assert_eq!(error.to_string(), "not found: customer");
+}
+
+async fn limit_agent_to_sales(api: &TestApi) -> Principal {
     let alex = "{ email: agent@demo.example, name: Alex, queues: [sales] }";
     let document = format!("limit_agents_to_own_queues: true\nagents: [{alex}]");
     api.call(v1::ApplyConfigurationRequest { document, ..Default::default() }).await.unwrap();
-    let accounts = api.desk.store.list_accounts(&site).await.unwrap();
+    let accounts = api.desk.store.list_accounts(&"demo".parse().unwrap()).await.unwrap();
     let alex = accounts.iter().find(|account| account.email.starts_with("agent@")).unwrap();
-    let alex = frontdesk_fakes::test_principal(UserRole::Agent, alex.id.as_uuid());
-    let error = api.call_with(first, |call| call.caller = alex).await.unwrap_err();
-    assert_eq!(error.to_string(), "not found: customer");
+    frontdesk_fakes::test_principal(UserRole::Agent, alex.id.as_uuid())
+}
+
+#[tokio::test]
+async fn repeated_creation_shows_only_the_id_of_what_is_hidden() {
+    let api = TestApi::start().await;
+    let alex = limit_agent_to_sales(&api).await;
+    let mut form = first_message(FirstMessageKind::Form);
+    (form.queue, form.request_id) = ("general".into(), "1".into());
+    let (name, request_id) = ("Ada".into(), "1".into());
+    let customer = v1::CreateCustomerRequest { name, request_id, ..Default::default() };
+    for is_repeated in [false, true] {
+        let state = api.call_with(form.clone(), |call| call.caller = alex.clone()).await.unwrap();
+        assert_eq!(state.visitor.is_none(), is_repeated);
+        let record =
+            api.call_with(customer.clone(), |call| call.caller = alex.clone()).await.unwrap();
+        assert_eq!(record.name.is_empty(), is_repeated);
+    }
 }

@@ -79,7 +79,11 @@ async fn create_customer(
     let mut attempts = ChangeAttempts::default();
     while attempts.wait_for_next().await {
         if let Some(created) = call.desk.store.find_customer(call.site(), visitor).await? {
-            return Ok(customer_record_to_proto(&created));
+            // A repetition must not show what the record has learnt since in a queue of others.
+            return Ok(match may_see_customer(&call, &created).await? {
+                true => customer_record_to_proto(&created),
+                false => v1::Customer { customer_id: created.id.to_string(), ..Default::default() },
+            });
         }
         let empty = empty_customer_record(visitor, call.author.at);
         if let Some(created) = try_edits(&call, empty, &edits).await? {
