@@ -72,6 +72,7 @@ impl AttackStage<'_> {
         attack: &'static Attack,
         source: Ipv4Addr,
     ) -> AttackReport {
+        eprintln!("attack {}", attack.name);
         let started_at = Instant::now();
         target.reset_peak_memory();
         let running = RunningAttack::start(attack, self.plan, self.site.clone(), source);
