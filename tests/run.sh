@@ -58,8 +58,9 @@ export RUSTC_WORKSPACE_WRAPPER=clippy-driver
 # Most tests of whole processes wait for timers, so more of them run at once than there are cores.
 nextest() { # report, arguments…
   local code=0
-  target/tools/cargo/bin/cargo-nextest nextest run --config-file tests/nextest.toml \
+  POSTGRES_TEMPLATE=$reports/postgres target/tools/cargo/bin/cargo-nextest nextest run --config-file tests/nextest.toml \
     --test-threads $(($(nproc) * 2 + 1)) --locked --bins --tests "${@:2}" || code=$?
+  rm -rf "$reports/postgres"
   mv "$reports/default/junit.xml" "$1"
   return $code
 }

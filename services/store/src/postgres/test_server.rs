@@ -5,6 +5,7 @@ use crate::test_server_folder::{TestServerFolder, find_free_port};
 use std::fs;
 use std::io;
 use std::net::Ipv4Addr;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -49,7 +50,7 @@ impl TestPostgresServer {
         let folder = TestServerFolder::new("data/postmaster.pid", "-QUIT")?;
         let address = (Ipv4Addr::LOCALHOST, 0).into();
         let mut server = LocalPostgres { data_folder: folder.path().join("data"), address };
-        server.create_files(LocalLogin::ForTests)?;
+        create_files(&server)?;
         for (name, text) in tls_files {
             write_server_file(&server.data_folder.join(name), text)?;
         }
@@ -94,6 +95,28 @@ impl TestPostgresServer {
         let _ = Command::new("kill").arg("-QUIT").arg(server_process.id().to_string()).status();
         let _ = server_process.wait();
     }
+}
+
+/// `initdb` needs more CPU time than most tests. So the first test leaves its result in the folder
+/// `POSTGRES_TEMPLATE`, if that is set, and later tests copy it.
+fn create_files(server: &LocalPostgres) -> io::Result<()> {
+    let template = std::env::var_os("POSTGRES_TEMPLATE").map(PathBuf::from);
+    if let Some(template) = template.as_ref().filter(|folder| folder.exists()) {
+        copy_folder(template, &server.data_folder)?;
+    }
+    server.create_files(LocalLogin::ForTests)?;
+    if let Some(template) = template.filter(|folder| !folder.exists()) {
+        let unfinished = template.with_extension(std::process::id().to_string());
+        copy_folder(&server.data_folder, &unfinished)?;
+        // The rename fails if another test was faster.
+        fs::rename(&unfinished, template).or_else(|_| fs::remove_dir_all(&unfinished))?;
+    }
+    Ok(())
+}
+
+fn copy_folder(from: &Path, to: &Path) -> io::Result<()> {
+    let status = Command::new("cp").arg("-a").args([from, to]).status()?;
+    status.success().then_some(()).ok_or_else(|| io::Error::other(format!("cp: {status}")))
 }
 
 impl Drop for TestPostgresServer {
