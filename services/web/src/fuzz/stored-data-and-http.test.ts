@@ -6,7 +6,7 @@ import { beforeEach, describe, expect, it, vi } from "vitest";
 import { PanelStore } from "../widget/panel-store";
 import { createVisitorLines } from "../widget/visitor-lines";
 import { completeProviderSignIn, fetchSignInMethods } from "../workspace/account/provider-sign-in";
-import { StatusChoiceStore } from "../workspace/agents/status-choice";
+import { OwnAgentStatus } from "../workspace/agents/own-agent-status";
 import {
   createFakeSession,
   installFakeBrowser,
@@ -99,9 +99,10 @@ describe("a page with any stored data", () => {
       const session = new StaffSession();
       expect(typeof session.isSignedIn).toBe("boolean");
       expect(typeof session.lastEmail).toBe("string");
-      expect(typeof (new StatusChoiceStore().storedChoice?.status ?? "")).toBe("string");
+      expect(typeof (new OwnAgentStatus().storedChoice?.status ?? "")).toBe("string");
       expect(
-        new StaffRequestList("").addMention({ conversationId: "c", isRepeat: true })?.seq ?? 0,
+        new StaffRequestList("").addRequest("mention", { conversationId: "c", isRepeat: true })
+          ?.seq ?? 0,
       ).toBe(0);
       expect(typeof new StaffStore(createFakeSession()).notifier.enabled).toBe("boolean");
       store.close();

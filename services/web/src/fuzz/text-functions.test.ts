@@ -87,15 +87,10 @@ describe("links", () => {
 
 describe("mentions", () => {
   it("find the text between an @ and the caret", () => {
-    fc.assert(
-      fc.property(anyLinkText, fc.nat(200), (text, caret) => {
-        const at = Math.min(caret, text.length);
-        const query = findMentionQuery(text, at);
-        if (!query) return;
-        expect(text.slice(query.atSignIndex, at)).toBe(`@${query.text}`);
-      }),
-      { numRuns: 3 * FUZZ_RUNS, examples: [["@", 0]] },
-    );
+    forAll([anyLinkText], { numRuns: 3 * FUZZ_RUNS, examples: [["@"]] }, (text) => {
+      const query = findMentionQuery(text);
+      if (query !== undefined) expect(text.slice(text.lastIndexOf("@"))).toBe(`@${query}`);
+    });
   });
 
   it("contain each named colleague once", () => {
@@ -222,7 +217,7 @@ describe("regular expressions", () => {
     splitLinks: (text) => splitTextAtLinks(text),
     "splitLinks with an address": (text) => splitTextAtLinks(`https://a.example/x${text}x`),
     parseWebAddress: (text) => parseWebAddress(text),
-    findMentionQuery: (text) => findMentionQuery(`@${text}`, text.length + 1),
+    findMentionQuery: (text) => findMentionQuery(`@${text}`),
     initials: (text) => initials(`${text}x`),
     findColleagues: (text) => searchColleagues([{ id: "a", name: `${text}x` }], "y"),
     fillPlaceholders: (text) => fillPlaceholders(text, {}),

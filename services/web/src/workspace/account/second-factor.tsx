@@ -3,9 +3,8 @@
 import { HttpError } from "@frontdesk/client/staff";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { renderSVG } from "uqr";
-import { Button } from "../../ui/buttons";
 import { saveBlob } from "../../ui/save-blob";
-import { bindText } from "../kit";
+import { Button, bindText } from "../kit";
 import { useSubmission } from "./account-calls";
 import { FieldWithHelp } from "./account-fields";
 import { t } from "./texts";

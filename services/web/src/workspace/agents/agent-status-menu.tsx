@@ -46,7 +46,7 @@ export function AgentStatusMenu() {
     Icon: CircleDotIcon,
     run: () => store.setStatus(id),
   }));
-  useCommands([...statusCommands, ...actions].map((one) => ({ ...one, group: t("account") })));
+  useCommands(t("account"), [...statusCommands, ...actions]);
   usePush(store);
   // Switches that came late would move the open menu under the pointer.
   useEffect(() => void PushSwitches.preload(), []);

@@ -19,7 +19,8 @@ export interface Command {
   run(): unknown;
 }
 
-type OptionalCommands = readonly (Command | false | undefined)[];
+export type UngroupedCommand = Omit<Command, "group">;
+type OptionalCommands = readonly (UngroupedCommand | false | undefined)[];
 
 const IS_APPLE = /^(Mac|iP)/.test(globalThis.navigator?.platform ?? "");
 const SEQUENCE_TIMEOUT_MS = 1_500;
@@ -33,7 +34,7 @@ const KEY_LABELS: Record<string, string> = {
   escape: "Esc",
 };
 
-const sources = new Set<{ order: number; commands: OptionalCommands }>();
+const sources = new Set<{ order: number; group: string; commands: OptionalCommands }>();
 let sourceCount = 0;
 /** The first key of a sequence such as "g i". */
 let prefix: { key: string; atMs: number } | undefined;
@@ -41,9 +42,9 @@ let prefix: { key: string; atMs: number } | undefined;
 let typingEndsAtMs = 0;
 
 /** Offers the commands for as long as the component is shown. */
-export function useCommands(commands: OptionalCommands): void {
-  const [source] = useState(() => ({ order: ++sourceCount, commands }));
-  source.commands = commands;
+export function useCommands(group: string, commands: OptionalCommands): void {
+  const [source] = useState(() => ({ order: ++sourceCount, group, commands }));
+  Object.assign(source, { group, commands });
   useLayoutEffect(() => {
     sources.add(source);
     return () => void sources.delete(source);
@@ -54,7 +55,7 @@ export function useCommands(commands: OptionalCommands): void {
 export function listCommands(): Command[] {
   return [...sources]
     .sort((a, b) => b.order - a.order)
-    .flatMap(({ commands }) => commands.flatMap((command) => command || []));
+    .flatMap(({ group, commands }) => commands.flatMap((one) => (one ? { ...one, group } : [])));
 }
 
 export function runCommand(id: string): void {

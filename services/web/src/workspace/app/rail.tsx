@@ -77,8 +77,8 @@ function RailLink({ feature, kind = "open", count = 0 }: RailCount & { feature: 
   const lastHref = useRef("");
   if (isCurrent) lastHref.current = location.hash;
   const href = (!isCurrent && lastHref.current) || `#/${name}`;
-  useCommands([
-    { id: `go-${name}`, title, group: t("goTo"), Icon, keys: [keys], run: () => navigate(href) },
+  useCommands(t("goTo"), [
+    { id: `go-${name}`, title, Icon, keys: [keys], run: () => navigate(href) },
   ]);
   const countText = count > 0 ? t(`count.${kind}`, { count }) : undefined;
   return (
@@ -123,7 +123,7 @@ function MoreFeaturesMenu(props: { features: Feature[]; counts: Record<string, R
 
 function HandbookButton() {
   const [title, Icon, run] = [t("handbook"), CircleHelpIcon, () => void open("docs/")];
-  useCommands([{ id: "handbook", title, group: t("workspace"), Icon, run }]);
+  useCommands(t("workspace"), [{ id: "handbook", title, Icon, run }]);
   return (
     <IconButton
       class="rail-item"
@@ -145,8 +145,8 @@ interface RailToolProps {
 function RailTool({ id, keys, Icon, Dialog }: RailToolProps) {
   const [isOpen, setOpen] = useState(false);
   const run = () => setOpen(true);
-  useCommands([
-    { id, title: t(id), group: t("workspace"), Icon, keys: [keys], hidden: id === "palette", run },
+  useCommands(t("workspace"), [
+    { id, title: t(id), Icon, keys: [keys], hidden: id === "palette", run },
   ]);
   useLayoutEffect(() => {
     // Letters that are typed right after Ctrl-K must find the dialog open.

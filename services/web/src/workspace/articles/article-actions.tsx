@@ -34,14 +34,8 @@ export function ArticleActions(edit: ArticleEdit) {
     text !== texts[0] && { label: t("removeTranslation"), run: removeText },
     store.isSupervisor && { label: t("delete"), danger: true, run: () => setDialog("delete") },
   ];
-  useCommands([
-    {
-      id: "save-article",
-      title: t("save"),
-      group: t("articles"),
-      keys: ["mod+s"],
-      run: saveAsItIs,
-    },
+  useCommands(t("articles"), [
+    { id: "save-article", title: t("save"), keys: ["mod+s"], run: saveAsItIs },
   ]);
   return (
     <div class="actions grow">

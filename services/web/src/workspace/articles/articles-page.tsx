@@ -36,7 +36,7 @@ function ArticleSections({ name }: { name: string | undefined }) {
   const tabs = sections.map((tab) => ({ ...tab, href: routeHref(["articles", tab.id]) }));
   const run = () => navigate(routeHref(["articles", "new"]));
   usePageTitle(section.label);
-  useCommands([{ id: "new-article", title: t("new"), group: t("articles"), Icon: PlusIcon, run }]);
+  useCommands(t("articles"), [{ id: "new-article", title: t("new"), Icon: PlusIcon, run }]);
   const actions = (
     <>
       <Button onClick={() => open(`help/${site}/`)}>

@@ -6,7 +6,6 @@ import { useEffect, useState } from "preact/hooks";
 import { MessageText } from "../../ui/markdown-text";
 import { Badge, FormDialog } from "../kit";
 import type { ChatProps } from "../store/chat-props";
-import type { StaffChat } from "../store/staff-chat";
 import type { StaffStore } from "../store/staff-store";
 import { ruleActionsText } from "../thread/staff-notices";
 import type { CompletedField } from "./composer-field";
@@ -24,16 +23,9 @@ export interface MacroPicker extends Suggestions<Macro> {
   closeDialog(): void;
 }
 
-export function useMacroPicker(
-  store: StaffStore,
-  chat: StaffChat,
-  field: CompletedField,
-): MacroPicker {
-  const query = findMacroQuery(
-    field.typedText,
-    chat.activeMode === "reply" ? field.typedText.length : 0,
-  );
-  const loaded = useMacros(store, chat, query !== undefined);
+export function useMacroPicker({ store, chat }: ChatProps, field: CompletedField): MacroPicker {
+  const query = chat.activeMode === "reply" ? findMacroQuery(field.typedText) : undefined;
+  const loaded = useMacros({ store, chat }, query !== undefined);
   const [macroToConfirm, setMacroToConfirm] = useState<Macro>();
   const mayRun = chat.isOwn || (chat.isOpen && !chat.isLive);
   const allowed = (loaded?.macros ?? []).filter((macro) => mayRun || isCannedReply(macro));
@@ -65,7 +57,7 @@ export function useMacroPicker(
 }
 
 /** Loads the list each time that it opens, and shows the previous one meanwhile. */
-function useMacros(store: StaffStore, chat: StaffChat, isOpen: boolean) {
+function useMacros({ store, chat }: ChatProps, isOpen: boolean) {
   const [loaded, setLoaded] = useState<{ macros: Macro[]; uses: Record<string, number> }>();
   useEffect(() => {
     if (!isOpen) return;

@@ -2,10 +2,13 @@ import { expect, it } from "vitest";
 import { findMacroQuery, searchMacros } from "./macros";
 
 it("finds a query only after a slash that begins a word", () => {
-  const queryOf = (text: string) => findMacroQuery(text, text.length);
-  expect(["/", "/ref", "Hello. /late parcel"].map(queryOf)).toEqual(["", "ref", "late parcel"]);
+  expect(["/", "/ref", "Hello. /late parcel"].map(findMacroQuery)).toEqual([
+    "",
+    "ref",
+    "late parcel",
+  ]);
   for (const text of ["https://shop.example/cart", "yes/no", "yes / no", "/a\nb", "/usr/bin"])
-    expect(queryOf(text), text).toBeUndefined();
+    expect(findMacroQuery(text), text).toBeUndefined();
 });
 
 it("lists matching names first, and then the most used", () => {

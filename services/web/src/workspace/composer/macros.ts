@@ -6,10 +6,8 @@ import { foldText } from "../../ui/fold-text";
 const MAX_SUGGESTIONS = 50;
 
 /** The text between a slash that begins a word and the caret. */
-export function findMacroQuery(text: string, caret: number): string | undefined {
-  return /(?:^|\s)\/((?:[^\s/][^\n/]{0,39})?)$/u.exec(
-    text.slice(Math.max(0, caret - 43), caret),
-  )?.[1];
+export function findMacroQuery(typedText: string): string | undefined {
+  return /(?:^|\s)\/((?:[^\s/][^\n/]{0,39})?)$/u.exec(typedText.slice(-43))?.[1];
 }
 
 /** A canned reply only sends a text, so the agent can edit it first. */

@@ -22,14 +22,14 @@ export function useColleagueSuggestions(
   draft: Pick<StaffChat, "mentionedColleagues">,
   field: CompletedField,
 ): Suggestions<Colleague> {
-  const query = findMentionQuery(field.typedText, field.typedText.length);
+  const query = findMentionQuery(field.typedText);
   return useSuggestions({
-    items: query ? searchColleagues(colleagues, query.text) : [],
-    query: query?.text,
+    items: query === undefined ? [] : searchColleagues(colleagues, query),
+    query,
     close: field.closeLists,
     choose(colleague) {
       draft.mentionedColleagues = [...draft.mentionedColleagues, colleague];
-      field.insert(`${colleague.name} `, { replacedLength: query?.text.length });
+      field.insert(`${colleague.name} `, { replacedLength: query?.length });
       field.closeLists();
     },
   });

@@ -1,4 +1,4 @@
-import { describe, expect, it } from "vitest";
+import { expect, it } from "vitest";
 import { findMentionedColleagueIds, findMentionQuery, searchColleagues } from "./mentions";
 
 const team = [
@@ -7,20 +7,13 @@ const team = [
   { id: "3", name: "Kim" },
 ];
 
-describe("findMentionQuery", () => {
-  it("finds the text between an @ at the start of a word and the caret", () => {
-    expect(findMentionQuery("@", 1)).toEqual({ atSignIndex: 0, text: "" });
-    expect(findMentionQuery("ask @al please", 7)).toEqual({ atSignIndex: 4, text: "al" });
-    expect(findMentionQuery("(@alex ki", 9)).toEqual({ atSignIndex: 1, text: "alex ki" });
-  });
+it("finds the text after an @ at the start of a word", () => {
+  expect(["@", "ask @al", "(@alex ki"].map(findMentionQuery)).toEqual(["", "al", "alex ki"]);
+});
 
-  it("ignores an @ in an address, before a space or line break, or far away", () => {
-    expect(findMentionQuery("mail me@shop.example", 20)).toBeUndefined();
-    expect(findMentionQuery("at @ noon", 9)).toBeUndefined();
-    expect(findMentionQuery("@alex\nhello", 11)).toBeUndefined();
-    expect(findMentionQuery(`@${"x".repeat(50)}`, 51)).toBeUndefined();
-    expect(findMentionQuery("no mention", 10)).toBeUndefined();
-  });
+it("ignores an @ in an address, before a space or line break, or far away", () => {
+  for (const text of ["me@shop.example", "at @ noon", "@alex\nhello", `@${"x".repeat(40)}`, "none"])
+    expect(findMentionQuery(text), text).toBeUndefined();
 });
 
 it("searchColleagues finds colleagues with a word in their name that starts with the query", () => {

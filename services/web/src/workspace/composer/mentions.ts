@@ -8,44 +8,24 @@ export interface Colleague {
   name: string;
 }
 
-/** An @ and the text between it and the caret. */
-export interface MentionQuery {
-  /** Position of the @. */
-  atSignIndex: number;
-  text: string;
-}
-
 /** Names may contain spaces, so the length of a query is limited. */
 const MAX_MENTION_QUERY_LENGTH = 40;
 const MAX_COLLEAGUE_SUGGESTIONS = 6;
 /** The server accepts no more mentions in one note. */
 const MAX_MENTIONS = 16;
 
-/** The query at the caret, if there is one. */
-export function findMentionQuery(text: string, caret: number): MentionQuery | undefined {
-  const atSignIndex = text.lastIndexOf("@", caret - 1);
-  // `lastIndexOf` with a negative position still finds an @ at the very beginning.
-  if (atSignIndex < 0 || atSignIndex >= caret || caret - atSignIndex > MAX_MENTION_QUERY_LENGTH)
-    return undefined;
-  const characterBefore = atSignIndex === 0 ? " " : text.charAt(atSignIndex - 1);
-  const query = text.slice(atSignIndex + 1, caret);
-  // An @ inside a word is an email address, and a line break ends a name.
-  if (!/[\s(]/u.test(characterBefore) || /^\s|\n/u.test(query)) return undefined;
-  return { atSignIndex, text: query };
+/** The text after an @. One inside a word is an email address, and a line break ends a name. */
+export function findMentionQuery(typedText: string): string | undefined {
+  const end = ` ${typedText}`.slice(-MAX_MENTION_QUERY_LENGTH - 1);
+  return /[\s(]@(?!\s)([^@\n]*)$/.exec(end)?.[1];
 }
 
 /** Colleagues with a word in their name that begins with the query. */
 export function searchColleagues(team: readonly Colleague[], query: string): Colleague[] {
   const foldedQuery = foldText(query);
-  return team
-    .filter(({ name }) => {
-      const foldedName = foldText(name);
-      return (
-        foldedName.startsWith(foldedQuery) ||
-        foldedName.split(/\s+/u).some((word) => word.startsWith(foldedQuery))
-      );
-    })
-    .slice(0, MAX_COLLEAGUE_SUGGESTIONS);
+  const matches = (name: string) =>
+    name.startsWith(foldedQuery) || name.split(/\s+/u).some((word) => word.startsWith(foldedQuery));
+  return team.filter(({ name }) => matches(foldText(name))).slice(0, MAX_COLLEAGUE_SUGGESTIONS);
 }
 
 /** Ids of the chosen colleagues whose names are still in the text, without duplicates. */

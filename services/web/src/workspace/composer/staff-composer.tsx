@@ -44,7 +44,7 @@ export function StaffComposer(props: ChatProps) {
     closeLists: () => setCaret({ typedText: "" }),
   };
   const mentions = useMentionPicker(store, chat, field);
-  const macros = useMacroPicker(store, chat, field);
+  const macros = useMacroPicker(props, field);
   const copilot = useCopilot(props, (text) => field.insert(text, { isMarkdown: true }));
   const suggestions = mode === "note" ? mentions : macros;
   // A list and a mail have several lines, and a touch keyboard has no Shift + Enter.
@@ -114,7 +114,6 @@ export function StaffComposer(props: ChatProps) {
         )}
         <ExcessNotice excess={chat.draftExcess} />
         <div class="composer-buttons">
-          {" "}
           <ComposerTools chat={chat} controls={controls} />
           {copilot.menu}
           <SendButton chat={chat} keys={sendsOnEnter ? "↵" : "mod+↵"} send={send} />{" "}
@@ -154,10 +153,10 @@ function ComposerModes({
   const keysOf = (mode: ComposerMode) =>
     chat.allowedModes.filter((one) => modeOfKey(one) === mode).map((one) => MODES[one].key);
   useCommands(
+    t("writing"),
     chat.allowedModes.map((mode) => ({
       id: mode,
       title: t(`mode.${mode}`),
-      group: t("writing"),
       Icon: MODES[mode].Icon,
       keys: [...keysOf(mode), ...(mode === otherMode ? ["alt+n"] : [])],
       run: () => write(mode),

@@ -3,7 +3,7 @@
 import { BookOpenIcon, LockIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { routeHref } from "../app/router";
-import { Dialog, LoadFailure, OptionList } from "../kit";
+import { LoadFailure, PickerDialog } from "../kit";
 import { useQuery } from "../store/use-workspace";
 import { draftLanguage, foreignLanguage } from "./chat-facts";
 import { t } from "./texts";
@@ -31,15 +31,10 @@ export default function ArticlePicker({ chat, insert, close }: CopilotProps) {
     // The composer cannot take the focus until the dialog is gone.
     else setTimeout(() => insert(`${answer}\n\n${link}`));
   };
-  const label = t("searchArticles");
+  const list = { label: t("searchArticles"), options, onSearch, onPick, close };
   return (
-    <Dialog title={t("tool.article")} layout="palette" close={close}>
-      <OptionList
-        {...{ label, options, onSearch, onPick, close }}
-        placeholder={label}
-        isLoading={search.isLoading}
-      />
+    <PickerDialog title={t("tool.article")} isLoading={search.isLoading} {...list}>
       <LoadFailure {...search} />
-    </Dialog>
+    </PickerDialog>
   );
 }

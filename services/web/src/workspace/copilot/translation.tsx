@@ -7,7 +7,7 @@ import { MessageText } from "../../ui/markdown-text";
 import type { MessageLine } from "../../ui/thread-lines";
 import { routeHref } from "../app/router";
 import { sendDraft } from "../composer/drafting";
-import { Button, bindText, Dialog, Labeled, Loading, OptionList } from "../kit";
+import { Button, bindText, Dialog, Labeled, Loading, PickerDialog } from "../kit";
 import { languageName, TEXTS_LANGUAGE } from "../page-language";
 import { listOtherLanguages, VISITOR_LANGUAGES } from "../settings/kit/languages";
 import type { ChatProps } from "../store/chat-props";
@@ -44,16 +44,13 @@ export function LanguageDialog(props: CopilotProps) {
   const options = [...tags]
     .filter(foreignLanguage)
     .map((tag) => ({ value: tag, label: languageName(tag) }));
-  const label = t("customerLanguage");
   return (
-    <Dialog title={label} layout="palette" close={close}>
-      <OptionList
-        {...{ label, value, close }}
-        placeholder={label}
-        options={value ? [{ value: "", label: t("stopTranslating") }, ...options] : options}
-        onPick={(language) => chooseLanguage(props, language)}
-      />
-    </Dialog>
+    <PickerDialog
+      label={t("customerLanguage")}
+      {...{ value, close }}
+      options={value ? [{ value: "", label: t("stopTranslating") }, ...options] : options}
+      onPick={(language) => chooseLanguage(props, language)}
+    />
   );
 }
 

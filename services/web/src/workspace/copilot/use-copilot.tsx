@@ -48,11 +48,10 @@ export function useCopilot(props: ChatProps, insert: CopilotProps["insert"]) {
     id,
     Icon,
     title: t(`tool.${id}`),
-    group: t("help"),
     keys: [key],
     run: () => show(id),
   }));
-  useCommands(tools);
+  useCommands(t("help"), tools);
   const close = () => {
     show(undefined);
     closeHandOver(handOver);

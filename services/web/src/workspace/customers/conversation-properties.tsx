@@ -14,7 +14,7 @@ import { alarmText } from "../thread/staff-notices";
 import {
   formatMoment,
   getDueMs,
-  getUrgency,
+  getDueTone,
   priorityText,
   remainingTimeText,
   targetName,
@@ -23,7 +23,6 @@ import {
 import { EditableProperty, Property } from "./property-rows";
 import { t } from "./texts";
 
-const URGENCY_TONES = { overdue: "bad", soon: "warning", later: "neutral" } as const;
 const INPUT_TYPES: Record<string, "number" | "date"> = {
   FIELD_KIND_NUMBER: "number",
   FIELD_KIND_DATE: "date",
@@ -53,7 +52,7 @@ export function ConversationProperties({ chat }: { chat: StaffChat }) {
       {chat.ticket.dueTimes.map((due) => (
         <Property key={due.target} name={targetName(due.target)}>
           <span data-tooltip={due.at && formatMoment(getDueMs(due), now)}>
-            <Badge tone={URGENCY_TONES[getUrgency(due, now)]}>{remainingTimeText(due, now)}</Badge>
+            <Badge tone={getDueTone(due, now)}>{remainingTimeText(due, now)}</Badge>
           </span>
         </Property>
       ))}
@@ -83,15 +82,8 @@ function TagEditor({ chat, disabled, update }: EditorProps) {
   const label = t("addTag");
   const add = (tag: string) => update({ addTags: [tag] });
   const run = () => button.current?.click();
-  useCommands([
-    !disabled && {
-      id: "tag",
-      title: label,
-      group: t("conversation"),
-      keys: ["l"],
-      Icon: TagIcon,
-      run,
-    },
+  useCommands(t("conversation"), [
+    !disabled && { id: "tag", title: label, keys: ["l"], Icon: TagIcon, run },
   ]);
   const known = [...new Set(store.chats.all.flatMap((other) => other.tags))].sort();
   const options = known

@@ -1,6 +1,7 @@
 // Creates, merges and erases customers.
 
 import type { Customer } from "@frontdesk/client/api";
+import { createRandomId } from "@frontdesk/client/staff";
 import { useState } from "preact/hooks";
 import { navigate, routeHref } from "../app/router";
 import {
@@ -27,7 +28,7 @@ interface CustomerDialogProps {
 
 export function NewCustomerDialog({ close }: { close(): void }) {
   const store = useStaffStore();
-  const [requestId] = useState(() => crypto.getRandomValues(new Uint32Array(3)).join("-"));
+  const [requestId] = useState(createRandomId);
   const [values, setValues] = useState({ name: "", email: "", phone: "" });
   const [proven, setProven] = useState(false);
   const bind = (field: keyof typeof values) =>

@@ -86,9 +86,8 @@ function ProfileActions({ customer }: { customer: Customer }) {
     },
   ];
   useCommands(
-    items.map(
-      (item) => item && { ...item, id: item.label, title: item.label, group: t("customer") },
-    ),
+    t("customer"),
+    items.map((item) => item && { ...item, id: item.label, title: item.label }),
   );
   return (
     <>

@@ -37,15 +37,9 @@ function CustomerList({ query }: { query: string }) {
   const search = (q: string) =>
     navigate(routeHref(["customers"], q ? { q } : {}), { replace: true });
   usePageTitle(title);
-  useCommands([
-    { id: "new-customer", title: t("newCustomer"), group: title, Icon: PlusIcon, run: create },
-    {
-      id: "search-customers",
-      title: t("search"),
-      group: title,
-      keys: ["f"],
-      run: () => field.current?.focus(),
-    },
+  useCommands(title, [
+    { id: "new-customer", title: t("newCustomer"), Icon: PlusIcon, run: create },
+    { id: "search-customers", title: t("search"), keys: ["f"], run: () => field.current?.focus() },
   ]);
   return (
     <Page

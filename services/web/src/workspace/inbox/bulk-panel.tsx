@@ -14,7 +14,7 @@ import {
 import { useState } from "preact/hooks";
 import { keysLabel, runCommand, useCommands } from "../app/commands";
 import { getCustomerName } from "../customers/customer-name";
-import { Avatar, Button, Dialog, Keys, OptionList } from "../kit";
+import { Avatar, Button, Keys, PickerDialog } from "../kit";
 import { useStaffStore } from "../store/use-workspace";
 import { useAssigneeOptions } from "../thread/actions/assignee-options";
 import { SnoozeDialog } from "../thread/actions/snooze-dialog";
@@ -51,22 +51,15 @@ export default function BulkPanel(props: BulkPanelProps) {
   const { actions, asked, apply, close } = useBulkActions(props);
   const title = t("selected", { count: rows.length });
   const clear = () => replace([]);
-  useCommands([
+  useCommands(title, [
     ...actions.map(({ name, key, Icon, run }) => ({
       id: `bulk-${name}`,
       title: t(`bulk.${name}`),
-      group: title,
       keys: [key],
       Icon,
       run,
     })),
-    {
-      id: "clear-selection",
-      title: t("clearSelection"),
-      group: title,
-      keys: ["escape"],
-      run: clear,
-    },
+    { id: "clear-selection", title: t("clearSelection"), keys: ["escape"], run: clear },
   ]);
   return (
     <section class="inbox-detail inbox-blank bulk-panel" aria-label={title}>
@@ -97,9 +90,7 @@ export default function BulkPanel(props: BulkPanelProps) {
         <SnoozeDialog onSnooze={(until) => apply({ snooze: { until } })} close={close} />
       )}
       {asked && asked !== "snooze" && (
-        <Dialog title={t(`bulk.${asked}`)} layout="palette" close={close}>
-          <BulkOptions {...props} choice={asked} apply={apply} />
-        </Dialog>
+        <BulkDialog {...props} choice={asked} apply={apply} close={close} />
       )}
     </section>
   );
@@ -144,12 +135,13 @@ function useBulkActions({ list, selection, closeConversation }: BulkPanelProps) 
   return { actions, asked, apply, close };
 }
 
-function BulkOptions({
-  list,
-  selection,
-  choice,
-  apply,
-}: BulkPanelProps & { choice: Choice; apply(change: BulkChange): void }) {
+interface BulkDialogProps extends BulkPanelProps {
+  choice: Choice;
+  apply(change: BulkChange): void;
+  close(): void;
+}
+
+function BulkDialog({ list, selection, choice, apply, close }: BulkDialogProps) {
   const { welcome, team, queueTitle } = useStaffStore();
   const minutes = new Set([...(welcome?.priorities ?? []).map((one) => one.minutes ?? 0), 0]);
   const sharedTags = listTags(selection.rows).filter((tag) =>
@@ -180,6 +172,5 @@ function BulkOptions({
       onPick: (queue: string) => apply({ update: { queue } }),
     },
   };
-  const label = t(`bulk.${choice}`);
-  return <OptionList label={label} placeholder={label} {...choices[choice]} />;
+  return <PickerDialog label={t(`bulk.${choice}`)} close={close} {...choices[choice]} />;
 }

@@ -14,35 +14,24 @@ const NewConversationDialog = lazyComponent(() => import("./new-conversation-dia
 export function InboxCommands() {
   const store = useWorkspace();
   const [isWriting, setWriting] = useState(false);
-  const group = t("inbox");
-  useCommands([
+  const views = listViews(store)
+    .filter((view) => !view.isUnlisted)
+    .map(({ id, title, Icon, keys }) => {
+      const run = () => navigate(routeHref(["inbox", id]));
+      return { id: `view-${id}`, title, keys: keys ? [keys] : [], Icon, run };
+    });
+  useCommands(t("views"), views);
+  const write = () => setWriting(true);
+  const search = () => navigate(routeHref(["search"]));
+  useCommands(t("inbox"), [
     {
       id: "new-conversation",
       title: t("newConversation"),
-      group,
       keys: ["c"],
       Icon: SquarePenIcon,
-      run: () => setWriting(true),
+      run: write,
     },
-    {
-      id: "search",
-      title: t("search"),
-      group,
-      keys: ["/"],
-      Icon: SearchIcon,
-      run: () => navigate(routeHref(["search"])),
-    },
-    ...listViews(store).map(
-      ({ id, title, Icon, keys, isUnlisted }) =>
-        !isUnlisted && {
-          id: `view-${id}`,
-          title,
-          group: t("views"),
-          keys: keys ? [keys] : [],
-          Icon,
-          run: () => navigate(routeHref(["inbox", id])),
-        },
-    ),
+    { id: "search", title: t("search"), keys: ["/"], Icon: SearchIcon, run: search },
   ]);
   return isWriting && <NewConversationDialog close={() => setWriting(false)} />;
 }

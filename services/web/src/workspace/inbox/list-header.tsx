@@ -41,12 +41,10 @@ export function ListHeader(props: ListHeaderProps) {
   } = props;
   const filterButton = useRef<HTMLButtonElement>(null);
   const orderButton = useRef<HTMLButtonElement>(null);
-  const group = t("list");
-  useCommands([
+  useCommands(t("list"), [
     {
       id: "filter",
       title: t("filter"),
-      group,
       keys: ["f"],
       Icon: ListFilterIcon,
       run: () => filterButton.current?.click(),
@@ -54,7 +52,6 @@ export function ListHeader(props: ListHeaderProps) {
     canBeSorted(query) && {
       id: "sort",
       title: t("sort"),
-      group,
       keys: ["o"],
       Icon: ArrowDownWideNarrowIcon,
       run: () => orderButton.current?.click(),

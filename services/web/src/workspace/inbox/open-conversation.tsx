@@ -33,15 +33,8 @@ export function OpenConversation({ id, rows, steps }: OpenConversationProps) {
   const chat = useWorkspace().chats.get(id);
   const isUnknown = chat?.isInaccessible && !chat.phase;
   const title = t("customerDetails");
-  useCommands([
-    !!id && {
-      id: "customer-details",
-      title,
-      group: t("inbox"),
-      keys: ["i"],
-      Icon: PanelRightIcon,
-      run: toggle,
-    },
+  useCommands(t("inbox"), [
+    !!id && { id: "customer-details", title, keys: ["i"], Icon: PanelRightIcon, run: toggle },
   ]);
   if (!id) return <NoConversation hasRows={rows.length > 0} />;
   return (

@@ -5,7 +5,7 @@ import { AlarmClockIcon, HourglassIcon, TimerIcon } from "lucide-preact";
 import { formatElapsedTime, shortWaitText } from "../durations";
 import {
   formatMoment,
-  getUrgency,
+  getDueTone,
   remainingTimeText,
   shortSnoozedText,
   snoozedText,
@@ -20,11 +20,9 @@ interface RowClock {
   tone?: "warning" | "bad";
 }
 
-const URGENCY_TONES = { overdue: "bad", soon: "warning", later: undefined } as const;
-
 export function chooseRowClock(row: ConversationState, now: number): RowClock {
   const { snoozed, waitingSince, dueTimes: [due] = [] } = row;
-  const tone = due && URGENCY_TONES[getUrgency(due, now)];
+  const tone = due && getDueTone(due, now);
   if (snoozed && !tone)
     return {
       text: shortSnoozedText(snoozed, now),

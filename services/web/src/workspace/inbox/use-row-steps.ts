@@ -50,31 +50,18 @@ export function useRowSteps(
     requestAnimationFrame(() => moveFocus(isWriting ? COMPOSER : CURRENT_ROW));
   };
   const close = () => navigate(hrefOf());
-  const shared = { group: t("list"), hidden: true };
-  useCommands([
-    {
-      ...shared,
-      id: "next",
-      title: t("next"),
-      keys: ["j", "alt+arrowdown"],
-      run: () => open(next),
-    },
-    {
-      ...shared,
-      id: "previous",
-      title: t("previous"),
-      keys: ["k", "alt+arrowup"],
-      run: () => open(previous),
-    },
+  const commands = [
+    { id: "next", title: t("next"), keys: ["j", "alt+arrowdown"], run: () => open(next) },
+    { id: "previous", title: t("previous"), keys: ["k", "alt+arrowup"], run: () => open(previous) },
     ...ROW_NUMBERS.map((number) => ({
-      ...shared,
       id: `row-${number}`,
       title: t("openByNumber"),
       keys: [`alt+${number}`],
       run: () => open(rows[number - 1]),
     })),
-    { ...shared, id: "back-to-list", title: t("backToList"), keys: ["u"], run: close },
-  ]);
+    { id: "back-to-list", title: t("backToList"), keys: ["u"], run: close },
+  ].map((command) => ({ ...command, hidden: true }));
+  useCommands(t("list"), commands);
   return {
     close,
     advance() {

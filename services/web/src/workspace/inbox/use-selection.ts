@@ -29,12 +29,10 @@ export function useSelection({ key, rows }: ConversationList, currentId = ""): R
       .filter((index) => index >= 0);
     replace([...ids, ...listedIds.slice(Math.min(...ends), Math.max(...ends) + 1)]);
   };
-  const group = t("list");
-  useCommands([
+  useCommands(t("list"), [
     {
       id: "select",
       title: t("selectCurrent"),
-      group,
       keys: ["x"],
       hidden: true,
       run: () => toggle(currentId),
@@ -42,7 +40,6 @@ export function useSelection({ key, rows }: ConversationList, currentId = ""): R
     {
       id: "select-all",
       title: t("selectAll"),
-      group,
       keys: ["shift+x"],
       Icon: ListChecksIcon,
       run: () => replace(listedIds),

@@ -7,5 +7,5 @@ export { ConfirmButton, Dialog, FormDialog } from "./dialog";
 export * from "./feedback";
 export { Card, FieldRow, FoldingSection, Page, Table } from "./layout";
 export { Menu, type MenuEntry, type MenuItem } from "./menu";
-export { OptionList, Picker, type PickerOption } from "./picker";
+export { OptionList, Picker, PickerDialog, type PickerOption } from "./picker";
 export { Popover } from "./popover";

@@ -1,9 +1,10 @@
 // Chooses from a list by typing. The focus stays in the search field, and the arrows move the mark.
 
 import { PlusIcon } from "lucide-preact";
-import { type ComponentChildren, Fragment } from "preact";
+import { type ComponentChildren, Fragment, type RenderableProps } from "preact";
 import { useId, useLayoutEffect, useState } from "preact/hooks";
 import { foldText } from "../../ui/fold-text";
+import { Dialog } from "./dialog";
 import { ItemContent } from "./menu";
 import { Popover, type TriggerProps } from "./popover";
 import { t } from "./texts";
@@ -44,6 +45,18 @@ export function Picker(props: OptionListProps & TriggerProps & { children?: Comp
     <Popover {...props} trigger={props.children}>
       {(close) => <OptionList {...props} close={Array.isArray(props.value) ? undefined : close} />}
     </Popover>
+  );
+}
+
+type PickerDialogProps = OptionListProps & { title?: string; close(): void };
+
+/** A dialog that closes with the choice. Its children stand below the options. */
+export function PickerDialog(props: RenderableProps<PickerDialogProps>) {
+  return (
+    <Dialog title={props.title ?? props.label} layout="palette" close={props.close}>
+      <OptionList placeholder={props.label} {...props} />
+      {props.children}
+    </Dialog>
   );
 }
 

@@ -13,11 +13,9 @@ import { languageName } from "../page-language";
 import { requestErrorText } from "../store/request-error-texts";
 import { useStaffStore } from "../store/use-workspace";
 import { alarmName } from "../thread/staff-notices";
-import { getUrgency, priorityText, remainingTimeText, targetName } from "../tickets/ticket-texts";
+import { getDueTone, priorityText, remainingTimeText, targetName } from "../tickets/ticket-texts";
 import type { TeamMember } from "./live-data";
 import { t } from "./texts";
-
-const URGENCY_TONES = { overdue: "bad", soon: "warning", later: "neutral" } as const;
 
 interface LiveRowProps {
   state: ConversationState;
@@ -58,7 +56,7 @@ export function LiveRow(props: LiveRowProps) {
           <strong>{name}</strong>
           <span class="caption">{facts.filter(Boolean).join(" · ")}</span>
           {due && (
-            <Badge tone={URGENCY_TONES[getUrgency(due, now)]}>
+            <Badge tone={getDueTone(due, now)}>
               {targetName(due.target)} · {remainingTimeText(due, now)}
             </Badge>
           )}

@@ -55,9 +55,8 @@ function OfferCard({ offer, isFirst }: { offer: OfferPush; isFirst: boolean }) {
     { id: "accept", keys: ["alt+a"], run: () => store.acceptOffer(offer) },
   ] as const;
   useCommands(
-    answers.map(
-      (answer) => isFirst && { ...answer, title: t(`offer.${answer.id}`), group: t("offers") },
-    ),
+    t("offers"),
+    answers.map((answer) => isFirst && { ...answer, title: t(`offer.${answer.id}`) }),
   );
   return (
     <article class="offer">

@@ -93,12 +93,8 @@ function UnsortedQuestions({ titles, save }: SortProps) {
     previous && { key: "u", title: t("undo"), run: undo },
   ].filter((choice) => choice !== undefined);
   useCommands(
-    choices.map(({ key, ...rest }) => ({
-      ...rest,
-      id: `sort-${key}`,
-      keys: [key],
-      group: t("toSort"),
-    })),
+    t("toSort"),
+    choices.map(({ key, ...rest }) => ({ ...rest, id: `sort-${key}`, keys: [key] })),
   );
   if (!list.data) return <ListState {...list} />;
   const options = [...titles].map(([value, label]) => ({ value, label }));

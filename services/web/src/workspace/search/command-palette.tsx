@@ -7,7 +7,7 @@ import { type Command, keysLabel, listCommands } from "../app/commands";
 import { conversationHref, navigate, routeHref } from "../app/router";
 import { addressTitle } from "../channels/site-channels";
 import { getCustomerName, getRecordName } from "../customers/customer-name";
-import { Avatar, Dialog, OptionList, type PickerOption } from "../kit";
+import { Avatar, PickerDialog, type PickerOption } from "../kit";
 import { useSettingsCommands } from "../settings/settings-commands";
 import { findCommands, groupCommands } from "./find-commands";
 import { HitExcerpt } from "./hit-excerpt";
@@ -25,7 +25,6 @@ export default function CommandPalette({ close }: { close(): void }) {
   const commands = findCommands(listAll(), text).slice(0, text ? MAX_FOUND_COMMANDS : undefined);
   const options = [...groupCommands(commands).flat().map(describeCommand), ...useFoundLinks(text)];
   const pick = (value: string) => {
-    close();
     if (value.startsWith("#")) return navigate(value);
     // A command may move the focus, which the dialog holds until it is gone.
     queueMicrotask(() =>
@@ -35,15 +34,14 @@ export default function CommandPalette({ close }: { close(): void }) {
     );
   };
   return (
-    <Dialog title={t("palette")} layout="palette" close={close}>
-      <OptionList
-        label={t("palette")}
-        placeholder={t("paletteHint")}
-        options={options}
-        onSearch={(typed) => setText(typed.trim().slice(0, MAX_FILTER_LENGTH))}
-        onPick={pick}
-      />
-    </Dialog>
+    <PickerDialog
+      label={t("palette")}
+      placeholder={t("paletteHint")}
+      options={options}
+      onSearch={(typed) => setText(typed.trim().slice(0, MAX_FILTER_LENGTH))}
+      onPick={pick}
+      close={close}
+    />
   );
 }
 

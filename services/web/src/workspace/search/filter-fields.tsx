@@ -11,14 +11,14 @@ import {
 } from "./search-filter";
 import { t } from "./texts";
 
-interface FilterFieldsProps {
+export interface FilterProps {
   filter: SearchFilter;
   onChange(filter: SearchFilter): void;
 }
 
 type Choice = [value: string, title: string];
 
-export function FilterFields({ filter, onChange }: FilterFieldsProps) {
+export function FilterFields({ filter, onChange }: FilterProps) {
   const store = useStaffStore();
   const team = useTeam();
   const agents = listStaff(store).map(({ id, name }): Choice => [id, name]);
@@ -27,43 +27,34 @@ export function FilterFields({ filter, onChange }: FilterFieldsProps) {
     (state): Choice => [state, t(`state.${state}`)],
   );
 
-  const fieldProps = (key: FilterKey) => ({
-    id: `search-filter-${key}`,
-    ...bindText(filter[key] ?? "", (text) => onChange({ ...filter, [key]: text })),
-  });
-  const selectField = (key: "state" | "agent" | "queue", choices: Choice[]) => (
-    <div class="field">
-      <label class="field-label" for={fieldProps(key).id}>
-        {t(`filter.${key}`)}
-      </label>
-      <select {...fieldProps(key)}>
-        <option value="">{t("any")}</option>
-        {renderOptions(choices)}
-      </select>
-    </div>
-  );
-  const inputField = (key: Exclude<FilterKey, "q">, type: "text" | "date") => (
-    <div class="field">
-      <label class="field-label" for={fieldProps(key).id}>
-        {t(`filter.${key}`)}
-      </label>
-      {type === "date" ? (
-        <input type="date" {...fieldProps(key)} />
-      ) : (
-        <input maxLength={MAX_FILTER_LENGTH} autocomplete="off" {...fieldProps(key)} />
-      )}
-    </div>
-  );
+  const renderField = (key: Exclude<FilterKey, "q">, kind: "text" | "date" | Choice[]) => {
+    const control = {
+      id: `search-filter-${key}`,
+      ...bindText(filter[key] ?? "", (text) => onChange({ ...filter, [key]: text })),
+    };
+    return (
+      <div class="field">
+        <label class="field-label" for={control.id}>
+          {t(`filter.${key}`)}
+        </label>
+        {kind === "text" && <input maxLength={MAX_FILTER_LENGTH} autocomplete="off" {...control} />}
+        {kind === "date" && <input type="date" {...control} />}
+        {Array.isArray(kind) && (
+          <select {...control}>{renderOptions([["", t("any")], ...kind])}</select>
+        )}
+      </div>
+    );
+  };
   return (
     <fieldset class="search-filters" aria-label={t("filters")}>
-      {selectField("state", states)}
-      {selectField("agent", agents)}
-      {selectField("queue", queues)}
-      {inputField("tag", "text")}
-      {inputField("name", "text")}
-      {inputField("address", "text")}
-      {inputField("from", "date")}
-      {inputField("to", "date")}
+      {renderField("state", states)}
+      {renderField("agent", agents)}
+      {renderField("queue", queues)}
+      {renderField("tag", "text")}
+      {renderField("name", "text")}
+      {renderField("address", "text")}
+      {renderField("from", "date")}
+      {renderField("to", "date")}
     </fieldset>
   );
 }

@@ -6,19 +6,15 @@ import { useState } from "preact/hooks";
 import { readStoredJson, writeStoredJson } from "../../ui/browser-storage";
 import { bindText, FormDialog, Labeled, Menu } from "../kit";
 import { useStaffStore } from "../store/use-workspace";
-import { filterFromQuery, filterToQuery, type SearchFilter } from "./search-filter";
+import type { FilterProps } from "./filter-fields";
+import { filterFromQuery, filterToQuery } from "./search-filter";
 import { t } from "./texts";
 
 const MAX_SAVED_SEARCHES = 20;
 const MAX_NAME_LENGTH = 40;
 const decodeSearches = listDecoder(messageDecoder({ name: decodeString, query: decodeString }));
 
-interface SavedSearchesProps {
-  filter: SearchFilter;
-  onChange(filter: SearchFilter): void;
-}
-
-export function SavedSearches({ filter, onChange }: SavedSearchesProps) {
+export function SavedSearches({ filter, onChange }: FilterProps) {
   const key = `frontdesk:saved-searches:${useStaffStore().me.id}`;
   const [searches, setSearches] = useState(
     () => readStoredJson("localStorage", key, decodeSearches) ?? [],

@@ -59,15 +59,8 @@ function SearchForm({ filter, reload }: { filter: SearchFilter; reload(): void }
     field.current?.select();
   };
   useLayoutEffect(focusField, []);
-  useCommands([
-    {
-      id: "edit-search",
-      title: t("editSearch"),
-      group: t("title"),
-      keys: ["/"],
-      hidden: true,
-      run: focusField,
-    },
+  useCommands(t("title"), [
+    { id: "edit-search", title: t("editSearch"), keys: ["/"], hidden: true, run: focusField },
   ]);
   // Typing must not fill the browser's history.
   const change = (changed: SearchFilter) =>

@@ -14,15 +14,9 @@ import type { StaffStore } from "./staff-store";
 
 export class StaffActions {
   readonly #store: StaffStore;
-  /** Counts connections, so that a request of an earlier connection is not repeated. */
-  #connectionCount = 0;
 
   constructor(store: StaffStore) {
     this.#store = store;
-  }
-
-  handleConnect(): void {
-    this.#connectionCount += 1;
   }
 
   /** Sends a request. Returns undefined after it has shown an error message. */
@@ -38,12 +32,8 @@ export class StaffActions {
   }
 
   /** Like `sendOrShowError`, but without an error message. */
-  async sendOrIgnoreError(request: ClientRequest): Promise<ServerFrame | undefined> {
-    try {
-      return await this.#store.client.sendRequest(request);
-    } catch {
-      return undefined;
-    }
+  sendOrIgnoreError(request: ClientRequest): Promise<ServerFrame | undefined> {
+    return this.#store.client.sendRequest(request).catch(() => undefined);
   }
 
   /**
@@ -52,8 +42,8 @@ export class StaffActions {
    * because the next connection asks again.
    */
   async sendUntilAnswered(request: ClientRequest): Promise<ServerFrame | undefined> {
-    const connection = this.#connectionCount;
-    for (let attempt = 0; connection === this.#connectionCount; attempt += 1) {
+    const { welcome } = this.#store;
+    for (let attempt = 0; welcome === this.#store.welcome; attempt += 1) {
       try {
         return await this.#store.client.sendRequest(request);
       } catch (error) {

@@ -1,10 +1,16 @@
-import { describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it } from "vitest";
 import { ada, alex, sam } from "./fake-browser";
 import { applyEvents, createChat } from "./fake-chat";
+import type { StaffChat } from "./staff-chat";
+
+let chat: StaffChat;
+
+beforeEach(() => {
+  chat = createChat(alex);
+});
 
 describe("role in a chat", () => {
   it("follows the events: assignee, none, observer, guest, none", () => {
-    const chat = createChat(alex);
     applyEvents(chat, { started: {}, by: ada }, { queued: {} }, { assigned: { agent: alex } });
     expect(chat.role).toBe("assignee");
     applyEvents(chat, { released: { agent: alex } }, { queued: {} }, { assigned: { agent: sam } });
@@ -18,7 +24,6 @@ describe("role in a chat", () => {
   });
 
   it("is none after the chat has ended, also for guests", () => {
-    const chat = createChat(alex);
     applyEvents(
       chat,
       { assigned: { agent: sam } },
@@ -29,7 +34,6 @@ describe("role in a chat", () => {
   });
 
   it("lets anybody work on what is not live, and leaves it unread for its assignee", () => {
-    const chat = createChat(alex);
     applyEvents(chat, { movedToInbox: {} });
     expect(chat.countsAsRead).toBe(true);
     applyEvents(chat, { assigneeChanged: { assignee: sam } }, { resolved: {} });
@@ -41,7 +45,7 @@ describe("role in a chat", () => {
   });
 
   it("allows whispers to a supervisor who is not the assignee", () => {
-    const chat = createChat(sam);
+    chat = createChat(sam);
     chat.isObserving = true;
     applyEvents(chat, { assigned: { agent: alex } });
     expect(chat.allowedModes).toEqual(["whisper", "note"]);
@@ -52,7 +56,7 @@ describe("role in a chat", () => {
   });
 
   it("stays private if the chat ends between two whispers", () => {
-    const chat = createChat(sam);
+    chat = createChat(sam);
     chat.chosenMode = "whisper";
     applyEvents(chat, { assigned: { agent: alex } }, { resolved: {} });
     expect(chat.activeMode).toBe("note");
@@ -60,7 +64,6 @@ describe("role in a chat", () => {
 });
 
 it("events that the server's state already includes are shown but do not change the state", () => {
-  const chat = createChat(alex);
   chat.applyConversationState({
     conversationId: "c",
     phase: "CONVERSATION_PHASE_ASSIGNED",
@@ -84,7 +87,6 @@ describe("a state that arrives late", () => {
   } as const;
 
   it("does not undo a newer state, unless the server has lost that one", () => {
-    const chat = createChat(alex);
     chat.applyConversationState({ ...unassigned, assignee: alex, headSeq: 2 });
     chat.applyConversationState(unassigned);
     expect(chat.isOwn).toBe(true);
@@ -94,7 +96,6 @@ describe("a state that arrives late", () => {
   });
 
   it("does not undo a newer event", () => {
-    const chat = createChat(alex);
     applyEvents(chat, { movedToInbox: {} }, { resolved: {} });
     chat.applyConversationState({ ...unassigned, language: "de" });
     expect(chat).toMatchObject({ isResolved: true, language: "de" });
@@ -102,7 +103,6 @@ describe("a state that arrives late", () => {
 });
 
 it("alarms are shown once each, and a reply removes the unanswered alarm", () => {
-  const chat = createChat(alex);
   applyEvents(chat, { alarmRaised: { kind: "ALARM_KIND_UNANSWERED", actions: ["notify"] } });
   applyEvents(chat, { alarmRaised: { kind: "ALARM_KIND_UNANSWERED", actions: ["notify"] } });
   applyEvents(chat, {
@@ -120,7 +120,6 @@ it("alarms are shown once each, and a reply removes the unanswered alarm", () =>
 
 describe("typing and reading", () => {
   it("shows the last person who typed, never the reader", () => {
-    const chat = createChat(alex);
     chat.applyTypingPush({ conversationId: "c", by: alex, typing: true });
     expect(chat.typingIndicator.visible).toBe(false);
     chat.applyTypingPush({ conversationId: "c", by: ada, typing: true });
@@ -132,7 +131,6 @@ describe("typing and reading", () => {
   });
 
   it("counts only the reader's own read position", () => {
-    const chat = createChat(alex);
     applyEvents(chat, { message: { text: "Hello" }, by: ada });
     chat.applyReadReceipt({ conversationId: "c", by: sam, seq: 1 });
     expect(chat.unreadCount).toBe(1);

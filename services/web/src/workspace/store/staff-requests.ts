@@ -28,7 +28,8 @@ const MAX_DISMISSED_REQUESTS = 100;
 const DISMISSED_REQUESTS_KEY = "frontdesk:dismissed-requests:";
 
 export class StaffRequestList {
-  #requests: StaffRequest[] = [];
+  /** The newest comes first. */
+  requests: readonly StaffRequest[] = [];
   readonly #storageKey: string;
 
   /** Dismissed requests are remembered separately for each agent. */
@@ -36,56 +37,27 @@ export class StaffRequestList {
     this.#storageKey = DISMISSED_REQUESTS_KEY + agentId;
   }
 
-  /** The newest comes first. */
-  get requests(): readonly StaffRequest[] {
-    return this.#requests;
-  }
-
-  /** Returns the request when it is new. */
-  addInvitation(push: InvitationPush): StaffRequest | undefined {
-    return this.#addRequest(push.isRepeat, {
-      kind: "invitation",
+  /** Returns the request, unless it repeats one that is listed or dismissed. */
+  addRequest(kind: StaffRequest["kind"], push: InvitationPush & MentionPush) {
+    const request: StaffRequest = {
+      kind,
       conversationId: push.conversationId,
       colleagueName: push.by?.name || t("aColleague"),
-      text: push.note ?? "",
+      text: push.note ?? push.text ?? "",
       visitorName: push.visitor?.name ?? "",
       queue: push.queue ?? "",
       preview: push.preview ?? "",
       seq: push.seq ?? 0,
-    });
-  }
-
-  /** Returns the request when it is new. */
-  addMention(push: MentionPush): StaffRequest | undefined {
-    return this.#addRequest(push.isRepeat, {
-      kind: "mention",
-      conversationId: push.conversationId,
-      colleagueName: push.by?.name || t("aColleague"),
-      text: push.text ?? "",
-      visitorName: "",
-      queue: "",
-      preview: "",
-      seq: push.seq ?? 0,
-    });
-  }
-
-  /** Ignores a repeated request that is already known. */
-  #addRequest(isRepeated: boolean | undefined, request: StaffRequest): StaffRequest | undefined {
-    if (isRepeated && this.#isKnownRequest(request)) return undefined;
+    };
+    const knownIds = [...this.requests.map(staffRequestId), ...this.#dismissedRequestIds()];
+    if (push.isRepeat && knownIds.includes(staffRequestId(request))) return undefined;
     this.#removeRequest(request);
-    this.#requests = [request, ...this.#requests].slice(0, MAX_STAFF_REQUESTS);
+    this.requests = [request, ...this.requests].slice(0, MAX_STAFF_REQUESTS);
     return request;
   }
 
-  #isKnownRequest(request: StaffRequest): boolean {
-    const isListed = this.#requests.some(
-      (other) => staffRequestId(other) === staffRequestId(request),
-    );
-    return isListed || this.#dismissedRequestIds().includes(staffRequestId(request));
-  }
-
   #removeRequest({ kind, conversationId }: StaffRequest): void {
-    this.#requests = this.#requests.filter(
+    this.requests = this.requests.filter(
       (other) => other.kind !== kind || other.conversationId !== conversationId,
     );
   }
@@ -104,7 +76,7 @@ export class StaffRequestList {
   /** Call this when another tab may have dismissed some. */
   removeDismissedRequests(): void {
     const dismissed = this.#dismissedRequestIds();
-    this.#requests = this.#requests.filter((one) => !dismissed.includes(staffRequestId(one)));
+    this.requests = this.requests.filter((one) => !dismissed.includes(staffRequestId(one)));
   }
 
   #dismissedRequestIds(): string[] {
@@ -113,7 +85,7 @@ export class StaffRequestList {
 
   /** Removes the requests of a conversation that the agent has joined or that is over. */
   removeConversationRequests(conversationId: string): void {
-    this.#requests = this.#requests.filter((other) => other.conversationId !== conversationId);
+    this.requests = this.requests.filter((other) => other.conversationId !== conversationId);
   }
 }
 

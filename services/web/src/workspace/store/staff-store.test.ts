@@ -29,12 +29,15 @@ async function reply(kind: string, frame: ServerFrame): Promise<void> {
   await runPendingPromises();
 }
 
-async function createStore(participant = alex, conversations: ConversationState[] = []) {
+async function connectStore(answer: ServerFrame, participant = alex) {
   const store = new StaffStore(createFakeSession(participant));
   await connectAsParticipant(server, participant);
-  await reply("listConversations", { conversationList: { conversations } });
+  await reply("listConversations", answer);
   return store;
 }
+
+const createStore = (participant = alex, conversations: ConversationState[] = []) =>
+  connectStore({ conversationList: { conversations } }, participant);
 
 beforeEach(() => {
   server = installFakeBrowser();
@@ -78,18 +81,14 @@ describe("loading the agent's chats", () => {
   const busy = { error: { code: "ERROR_CODE_UNAVAILABLE", retryable: true } } as const;
 
   it("repeats the request until the server answers", async () => {
-    const store = new StaffStore(createFakeSession());
-    await connectAsParticipant(server, alex);
-    await reply("listConversations", busy);
+    const store = await connectStore(busy);
     await vi.advanceTimersByTimeAsync(1_000);
     await reply("listConversations", { conversationList: { conversations: [OWN_CHAT] } });
     expect(store.chats.own.map((chat) => chat.id)).toEqual(["c1"]);
   });
 
   it("sends one request for each connection", async () => {
-    new StaffStore(createFakeSession());
-    await connectAsParticipant(server, alex);
-    await reply("listConversations", { error: { ...busy.error, retryAfter: "20s" } });
+    await connectStore({ error: { ...busy.error, retryAfter: "20s" } });
     server.lastSocket.closeByServer(4000);
     await vi.advanceTimersByTimeAsync(2_000);
     await connectAsParticipant(server, alex);
@@ -99,9 +98,7 @@ describe("loading the agent's chats", () => {
   });
 
   it("stops and shows an error when the server refuses the request", async () => {
-    const store = new StaffStore(createFakeSession());
-    await connectAsParticipant(server, alex);
-    await reply("listConversations", { error: { code: "ERROR_CODE_INTERNAL" } });
+    const store = await connectStore({ error: { code: "ERROR_CODE_INTERNAL" } });
     expect(store.toast?.text).toBeDefined();
     await vi.advanceTimersByTimeAsync(60_000);
     expect(server.lastSocket.hasFrame("listConversations")).toBe(false);

@@ -28,8 +28,7 @@ import {
 } from "@frontdesk/client/staff";
 import { ConnectionWarning } from "../../ui/connection-warning";
 import { ObservableStore } from "../../ui/observable-store";
-import { OwnAgentStatus } from "../agents/own-agent-status";
-import type { StatusChoice } from "../agents/status-choice";
+import { OwnAgentStatus, type StatusChoice } from "../agents/own-agent-status";
 import { conversationHref, navigate, routeHref } from "../app/router";
 import { Notifier } from "../offers/notifier";
 import { OfferList } from "../offers/offer-list";
@@ -305,7 +304,7 @@ export class StaffStore extends ObservableStore {
     this.#lifetime.abort();
     this.client.disconnect();
     this.offerList.clear();
-    this.ownStatus.choiceStore.clearChoice();
+    this.ownStatus.clearChoice();
   }
 
   #refreshIfVisible(): void {
@@ -319,7 +318,7 @@ export class StaffStore extends ObservableStore {
     if (connection === "online") this.connectionWarning.hide();
     else {
       this.connectionWarning.showAfterDelay();
-      this.ownStatus.choiceStore.handleDisconnect();
+      this.ownStatus.handleDisconnect();
     }
     if (connection === "stopped" && stopReason !== "protocol") {
       this.session.dropRefusedToken(this.#connectionToken);
@@ -334,7 +333,6 @@ export class StaffStore extends ObservableStore {
     this.hasReconnected = this.welcome !== undefined;
     this.welcome = welcome;
     this.#teamLoadedAtMs = 0;
-    this.actions.handleConnect();
     const choice = this.ownStatus.handleReconnect(welcome.agentState);
     if (choice) void this.#sendStatus(choice);
     void this.chats.loadOwnChats();
@@ -374,11 +372,11 @@ export class StaffStore extends ObservableStore {
   }
 
   #receiveStaffRequest({ invitation, mention }: ServerFrame): void {
-    const request = invitation
-      ? this.staffRequestList.addInvitation(invitation)
-      : mention && this.staffRequestList.addMention(mention);
+    const push = invitation ?? mention;
+    const request =
+      push && this.staffRequestList.addRequest(invitation ? "invitation" : "mention", push);
     // Repeated requests do not ring again.
-    if (!request || invitation?.isRepeat || mention?.isRepeat) return;
+    if (!request || push.isRepeat) return;
     this.notifier.notifyAboutRequest({
       title: staffRequestTitle(request),
       body: request.text || request.preview,

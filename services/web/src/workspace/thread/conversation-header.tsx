@@ -3,7 +3,7 @@
 import { AlarmClockIcon, ArrowLeftIcon, UserRoundIcon } from "lucide-preact";
 import { AgentAvatar } from "../agents/agent-avatar";
 import { agentName } from "../agents/agent-name";
-import { type Command, keysLabel } from "../app/commands";
+import { keysLabel, type UngroupedCommand } from "../app/commands";
 import { Badge, Button, IconButton, Menu, type MenuEntry } from "../kit";
 import type { ChatProps } from "../store/chat-props";
 import type { ActionName } from "./actions/conversation-actions";
@@ -12,12 +12,12 @@ import { alarmName } from "./staff-notices";
 import { t } from "./texts";
 
 export interface ActionProps {
-  actions: readonly Command[];
+  actions: readonly UngroupedCommand[];
 }
 
-const findAction = (actions: readonly Command[], name: ActionName) =>
+const findAction = (actions: readonly UngroupedCommand[], name: ActionName) =>
   actions.find(({ id }) => id === name);
-const describeKeys = (action?: Command) => action?.keys?.[0] && keysLabel(action.keys[0]);
+const describeKeys = (action?: UngroupedCommand) => action?.keys?.[0] && keysLabel(action.keys[0]);
 
 export function ConversationHeader(
   props: ChatProps & ActionProps & Pick<ConversationPaneProps, "onBack" | "headerEnd">,
@@ -105,7 +105,7 @@ function AssigneeButton({ store, chat, actions }: ChatProps & ActionProps) {
   );
 }
 
-function createMenuEntries(action: Command): MenuEntry[] {
+function createMenuEntries(action: UngroupedCommand): MenuEntry[] {
   const { id, title, Icon, run } = action;
   if (id === "resolve" || id === "reopen") return [];
   const danger = id === "block" || id === "remove";

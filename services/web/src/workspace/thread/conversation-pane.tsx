@@ -53,7 +53,7 @@ function ChatPane({
   // The reader may have moved on while the server answered.
   const onDone = () => void (store.chats.selected === chat && props.onDone?.());
   const actions = listConversationActions({ store, chat, openDialog, onDone });
-  useCommands(actions);
+  useCommands(t("conversation"), actions);
   useEffect(() => void ConversationDialog.preload(), []);
   useCustomer(chat.events.length > 0 && !chat.isErased ? chat.visitor.id : undefined);
   useCustomerName(chat.visitor);

@@ -2,7 +2,7 @@ import type { ConversationEvent, DueTime } from "@frontdesk/client/staff";
 import { describe, expect, it } from "vitest";
 import { isShownAsNotice, staffNoticeText } from "../thread/staff-notices";
 import {
-  getUrgency,
+  getDueTone,
   priorityText,
   remainingTimeText,
   type TicketSettings,
@@ -39,8 +39,8 @@ it("names a priority by its title, its name or its minutes", () => {
 });
 
 it("due times are overdue, soon or later", () => {
-  const urgencies = [-1, 15, 16].map((minutes) => getUrgency(dueIn(minutes), NOW));
-  expect(urgencies).toEqual(["overdue", "soon", "later"]);
+  const tones = [-1, 15, 16].map((minutes) => getDueTone(dueIn(minutes), NOW));
+  expect(tones).toEqual(["bad", "warning", undefined]);
   expect(remainingTimeText(dueIn(-5), NOW)).toBe("5m overdue");
   expect(remainingTimeText(dueIn(130), NOW)).toBe("in 2h");
 });

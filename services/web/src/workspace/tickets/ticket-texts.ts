@@ -67,10 +67,10 @@ export function getDueMs(dueTime: DueTime | undefined): number {
   return parseTimestampMs(dueTime?.at, Number.POSITIVE_INFINITY);
 }
 
-export function getUrgency(dueTime: DueTime, now: number): "overdue" | "soon" | "later" {
+export function getDueTone(dueTime: DueTime, now: number): "bad" | "warning" | undefined {
   const remainingMs = getDueMs(dueTime) - now;
-  if (remainingMs <= 0) return "overdue";
-  return remainingMs <= DUE_SOON_MS ? "soon" : "later";
+  if (remainingMs <= 0) return "bad";
+  return remainingMs <= DUE_SOON_MS ? "warning" : undefined;
 }
 
 /** "in 12m" or "5m overdue". */

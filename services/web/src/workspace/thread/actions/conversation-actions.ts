@@ -25,7 +25,7 @@ import {
   UserPlusIcon,
   UsersIcon,
 } from "lucide-preact";
-import type { Command } from "../../app/commands";
+import type { UngroupedCommand } from "../../app/commands";
 import { navigate, routeHref } from "../../app/router";
 import { findOpenCall } from "../../calls/open-call";
 import type { ChatProps } from "../../store/chat-props";
@@ -127,14 +127,13 @@ async function runAction(context: ActionContext, name: ActionName): Promise<unkn
   }
 }
 
-export function listConversationActions(context: ActionContext): Command[] {
+export function listConversationActions(context: ActionContext): UngroupedCommand[] {
   const { store, chat } = context;
-  const [allowed, group] = [findAllowedActions(context), t("conversation")];
+  const allowed = findAllowedActions(context);
   const actions = (Object.keys(LOOKS) as ActionName[])
     .filter((id) => allowed[id])
     .map((id) => ({
       id,
-      group,
       title: t(`command.${id}`),
       ...LOOKS[id],
       run: () => runAction(context, id),
@@ -143,7 +142,6 @@ export function listConversationActions(context: ActionContext): Command[] {
     .filter(({ id }) => allowed.invite && id !== store.me.id)
     .map(({ id, name = "" }) => ({
       id: `dismiss-${id}`,
-      group,
       title: t("removeGuest", { name }),
       Icon: UserMinusIcon,
       run: () => store.actions.trySend({ leave: { conversationId: chat.id, agentId: id } }),

@@ -1,47 +1,43 @@
 // Resolves, snoozes, reopens and assigns a conversation. Each returns false after it has said why
 // it could not.
 
-import {
-  ConnectionLostError,
-  type ConversationState,
-  isMessageRequest,
-  Refused,
-} from "@frontdesk/client/staff";
+import { ConnectionLostError, isMessageRequest, Refused } from "@frontdesk/client/staff";
 import type { ChatProps } from "../../store/chat-props";
 import { requestErrorText } from "../../store/request-error-texts";
 import { snoozedText } from "../../tickets/ticket-texts";
 import { t } from "../texts";
 
-async function applyAnswer(
+type ChangeMethod = `${"Reopen" | "Update" | "Unassign" | "Pick" | "Assign"}Conversation`;
+
+const CONFLICT_TEXTS: Partial<Record<ChangeMethod, string>> = {
+  PickConversation: t("pickFailed"),
+  AssignConversation: t("assignFailed"),
+};
+
+async function change(
   { store, chat }: ChatProps,
-  answer: Promise<ConversationState>,
-  conflictText?: string,
+  method: ChangeMethod,
+  fields?: { queue?: string; agentId?: string },
 ) {
   try {
-    const state = await answer;
+    const state = await store.call(method, { conversationId: chat.id, ...fields });
     // The answer has only the id if the agent may no longer read the conversation.
     if (state.phase) store.chats.follow(state);
     else store.chats.handleAccessLost(chat.id);
     return true;
   } catch (error) {
     const isConflict = error instanceof Refused && error.code === "ERROR_CODE_FAILED_PRECONDITION";
-    store.showToast((isConflict && conflictText) || requestErrorText(error));
+    store.showToast((isConflict && CONFLICT_TEXTS[method]) || requestErrorText(error));
     return false;
   }
 }
 
 export function reopenConversation(props: ChatProps): Promise<boolean> {
-  return applyAnswer(
-    props,
-    props.store.call("ReopenConversation", { conversationId: props.chat.id }),
-  );
+  return change(props, "ReopenConversation");
 }
 
 export function moveToQueue(props: ChatProps, queue: string): Promise<boolean> {
-  return applyAnswer(
-    props,
-    props.store.call("UpdateConversation", { conversationId: props.chat.id, queue }),
-  );
+  return change(props, "UpdateConversation", { queue });
 }
 
 /** Without an agent it removes the assignee. */
@@ -50,17 +46,11 @@ export function assignConversation(
   agentId: string | undefined,
 ): Promise<boolean> {
   const { store, chat } = props;
-  const conversationId = chat.id;
-  if (!agentId) return applyAnswer(props, store.call("UnassignConversation", { conversationId }));
+  if (!agentId) return change(props, "UnassignConversation");
   if (agentId === store.me.id && !chat.draft) chat.chosenMode = "reply";
   // Unlike an assignment, a pick fails if a colleague was first.
-  if (agentId === store.me.id && !chat.ticket.assignee)
-    return applyAnswer(props, store.call("PickConversation", { conversationId }), t("pickFailed"));
-  return applyAnswer(
-    props,
-    store.call("AssignConversation", { conversationId, agentId }),
-    t("assignFailed"),
-  );
+  if (agentId === store.me.id && !chat.ticket.assignee) return change(props, "PickConversation");
+  return change(props, "AssignConversation", { agentId });
 }
 
 /**

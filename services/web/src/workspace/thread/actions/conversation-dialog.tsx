@@ -3,7 +3,7 @@
 import { useState } from "preact/hooks";
 import { BlockDialog } from "../../account/block-visitor";
 import { lazyComponent } from "../../app/lazy";
-import { Dialog, FormDialog, OptionList, type PickerOption } from "../../kit";
+import { FormDialog, PickerDialog } from "../../kit";
 import type { ChatDialogProps } from "../../store/chat-props";
 import { useTeam } from "../../store/use-workspace";
 import { t } from "../texts";
@@ -50,25 +50,9 @@ function SnoozeOneDialog(props: ChatDialogProps) {
   return <SnoozeDialog onSnooze={snooze} close={props.close} />;
 }
 
-interface ChoiceDialogProps {
-  label: string;
-  options: PickerOption[];
-  value: string;
-  onPick(value: string): void;
-  close(): void;
-}
-
-function ChoiceDialog(props: ChoiceDialogProps) {
-  return (
-    <Dialog title={props.label} layout="palette" close={props.close}>
-      <OptionList {...props} placeholder={props.label} />
-    </Dialog>
-  );
-}
-
 function AssignDialog(props: ChatDialogProps) {
   return (
-    <ChoiceDialog
+    <PickerDialog
       label={t("command.assign")}
       options={useAssigneeOptions(props.chat.isLive)}
       value={props.chat.ticket.assignee?.id ?? ""}
@@ -81,7 +65,7 @@ function AssignDialog(props: ChatDialogProps) {
 function QueueDialog(props: ChatDialogProps) {
   const queues = useTeam()?.queues ?? [];
   return (
-    <ChoiceDialog
+    <PickerDialog
       label={t("command.move")}
       options={queues.map((value) => ({ value, label: props.store.queueTitle(value) }))}
       value={props.chat.queue}

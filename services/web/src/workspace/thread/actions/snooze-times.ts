@@ -21,12 +21,8 @@ export function listSnoozeTimes(now: number): SnoozeTime[] {
 /** Counts days of the calendar, because the day of a clock change has 23 or 25 hours. */
 function morningAfter(now: number, days: number): number {
   const date = new Date(now);
-  return new Date(
-    date.getFullYear(),
-    date.getMonth(),
-    date.getDate() + days,
-    MORNING_HOUR,
-  ).getTime();
+  date.setHours(MORNING_HOUR, 0, 0, 0);
+  return date.setDate(date.getDate() + days);
 }
 
 /** "2026-12-31T09:00", as a field for date and time takes it. */

@@ -2,9 +2,8 @@
 // agent, with a reason.
 
 import { useState } from "preact/hooks";
-import { Button } from "../../../ui/buttons";
 import { agentName } from "../../agents/agent-name";
-import { bindText, FormDialog } from "../../kit";
+import { Button, bindText, FormDialog } from "../../kit";
 import type { ChatDialogProps } from "../../store/chat-props";
 import { priorityText } from "../../tickets/ticket-texts";
 import { t } from "../texts";

@@ -53,11 +53,7 @@ export function TransferDialog({ store, chat, close, onDone }: ChatDialogProps) 
           />
         ))}
       </fieldset>
-      <SkillPicker
-        availableSkills={team && (team.skills ?? {})}
-        target={target}
-        onSelect={setTarget}
-      />
+      <SkillPicker availableSkills={team?.skills} target={target} onSelect={setTarget} />
       <label>
         {t("noteForNext")}
         <textarea rows={3} dir="auto" {...bindText(note, setNote)} />
@@ -88,63 +84,46 @@ interface SkillPickerProps {
 }
 
 /** Chooses one or several skills, each with a minimum level. */
-function SkillPicker({ availableSkills, target, onSelect }: SkillPickerProps) {
+function SkillPicker({ availableSkills = {}, target, onSelect }: SkillPickerProps) {
   const selectedSkills = (target && "skill" in target && target.skill.skills) || {};
-  const names = Object.keys(availableSkills ?? {}).sort();
+  const names = Object.keys(availableSkills).sort();
   const isFull = Object.keys(selectedSkills).length >= MAX_TRANSFER_SKILLS;
   const setLevel = (skill: string, level: number | undefined) => {
     const { [skill]: _, ...otherSkills } = selectedSkills;
     const skills = level === undefined ? otherSkills : { ...otherSkills, [skill]: level };
     onSelect(Object.keys(skills).length > 0 ? { skill: { skills } } : undefined);
   };
+  const renderSkill = (skill: string) => {
+    const level = selectedSkills[skill];
+    const disabled = isFull && level === undefined;
+    const levels = Array.from({ length: availableSkills[skill] ?? 1 }, (_, index) => index + 1);
+    return (
+      <div key={skill} class="field-row">
+        <label class="checkbox-option">
+          <input
+            type="checkbox"
+            checked={level !== undefined}
+            disabled={disabled}
+            onChange={(event) => setLevel(skill, event.currentTarget.checked ? 1 : undefined)}
+          />
+          <span>{skill}</span>
+        </label>
+        <select
+          aria-label={t("levelOf", { skill })}
+          disabled={disabled}
+          value={level ?? 1}
+          onChange={(event) => setLevel(skill, Number(event.currentTarget.value))}
+        >
+          {renderOptions(levels.map((n) => [n, t(n < 5 ? "levelOrMore" : "level", { level: n })]))}
+        </select>
+      </div>
+    );
+  };
   if (names.length === 0) return null;
   return (
     <fieldset class="option-group">
       <legend>{t("toSkills")}</legend>
-      {names.map((skill) => (
-        <SkillOption
-          key={skill}
-          name={skill}
-          highestLevel={availableSkills?.[skill] ?? 1}
-          level={selectedSkills[skill]}
-          disabled={isFull && selectedSkills[skill] === undefined}
-          onLevelChange={(level) => setLevel(skill, level)}
-        />
-      ))}
+      {names.map(renderSkill)}
     </fieldset>
-  );
-}
-
-interface SkillOptionProps {
-  name: string;
-  highestLevel: number;
-  /** The minimum level; absent when any level is enough. */
-  level: number | undefined;
-  disabled: boolean;
-  onLevelChange(level: number | undefined): void;
-}
-
-function SkillOption({ name, highestLevel, level, disabled, onLevelChange }: SkillOptionProps) {
-  const levels = Array.from({ length: highestLevel }, (_, index) => index + 1);
-  return (
-    <div class="field-row">
-      <label class="checkbox-option">
-        <input
-          type="checkbox"
-          checked={level !== undefined}
-          disabled={disabled}
-          onChange={(event) => onLevelChange(event.currentTarget.checked ? 1 : undefined)}
-        />
-        <span>{name}</span>
-      </label>
-      <select
-        aria-label={t("levelOf", { skill: name })}
-        disabled={disabled}
-        value={level ?? 1}
-        onChange={(event) => onLevelChange(Number(event.currentTarget.value))}
-      >
-        {renderOptions(levels.map((n) => [n, t(n < 5 ? "levelOrMore" : "level", { level: n })]))}
-      </select>
-    </div>
   );
 }
