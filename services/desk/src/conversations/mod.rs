@@ -26,6 +26,8 @@ use std::sync::Arc;
 use uuid::Uuid;
 
 const MAX_SUBJECT_BYTES: usize = 200;
+/// The owner checks the exact limits, but first looks for card numbers, which holds up its shard.
+const MAX_BYTES_OF_ATTRIBUTES: usize = 64 * 1024;
 
 pub(crate) fn add_handlers(handlers: &mut Handlers) {
     handlers.add(create_conversation);
@@ -183,6 +185,9 @@ fn build_start_request(
     }
     if subject.len() > MAX_SUBJECT_BYTES || subject.contains(char::is_control) {
         return Err(ApiError::invalid_field("subject", "must be one line of at most 200 bytes"));
+    }
+    if request.attributes.values().map(String::len).sum::<usize>() > MAX_BYTES_OF_ATTRIBUTES {
+        return Err(ApiError::invalid_field("attributes", "are too long"));
     }
     let given = request.attributes.iter().map(|(key, value)| (key.as_str(), value));
     let all = given.chain((!subject.is_empty()).then_some((SUBJECT_ATTRIBUTE, subject)));

@@ -23,6 +23,14 @@ async fn address_of_a_form_is_only_claimed() {
 }
 
 #[tokio::test]
+async fn huge_attributes_never_reach_a_shard() {
+    let (api, mut form) = (TestApi::start().await, first_message(FirstMessageKind::Form));
+    form.attributes.insert("order".into(), "4".repeat(MAX_BYTES_OF_ATTRIBUTES + 1));
+    let error = api.call(form).await.unwrap_err().to_string();
+    assert!(error.contains("attributes: are too long"), "{error}");
+}
+
+#[tokio::test]
 async fn writing_first_names_what_is_missing() {
     let api = TestApi::start().await;
     let document = "mail: {}".into();
