@@ -5,6 +5,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 postgres='/usr/lib/postgresql/*/bin/postgres=postgresql'
+chromium=chromium-headless-shell=chromium-headless-shell
 needs=(python3=python3)
 for suite in "$@"; do
   case $suite in
@@ -15,14 +16,14 @@ for suite in "$@"; do
     # The handbook has an example in PHP.
     server) needs+=(faketime=faketime php=php-cli) ;;
     python) needs+=(faketime=faketime xz=xz-utils) ;;
-    browser) needs+=(chromium=chromium firefox-esr=firefox-esr pebble=pebble) ;;
+    browser) needs+=("$chromium" firefox-esr=firefox-esr pebble=pebble) ;;
     models) needs+=(curl=curl) ;;
     on-call) needs+=(firefox-esr=firefox-esr) ;;
-    relay) needs+=(chromium=chromium turnserver=coturn) ;;
+    relay) needs+=("$chromium" turnserver=coturn) ;;
     mail-servers) needs+=(/usr/lib/postfix/sbin/master=postfix /usr/lib/dovecot/imap=dovecot-imapd) ;;
     examples) needs+=(go=golang-go javac=default-jdk-headless) ;;
     recipes)
-      needs+=(chromium=chromium php=php-cli '/usr/lib/php/*/mysqli.so=php-mysql')
+      needs+=("$chromium" php=php-cli '/usr/lib/php/*/mysqli.so=php-mysql')
       needs+=(mariadb-install-db=mariadb-server /usr/share/wordpress=wordpress)
       needs+=(/var/lib/wordpress/wp-content/themes/twentytwentythree=wordpress-theme-twentytwentythree)
       ;;

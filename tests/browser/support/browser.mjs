@@ -14,7 +14,8 @@ const NETWORK_ERROR = /net::ERR_|WebSocket connection to/;
 
 export function launchBrowser() {
   return chromium.launch({
-    executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium",
+    // The full browser draws its own window for each user, and needs nearly twice the CPU time.
+    executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium-headless-shell",
     args: [
       "--headless",
       "--no-sandbox",
