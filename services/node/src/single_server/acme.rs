@@ -173,7 +173,9 @@ impl RenewalError {
     fn advice(&self) -> &'static str {
         let error = match self {
             Self::Authority(error) => error,
-            Self::File(_) => return "make room in the data folder, and let this user write to it",
+            Self::File(_) | Self::Certificate(_) => {
+                return "make room in the data folder, and let this user write to it";
+            }
             Self::WrongClock => return "correct this machine's clock",
         };
         match problem_type(error) {
