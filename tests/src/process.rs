@@ -1,10 +1,10 @@
 //! A child process with captured output. It is stopped when dropped.
 
 use crate::log_warnings;
+use frontdesk_store::free_port::reserve_free_port;
 use parking_lot::Mutex;
 use std::collections::VecDeque;
 use std::io::{BufRead, BufReader, Read};
-use std::net::TcpListener;
 use std::process::{Child, Command, ExitStatus, Output, Stdio};
 use std::sync::Arc;
 use std::thread::{self, JoinHandle};
@@ -206,12 +206,7 @@ pub fn expect_success(output: Output) -> String {
 
 /// Different addresses on which nobody listens now.
 pub fn free_addresses(count: usize) -> Vec<String> {
-    let bind = |_| TcpListener::bind("127.0.0.1:0").expect("cannot bind a free port");
-    let listeners: Vec<TcpListener> = (0..count).map(bind).collect();
-    listeners
-        .iter()
-        .map(|l| l.local_addr().expect("the socket has no address").to_string())
-        .collect()
+    (0..count).map(|_| reserve_free_port().expect("no free port").to_string()).collect()
 }
 
 /// Starts a thread that reads one stream to its end.

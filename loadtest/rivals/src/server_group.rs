@@ -2,10 +2,11 @@
 
 use crate::ComparisonResult;
 use crate::arguments::binary_folder;
+use frontdesk_store::free_port::reserve_free_port;
 use frontdesk_store::postgres::local_server::{LocalLogin, LocalPostgres};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
-use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::net::{SocketAddr, TcpStream};
 use std::path::Path;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
@@ -95,7 +96,7 @@ impl ServerGroup {
         settings: impl FnOnce(u16) -> Value,
     ) -> ComparisonResult<SocketAddr> {
         let (address, file) =
-            (find_free_address()?, self.folder.path().join(format!("{name}.json")));
+            (reserve_free_port()?, self.folder.path().join(format!("{name}.json")));
         std::fs::write(&file, format!("{:#}\n", settings(address.port())))?;
         let mut command = Command::new(program);
         command.arg("-c").arg(file).env("GOGC", GO_HEAP_GROWTH_PERCENT);
@@ -105,7 +106,7 @@ impl ServerGroup {
 
     /// Starts a Redis that stores nothing on disk.
     pub(crate) async fn start_redis(&mut self) -> ComparisonResult<SocketAddr> {
-        let address = find_free_address()?;
+        let address = reserve_free_port()?;
         let mut command = Command::new("redis-server");
         command.args(["--bind", "127.0.0.1", "--port", &address.port().to_string()]);
         command.args(["--save", "", "--appendonly", "no", "--daemonize", "no"]);
@@ -117,7 +118,7 @@ impl ServerGroup {
     /// Starts a PostgreSQL like that of `frontdesk cluster up`, and returns its URL.
     pub(crate) async fn start_postgres(&mut self) -> ComparisonResult<String> {
         let (user, password) = ("rivals", &Uuid::now_v7().simple().to_string());
-        let address = find_free_address()?;
+        let address = reserve_free_port()?;
         let server = LocalPostgres { data_folder: self.folder.path().join("data"), address };
         server.create_files(LocalLogin::Password { user, password })?;
         let mut command = server.server_command();
@@ -139,9 +140,4 @@ impl ServerGroup {
         }
         Ok(())
     }
-}
-
-/// The port was free a moment ago. Another program may take it.
-fn find_free_address() -> std::io::Result<SocketAddr> {
-    TcpListener::bind("127.0.0.1:0")?.local_addr()
 }

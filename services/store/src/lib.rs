@@ -11,6 +11,7 @@ mod commit_spans;
 #[cfg(any(test, feature = "conformance"))]
 pub mod conformance;
 pub mod desk;
+pub mod free_port;
 pub mod journal;
 mod migrations;
 mod packed_records;

@@ -2,7 +2,6 @@
 //! test process dies. A shell process waits for that.
 
 use std::io;
-use std::net::{Ipv4Addr, TcpListener};
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
@@ -48,9 +47,4 @@ impl Drop for TestServerFolder {
         drop(self.cleanup_process.stdin.take());
         let _ = self.cleanup_process.wait();
     }
-}
-
-/// A port of this machine that was free a moment ago.
-pub(crate) fn find_free_port() -> io::Result<u16> {
-    Ok(TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?.port())
 }

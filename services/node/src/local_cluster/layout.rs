@@ -6,7 +6,8 @@ use super::namespaces::NamespaceNetwork;
 use super::process_list::NetworkNamespace;
 use crate::cli::ClusterUpArgs;
 use crate::cluster::ProcessRole;
-use std::net::{Ipv4Addr, SocketAddr, TcpListener};
+use frontdesk_store::free_port::reserve_free_port;
+use std::net::{Ipv4Addr, SocketAddr};
 
 #[derive(Debug, Clone)]
 pub(super) struct PlannedProcess {
@@ -130,8 +131,6 @@ fn process_kinds_and_numbers(args: &ClusterUpArgs) -> impl Iterator<Item = (Proc
 struct PortAllocator {
     base: u16,
     next_port: u16,
-    /// Kept bound until all ports are chosen, so that none is chosen twice.
-    bound_listeners: Vec<TcpListener>,
 }
 
 impl PortAllocator {
@@ -141,7 +140,7 @@ impl PortAllocator {
                 "--base-port must be at most 65135, because 400 ports above it are used".into(),
             ));
         }
-        Ok(Self { base, next_port: base, bound_listeners: Vec::new() })
+        Ok(Self { base, next_port: base })
     }
 
     fn skip_to_port_offset(&mut self, offset: u16) {
@@ -154,9 +153,6 @@ impl PortAllocator {
             self.next_port += 1;
             return Ok(SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
         }
-        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
-        let address = listener.local_addr()?;
-        self.bound_listeners.push(listener);
-        Ok(address)
+        Ok(reserve_free_port()?)
     }
 }

@@ -35,7 +35,8 @@ mod tests {
     use super::super::test_database::create_empty_database;
     use super::super::{PostgresJournal, examine_postgres};
     use super::*;
-    use crate::test_server_folder::{TestServerFolder, find_free_port};
+    use crate::free_port::reserve_free_port;
+    use crate::test_server_folder::TestServerFolder;
     use std::fs;
     use std::os::unix::fs::PermissionsExt as _;
     use std::process::{Child, Stdio};
@@ -53,8 +54,10 @@ mod tests {
             let mut settings = create_empty_database().await;
             let (server, database) = settings.url.rsplit_once('/').unwrap();
             let server_port = server.rsplit_once(':').unwrap().1;
-            let (folder, port) =
-                (TestServerFolder::new("pid", "-KILL").unwrap(), find_free_port().unwrap());
+            let (folder, port) = (
+                TestServerFolder::new("pid", "-KILL").unwrap(),
+                reserve_free_port().unwrap().port(),
+            );
             fs::set_permissions(folder.path(), fs::Permissions::from_mode(0o711)).unwrap();
             let ini = format!(
                 "[databases]\n* = host=127.0.0.1 port={server_port} user=postgres\n\

@@ -1,10 +1,10 @@
 //! A real PostgreSQL server for tests, on a free port. Its files are in a temporary folder.
 
 use super::local_server::{LocalLogin, LocalPostgres, write_server_file};
-use crate::test_server_folder::{TestServerFolder, find_free_port};
+use crate::free_port::reserve_free_port;
+use crate::test_server_folder::TestServerFolder;
 use std::fs;
 use std::io;
-use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -48,14 +48,12 @@ impl TestPostgresServer {
 
     fn create_and_start_server(tls_files: &[(&str, &str)]) -> io::Result<Self> {
         let folder = TestServerFolder::new("data/postmaster.pid", "-QUIT")?;
-        let address = (Ipv4Addr::LOCALHOST, 0).into();
-        let mut server = LocalPostgres { data_folder: folder.path().join("data"), address };
+        let address = reserve_free_port()?;
+        let server = LocalPostgres { data_folder: folder.path().join("data"), address };
         create_files(&server)?;
         for (name, text) in tls_files {
             write_server_file(&server.data_folder.join(name), text)?;
         }
-        // Chosen late, so that no other test takes the port meanwhile.
-        server.address.set_port(find_free_port()?);
         let uses_tls = !tls_files.is_empty();
         let mut started = Self { folder, server, uses_tls, server_process: None };
         started.restart_server()?;

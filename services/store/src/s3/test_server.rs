@@ -2,7 +2,8 @@
 //! are files in a temporary folder.
 
 use super::settings::S3Settings;
-use crate::test_server_folder::{TestServerFolder, find_free_port};
+use crate::free_port::reserve_free_port;
+use crate::test_server_folder::TestServerFolder;
 use std::fs;
 use std::io;
 use std::net::{Ipv4Addr, TcpStream};
@@ -30,7 +31,7 @@ impl TestS3Server {
     pub fn start() -> io::Result<Self> {
         let folder = TestServerFolder::new(PID_FILE, "-KILL")?;
         fs::create_dir_all(folder.path().join("data").join(TEST_BUCKET))?;
-        let mut server = Self { folder, port: find_free_port()?, server_process: None };
+        let mut server = Self { folder, port: reserve_free_port()?.port(), server_process: None };
         server.restart_server()?;
         Ok(server)
     }
