@@ -36,8 +36,7 @@ stage() { # name, command…
 
 # The Rust tests of each suite, as filters of nextest.
 declare -A filters=(
-  [simulation]='binary(sim) | binary(linearizability)'
-  [seeds]='test(routing_beats_taking_turns)'
+  [seeds]='test(/routing_beats_taking_turns|^known_bugs::|^faults::(rush_slows|same_seed)/)'
   [faults]='binary(cluster) & test(/^(faults|rolling_restart|shift_change|courier_kills|unreliable_surroundings)::/)'
   [upgrade]='binary(cluster) & test(/^upgrade::/)'
   [mail-servers]='binary(single_server) & test(/::(answers_by_mail|over_imap|portal|to_staff|to_visitors)::/)'
@@ -46,6 +45,7 @@ declare -A filters=(
   [attacks]='binary(attack)'
   [models]='test(/^real_model_tests::/)'
 )
+filters[simulation]="(binary(sim) | binary(linearizability)) - ${filters[seeds]}"
 filters[unit]="not package(frontdesk-tests) - ${filters[seeds]} - ${filters[models]}"
 join_filters() { for name in "$@"; do printf '(%s) | ' "${filters[$name]}"; done && echo 'none()'; }
 # These two take what is left, so that no test belongs to no suite.
@@ -100,7 +100,7 @@ run_suite() {
       ;;
     seeds)
       SIM_FIRST_SEED=2 SIM_SEED_COUNT=6 PROPTEST_CASES=256 FUZZ_SEED=2 FUZZ_ROUNDS=1500 nextest "$report" \
-        -E '(binary(sim) - test(/^known_bugs::/)) | package(frontdesk-core) | test(/^seeded_fuzzing::/)'
+        -E 'binary(sim) | package(frontdesk-core) | test(/^seeded_fuzzing::/)'
       ;;
     upgrade)
       tests/upgrade-builds.sh &&
