@@ -49,8 +49,10 @@ pub fn default_limit_settings() -> Vec<(String, String)> {
     // A debug build is about twenty times slower, and short attacks must not wait for a budget.
     if cfg!(debug_assertions) {
         settings.push(("gateway.limits.network_message_bytes_per_second", "5000000"));
-        settings.push(("gateway.limits.network_busy_microseconds_per_second", "2000000"));
+        // A gateway with one thread could never reach a limit of a second or more.
+        settings.push(("gateway.limits.network_busy_microseconds_per_second", "500000"));
         settings.push(("gateway.limits.person_api_write_bytes_per_hour", "64000000"));
+        settings.push(("gateway.overload_delay_ms", "600"));
     }
     settings.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
 }

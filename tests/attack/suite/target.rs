@@ -12,7 +12,8 @@ use std::sync::Arc;
 /// The server believes the `X-Forwarded-For` of this address. Loopback has only one IPv6 address, so
 /// an attacker with a whole /64 can come only through a proxy.
 pub(crate) const TRUSTED_PROXY: Ipv4Addr = Ipv4Addr::new(127, 0, 200, 1);
-const SMALL_CLUSTER: &str = "--presence 1 --sessions 1 --gateways 1 --queueing 1 --routing 1";
+const SMALL_CLUSTER: &str =
+    "--presence 1 --sessions 1 --gateways 1 --queueing 1 --routing 1 --couriers 1 --assistants 1";
 /// Channels and pushes need these. `frontdesk dev` sets them itself.
 const CLUSTER_COURIER: [(&str, &str); 2] = [
     ("courier.public_url", "https://desk.attack.example"),
