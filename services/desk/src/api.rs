@@ -10,7 +10,7 @@ use async_trait::async_trait;
 use derive_more::Deref;
 use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditEntry};
 use frontdesk_core::calls::CallState;
-use frontdesk_core::identity::open_sign_ins::SignInId;
+use frontdesk_core::identity::open_sign_ins::{SignInId, TokenOrigin};
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::principal::Principal;
 use frontdesk_core::time::Timestamp;
@@ -81,7 +81,7 @@ impl DeskApi for DeskApiService {
         &self,
         site: &SiteId,
         conversation: ConversationId,
-        new_agent: Option<AgentId>,
+        new_agent: Option<(AgentId, TokenOrigin)>,
         now: Timestamp,
     ) -> Result<CallState, ApiError> {
         Ok(self.calls_at(now).open_call(site, conversation, new_agent).await?)

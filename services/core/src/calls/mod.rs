@@ -5,6 +5,7 @@
 mod tests;
 
 use crate::conversation::Activity;
+use crate::identity::open_sign_ins::TokenOrigin;
 use crate::ids::{AgentId, ClientMsgId, ConversationId, SiteId};
 use crate::time::{Millis, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -72,6 +73,9 @@ pub struct CallState {
     pub site: SiteId,
     pub conversation: ConversationId,
     pub agent_id: AgentId,
+    /// The call ends with the sign-in that has offered it.
+    #[serde(default)]
+    pub agent_token: TokenOrigin,
     pub agent: CallSide,
     pub customer: CallSide,
     pub accepted_at: Option<Timestamp>,
@@ -85,7 +89,7 @@ impl CallState {
     pub fn new(
         site: SiteId,
         conversation: ConversationId,
-        agent_id: AgentId,
+        (agent_id, agent_token): (AgentId, TokenOrigin),
         secrets: [String; 2],
         now: Timestamp,
     ) -> Self {
@@ -96,6 +100,7 @@ impl CallState {
             site,
             conversation,
             agent_id,
+            agent_token,
             agent,
             customer,
             accepted_at,

@@ -14,6 +14,7 @@ fn report(device: &str) -> CallReport<'_> {
 
 fn call_after(reports: &[CallReport<'_>]) -> CallState {
     let (id, agent) = (ConversationId::from_uuid(Uuid::nil()), AgentId::from_uuid(Uuid::nil()));
+    let agent = (agent, TokenOrigin::default());
     let mut call = CallState::new("shop".parse().unwrap(), id, agent, Default::default(), at(0));
     reports.iter().for_each(|report| call.apply_report(*report, at(0)));
     call

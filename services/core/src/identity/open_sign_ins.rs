@@ -7,6 +7,14 @@ use std::collections::BTreeSet;
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct SignInId(pub u32);
 
+/// The parts of a staff token that a sign-out makes invalid.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TokenOrigin {
+    pub generation: u32,
+    /// `None` for an API key.
+    pub sign_in: Option<SignInId>,
+}
+
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OpenSignIns {
     /// The newest sign-in, even if it has ended.

@@ -18,7 +18,7 @@ pub use queue::QueueConfig;
 use crate::channels::ChannelConfig;
 use crate::format::DataFormat;
 use crate::help::HelpCentreSettings;
-use crate::identity::open_sign_ins::OpenSignIns;
+use crate::identity::open_sign_ins::{OpenSignIns, TokenOrigin};
 use crate::identity::page_origins::OriginRule;
 use crate::identity::sign_in_settings::{IdentitySettings, SignInSettings};
 use crate::ids::{AgentId, AttachmentId, CalendarId, ConversationId, QueueId, SiteId};
@@ -256,6 +256,14 @@ pub struct AgentAccount {
     pub token_generation: u32,
     /// Tokens of an ended sign-in are refused. Only the store changes it.
     pub sign_ins: OpenSignIns,
+}
+
+impl AgentAccount {
+    pub fn accepts_token(&self, token: TokenOrigin) -> bool {
+        !self.disabled
+            && self.token_generation <= token.generation
+            && !token.sign_in.is_some_and(|id| self.sign_ins.has_ended(id))
+    }
 }
 
 /// An uploaded file. Its bytes are in the attachment store.

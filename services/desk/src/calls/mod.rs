@@ -9,6 +9,7 @@ use crate::api::{Call, Handlers};
 use crate::{DeskError, DeskService};
 use frontdesk_core::calls::{CallEndReason, CallReport, CallState};
 use frontdesk_core::conversation::Command;
+use frontdesk_core::identity::open_sign_ins::TokenOrigin;
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::principal::{Origin, UserRole};
 use frontdesk_core::time::Timestamp;
@@ -45,7 +46,7 @@ impl CallKeeper<'_> {
         &self,
         site: &SiteId,
         id: ConversationId,
-        new_agent: Option<AgentId>,
+        new_agent: Option<(AgentId, TokenOrigin)>,
     ) -> Result<CallState, DeskError> {
         let store = &self.desk.store;
         if let Some(earlier) = store.find_open_call(site, id).await? {
@@ -70,7 +71,7 @@ impl CallKeeper<'_> {
         let mut call = self.change_call(secret, apply_report).await?;
         let site = self.desk.find_site_config(&call.site).await?;
         let agent = self.desk.find_agent_account(&call.site, call.agent_id).await?;
-        if agent.as_ref().is_none_or(|agent| agent.disabled) {
+        if agent.as_ref().is_none_or(|agent| !agent.accepts_token(call.agent_token)) {
             let cancel = |call: &mut CallState| call.end_call(CallEndReason::Cancelled, self.now);
             call = self.change_call(secret, cancel).await?;
         }
@@ -154,4 +155,28 @@ fn parse_report(request: &v1::SyncCallRequest) -> Result<CallReport<'_>, DeskErr
     }
     let v1::SyncCallRequest { device_id: device, description, is_connected, .. } = request;
     Ok(CallReport { is_agent: false, device, description, is_connected: *is_connected, end_reason })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::test_api::TestApi;
+    use crate::tests::demo_site_id;
+
+    #[tokio::test]
+    async fn sign_out_ends_a_call() {
+        let (api, site) = (TestApi::start().await, demo_site_id());
+        let agent = api.desk.store.list_accounts(&site).await.unwrap()[0].id;
+        let sessions =
+            frontdesk_fakes::FakeRoles::new(std::sync::Arc::new(frontdesk_rpc::SystemClock))
+                .sessions;
+        let keeper = CallKeeper { desk: &api.desk, sessions: &*sessions, now: Timestamp::ZERO };
+        let id = ConversationId::from_uuid(uuid::Uuid::now_v7());
+        let call = keeper.open_call(&site, id, Some((agent, TokenOrigin::default()))).await;
+        let report =
+            v1::SyncCallRequest { secret: call.unwrap().agent.secret, ..Default::default() };
+        assert_eq!(keeper.sync_call(&report).await.unwrap().end_reason, "");
+        api.call(v1::SignOutAccountRequest { account: agent.to_string() }).await.unwrap();
+        assert_eq!(keeper.sync_call(&report).await.unwrap().end_reason, "cancelled");
+    }
 }

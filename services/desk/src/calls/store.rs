@@ -114,7 +114,8 @@ mod tests {
     async fn conversation_has_one_open_call(desk: &mut TestStore) {
         add_sites(desk, &["one"]).await;
         let (site, uuid, now) = (site_id("one"), uuid::Uuid::now_v7(), Timestamp::ZERO);
-        let (id, agent) = (ConversationId::from_uuid(uuid), AgentId::from_uuid(uuid));
+        let (id, agent) =
+            (ConversationId::from_uuid(uuid), (AgentId::from_uuid(uuid), Default::default()));
         let [mut first, second] = [["a", "b"], ["c", "d"]]
             .map(|secrets| CallState::new(site.clone(), id, agent, secrets.map(String::from), now));
         desk.insert_call(&first).await.unwrap();

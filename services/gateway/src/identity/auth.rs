@@ -11,6 +11,7 @@ use crate::identity::proof_of_work::verify_proof;
 use crate::identity::session_basis::SessionBasis;
 use crate::identity::token_lifetimes::token_lifetime;
 use crate::identity::tokens::{IssuedToken, TokenContent, VerifiedToken};
+use frontdesk_core::identity::open_sign_ins::TokenOrigin;
 use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::limits::start_throttle::ArrivalStep;
 use frontdesk_core::limits::{Requester, Resource};
@@ -179,10 +180,8 @@ pub(crate) fn account_accepts_token(
     generation: u32,
     basis: &SessionBasis,
 ) -> bool {
-    !account.disabled
+    account.accepts_token(TokenOrigin { generation, sign_in: basis.sign_in_id() })
         && (account.role == principal.role || principal.is_site_wide_key())
-        && account.token_generation <= generation
-        && !basis.sign_in_id().is_some_and(|id| account.sign_ins.has_ended(id))
         && (account.profile.bot || !principal.is_bot)
 }
 

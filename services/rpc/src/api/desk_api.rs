@@ -8,7 +8,7 @@ use crate::calls::{CallRoute, role_calls};
 use crate::remote::RemoteDesk;
 use frontdesk_core::audit::{AuditAction, AuditAuthor};
 use frontdesk_core::calls::CallState;
-use frontdesk_core::identity::open_sign_ins::SignInId;
+use frontdesk_core::identity::open_sign_ins::{SignInId, TokenOrigin};
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::principal::Principal;
 use frontdesk_core::time::Timestamp;
@@ -74,7 +74,7 @@ role_calls! {
         async fn open_call(
             &site: SiteId,
             conversation: ConversationId,
-            new_agent: Option<AgentId>,
+            new_agent: Option<(AgentId, TokenOrigin)>,
             now: Timestamp,
         ) -> CallState => any_desk_route();
 

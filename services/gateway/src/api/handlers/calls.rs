@@ -6,6 +6,7 @@ use super::conversation_changes::{admit_change, create_message, submit_command};
 use crate::api::calls::{Call, PublicCall};
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use frontdesk_core::conversation::Command;
+use frontdesk_core::identity::open_sign_ins::TokenOrigin;
 use frontdesk_core::limits::Resource;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
@@ -22,7 +23,9 @@ async fn offer_call(
     let v1::OfferCallRequest { conversation_id, text } = request;
     let (id, desk) = (conversation_id.parse()?, &call.deps.desk_api);
     admit_change(&call, id).await?;
-    let new_agent = (!text.is_empty()).then_some(call.author.id);
+    let (generation, sign_in) = (call.token.generation, call.token.basis.sign_in_id());
+    let new_agent =
+        (!text.is_empty()).then_some((call.author.id, TokenOrigin { generation, sign_in }));
     let opening = desk.open_call(call.site(), id, new_agent, call.now());
     let state = with_deadline(CALL_DEADLINE, "desk", opening).await?;
     if state.agent_id != call.author.id {
