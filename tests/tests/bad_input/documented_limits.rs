@@ -101,7 +101,8 @@ async fn invalid_ids_and_sizes_are_refused() {
         let request = Request::Send(new_message(invalid_id, "to nobody"));
         expect_invalid(&mut connection, request).await;
     }
-    for invalid_id in [String::new(), "x".repeat(65), "a\0b".into(), "a\n".into()] {
+    for invalid_id in [String::new(), "x".repeat(65), "a\0b".into(), "a\n".into(), "echo:1".into()]
+    {
         let request =
             SendMessage { client_msg_id: invalid_id, ..new_message(&id, "without a name") };
         expect_invalid(&mut connection, Request::Send(request)).await;

@@ -22,6 +22,11 @@ async fn refused_call_names_its_field_and_changes_nothing() {
         ("CreateApiKey", json!({ "bot": "Bot", "scope": ["API_KEY_SCOPE_READ"] }), "scope"),
         ("CreateApiKey", json!({ "bot": "Bot", "scopes": ["READ"] }), "scopes"),
         ("SearchConversations", json!({ "tags": "late" }), "tags"),
+        (
+            "CreateMessage",
+            json!({ "conversationId": chat.conversation_id, "requestId": "echo:1" }),
+            "request",
+        ),
     ] {
         let answer = supervisor.call_over_http(method, request).await;
         assert_eq!(answer.status, 400, "{method}: {}", answer.body_text());

@@ -7,6 +7,7 @@ use crate::api::calls::Call;
 use crate::deps::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
 use crate::identity::audit::is_own_conversation;
 use crate::identity::queue_limit::load_readable_summary;
+use crate::live::requests::common::parse_reply_id;
 use crate::live::requests::guests::{load_mentioned_agents, notify_mentioned_agents};
 use crate::live::requests::message_files::MessageFiles;
 use frontdesk_core::conversation::{
@@ -217,7 +218,7 @@ async fn set_mail_copies(
 
 fn message_id(request_id: &str) -> Result<ClientMsgId, ApiError> {
     let id = if request_id.is_empty() { Uuid::now_v7().to_string() } else { request_id.into() };
-    id.parse::<ClientMsgId>().map_err(|error| ApiError::invalid_field("request_id", error))
+    parse_reply_id("request_id", &id)
 }
 
 pub(super) async fn admit_change(call: &Call, id: ConversationId) -> Result<(), ApiError> {

@@ -10,6 +10,7 @@ use crate::live::delivery::following;
 use crate::live::delivery::history_budget::read_page_within_budget;
 use crate::live::requests::audit;
 use frontdesk_core::audit::AuditAction;
+use frontdesk_core::channels::ECHO_PREFIX;
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{Attachment, Command, CommandOutcome, ConversationPhase};
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq, VisitorId};
@@ -65,7 +66,7 @@ pub(crate) fn submit_message(
     attachments: Vec<Attachment>,
     trace: Option<TraceContext>,
 ) -> Result<PendingMessage, ApiError> {
-    let client_msg_id: ClientMsgId = send.client_msg_id.parse()?;
+    let client_msg_id = parse_reply_id("client_msg_id", &send.client_msg_id)?;
     let previous_message = Some(send.previous_client_msg_id.as_str()).filter(|id| !id.is_empty());
     let command = Command::Send {
         client_msg_id: client_msg_id.clone(),
@@ -75,6 +76,14 @@ pub(crate) fn submit_message(
         previous_message: previous_message.map(str::parse).transpose()?,
     };
     Ok(PendingMessage::submit_message_command(client, conversation, client_msg_id, command, trace))
+}
+
+/// A messenger never gets a reply whose id marks it as an echo.
+pub(crate) fn parse_reply_id(field: &str, id: &str) -> Result<ClientMsgId, ApiError> {
+    if id.starts_with(ECHO_PREFIX) {
+        return Err(ApiError::invalid_field(field, format!("must not begin with {ECHO_PREFIX}")));
+    }
+    id.parse::<ClientMsgId>().map_err(|error| ApiError::invalid_field(field, error))
 }
 
 /// A submitted message or note.

@@ -1,6 +1,6 @@
 //! Answers to questions, and macros. The conversation's owner carries out all actions.
 
-use super::common::history_event_to_push;
+use super::common::{history_event_to_push, parse_reply_id};
 use super::request_scopes::address_change_by_link_error;
 use super::{RequestExecution, RequestResult, agent_lookup, submit_for_sent};
 use crate::identity::session_basis::ConversationScope;
@@ -81,7 +81,7 @@ async fn load_question_kind(
 
 pub(super) fn run_macro(client: &ConnectedClient, r: v1::RunMacro) -> RequestResult {
     client.require_agent_or_supervisor()?;
-    let client_msg_id: ClientMsgId = r.client_msg_id.parse()?;
+    let client_msg_id = parse_reply_id("client_msg_id", &r.client_msg_id)?;
     let command = Command::RunMacro { client_msg_id: client_msg_id.clone(), name: r.name.into() };
     let id = r.conversation_id.parse()?;
     Ok(RequestExecution::Concurrent(submit_for_sent(client, id, client_msg_id, command)))
