@@ -75,7 +75,12 @@ async fn create_article(
         return Err(ApiError::InvalidState(reason).into());
     }
     let article = read_sent_article(&call, id, request.article).await?;
-    store_next_version(&call, article, &Article::new(id, "", Vec::new())).await
+    let stored = store_next_version(&call, article, &Article::new(id, "", Vec::new())).await;
+    // A simultaneous repetition may have been faster.
+    match call.desk.store.find_article(call.site(), id).await? {
+        Some(created) => Ok(article_to_proto(&created, true)),
+        None => stored,
+    }
 }
 
 async fn update_article(

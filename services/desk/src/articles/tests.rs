@@ -63,7 +63,8 @@ async fn list_follows_changes_page_by_page() {
         let mut page = api.call(request).await.unwrap();
         (page.articles.remove(0).slug, page.next_page_token)
     };
-    assert_eq!(create(&api, "1").await, create(&api, "1").await);
+    let (first, simultaneous) = tokio::join!(create(&api, "1"), create(&api, "1"));
+    assert_eq!([&simultaneous, &create(&api, "1").await], [&first; 2]);
     assert_eq!(list("").await, ("geld-zuruck".into(), "".into()));
     let second = create(&api, "2").await.slug;
     assert_eq!(list("").await, ("geld-zuruck".into(), second.clone()));
