@@ -67,6 +67,25 @@ async fn limit_agent_to_sales(api: &TestApi) -> Principal {
 }
 
 #[tokio::test]
+async fn limited_agent_neither_names_nor_finds_hidden_customers() {
+    let api = TestApi::start().await;
+    let alex = limit_agent_to_sales(&api).await;
+    for id in ["7", "8"] {
+        let create = v1::CreateCustomerRequest { external_id: id.into(), ..Default::default() };
+        let refusal = api.call_with(create.clone(), |call| call.caller = alex.clone()).await;
+        assert!(matches!(refusal, Err(ApiError::Forbidden(_))), "{refusal:?}");
+        let (customer_id, external_id) = (format!("external_id={id}"), Some(String::new()));
+        let mut upsert =
+            v1::UpdateCustomerRequest { customer_id, external_id, ..Default::default() };
+        upsert.allow_missing = true;
+        api.call_with(upsert, |call| call.caller = alex.clone()).await.unwrap_err();
+        api.call(create).await.unwrap();
+    }
+    let list = v1::ListCustomersRequest { page_size: 1, ..Default::default() };
+    assert_eq!(api.call_with(list, |call| call.caller = alex).await, Ok(Default::default()));
+}
+
+#[tokio::test]
 async fn repeated_creation_shows_only_the_id_of_what_is_hidden() {
     let api = TestApi::start().await;
     let alex = limit_agent_to_sales(&api).await;

@@ -2,8 +2,8 @@
 
 use super::edits::{apply_edits, check_limits};
 use super::{
-    EXTERNAL_ID_PREFIX, NO_CUSTOMER, list_latest_conversations, load_visible_customer,
-    may_see_customer, parse_customer_id, retain_visible,
+    EXTERNAL_ID_PREFIX, NO_CUSTOMER, find_queue_limit, list_latest_conversations,
+    load_visible_customer, may_see_customer, parse_customer_id, retain_visible,
 };
 use crate::api::{Call, Handlers};
 use crate::error::DeskError;
@@ -47,14 +47,17 @@ async fn list_customers(
     if before.is_none() && !request.page_token.is_empty() {
         return Err(ApiError::invalid_field("page_token", "does not belong to this query").into());
     }
-    let mut records =
-        call.desk.store.list_customers(call.site(), &query, before, limit + 1).await?;
-    let mut page = v1::ListCustomersResponse::default();
-    if records.len() > limit as usize {
-        records.pop();
-        page.next_page_token.extend(records.last().map(|last| format!("{query_hash}{}", last.id)));
-    }
+    // After a small page, the token would tell a limited agent that hidden records match.
+    let count = 1 + find_queue_limit(&call).await?.map_or(limit, |_| MAX_PAGE_LIMIT);
+    let mut records = call.desk.store.list_customers(call.site(), &query, before, count).await?;
+    let mut last = records.get(count as usize - 1).map(|record| record.id);
     retain_visible(&call, &mut records).await?;
+    if records.len() > limit as usize {
+        records.truncate(limit as usize);
+        last = records.last().map(|record| record.id);
+    }
+    let mut page = v1::ListCustomersResponse::default();
+    page.next_page_token.extend(last.map(|id| format!("{query_hash}{id}")));
     page.customers = records.iter().map(customer_record_to_proto).collect();
     let ids = Vec::from_iter(page.customers.iter().map(|customer| &customer.customer_id));
     call.audit(call.site(), json!({ "customers": ids })).await?;
@@ -103,10 +106,12 @@ async fn update_customer(
         let id = request.customer_id.strip_prefix(EXTERNAL_ID_PREFIX).ok_or(unsuitable)?;
         request.external_id.get_or_insert(id.to_owned());
     }
+    // A limited agent must not learn whether the record is hidden or missing.
+    let may_create = request.allow_missing && find_queue_limit(&call).await?.is_none();
     let mut attempts = ChangeAttempts::default();
     while attempts.wait_for_next().await {
         let old = match load_visible_customer(&call, &request.customer_id).await {
-            Err(error) if error == NO_CUSTOMER && request.allow_missing => {
+            Err(error) if error == NO_CUSTOMER && may_create => {
                 empty_customer_record(visitor, call.author.at)
             }
             found => found?,
@@ -150,6 +155,13 @@ async fn try_edits(
 ) -> Result<Option<v1::Customer>, DeskError> {
     let (site, mut record) = (call.site(), old.clone());
     apply_edits(site, &mut record, request)?;
+    // Cards would show the orders of any person whom the agent names.
+    if !record.proven_visitors(site).is_subset(&old.proven_visitors(site))
+        && find_queue_limit(call).await?.is_some()
+    {
+        let reason = "only an agent of all queues may set an external id or a proven address";
+        return Err(DeskError::Forbidden(reason.into()));
+    }
     if call.desk.find_site_config(site).await?.is_some_and(|s| !s.privacy.keep_card_numbers) {
         let mut note = Arc::<str>::from(record.note);
         mask_card_numbers(&mut note);
@@ -166,8 +178,6 @@ async fn try_edits(
     for holder in call.desk.store.find_customers_of_visitors(site, &visitors).await?.into_values() {
         if replaced.iter().any(|known| known.id == holder.id) {
             continue;
-        } else if !may_see_customer(call, &holder).await? {
-            return Err(DeskError::Taken("the external id or a proven address"));
         } else if !holder.visitors.is_disjoint(&replaced[0].visitors) {
             return Ok(None);
         } else if !(request.allow_missing && holder.external_id.is_empty()) {
