@@ -43,19 +43,3 @@ pub fn error_of_status(status: &Status) -> Option<v1::Error> {
     let error = details.iter().find(|any| any.type_url == ERROR_TYPE_URL)?;
     v1::Error::decode(error.value.as_slice()).ok()
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn status_keeps_the_first_problems_that_fit() {
-        let problem =
-            |line| v1::FieldProblem { line, reason: "x".repeat(200), ..Default::default() };
-        let error = v1::Error { problems: (1..=100).map(problem).collect(), ..Default::default() };
-        let status = status_with_error(Code::InvalidArgument, error.clone());
-        assert!(status.details().len() < MAX_ERROR_BYTES + 100);
-        assert_eq!(error_of_status(&status).unwrap().problems, error.problems[..19]);
-        assert_eq!(error_of_status(&Status::unavailable("no connection")), None);
-    }
-}

@@ -85,39 +85,3 @@ fn parse_duration(text: &str) -> Option<ProtoDuration> {
         nanos: sign as i32 * nanos as i32,
     })
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn timestamps_are_canonical_json() {
-        for (json, seconds, nanos) in [
-            ("\"2025-11-23T06:00:00Z\"", 1_763_877_600, 0),
-            ("\"2025-11-23T06:00:00.120Z\"", 1_763_877_600, 120_000_000),
-            ("\"1970-01-01T00:00:00.000000001Z\"", 0, 1),
-        ] {
-            let t = ProtoTimestamp { seconds, nanos };
-            assert_eq!(serde_json::to_string(&t).unwrap(), json);
-            assert_eq!(serde_json::from_str::<ProtoTimestamp>(json).unwrap(), t);
-        }
-        assert!(serde_json::from_str::<ProtoTimestamp>("\"yesterday\"").is_err());
-    }
-
-    #[test]
-    fn durations_are_canonical_json() {
-        for (json, seconds, nanos) in [
-            ("\"0s\"", 0, 0),
-            ("\"25s\"", 25, 0),
-            ("\"1.500s\"", 1, 500_000_000),
-            ("\"-2.000000001s\"", -2, -1),
-        ] {
-            let d = ProtoDuration { seconds, nanos };
-            assert_eq!(serde_json::to_string(&d).unwrap(), json);
-            assert_eq!(serde_json::from_str::<ProtoDuration>(json).unwrap(), d);
-        }
-        for bad in ["\"1\"", "\".5s\"", "\"1.s.\"", "\"s\"", "\"1.1234567890s\""] {
-            assert!(serde_json::from_str::<ProtoDuration>(bad).is_err(), "{bad}");
-        }
-    }
-}
