@@ -28,6 +28,8 @@ pub(crate) fn with_lifted_limits(settings: &[(String, String)]) -> Vec<(String, 
     if settings.iter().all(|(name, _)| name != UNLIMITED_NETWORKS_SETTING) {
         settings.push((UNLIMITED_NETWORKS_SETTING.into(), r#"["0.0.0.0/0", "::/0"]"#.into()));
         settings.insert(0, ("gateway.overload_delay_ms".into(), "0".into()));
+        // Hashing passwords would otherwise take a quarter of the servers' CPU time.
+        settings.insert(0, ("desk.password_cost.memory_kib".into(), "64".into()));
     }
     settings
 }
