@@ -11,8 +11,9 @@ from containers import NAME, PACKAGES, VERSION, Container, run, wait_for
 
 @pytest.fixture
 def name_server():
-    options = "--no-daemon --conf-file= --no-resolv --local=/test/ --address=/chat.test/127.0.0.1"
-    with subprocess.Popen(["dnsmasq", *options.split()]) as process:
+    options = "--no-daemon --conf-file= --no-resolv --local=/test/"
+    # With --address, the query for IPv6 gets NXDOMAIN, and musl then drops the IPv4 address.
+    with subprocess.Popen(["dnsmasq", *options.split(), "--host-record=chat.test,127.0.0.1"]) as process:
         yield
         process.kill()
 
