@@ -13,7 +13,8 @@ from containers import NAME, PACKAGES, VERSION, Container, run, wait_for
 def name_server():
     options = "--no-daemon --conf-file= --no-resolv --local=/test/"
     # With --address, the query for IPv6 gets NXDOMAIN, and musl then drops the IPv4 address.
-    with subprocess.Popen(["dnsmasq", *options.split(), "--host-record=chat.test,127.0.0.1"]) as process:
+    options += " --host-record=chat.test,127.0.0.1"
+    with subprocess.Popen(["dnsmasq", *options.split()]) as process:
         yield
         process.kill()
 
