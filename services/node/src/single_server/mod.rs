@@ -114,6 +114,7 @@ struct RunningRoles {
     presence: Arc<PresenceService>,
     desk: Arc<DeskService>,
     sessions: Arc<SessionsService>,
+    relay: Arc<ObserverRelay>,
     statistics: Arc<StatisticsService>,
     visitor_data: Arc<VisitorDataService>,
     retention: JoinHandle<()>,
@@ -257,6 +258,7 @@ async fn stop_roles_and_storage(
     roles.file_sweep.abort();
     roles.backups.abort();
     roles.courier.stop().await;
+    roles.relay.expect_observers_to_stop();
     roles.routing_tasks.stop().await;
     roles.queueing_tasks.stop().await;
     roles.sessions.stop().await;
@@ -380,6 +382,7 @@ async fn start_roles(
         presence,
         desk,
         sessions,
+        relay,
         statistics,
         visitor_data,
         retention,

@@ -1,20 +1,27 @@
-//! Forwards changed conversations to roles that start later than sessions.
+//! Forwards changed conversations to roles that start later than sessions, and stop earlier.
 
 use async_trait::async_trait;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_rpc::{ApiError, ConversationObserver};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
 /// Changes cannot happen before `set_observers`, because no gateway runs yet.
 #[derive(Default)]
 pub(super) struct ObserverRelay {
     observers: OnceLock<[Arc<dyn ConversationObserver>; 2]>,
+    are_observers_stopping: AtomicBool,
 }
 
 impl ObserverRelay {
     /// Sets the observers. Only the first call has an effect.
     pub(super) fn set_observers(&self, observers: [Arc<dyn ConversationObserver>; 2]) {
         let _ = self.observers.set(observers);
+    }
+
+    /// From now on a refused change is no failure: the next start reads all live conversations.
+    pub(super) fn expect_observers_to_stop(&self) {
+        self.are_observers_stopping.store(true, Ordering::SeqCst);
     }
 }
 
@@ -25,8 +32,37 @@ impl ConversationObserver for ObserverRelay {
         changed: Vec<Arc<ConversationSummary>>,
     ) -> Result<(), ApiError> {
         for observer in self.observers.get().into_iter().flatten() {
-            observer.observe_changed_conversations(changed.clone()).await?;
+            let observed = observer.observe_changed_conversations(changed.clone()).await;
+            if !self.are_observers_stopping.load(Ordering::SeqCst) {
+                observed?;
+            }
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    struct StoppedObserver;
+
+    #[async_trait]
+    impl ConversationObserver for StoppedObserver {
+        async fn observe_changed_conversations(
+            &self,
+            _: Vec<Arc<ConversationSummary>>,
+        ) -> Result<(), ApiError> {
+            Err(ApiError::unavailable("stopped"))
+        }
+    }
+
+    #[tokio::test]
+    async fn refusal_is_a_failure_only_before_the_stop() {
+        let relay = ObserverRelay::default();
+        relay.set_observers([Arc::new(StoppedObserver), Arc::new(StoppedObserver)]);
+        assert!(relay.observe_changed_conversations(Vec::new()).await.is_err());
+        relay.expect_observers_to_stop();
+        assert!(relay.observe_changed_conversations(Vec::new()).await.is_ok());
     }
 }
