@@ -56,7 +56,7 @@ def failover(stage):
     violations = load.result["audit"]["violations"]
     expect(violations.get("lost"), "the audit did not find the loss")
     # A reader who starts again sees messages and assignments twice, and the audit counts that too.
-    forbidden = violations.keys() - {"lost", "wrong-seq", "duplicated", "two-agents"}
+    forbidden = violations.keys() - {"lost", "undelivered", "wrong-seq", "duplicated", "two-agents"}
     expect(not forbidden, f"the audit found more than the loss: {violations}")
     expect_sound_conversations(cluster)
     wait_until("all agents are free again", lambda: not cluster.ctl("reservations"))

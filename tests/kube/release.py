@@ -111,7 +111,7 @@ def chatting(step):
     result, _ = json.JSONDecoder().raw_decode(text, text.index("\n{") + 1)
     audit, counters = result["audit"], result["counters"]
     pause, wait = (result["latencies"][kind]["max_us"] / 1e6 for kind in ("receipt", "assignment"))
-    lost = audit["violations"].get("lost", 0)
+    lost = sum(audit["violations"].get(kind, 0) for kind in ("lost", "undelivered"))
     TABLE_ROWS.append(f"| {step} | {audit['messages_acknowledged']:,} | {lost} | {pause:.1f} s | {wait:.1f} s |")
     assert [reason for reason in result["reasons"] if "was stopped" not in reason["text"]] == [], text[-3000:]
     assert audit["messages_read"] >= audit["messages_acknowledged"] > 0

@@ -72,12 +72,12 @@ impl ConversationAudit {
                 }
                 let nothing_received = ReceivedMessages::default();
                 let received = received.get(sender).unwrap_or(&nothing_received);
-                let report_missing = *covers_whole_conversation;
+                let if_missing = covers_whole_conversation.then_some(AuditViolation::Undelivered);
                 self.compare_sent_and_received(
                     *sender,
                     sent,
                     received,
-                    report_missing,
+                    if_missing,
                     &observation,
                     findings,
                 );
@@ -95,7 +95,8 @@ impl ConversationAudit {
         for (sender, sent) in &self.sent_messages {
             let nothing_stored = <(ReceivedMessages, MessageSeqChecksum)>::default();
             let (received, seq_checksum) = stored_messages.get(sender).unwrap_or(&nothing_stored);
-            self.compare_sent_and_received(*sender, sent, received, true, "stored", findings);
+            let lost = Some(AuditViolation::Lost);
+            self.compare_sent_and_received(*sender, sent, received, lost, "stored", findings);
             let (mut missing, unnumbered_missing) =
                 sent.acknowledged_numbers.numbers_missing_in(&received.numbers);
             if missing.next().is_none()
@@ -137,23 +138,23 @@ impl ConversationAudit {
         sender: MessageSender,
         sent: &SentMessages,
         received: &ReceivedMessages,
-        report_missing: bool,
+        if_missing: Option<AuditViolation>,
         observation: &str,
         findings: &mut AuditFindings,
     ) {
         let details = |violation, number, detail| {
             self.details_of_sender(violation, sender, Some(number), detail)
         };
-        if report_missing {
+        if let Some(violation) = if_missing {
             let (missing, unnumbered_missing) =
                 sent.acknowledged_numbers.numbers_missing_in(&received.numbers);
             for number in missing {
                 let detail = format!("acknowledged, but not {observation}");
-                findings.record_violation(details(AuditViolation::Lost, number, detail));
+                findings.record_violation(details(violation, number, detail));
             }
-            // The numbers of these messages are no longer known. Each is lost unless it was never
+            // The numbers of these messages are no longer known. Each counts unless it was never
             // acknowledged.
-            findings.add_violation_count(AuditViolation::Lost, unnumbered_missing.into());
+            findings.add_violation_count(violation, unnumbered_missing.into());
         }
         for number in
             received.late_numbers.iter().filter(|number| !sent.resent_numbers.contains(number))
@@ -251,11 +252,11 @@ mod tests {
     }
 
     #[test]
-    fn missing_messages_are_reported_as_lost() {
+    fn missing_messages_are_reported_as_undelivered() {
         for lost in 1..=3 {
             let numbers: Vec<u32> = (1..=3).filter(|n| *n != lost).collect();
             let found = violations(three_acknowledged_messages(), &numbers, true);
-            assert_eq!(found, [(AuditViolation::Lost, Some(lost))]);
+            assert_eq!(found, [(AuditViolation::Undelivered, Some(lost))]);
             let partial = violations(three_acknowledged_messages(), &numbers, false);
             assert_eq!(partial, [], "nobody must receive messages before joining");
         }

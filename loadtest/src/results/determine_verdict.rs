@@ -130,7 +130,8 @@ impl AuditViolation {
     /// Explains the violation.
     pub fn violation_meaning(self) -> &'static str {
         match self {
-            Self::Lost => "an acknowledged message was not received or not stored",
+            Self::Lost => "an acknowledged message was not stored",
+            Self::Undelivered => "an acknowledged message was not received until the run ended",
             Self::Duplicated => "a message was received or stored more than once",
             Self::Reordered => "a message was received after a later one of the same sender",
             Self::UnknownMessage => "a message was damaged, or never sent in this run",
@@ -238,10 +239,7 @@ mod tests {
             [RunVerdict::Violated, RunVerdict::Invalid, RunVerdict::Failed, RunVerdict::Regressed]
         );
         assert_eq!((result.verdict, result.exit_status), (RunVerdict::Violated, 4));
-        assert_eq!(
-            result.reasons[0].text,
-            "lost: 2 (an acknowledged message was not received or not stored)"
-        );
+        assert_eq!(result.reasons[0].text, "lost: 2 (an acknowledged message was not stored)");
         let mut good = sample_results::support_day_result();
         determine_verdict(&mut good, vec![regressed]);
         assert_eq!((good.verdict, good.exit_status), (RunVerdict::Regressed, 3));

@@ -254,8 +254,10 @@ pub struct FaultResult {
 #[serde(rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case")]
 pub enum AuditViolation {
-    /// An acknowledged message was not received or not stored.
+    /// An acknowledged message was not stored.
     Lost,
+    /// An acknowledged message had not reached a participant when the run ended.
+    Undelivered,
     /// A message was received or stored more than once.
     Duplicated,
     /// A message came after a later one of the same sender, although it was not sent again.

@@ -73,21 +73,22 @@ async fn check_audit(fault: ProxyFault, expected: &[(AuditViolation, u64, Named)
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn audit_names_lost_message_of_a_visitor() {
-    let expected = [(Lost, 1, Named::Message)];
+async fn audit_names_undelivered_message_of_a_visitor() {
+    let expected = [(Undelivered, 1, Named::Message)];
     check_audit(ProxyFault::LoseMessageOf(ParticipantKind::Visitor), &expected).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn audit_names_lost_message_of_an_agent() {
-    let expected = [(Lost, 1, Named::Message)];
+async fn audit_names_undelivered_message_of_an_agent() {
+    let expected = [(Undelivered, 1, Named::Message)];
     check_audit(ProxyFault::LoseMessageOf(ParticipantKind::Agent), &expected).await;
 }
 
 /// The agent does not receive the message, and it is missing when the audit reads the conversation.
 #[tokio::test(flavor = "multi_thread")]
 async fn audit_names_acknowledged_message_that_was_not_stored() {
-    check_audit(ProxyFault::AcknowledgeWithoutForwarding, &[(Lost, 2, Named::Message)]).await;
+    let expected = [(Lost, 1, Named::Message), (Undelivered, 1, Named::Message)];
+    check_audit(ProxyFault::AcknowledgeWithoutForwarding, &expected).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -129,13 +130,13 @@ async fn audit_names_messages_with_exchanged_texts() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn audit_names_misrouted_message() {
-    let expected = [(Lost, 1, Named::Message), (Misrouted, 1, Named::Message)];
+    let expected = [(Undelivered, 1, Named::Message), (Misrouted, 1, Named::Message)];
     check_audit(ProxyFault::MisrouteMessage, &expected).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn audit_names_corrupted_message() {
-    let expected = [(Lost, 1, Named::Message), (UnknownMessage, 1, Named::Seq(0))];
+    let expected = [(Undelivered, 1, Named::Message), (UnknownMessage, 1, Named::Seq(0))];
     check_audit(ProxyFault::CorruptMessage, &expected).await;
 }
 
