@@ -31,11 +31,13 @@ for suite in "$@"; do
 done
 tests/need.sh "${needs[@]}"
 
-tests/install.sh cargo corpus s3
+tests/install.sh cargo
+# pip uses one core, so two of them work side by side.
+(tests/install.sh corpus s3 && tests/python/build.sh) &
 [[ $* != *channel* ]] || tests/install.sh channels
-tests/python/build.sh
 cd tests/browser
 if ! cmp -s package-lock.json node_modules/.installed; then
   npm ci --no-audit --no-fund
   cp package-lock.json node_modules/.installed
 fi
+wait $!

@@ -18,6 +18,7 @@ MAX_FILE_BYTES = 200_000
 # The binary would read other variables named FRONTDESK_… as settings.
 ENVIRONMENT = {name: text for name, text in os.environ.items() if "FRONTDESK_" not in name} | {
     "FRONTDESK_GATEWAY__UNLIMITED_NETWORKS": '["127.0.0.1"]',
+    "FRONTDESK_DESK__PASSWORD_COST__MEMORY_KIB": "64",
     "FRONTDESK_GATEWAY__ATTACHMENT_MAX_BYTES": str(MAX_FILE_BYTES),
     "FRONTDESK_COURIER__WEBHOOK_ALLOWED_NETWORKS": '["127.0.0.1"]',
     # Requests arrive at another address, as they do behind a proxy.

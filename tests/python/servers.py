@@ -30,6 +30,7 @@ class Frontdesk:
             [BINARY, "dev", *options, *([] if has_sample_week else ["--empty"])],
             env=ENVIRONMENT
             | {"FRONTDESK_GATEWAY__UNLIMITED_NETWORKS": '["127.0.0.1"]'}
+            | {"FRONTDESK_DESK__PASSWORD_COST__MEMORY_KIB": "64"}
             | variables,
             stdout=subprocess.PIPE,
         )

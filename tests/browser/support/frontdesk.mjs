@@ -97,8 +97,12 @@ export async function spawnFrontdesk(data, listen, command, log) {
   const args = [...command, "--data", data, "--listen", listen, "--output", "json"];
   const child = spawn(binary, args, {
     stdio: ["ignore", "pipe", "pipe"],
-    // All visitors of a test come from one address.
-    env: { ...envWithoutSettings(), FRONTDESK_GATEWAY__UNLIMITED_NETWORKS: '["127.0.0.1", "::1"]' },
+    env: {
+      ...envWithoutSettings(),
+      // All visitors of a test come from one address.
+      FRONTDESK_GATEWAY__UNLIMITED_NETWORKS: '["127.0.0.1", "::1"]',
+      FRONTDESK_DESK__PASSWORD_COST__MEMORY_KIB: "64",
+    },
   });
   createInterface({ input: child.stderr }).on("line", (line) => {
     log.push(line);
