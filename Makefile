@@ -14,7 +14,7 @@ PAGE_SOURCES := $(shell find $(WEB)/src $(WEB)/public $(WEB)/scripts $(CLIENT)/s
 	services/docs proto/frontdesk/v1 -name generated -prune -o -type f -print 2>/dev/null) \
 	$(wildcard $(WEB)/*.json $(CLIENT)/*.json $(CLIENT)/*.yaml)
 
-.PHONY: help run build pages pictures samples deny verify fix test test-all upgrade-test kube-test fuzz soak shift attack bad-day bench microbench click-bench assistant-bench rivals rivals-needs clean
+.PHONY: help run build pages pictures samples deny lint verify fix test test-all upgrade-test kube-test fuzz soak shift attack bad-day bench microbench click-bench assistant-bench rivals rivals-needs clean
 .PHONY: dist dist-test dist-lint publish
 
 help: ## List the targets.
@@ -68,14 +68,17 @@ samples: pages ## Record the stored formats of the next release: make samples FO
 deny: ## Check the licences, sources and duplicates of dependencies, and security advisories.
 	tests/deny.sh
 
-verify: pages deny ## Check format, lints, dependencies and the rules of the repository.
+lint: node_modules/.installed deny ## Run the checks of make verify that need no build.
 	cargo fmt --all --check
 	for released in tests/stored/*/schema.binpb.gz; do node_modules/.bin/buf breaking proto --against $$released || exit; done
-	tests/build.sh --deny-warnings --examples
+	tests/python/lint.sh
+
+# `lint` uses one core and often waits for downloads, so it runs beside the build.
+verify: pages ## Check format, lints, dependencies and the rules of the repository.
+	$(MAKE) --no-print-directory lint & tests/build.sh --deny-warnings --examples; built=$$?; wait $$! && exit $$built
 	RUSTC_WORKSPACE_WRAPPER=clippy-driver cargo test --locked -q --test tidy
 	target/debug/frontdesk schema | node $(WEB)/scripts/document-types.mjs
 	npm run check
-	tests/python/lint.sh
 
 fix: ## Format the code and apply the fixes of the linters.
 	cargo clippy --workspace --all-targets --fix --allow-dirty --allow-staged
