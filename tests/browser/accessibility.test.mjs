@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { expectEventually, findAccessibilityProblems, saveScreenshot } from "./support/browser.mjs";
+import { expectEventually, findAccessibilityProblems, ONLY_COLOURS, saveScreenshot } from "./support/browser.mjs";
 import { frontdesk, setUpFixture } from "./support/fixture.mjs";
 import {
   acceptOffer,
@@ -36,7 +36,7 @@ const PAGES = {
 };
 const LOOKS = [
   [390, "dark"],
-  [1440, "dark"],
+  [1440, "dark", ONLY_COLOURS],
   [1440, "light"],
 ];
 
@@ -54,13 +54,13 @@ setUpFixture(
 async function checkPage({ page }, name, selector) {
   await page.locator(selector).first().waitFor();
   const problems = [];
-  for (const [width, colorScheme] of LOOKS) {
+  for (const [width, colorScheme, options] of LOOKS) {
     await page.setViewportSize({ width, height: 844 });
     await page.emulateMedia({ colorScheme });
     await page.evaluate(() => new Promise(requestAnimationFrame));
     await expectEventually(() => page.locator(".skeleton").count(), 0);
     await saveScreenshot(page, `${name}-${width}-${colorScheme}`);
-    const found = await findAccessibilityProblems(page);
+    const found = await findAccessibilityProblems(page, options);
     const isTooWide = (boxes) => boxes.some((box) => box.scrollWidth > box.clientWidth);
     if (await page.locator("html, main").evaluateAll(isTooWide)) found.push("scrolls sideways");
     problems.push(...found.map((problem) => `${name}, ${width}, ${colorScheme}: ${problem}`));

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { mkdir } from "node:fs/promises";
 import path from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import axe from "axe-core";
+import axe from "axe-core/axe.min.js";
 import { chromium } from "playwright-core";
 
 const WAIT_MS = Number(process.env.WAIT_MS ?? 20_000);
@@ -91,6 +91,9 @@ export async function saveScreenshot(page, name) {
   await page.screenshot({ path: path.join(folder, `${name}.png`), animations: "disabled" });
 }
 
+/** Options for a page that is also checked whole in the other colour scheme. */
+export const ONLY_COLOURS = { runOnly: ["color-contrast", "link-in-text-block"] };
+
 /** Accessibility problems found by axe-core, with rule and element. */
 export async function findAccessibilityProblems(page, options = {}) {
   if (!(await page.evaluate(() => "axe" in globalThis))) await page.evaluate(axe.source);
@@ -107,12 +110,12 @@ export async function findAccessibilityProblems(page, options = {}) {
  * active.
  */
 export async function expectAccessible(...users) {
-  for (const colorScheme of ["dark", "light"]) {
+  for (const [colorScheme, options] of [["dark", ONLY_COLOURS], ["light"]]) {
     for (const { page } of users) {
       await page.emulateMedia({ colorScheme });
       // The widget follows the scheme by an event, which comes with the next frame.
       await page.evaluate(() => new Promise(requestAnimationFrame));
-      assert.deepEqual(await findAccessibilityProblems(page), [], `${page.url()} ${colorScheme}`);
+      assert.deepEqual(await findAccessibilityProblems(page, options), [], `${page.url()} ${colorScheme}`);
     }
   }
 }
