@@ -81,7 +81,9 @@ run_suite() {
       node_modules/.bin/vitest run --reporter=default --reporter=junit --outputFile="$report" \
         proto/clients/typescript/src services/web/src
       ;;
-    chart | channels | api | packages | kube) "tests/$1/run.sh" --junitxml="$report" ;;
+    # It has no deadlines, so it takes the CPU time that the other light suites leave.
+    chart) nice tests/chart/run.sh --junitxml="$report" ;;
+    channels | api | packages | kube) "tests/$1/run.sh" --junitxml="$report" ;;
     channel-kills) tests/channels/run.sh --junitxml="$report" -m kills ;;
     python) tests/python/run.sh --junitxml="$report" -k 'not http_example' ;;
     examples) tests/python/run.sh --junitxml="$report" -k http_example ;;
