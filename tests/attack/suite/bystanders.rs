@@ -232,7 +232,8 @@ impl BystanderChat {
                 && let Some(event) = push.event.filter(|e| is_from(e, ParticipantKind::Agent))
                 && let Some(answer) = message_text(&event)
             {
-                return (answer == text).then_some(()).ok_or(Refusal::other("a wrong answer"));
+                let wrong = || Refusal::other(format!("a wrong answer to {text}: {event:?}"));
+                return (answer == text).then_some(()).ok_or_else(wrong);
             }
         }
     }
