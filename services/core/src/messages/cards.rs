@@ -5,12 +5,16 @@ use crate::channels::is_messenger;
 use crate::conversation::{Command, StartRequest};
 use crate::mail::facts::ORIGINAL;
 use std::sync::Arc;
+use uuid::Uuid;
+use uuid::fmt::Hyphenated;
 
 const MIN_CARD_DIGITS: usize = 14;
 const MAX_CARD_DIGITS: usize = 19;
 const SHOWN_LAST_DIGITS: usize = 4;
 /// The first six digits only name the issuer.
 const MIN_DRAFT_DIGITS: usize = 7;
+const MIN_HASH_DIGITS: usize = 32;
+const UUID_GROUP_STARTS: [usize; 5] = [0, 9, 14, 19, 24];
 const SEPARATORS: [&str; 7] = [" ", "  ", "-", " - ", ".", "\n", "\u{a0}"];
 
 /// Replaces all digits of each card number with `X`, except the last four.
@@ -51,11 +55,23 @@ fn mask_numbers(text: &mut Arc<str>, min_digits: usize, count_secret: fn(&[u8]) 
             let mut ends = (start + min_digits..=run.len().min(start + MAX_CARD_DIGITS))
                 .filter(|end| is_gap(*end) && run[start + 3] == run[start] + 3)
                 .rev();
-            let count = ends.find_map(|end| count_secret(&digits[start..end])).unwrap_or(0);
+            let count = ends.find_map(|end| count_secret(&digits[start..end]));
+            let count = count.filter(|_| !is_in_id(original, run[start])).unwrap_or(0);
             run[start..start + count].iter().for_each(|at| masked[*at] = b'X');
         }
     }
     *text = String::from_utf8_lossy(&masked).into();
+}
+
+/// Whether `at` lies in a UUID or a hexadecimal hash. One UUID in 8,000 would pass for a card.
+fn is_in_id(text: &[u8], at: usize) -> bool {
+    let before = text[..at].iter().rev().take(MIN_HASH_DIGITS);
+    let group = at - before.take_while(|byte| byte.is_ascii_hexdigit()).count();
+    let hash = text[group..].get(..MIN_HASH_DIGITS);
+    let starts = UUID_GROUP_STARTS.iter().filter_map(|offset| group.checked_sub(*offset));
+    let mut uuids = starts.filter_map(|start| text[start..].get(..Hyphenated::LENGTH));
+    hash.is_some_and(|hash| hash.iter().all(u8::is_ascii_hexdigit))
+        || uuids.any(|uuid| Uuid::try_parse_ascii(uuid).is_ok())
 }
 
 /// A card's number begins with 2 to 6, and no separator is a letter.
@@ -153,6 +169,7 @@ mod tests {
         for (text, expected) in [
             ("卡4242424242424242。", "卡XXXXXXXXXXXX4242。"),
             ("order 17 5555-5555-5555-4444 12/29", "order 17 XXXX-XXXX-XXXX-4444 12/29"),
+            ("card-4242424242424242-a", "card-XXXXXXXXXXXX4242-a"),
             ("+49 301234\n3782 822463 10005", "+49 301234\nXXXX XXXXXX X0005"),
         ] {
             assert_eq!(masked_by(mask_card_numbers, text), expected);
@@ -161,9 +178,11 @@ mod tests {
     }
 
     #[test]
-    fn other_numbers_stay() {
+    fn other_numbers_and_ids_stay() {
         let text = "4242424242424241, 1234567812345670, 42424242424242424242, 4222222222222, \
-                    DE89 4242 4242 4242 4242 00, +4242424242424242, AB1";
+                    DE89 4242 4242 4242 4242 00, +4242424242424242, AB1, \
+                    2d581ff5-ad9e-4062-8896-23599233a282, 23113689-0738-4607-a2b8-e582575c172b, \
+                    c0ffee4242424242424242decade0badc0de1234";
         assert_eq!(masked_by(mask_card_numbers, text), text);
     }
 }
