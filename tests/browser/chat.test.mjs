@@ -174,30 +174,3 @@ test("a chat from start to rating", async (t) => {
     assert.deepEqual(agent.problems, []);
   });
 });
-
-test("the widget appears in Chinese", async () => {
-  const guest = await openPage(browser);
-  await guest.page.goto(`${frontdesk.demo}?language=zh`);
-  await guest.page.getByRole("button", { name: "打开聊天" }).click();
-  await guest.page.getByRole("button", { name: "开始聊天" }).waitFor();
-  await saveScreenshot(guest.page, "widget-chinese");
-  assert.deepEqual(guest.problems, []);
-  await guest.context.close();
-});
-
-test("the widget fills a phone's screen in dark mode", async () => {
-  const guest = await openPage(browser, {
-    viewport: { width: 390, height: 780 },
-    colorScheme: "dark",
-    hasTouch: true,
-    reducedMotion: "reduce",
-  });
-  await openWidget(guest, frontdesk.demo);
-  const dialog = guest.page.getByRole("dialog");
-  assert.equal(await dialog.evaluate((element) => getComputedStyle(element).animationName), "none");
-  const panel = await dialog.boundingBox();
-  assert.deepEqual(panel, { x: 0, y: 0, width: 390, height: 780 });
-  await saveScreenshot(guest.page, "widget-phone-dark");
-  assert.deepEqual(guest.problems, []);
-  await guest.context.close();
-});

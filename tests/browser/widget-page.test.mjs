@@ -196,10 +196,12 @@ test("one widget survives a page that replaces its body and repeats the tag", as
   assert.deepEqual(visitor.problems, []);
 });
 
-test("on a telephone the chat stays above the keyboard and the page stands still", async (t) => {
+test("on a telephone the chat fills the screen above the keyboard, and the page stands still", async (t) => {
   const address = fixture.shop.addPage({ head: "<style>main { height: 3000px }</style>" });
   const { page } = await fixture.visit(t, address, { viewport: { width: 390, height: 844 } });
   await openPanel(page);
+  await expectStyle(page.getByRole("dialog"), "animationName", "none");
+  assert.deepEqual(await page.getByRole("dialog").boundingBox(), { x: 0, y: 0, width: 390, height: 844 });
   await fixture.startAcceptedChat(page, `A long story${"\nand so on".repeat(40)}`);
   await fixture.expectReplyArrives(page, "The last message");
   // Headless Chromium has no keyboard. Safari reports one like this.
