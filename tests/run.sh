@@ -1,20 +1,22 @@
 #!/usr/bin/env bash
 # Installs what the named suites need and runs them, each even if an earlier one failed. Prints the
 # time of each at the end, and "N passed, N failed" as the last line. tests/README.md describes them.
-#   tests/run.sh [SUITE…]     without a name, the suites of `make test`; `all` adds the slow ones
+#   tests/run.sh [SUITE…]     without a name, those of `make test`; `ci` and `all` add to them
 set -uo pipefail
 cd "$(dirname "$0")/.."
 
-usual_suites=(unit server simulation cluster pages chart python channels browser)
+usual_suites=(unit server simulation cluster pages python browser)
+ci_suites=("${usual_suites[@]}" chart channels harness features)
 slow_suites=(seeds faults upgrade channel-kills mail-servers partitions full-disk attacks api on-call relay models recipes examples packages kube benchmarks)
 case "$*" in
   "") suites=("${usual_suites[@]}") ;;
-  all) suites=("${usual_suites[@]}" "${slow_suites[@]}") ;;
+  ci) suites=("${ci_suites[@]}") ;;
+  all) suites=("${ci_suites[@]}" "${slow_suites[@]}") ;;
   *) suites=("$@") ;;
 esac
 for suite in "${suites[@]}"; do
-  [[ " ${usual_suites[*]} ${slow_suites[*]} " == *" $suite "* ]] && continue
-  echo "unknown suite $suite; choose from: ${usual_suites[*]} ${slow_suites[*]}" >&2
+  [[ " ${ci_suites[*]} ${slow_suites[*]} " == *" $suite "* ]] && continue
+  echo "unknown suite $suite; choose from: ${ci_suites[*]} ${slow_suites[*]}" >&2
   exit 2
 done
 
@@ -43,6 +45,7 @@ declare -A filters=(
   [partitions]='binary(cluster) & test(/^network_partitions::/)'
   [full-disk]='binary(bad_input) & test(/^full_disk::/)'
   [attacks]='binary(attack)'
+  [harness]='binary(load_test)'
   [models]='test(/^real_model_tests::/)'
 )
 filters[simulation]="(binary(sim) | binary(linearizability)) - ${filters[seeds]}"
@@ -64,6 +67,9 @@ nextest() { # report, arguments…
   mv "$reports/default/junit.xml" "$1"
   return $code
 }
+
+# The files of the suite `browser`. The suite `features` takes all others.
+daily_work='/(access|accessibility|assistant|chat|composer|conversation|inbox|reconnect|settings-first-chat|widget-chat|widget-page|workspace)\.'
 
 browser() ( # report, files…
   local report=$1
@@ -87,7 +93,8 @@ run_suite() {
     channel-kills) tests/channels/run.sh --junitxml="$report" -m kills ;;
     python) tests/python/run.sh --junitxml="$report" -k 'not http_example' ;;
     examples) tests/python/run.sh --junitxml="$report" -k http_example ;;
-    browser) browser "$report" "$PWD"/tests/browser/*.test.mjs ;;
+    browser) browser "$report" $(cd tests/browser && ls ./*.test.mjs | grep -E "$daily_work") ;;
+    features) browser "$report" $(cd tests/browser && ls ./*.test.mjs | grep -vE "$daily_work") ;;
     on-call) LOCKED_SECONDS=300 browser "$report" push.test.mjs ;;
     relay) browser "$report" call-relay.mjs ;;
     models)
@@ -136,6 +143,6 @@ if wait $! && [ $built -eq 0 ]; then
   for name in "${light_suites[@]}"; do cat "$reports/$name.log"; done
   for name in "${stages[@]}"; do stage "$name" run_suite "$name"; done
 fi
-skipped=$(printf '%s\n' "${usual_suites[@]}" "${slow_suites[@]}" | grep -vxF "${suites[@]/#/-e}")
+skipped=$(printf '%s\n' "${ci_suites[@]}" "${slow_suites[@]}" | grep -vxF "${suites[@]/#/-e}")
 [ -z "$skipped" ] || printf '\nskipped suites: %s\n' "${skipped//$'\n'/ }"
 python3 tests/summary.py "$reports"

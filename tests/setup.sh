@@ -16,7 +16,8 @@ for suite in "$@"; do
     # The handbook has an example in PHP.
     server) needs+=(faketime=faketime php=php-cli) ;;
     python) needs+=(faketime=faketime xz=xz-utils) ;;
-    browser) needs+=("$chromium" firefox-esr=firefox-esr pebble=pebble) ;;
+    browser) needs+=("$chromium") ;;
+    features) needs+=("$chromium" firefox-esr=firefox-esr pebble=pebble) ;;
     models) needs+=(curl=curl) ;;
     on-call) needs+=(firefox-esr=firefox-esr) ;;
     relay) needs+=("$chromium" turnserver=coturn) ;;
