@@ -41,7 +41,7 @@ def parse_hours(duration):
 
 class Certificates(unittest.TestCase):
     def test_internal_certificate_has_the_expected_name(self):
-        source = (chart.REPOSITORY_FOLDER / "services/rpc/src/tls/mod.rs").read_text()
+        source = (chart.REPOSITORY_FOLDER / "services/lib/rpc/src/tls/mod.rs").read_text()
         [name] = re.findall(r'"(frontdesk\.internal)"', source)[:1]
         objects = chart.render_objects(chart.minimal_values())
         spec = chart.find_object(objects, "Certificate", "-internal-tls")["spec"]

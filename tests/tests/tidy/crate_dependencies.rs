@@ -147,7 +147,7 @@ fn core_has_no_async_clock_or_io() {
     ];
     let mut violations = Vec::new();
     for file in crate::read_files_with_endings(&[".rs"]) {
-        if !file.path.starts_with("services/core/src/") || file.path.contains("tests") {
+        if !file.path.starts_with("services/lib/core/src/") || file.path.contains("tests") {
             continue;
         }
         let found = forbidden_words.iter().filter(|word| file.text.contains(**word));

@@ -9,7 +9,7 @@ fn catalog_contains_exactly_the_recorded_metrics() {
     let mut sources = read_files_with_endings(&[".rs"]);
     sources.retain(|file| {
         file.path.starts_with("services/")
-            && !file.path.starts_with("services/telemetry/src/metric_catalog")
+            && !file.path.starts_with("services/lib/telemetry/src/metric_catalog")
     });
     let (mut violations, mut used_constants) = (Vec::new(), BTreeSet::new());
     for file in &sources {

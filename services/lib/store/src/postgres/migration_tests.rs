@@ -83,7 +83,7 @@ async fn stored_samples_of_the_journal_are_readable() {
             postgres_command("pg_dump").args(arguments).stdout(dump).status().unwrap().success()
         );
     }
-    let usual = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/stored");
+    let usual = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../tests/stored");
     let versions = std::fs::read_dir(std::env::var("STORED_SAMPLES").unwrap_or(usual.into()));
     let dumps = versions.unwrap().map(|version| version.unwrap().path().join("postgres.dump"));
     let dumps: Vec<PathBuf> = dumps.filter(|dump| dump.exists()).collect();

@@ -75,7 +75,7 @@ impl TestS3Server {
 
     /// Starts the server again with the same objects and port, and waits until it listens.
     pub fn restart_server(&mut self) -> io::Result<()> {
-        let repository = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+        let repository = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
         let program_folder = repository.join(SERVER_PROGRAM_FOLDER);
         if !program_folder.is_dir() {
             return Err(io::Error::other("no object store for tests: run tests/install.sh s3"));

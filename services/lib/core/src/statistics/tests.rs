@@ -239,7 +239,7 @@ fn year_by_agent_needs_few_reads() {
 
 #[test]
 fn every_statistic_is_in_the_handbook() {
-    let text = include_str!("../../../docs/guides/reports.md");
+    let text = include_str!("../../../../docs/guides/reports.md");
     let counts = CountStatistic::with_names().map(|(name, _)| name);
     for name in counts.chain(DurationStatistic::with_names().map(|(name, _)| name)) {
         assert!(text.contains(&format!("`{name}`")), "{name} is not documented");
