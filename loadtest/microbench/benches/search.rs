@@ -155,7 +155,7 @@ async fn fill_postgres(
 ) -> BenchResult<DeskDatabase> {
     let url = server.database_url("postgres");
     let (client, connection) = tokio_postgres::connect(&url, tokio_postgres::NoTls).await?;
-    let connection_task = frontdesk_telemetry::tasks::spawn("postgres.connection", connection);
+    let connection_task = frontdesk_runtime::tasks::spawn("postgres.connection", connection);
     let settings = PostgresSettings { url, statement_timeout_ms: 60_000, ..Default::default() };
     let store = DeskDatabase::open_postgres(&settings, &[]).await?;
     // Filling is fastest without a log, and with the GIN index built at the end.

@@ -5,7 +5,7 @@ use crate::site_matchers::{SiteMatchers, task_failure};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::sorted_questions::{Accuracy, TestedQuestion};
 use frontdesk_rpc::ApiError;
-use frontdesk_telemetry::tasks;
+use frontdesk_runtime::tasks;
 use std::sync::Arc;
 use tokio::time::{Duration, Instant};
 

@@ -3,9 +3,9 @@
 
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::models::{ChatPrompt, ModelAccess, ModelCaller, ModelJob};
-use frontdesk_rpc::outbound::OutboundError::{self, UnusableAnswer};
-use frontdesk_rpc::outbound::{OutboundClient, read_answer, request_transcription};
 use frontdesk_rpc::{ApiError, Clock as _, Desk, SystemClock};
+use frontdesk_runtime::outbound::OutboundError::{self, UnusableAnswer};
+use frontdesk_runtime::outbound::{OutboundClient, read_answer, request_transcription};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::sync::Arc;

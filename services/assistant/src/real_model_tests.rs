@@ -7,8 +7,9 @@ use frontdesk_core::assistant::AnswerWording;
 use frontdesk_core::matcher::MIN_OFFER_CONFIDENCE;
 use frontdesk_core::models::{ChatPrompt, ModelEndpoint};
 use frontdesk_fakes::{FakeDesk, demo_site};
-use frontdesk_rpc::outbound::OutboundClient;
-use frontdesk_rpc::{Assistant as _, NetworkRange};
+use frontdesk_rpc::Assistant as _;
+use frontdesk_runtime::outbound::NetworkRange;
+use frontdesk_runtime::outbound::OutboundClient;
 use std::sync::Arc;
 
 /// Its site has only English examples.

@@ -7,23 +7,24 @@ use frontdesk_core::ids::SiteId;
 use frontdesk_core::matcher::ArticleMatch;
 use frontdesk_core::models::{ChatPrompt, ModelJob};
 use frontdesk_core::sorted_questions::Accuracy;
-use frontdesk_rpc::outbound::OutboundClient;
 use frontdesk_rpc::{ApiError, Assistant, Desk};
-use frontdesk_telemetry::tasks;
+use frontdesk_runtime::Supervisor;
+use frontdesk_runtime::outbound::OutboundClient;
 use std::sync::Arc;
 
 pub struct AssistantService {
     models: Models,
     matchers: Arc<SiteMatchers>,
+    _tasks: Supervisor,
 }
 
 impl AssistantService {
     pub fn new(desk: Arc<dyn Desk>, outbound: OutboundClient) -> Self {
         let models = Models::new(desk.clone(), outbound);
         let matchers = Arc::new(SiteMatchers::new(desk, models.clone()));
-        let refreshing = SiteMatchers::refresh_until_dropped(Arc::downgrade(&matchers));
-        tasks::spawn("assistant.refresh_matchers", refreshing);
-        Self { matchers, models }
+        let tasks = Supervisor::new();
+        tasks.spawn_job(matchers.refresh_job());
+        Self { matchers, models, _tasks: tasks }
     }
 }
 

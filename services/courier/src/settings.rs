@@ -3,8 +3,8 @@
 use crate::CourierStartError;
 use crate::mail::oauth::MailOauthSettings;
 use frontdesk_core::limits::LimitSettings;
-use frontdesk_rpc::NetworkRange;
-use frontdesk_rpc::outbound::OutboundClient;
+use frontdesk_runtime::outbound::NetworkRange;
+use frontdesk_runtime::outbound::OutboundClient;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;

@@ -21,14 +21,12 @@ use axum::middleware::{from_fn, map_request};
 use frontdesk_proto::FILE_DESCRIPTOR_SET;
 use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_rpc::tls::{TlsError, TlsFiles, TlsIdentity};
-use frontdesk_telemetry::tasks;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use std::io;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Duration;
 use tokio::net::TcpListener;
 
 #[derive(Debug, thiserror::Error)]
@@ -94,8 +92,7 @@ impl Gateway {
             let local_addr = listener.local_addr().map_err(listen_error)?;
             let (shared, router) = start_tasks(settings, deps, token_issuer)?;
             // The task ends when `stopping` is cancelled.
-            tasks::spawn_tracked(
-                &shared.tasks,
+            shared.tasks.spawn_vital(
                 "gateway.listener",
                 listener::accept_sockets(shared.admission.clone(), listener, tls.clone(), router),
             );
@@ -173,10 +170,9 @@ impl RunningGateway {
         let shared = self.shared;
         shared.stopping.cancel();
         shared.close_all_connections(CloseCode::Draining);
-        shared.tasks.close();
-        let grace = Duration::from_secs(shared.settings.stop_grace_seconds);
-        if tokio::time::timeout(grace, shared.tasks.wait()).await.is_err() {
-            let remaining_tasks = shared.tasks.len();
+
+        let remaining_tasks = shared.tasks.stop().await;
+        if remaining_tasks > 0 {
             tracing::warn!(
                 event = "gateway.stop_timed_out",
                 remaining_tasks,

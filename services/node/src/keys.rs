@@ -8,13 +8,12 @@ mod list;
 
 use frontdesk_gateway::{GatewaySettings, TokenKey, TokenKeyError, TokenKeyring};
 use frontdesk_rpc::write_file_durably;
-use frontdesk_telemetry::tasks;
+use frontdesk_runtime::Supervisor;
 use rand::TryRng as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use std::{fs, io};
 use tokio::time::{MissedTickBehavior, interval};
-use tokio_util::task::AbortOnDropHandle;
 
 /// Interval of checking the key file.
 const KEY_FILE_CHECK_INTERVAL: Duration = Duration::from_secs(5);
@@ -73,11 +72,14 @@ fn parse_key_file(path: &Path, text: &str) -> Result<Vec<TokenKey>, TokenKeysErr
 pub(crate) fn reload_keys_on_change(
     ring: TokenKeyring,
     settings: &GatewaySettings,
-) -> Option<AbortOnDropHandle<()>> {
+) -> Option<Supervisor> {
     let path = settings.token_keys_file.clone()?;
     let current_text = read_key_file(&path).unwrap_or_default();
-    let task = tasks::spawn("gateway.token_keys", watch_key_file(ring, path, current_text));
-    Some(AbortOnDropHandle::new(task))
+    let watching = move || watch_key_file(ring.clone(), path.clone(), current_text.clone());
+
+    let task = Supervisor::new();
+    task.spawn_restarting("gateway.token_keys", watching);
+    Some(task)
 }
 
 async fn watch_key_file(ring: TokenKeyring, path: PathBuf, mut current_text: String) {

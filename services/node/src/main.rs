@@ -19,6 +19,7 @@ mod open_file_limit;
 mod operator_identity;
 mod plural;
 mod private_folder;
+mod process;
 mod recover;
 mod reference;
 mod scheduled_backups;
@@ -32,6 +33,7 @@ use clap::Parser as _;
 use cli::{FrontdeskCli, FrontdeskCommand, LocalClusterCommand, RoleProcessArgs};
 use cluster::ProcessRole;
 use single_server::{SingleServerError, dev, serve};
+use std::io::Write as _;
 use std::process::ExitCode;
 
 /// Exit code for incorrect usage or settings, as in most command-line programs.
@@ -57,7 +59,18 @@ fn main() -> ExitCode {
         Ok(runtime) => runtime,
         Err(error) => return print_error_and_return_code("frontdesk", &error, 1),
     };
+
+    runtime.spawn(exit_on_fatal_failure());
     runtime.block_on(run_command(cli.command))
+}
+
+/// Exits as in a crash, because an orderly stop would wait for the task that has failed. Everything
+/// that was acknowledged is on disk.
+async fn exit_on_fatal_failure() {
+    let failure = frontdesk_runtime::supervision::wait_for_fatal_failure().await;
+    // A closed output must not prevent the exit.
+    let _ = writeln!(std::io::stderr(), "frontdesk: {failure}");
+    std::process::exit(1);
 }
 
 async fn run_command(command: FrontdeskCommand) -> ExitCode {

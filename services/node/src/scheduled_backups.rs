@@ -4,6 +4,7 @@
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk::BackupStatus;
 use frontdesk_rpc::Clock;
+use frontdesk_runtime::Restartable;
 use frontdesk_store::desk::DeskDatabase;
 use frontdesk_store::s3::{BackupBucket, S3Settings};
 use frontdesk_store::sqlite::backup::{BackupError, BackupTarget};
@@ -69,16 +70,17 @@ impl BackupSettings {
 }
 
 pub(crate) struct BackupSchedule {
+    pub(crate) target: Option<BackupTarget>,
     pub(crate) settings: BackupSettings,
     pub(crate) data: PathBuf,
     pub(crate) database: DeskDatabase,
     pub(crate) clock: Arc<dyn Clock>,
 }
 
-impl BackupSchedule {
+impl Restartable for BackupSchedule {
     /// May be aborted at any point. The next start removes an unfinished backup.
-    pub(crate) async fn run_backups(self, target: Option<BackupTarget>) {
-        let Some(target) = target.filter(|_| self.settings.enabled) else {
+    async fn run(&mut self) {
+        let Some(target) = self.target.as_ref().filter(|_| self.settings.enabled) else {
             return self.publish_status(None).await;
         };
         let earlier = BackupStatus::load(&self.database).await.ok().flatten();
@@ -95,7 +97,7 @@ impl BackupSchedule {
             tokio::time::sleep(SITE_POLL_INTERVAL.to_duration()).await;
         }
         loop {
-            let result = self.back_up_if_due(&target, &mut status).await;
+            let result = self.back_up_if_due(target, &mut status).await;
             status.last_error = result.err().map(|error| advise_on_failure(&error));
             let mut pause = CHECK_INTERVAL;
             if let Some(error) = &status.last_error {
@@ -107,7 +109,9 @@ impl BackupSchedule {
             tokio::time::sleep(pause.to_duration()).await;
         }
     }
+}
 
+impl BackupSchedule {
     async fn back_up_if_due(
         &self,
         target: &BackupTarget,

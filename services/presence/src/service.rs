@@ -11,21 +11,19 @@ use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::{AgentId, Epoch, NodeId, SiteId};
 use frontdesk_core::presence::{AgentKey, AgentView, NodeRole, PresenceAction, PresenceReply};
 use frontdesk_rpc::{ApiError, Clock, Presence, PresenceChange, ProposalSender};
-use frontdesk_telemetry::tasks;
+use frontdesk_runtime::{Supervisor, with_clone};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
-use parking_lot::Mutex;
 use std::sync::Arc;
 use std::time::Instant;
 use tokio::sync::broadcast;
-use tokio::task::JoinHandle;
 
 /// The presence role of this process. `shutdown` stops it.
 pub struct PresenceService {
     group: PresenceGroup,
     proposals: ProposalSender,
     /// Expiry, metrics, placement and the watch over the disk. They must be stopped before the group.
-    tasks: Mutex<Vec<JoinHandle<()>>>,
+    tasks: Supervisor,
 }
 
 impl PresenceService {
@@ -77,26 +75,10 @@ impl PresenceService {
             )
             .await
             .map_err(PresenceStartError::OpenFailed)?;
-            // `tasks` owns all of them, and `shutdown` ends them.
-            let mut tasks = vec![
-                tasks::spawn(
-                    "presence.expiry",
-                    expiry::expire_agents_and_reservations(group.clone(), clock.clone()),
-                ),
-                tasks::spawn(
-                    "presence.metrics",
-                    agent_metrics::update_agent_metrics(group.clone()),
-                ),
-                tasks::spawn("presence.disk_watch", group.clone().hand_over_while_disk_fails()),
-            ];
-            if let Some(ttl) = settings.node_ttl() {
-                tasks.push(tasks::spawn(
-                    "presence.placement",
-                    placement_loop::run_placement_loop(group.clone(), clock, ttl),
-                ));
-            }
+
+            let tasks = start_group_tasks(&group, clock, settings);
             let proposals = ProposalSender::start(Arc::new(group.clone()));
-            Ok(Arc::new(Self { group, proposals, tasks: Mutex::new(tasks) }))
+            Ok(Arc::new(Self { group, proposals, tasks }))
         }
         .boxed()
     }
@@ -147,14 +129,42 @@ impl PresenceService {
 
     /// Stops the tasks, then the group, and closes its files.
     pub async fn shutdown(&self) {
-        let tasks = std::mem::take(&mut *self.tasks.lock());
-        for task in tasks {
-            task.abort();
-            // The task was aborted, so an error is expected.
-            let _ = task.await;
-        }
+        self.tasks.stop().await;
         self.group.shutdown().await;
     }
+}
+
+fn start_group_tasks(
+    group: &PresenceGroup,
+    clock: Arc<dyn Clock>,
+    settings: &PresenceSettings,
+) -> Supervisor {
+    let tasks = Supervisor::new();
+    let with_clock = (group.clone(), clock);
+
+    tasks.spawn_restarting(
+        "presence.expiry",
+        with_clone(&with_clock, |(group, clock)| {
+            expiry::expire_agents_and_reservations(group, clock)
+        }),
+    );
+    tasks.spawn_restarting(
+        "presence.metrics",
+        with_clone(group, agent_metrics::update_agent_metrics),
+    );
+    tasks.spawn_restarting(
+        "presence.disk_watch",
+        with_clone(group, PresenceGroup::hand_over_while_disk_fails),
+    );
+    if let Some(ttl) = settings.node_ttl() {
+        tasks.spawn_restarting(
+            "presence.placement",
+            with_clone(&with_clock, move |(group, clock)| {
+                placement_loop::run_placement_loop(group, clock, ttl)
+            }),
+        );
+    }
+    tasks
 }
 
 #[async_trait]

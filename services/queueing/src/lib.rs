@@ -25,7 +25,5 @@ mod site_state;
 mod tests;
 mod wait_estimates;
 
-pub use service::{
-    QueueingDeps, QueueingService, RunningQueueing, SiteGroupStatus, start_queueing,
-};
+pub use service::{QueueingDeps, QueueingService, SiteGroupStatus, start_queueing};
 pub use settings::QueueingSettings;

@@ -15,14 +15,13 @@ use frontdesk_rpc::{
     QueueChangeSource, QueueKey, QueuePosition, QueueView, Queueing, Sessions, ShardHost,
     ShardOwnership, fair_channel,
 };
-use frontdesk_telemetry::{metric_catalog, tasks};
+use frontdesk_runtime::Supervisor;
+use frontdesk_telemetry::metric_catalog;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::sync::Arc;
 use tokio::sync::{broadcast, mpsc, oneshot};
-use tokio::task::JoinSet;
-use tokio_util::sync::CancellationToken;
 
 /// Changes that a listener may lag behind before it must read all queues again.
 const QUEUE_CHANGE_BUFFER: usize = 1_024;
@@ -38,20 +37,6 @@ pub struct QueueingDeps {
     pub clock: Arc<dyn Clock>,
 }
 
-/// The role's tasks. Dropping this without `stop` aborts them.
-pub struct RunningQueueing {
-    stop_token: CancellationToken,
-    tasks: JoinSet<()>,
-}
-
-impl RunningQueueing {
-    /// Stops all tasks and waits for them.
-    pub async fn stop(mut self) {
-        self.stop_token.cancel();
-        while self.tasks.join_next().await.is_some() {}
-    }
-}
-
 pub struct QueueingService {
     groups: SiteGroupMailboxes,
     site_configs: Arc<SiteConfigCache>,
@@ -65,20 +50,16 @@ pub struct QueueingService {
 pub fn start_queueing(
     deps: QueueingDeps,
     settings: &QueueingSettings,
-) -> (Arc<QueueingService>, RunningQueueing) {
-    let stop_token = CancellationToken::new();
+) -> (Arc<QueueingService>, Supervisor) {
+    // The reconciler sends each group only changes, so neither can restart without the other.
+    let tasks = Supervisor::new();
     let (queue_changes, _) = broadcast::channel(QUEUE_CHANGE_BUFFER);
-    let mut running_tasks = JoinSet::new();
     let (mut mailboxes, mut site_mailboxes) = (Vec::new(), Vec::new());
     for _ in 0..settings.group_count() {
         let (sender, mailbox) = mpsc::channel(MAILBOX_CAPACITY);
         let (site_sender, site_mailbox) = fair_channel(MAILBOX_CAPACITY);
         let group = SiteGroup::new(queue_changes.clone(), &deps);
-        tasks::spawn_in_set(
-            &mut running_tasks,
-            "queueing.site_group",
-            group.run_until_stopped(mailbox, site_mailbox, stop_token.clone()),
-        );
+        tasks.spawn_vital("queueing.site_group", group.run_site_group(mailbox, site_mailbox));
         mailboxes.push(sender);
         site_mailboxes.push(site_sender);
     }
@@ -95,13 +76,11 @@ pub fn start_queueing(
         reconcile_interval,
         reconcile_requests,
     );
-    let stop = stop_token.clone();
-    tasks::spawn_in_set(&mut running_tasks, "queueing.reconciler", async move {
-        stop.run_until_cancelled(reconciler.reconcile_and_follow_agents()).await;
-    });
+    tasks.spawn_vital("queueing.reconciler", reconciler.reconcile_and_follow_agents());
+
     let service =
         QueueingService { groups, site_configs, queue_changes, owned_shards, reconcile_sender };
-    (Arc::new(service), RunningQueueing { stop_token, tasks: running_tasks })
+    (Arc::new(service), tasks)
 }
 
 /// The mailboxes of the groups. A site always belongs to the same group.

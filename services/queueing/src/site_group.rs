@@ -25,7 +25,6 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{broadcast, mpsc, oneshot};
 use tokio::time::{Instant, sleep_until};
-use tokio_util::sync::CancellationToken;
 
 /// Messages of one site that may wait for a group. A batch of conversation updates counts as one message. At
 /// about 10 µs each, a full mailbox is 10 ms of work.
@@ -98,11 +97,10 @@ impl SiteGroup {
 
     /// Runs until `stop`. No state must be saved, because all of it is derived from the
     /// conversations.
-    pub(crate) async fn run_until_stopped(
+    pub(crate) async fn run_site_group(
         mut self,
         mut mailbox: mpsc::Receiver<SiteGroupMessage>,
         mut site_mailbox: FairReceiver<SiteGroupMessage>,
-        stop: CancellationToken,
     ) {
         loop {
             let next_position_update = self.next_position_update_time();
@@ -111,7 +109,6 @@ impl SiteGroup {
             let next_alarm_check =
                 self.sites.values().filter_map(|site| site.next_alarm_check).min();
             tokio::select! {
-                () = stop.cancelled() => return,
                 message = mailbox.recv() => match message {
                     Some(message) => self.handle_group_message(message),
                     None => return,

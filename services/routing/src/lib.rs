@@ -26,5 +26,5 @@ mod site_matcher;
 #[cfg(test)]
 mod tests;
 
-pub use service::{RoutingDeps, RoutingService, RunningRouting, start_routing};
+pub use service::{RoutingDeps, RoutingService, start_routing};
 pub use settings::RoutingSettings;

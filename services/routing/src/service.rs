@@ -2,7 +2,7 @@
 
 use crate::error::RoutingError;
 use crate::operations::{ConversationOperation, OperationReplySender};
-use crate::router::{MAILBOX_CAPACITY, Router, RouterMessage};
+use crate::router::{MAILBOX_CAPACITY, Router, RouterMessage, start_router};
 use crate::settings::RoutingSettings;
 use async_trait::async_trait;
 use frontdesk_bus::Bus;
@@ -14,12 +14,11 @@ use frontdesk_rpc::{
     AcquireError, ApiError, Clock, ConversationObserver, Desk, FairSender, Presence, Queueing,
     Routing, RoutingExplanation, Sessions, ShardHost, ShardOwnership, fair_channel,
 };
-use frontdesk_telemetry::{metric_catalog, tasks};
+use frontdesk_runtime::Supervisor;
+use frontdesk_telemetry::metric_catalog;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use tokio::sync::{mpsc, oneshot};
-use tokio_util::sync::CancellationToken;
-use tokio_util::task::AbortOnDropHandle;
 
 /// The other roles and parts that this role needs.
 #[derive(Clone)]
@@ -35,27 +34,6 @@ pub struct RoutingDeps {
     pub clock: Arc<dyn Clock>,
 }
 
-/// The role's task with all its operations. Dropping this without `stop` aborts them at any point.
-/// After the next start they are completed or reverted.
-pub struct RunningRouting {
-    stop_token: CancellationToken,
-    task: AbortOnDropHandle<()>,
-}
-
-impl RunningRouting {
-    /// Refuses new work, and waits a few seconds at most for running operations.
-    pub async fn stop(self) {
-        self.stop_token.cancel();
-        if let Err(e) = self.task.await {
-            tracing::error!(
-                event = "routing.service_panicked",
-                error = %e,
-                "routing panicked, conversations are not assigned until it starts again"
-            );
-        }
-    }
-}
-
 pub struct RoutingService {
     mailbox: FairSender<RouterMessage>,
     /// Apart from the mailbox, because these messages must never be refused.
@@ -63,23 +41,18 @@ pub struct RoutingService {
     owned_shards: ShardOwnership,
 }
 
+/// A stop waits a few seconds for running operations. The next start completes or reverts the rest.
 pub fn start_routing(
     deps: RoutingDeps,
     settings: &RoutingSettings,
-) -> (Arc<RoutingService>, RunningRouting) {
-    let stop_token = CancellationToken::new();
+) -> (Arc<RoutingService>, Supervisor) {
     let (mailbox, messages) = fair_channel(MAILBOX_CAPACITY);
     let (shard_changes, changed_shards) = mpsc::channel(MAILBOX_CAPACITY);
     let owned_shards = deps.owned_shards.clone();
-    let router = Router::new(deps, settings);
-    let task = tasks::spawn(
-        "routing.router",
-        router.run_until_stopped(messages, changed_shards, stop_token.clone()),
-    );
-    (
-        Arc::new(RoutingService { mailbox, shard_changes, owned_shards }),
-        RunningRouting { stop_token, task: AbortOnDropHandle::new(task) },
-    )
+
+    let tasks =
+        start_router(Router::new(deps, settings.reconcile_interval()), messages, changed_shards);
+    (Arc::new(RoutingService { mailbox, shard_changes, owned_shards }), tasks)
 }
 
 impl RoutingService {

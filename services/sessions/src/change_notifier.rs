@@ -5,12 +5,11 @@
 use crate::metrics::SessionsMetrics;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_rpc::{ConversationObserver, FairReceiver, FairSender, fair_channel, with_deadline};
-use frontdesk_telemetry::tasks::{self, Pacer};
-use futures::future::{FutureExt as _, join_all};
+use frontdesk_runtime::Pacer;
+use frontdesk_runtime::Supervisor;
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep_until};
 use tracing::warn;
 
@@ -31,16 +30,21 @@ pub(crate) struct ChangeNotifier {
 }
 
 impl ChangeNotifier {
-    /// Starts the notifying task. It ends when all notifiers are dropped.
+    /// Starts a task for each observer. They end when all notifiers are dropped.
     pub(crate) fn start_notifier(
         observers: Vec<Arc<dyn ConversationObserver>>,
-    ) -> (Self, JoinHandle<()>) {
+    ) -> (Self, Supervisor) {
         let connect = |observer| {
             let (queue, queued_changes) = fair_channel(MAX_QUEUED_CHANGES);
             (queue, notify_observer(queued_changes, observer))
         };
         let (queues, loops): (_, Vec<_>) = observers.into_iter().map(connect).unzip();
-        (Self { queues }, tasks::spawn("sessions.notifier", join_all(loops).map(drop)))
+
+        let task = Supervisor::with_grace(NOTIFICATION_TIMEOUT);
+        for notifying in loops {
+            task.spawn_vital("sessions.notifier", notifying);
+        }
+        (Self { queues }, task)
     }
 
     pub(crate) fn queue_changed_summary(

@@ -27,22 +27,23 @@ use frontdesk_rpc::{
     ConversationOwner, Courier, Desk, EventPage, EventPageQuery, GatewayAttachReply,
     GatewayAttachRequest, ShardHost,
 };
+use frontdesk_runtime::Supervisor;
 use frontdesk_store::journal::{Journal, JournalError};
-use frontdesk_telemetry::{tasks, traces};
+use frontdesk_telemetry::traces;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use parking_lot::Mutex;
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::sync::{oneshot, watch};
-use tokio::task::JoinHandle;
 use tokio::time::Instant;
-use tracing::error;
 
 /// The time limit for an answer of a shard or of the journal.
 pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
+/// A stopping shard empties its mailbox, and then waits for the journal a few times, 5 s each.
+const SHARD_STOP_GRACE: Duration = Duration::from_secs(30);
 /// The pause between attempts to put a detach into a full mailbox.
 const DETACH_RETRY_DELAY: Duration = Duration::from_millis(20);
 /// The maximum size of a page of events, in bytes.
@@ -65,20 +66,15 @@ pub struct SessionsService {
     pub(crate) first_records: Arc<FirstRecords>,
     metrics: SessionsMetrics,
     shard_deps: Mutex<Option<ShardDeps>>,
-    tasks: Mutex<SessionsTasks>,
+    shard_tasks: Mutex<BTreeMap<ShardId, Supervisor>>,
+    notifier_task: Supervisor,
+    /// These tasks never end by themselves.
+    endless_tasks: Supervisor,
     removed_gateways: watch::Sender<RemovedGateways>,
     site_rules: SiteRulesSender,
     courier_notifier: Arc<CourierNotifier>,
     /// The statistics of the owned shards.
     shard_statistics: Mutex<BTreeMap<ShardId, Arc<ShardStatistics>>>,
-}
-
-#[derive(Default)]
-struct SessionsTasks {
-    shard_tasks: HashMap<ShardId, JoinHandle<()>>,
-    notifier_task: Option<JoinHandle<()>>,
-    /// These tasks never end by themselves.
-    endless_tasks: Vec<JoinHandle<()>>,
 }
 
 impl SessionsService {
@@ -110,8 +106,6 @@ impl SessionsService {
                 site_rules: rules_reader,
                 sweep_origin: tokio::time::Instant::now(),
             };
-            let tasks =
-                SessionsTasks { notifier_task: Some(notifier_task), ..SessionsTasks::default() };
             let service = Self {
                 mailboxes: ShardMailboxes::default(),
                 epochs: ShardEpochs::default(),
@@ -120,7 +114,9 @@ impl SessionsService {
                 first_records: shard_deps.first_records.clone(),
                 metrics,
                 shard_deps: Mutex::new(Some(shard_deps)),
-                tasks: Mutex::new(tasks),
+                shard_tasks: Mutex::default(),
+                notifier_task,
+                endless_tasks: Supervisor::new(),
                 removed_gateways,
                 site_rules,
                 courier_notifier,
@@ -137,13 +133,14 @@ impl SessionsService {
         self.site_rules.send_replace(None);
         let refresh =
             refresh_site_rules(desk, self.site_rules.clone(), self.courier_notifier.clone());
-        self.tasks.lock().endless_tasks.push(tasks::spawn("sessions.rules", refresh));
+        self.endless_tasks.spawn_vital("sessions.rules", refresh);
     }
 
     /// Notifies the courier of new events from now on. Call it once.
     pub fn notify_courier(&self, courier: Arc<dyn Courier>) {
-        let sending = self.courier_notifier.clone().send_notices(courier);
-        self.tasks.lock().endless_tasks.push(tasks::spawn("sessions.courier_notices", sending));
+        let notifier = self.courier_notifier.clone();
+        let sending = move || notifier.clone().send_notices(courier.clone());
+        self.endless_tasks.spawn_restarting("sessions.courier_notices", sending);
     }
 
     /// Claims the shards, then starts one task for each.
@@ -155,7 +152,8 @@ impl SessionsService {
         let Some(shard_deps) = shard_deps else {
             return Err(JournalError::Unavailable("this node is shutting down".into()));
         };
-        let mut tasks = self.tasks.lock();
+
+        let mut shard_tasks = self.shard_tasks.lock();
         for (id, epoch) in owned {
             self.epochs.set_epoch(*id, *epoch);
             let mailbox =
@@ -164,7 +162,10 @@ impl SessionsService {
             let shard =
                 Shard::new(*id, *epoch, shard_deps.clone(), (mailbox, shard_statistics.clone()));
             self.shard_statistics.lock().insert(*id, shard_statistics);
-            tasks.shard_tasks.insert(*id, tasks::spawn("sessions.shard", shard.run_shard()));
+
+            let task = Supervisor::with_grace(SHARD_STOP_GRACE);
+            task.spawn_restarting("sessions.shard", shard);
+            shard_tasks.insert(*id, task);
         }
         Ok(())
     }
@@ -214,17 +215,13 @@ impl SessionsService {
 
     /// Accepts no more requests, finishes those in progress, and stores snapshots.
     pub async fn stop(&self) {
-        self.mailboxes.close_all_mailboxes();
+        self.notifier_task.begin_stop();
         drop(self.shard_deps.lock().take());
-        let tasks = std::mem::take(&mut *self.tasks.lock());
-        for (shard, task) in tasks.shard_tasks {
-            join_shard_task(shard, task).await;
-        }
-        tasks.endless_tasks.iter().for_each(JoinHandle::abort);
-        if let Some(notifier) = tasks.notifier_task {
-            // The notifier ends by itself when all shards have ended.
-            let _ = notifier.await;
-        }
+        self.release_shards(&ShardId::all().collect::<Vec<_>>()).await;
+
+        self.endless_tasks.stop().await;
+        // The notifier ends by itself when all shards have ended.
+        self.notifier_task.stop().await;
     }
 
     pub(crate) fn post_request(&self, request: ShardRequest) {
@@ -296,17 +293,6 @@ impl SessionsService {
     }
 }
 
-async fn join_shard_task(shard: ShardId, task: JoinHandle<()>) {
-    if let Err(error) = task.await {
-        error!(
-            event = "sessions.shard_failed",
-            shard = shard.get(),
-            %error,
-            "a shard's task had panicked earlier, its next owner loads the conversations again"
-        );
-    }
-}
-
 #[async_trait]
 impl ShardHost for SessionsService {
     async fn acquire_shards(&self, shards: &[(ShardId, Epoch)]) -> Result<(), AcquireError> {
@@ -317,17 +303,17 @@ impl ShardHost for SessionsService {
     }
 
     async fn release_shards(&self, shards: &[ShardId]) {
-        shards.iter().for_each(|shard| {
+        let take_task = |shard| self.shard_tasks.lock().remove(shard);
+        let ending_tasks: Vec<Supervisor> = shards.iter().filter_map(take_task).collect();
+        ending_tasks.iter().for_each(Supervisor::begin_stop);
+
+        for shard in shards {
             self.mailboxes.close_mailbox(*shard);
             self.epochs.set_epoch(*shard, Epoch::default());
             self.shard_statistics.lock().remove(shard);
-        });
-        let ending_tasks: Vec<_> = {
-            let mut tasks = self.tasks.lock();
-            shards.iter().filter_map(|s| Some((*s, tasks.shard_tasks.remove(s)?))).collect()
-        };
-        for (shard, task) in ending_tasks {
-            join_shard_task(shard, task).await;
+        }
+        for task in ending_tasks {
+            task.stop().await;
         }
     }
 }

@@ -8,7 +8,7 @@ use frontdesk_core::audit::AuditAction;
 use frontdesk_core::site::opening_hours::{OpeningHours, OpeningShift};
 use frontdesk_core::statistics::Dimension;
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::NetworkRange;
+use frontdesk_runtime::outbound::NetworkRange;
 use frontdesk_store::postgres::PostgresSettings;
 
 /// The server's own parser for lists of keys in files.

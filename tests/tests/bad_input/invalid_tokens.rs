@@ -44,8 +44,12 @@ impl TokenForge {
         for (name, value) in changed_claims.as_object().into_iter().flatten() {
             claims[name] = value.clone();
         }
-        jsonwebtoken::encode(header, &claims, &EncodingKey::from_secret(key))
-            .expect("cannot sign the token")
+        jsonwebtoken::encode(
+            header,
+            &claims,
+            &EncodingKey::from_secret(key).expect("the key is empty"),
+        )
+        .expect("cannot sign the token")
     }
 
     fn issued_at(&self) -> u64 {

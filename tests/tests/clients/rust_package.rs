@@ -123,7 +123,7 @@ async fn customer_stays_signed_in_with_new_jwts() {
             let lifetime = if jwt_count.fetch_add(1, Ordering::Relaxed) == 0 { 12 } else { 600 };
             let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs();
             let claims = json!({ "sub": "ada", "exp": now + lifetime });
-            let key = EncodingKey::from_secret(secret.as_bytes());
+            let key = EncodingKey::from_secret(secret.as_bytes()).expect("the secret is empty");
             std::future::ready(jsonwebtoken::encode(&Header::default(), &claims, &key))
         }
     });

@@ -4,9 +4,10 @@ use crate::proxied_network::{HostNumber, ProxiedNetwork};
 use frontdesk_core::presence::build_node_id;
 use frontdesk_presence::{FounderSettings, GrpcTransport, PresenceService, PresenceSettings};
 use frontdesk_rpc::{
-    ClusterClient, ClusterSettings, ClusterTasks, LocalRoles, MembershipChange, RemotePresence,
-    SystemClock, VoterId,
+    ClusterClient, ClusterSettings, LocalRoles, MembershipChange, RemotePresence, SystemClock,
+    VoterId,
 };
+use frontdesk_runtime::Supervisor;
 use frontdesk_tests::deadline::{wait_until, with_step_timeout};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -193,7 +194,7 @@ impl TestPresenceGroup {
 pub(crate) struct TestVoterClient {
     pub(crate) presence: RemotePresence,
     pub(crate) cluster_client: Arc<ClusterClient>,
-    tasks: ClusterTasks,
+    tasks: Supervisor,
 }
 
 impl TestVoterClient {
@@ -210,6 +211,6 @@ impl TestVoterClient {
     }
 
     pub(crate) async fn stop_client_tasks(self) {
-        self.tasks.stop_tasks().await;
+        self.tasks.stop().await;
     }
 }

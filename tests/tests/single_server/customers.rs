@@ -26,7 +26,7 @@ pub(crate) fn create_secret(server: &TestServer, options: &[&str]) -> String {
 }
 
 fn sign_claims(secret: &str, claims: &Value) -> String {
-    let key = EncodingKey::from_secret(secret.as_bytes());
+    let key = EncodingKey::from_secret(secret.as_bytes()).expect("the secret is empty");
     jsonwebtoken::encode(&Header::default(), claims, &key).expect("cannot sign the JWT")
 }
 

@@ -5,7 +5,7 @@ use frontdesk_tests::dialogue_corpus::repository_path;
 use serde::Deserialize;
 
 /// Crates that all roles may import.
-const SHARED_CRATES: [&str; 6] = ["bus", "core", "proto", "rpc", "store", "telemetry"];
+const SHARED_CRATES: [&str; 7] = ["bus", "core", "proto", "rpc", "runtime", "store", "telemetry"];
 /// No role may import another.
 const ROLE_CRATES: [&str; 8] =
     ["assistant", "courier", "desk", "gateway", "presence", "queueing", "routing", "sessions"];
@@ -56,13 +56,14 @@ fn allowed_imports(package: &str) -> Vec<&'static str> {
         "core" | "schema" | "web" => vec![],
         "telemetry" => vec!["core"],
         "proto" => vec!["core", "schema"],
-        "store" | "bus" => vec!["core", "telemetry"],
-        "rpc" => vec!["core", "proto", "telemetry"],
+        "runtime" => vec!["core", "telemetry"],
+        "store" | "bus" => vec!["core", "runtime", "telemetry"],
+        "rpc" => vec!["core", "proto", "runtime", "telemetry"],
         // The gateway serves the web pages.
         "gateway" => [SHARED_CRATES.as_slice(), &["web"]].concat(),
         role if ROLE_CRATES.contains(&role) => SHARED_CRATES.to_vec(),
         "node" => [SHARED_CRATES.as_slice(), &ROLE_CRATES, &["client", "web"]].concat(),
-        "fakes" => vec!["bus", "core", "proto", "rpc"],
+        "fakes" => vec!["bus", "core", "proto", "rpc", "runtime"],
         "client" => vec!["schema"],
         "loadtest" => vec!["client", "proto"],
         "rivals" => vec!["client", "loadtest", "proto", "store"],
@@ -139,7 +140,7 @@ fn core_has_no_async_clock_or_io() {
         "SystemTime::now",
         "Instant::now",
         "Timestamp::now",
-        "Zoned::now",
+        "ZonedDateTime::now",
         "tz::db()",
         "now_v7",
         "new_v4",

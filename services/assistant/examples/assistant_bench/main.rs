@@ -10,8 +10,8 @@ use frontdesk_core::articles::ArticleText;
 use frontdesk_core::assistant::AnswerWording;
 use frontdesk_core::help::ArticleIndex;
 use frontdesk_core::models::ModelAccess;
-use frontdesk_rpc::NetworkRange;
-use frontdesk_rpc::outbound::OutboundClient;
+use frontdesk_runtime::outbound::NetworkRange;
+use frontdesk_runtime::outbound::OutboundClient;
 use question_sets::{
     Embeddings, JudgedMatch, QuestionSet, answered_at_90, article_named, judge_rivals, offered, top,
 };

@@ -5,7 +5,7 @@ use super::SiteMatchers;
 use crate::matcher::{EmbeddingClassifier, Matcher};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::models::{ModelCaller, ModelEndpoint};
-use frontdesk_telemetry::tasks;
+use frontdesk_runtime::tasks;
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;

@@ -14,9 +14,10 @@ use frontdesk_core::matcher::{ArticleMatch, MAX_MATCHED_QUESTIONS, cut_matched_t
 use frontdesk_core::search::hash_bytes;
 use frontdesk_core::text::fold_words;
 use frontdesk_rpc::{ApiError, Desk};
+use frontdesk_runtime::{Job, with_clone};
 use hashlink::LruCache;
 use std::collections::HashSet;
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Mutex;
 use tokio::task::{JoinError, spawn_blocking};
@@ -98,12 +99,10 @@ impl SiteMatchers {
     }
 
     /// Makes erased questions leave the memory, also while a site gets no new ones.
-    pub(crate) async fn refresh_until_dropped(matchers: Weak<Self>) {
-        loop {
-            tokio::time::sleep(REFRESH_INTERVAL).await;
-            let Some(matchers) = matchers.upgrade() else { return };
-            matchers.refresh_sites().await;
-        }
+    pub(crate) fn refresh_job(self: &Arc<Self>) -> Job {
+        let refresh = with_clone(self, |matchers| async move { matchers.refresh_sites().await });
+        Job::every("assistant.refresh_matchers", REFRESH_INTERVAL, refresh)
+            .starting_after(REFRESH_INTERVAL)
     }
 
     async fn refresh_sites(&self) {

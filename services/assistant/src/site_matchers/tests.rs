@@ -6,8 +6,9 @@ use frontdesk_core::ids::ArticleId;
 use frontdesk_core::matcher::MatcherExamples;
 use frontdesk_core::models::ModelEndpoint;
 use frontdesk_fakes::{FakeRoles, ScriptedModel, demo_site};
-use frontdesk_rpc::outbound::OutboundClient;
-use frontdesk_rpc::{NetworkRange, SystemClock};
+use frontdesk_rpc::SystemClock;
+use frontdesk_runtime::outbound::NetworkRange;
+use frontdesk_runtime::outbound::OutboundClient;
 
 struct MatchedShop {
     roles: FakeRoles,

@@ -9,7 +9,7 @@ use frontdesk_core::ids::SiteId;
 use frontdesk_core::text::cut_to_bytes;
 use frontdesk_core::webhooks::{WebhookConfig, WebhookFormat, parse_webhook_url};
 use frontdesk_proto::v1;
-use frontdesk_rpc::outbound::OutboundError;
+use frontdesk_runtime::outbound::OutboundError;
 use serde_json::{Value, json};
 use shopify::ShopifyShop;
 use std::time::Duration;

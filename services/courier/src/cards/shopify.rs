@@ -6,7 +6,7 @@ use frontdesk_core::cards::shopify::SHOPIFY_QUERY_PATH;
 use frontdesk_core::ids::{SiteId, WebhookId};
 use frontdesk_core::text::cut_to_bytes;
 use frontdesk_core::webhooks::{WebhookConfig, WebhookSecrets, parse_webhook_url};
-use frontdesk_rpc::outbound::OutboundError;
+use frontdesk_runtime::outbound::OutboundError;
 use parking_lot::Mutex;
 use reqwest::RequestBuilder;
 use serde_json::{Value, json};

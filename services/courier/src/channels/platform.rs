@@ -8,7 +8,7 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use bytes::Bytes;
 use derive_more::Deref;
 use frontdesk_core::time::Millis;
-use frontdesk_rpc::outbound::{OutboundClient, OutboundError};
+use frontdesk_runtime::outbound::{OutboundClient, OutboundError};
 use reqwest::Method;
 use reqwest::header::HeaderMap;
 use serde_json::Value;

@@ -3,8 +3,8 @@
 
 use super::followed_site::{FollowedSite, LaneGroup};
 use super::lane::LaneHandle;
+use super::pauses::{FailureStreak, with_jitter};
 use super::records::RaisedHead;
-use super::stoppable_task::{FailureStreak, with_jitter};
 use crate::context::store_error_to_api_error;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::time::{Millis, Timestamp};

@@ -3,8 +3,8 @@
 use super::Pace;
 use super::lane::LaneHandle;
 use super::pages::PageReader;
+use super::pauses::FailureStreak;
 use super::records::RaisedHead;
-use super::stoppable_task::FailureStreak;
 use crate::CourierContext;
 use crate::context::store_error_to_api_error;
 use frontdesk_core::ids::{ConversationId, SiteId};

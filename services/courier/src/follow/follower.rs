@@ -3,8 +3,8 @@
 use super::Subject;
 use super::followed_site::FollowedSite;
 use super::metrics::publish_backlog_gauges;
-use super::stoppable_task::{FailureStreak, StoppableTask};
-use super::subscriptions::follow_site;
+use super::pauses::FailureStreak;
+use super::subscriptions::{STOP_GRACE, follow_site, stop_all};
 use crate::CourierContext;
 use crate::context::store_error_to_api_error;
 use async_trait::async_trait;
@@ -14,6 +14,7 @@ use frontdesk_core::site::SiteConfig;
 use frontdesk_rpc::{
     AcquireError, ApiError, COURIER_SINGLETON_SHARD, Courier, HeadNotice, ShardHost, ShardOwnership,
 };
+use frontdesk_runtime::{Supervisor, with_clone};
 use frontdesk_store::desk::Versioned;
 use parking_lot::Mutex;
 use std::collections::HashMap;
@@ -31,6 +32,7 @@ pub(crate) struct Follower {
     subjects: Arc<[Arc<dyn Subject>]>,
     /// Changed only while `running` is locked, so that no task starts for a released shard.
     owned_shards: ShardOwnership,
+    site_poll: Supervisor,
     running: Mutex<RunningTasks>,
     new_shards: Notify,
     read_permits: Arc<Semaphore>,
@@ -38,8 +40,7 @@ pub(crate) struct Follower {
 
 #[derive(Default)]
 struct RunningTasks {
-    site_poll: Option<StoppableTask>,
-    singletons: Vec<StoppableTask>,
+    singletons: Vec<Supervisor>,
     sites: HashMap<SiteId, RunningSite>,
 }
 
@@ -47,7 +48,7 @@ struct RunningSite {
     site: Arc<FollowedSite>,
     version: u64,
     config: watch::Sender<Arc<SiteConfig>>,
-    task: StoppableTask,
+    task: Supervisor,
 }
 
 impl Follower {
@@ -60,22 +61,20 @@ impl Follower {
             context: context.clone(),
             subjects: subjects.into(),
             owned_shards,
+            site_poll: Supervisor::new(),
             running: Mutex::default(),
             new_shards: Notify::new(),
             read_permits: Arc::new(Semaphore::new(MAX_CONCURRENT_READS)),
         });
-        let polling = follower.clone();
-        let site_poll = StoppableTask::spawn("courier.sites", |stop| async move {
-            stop.run_until_cancelled(polling.poll_sites()).await;
-        });
-        follower.running.lock().site_poll = Some(site_poll);
+
+        let polling = with_clone(&follower, |follower| async move { follower.poll_sites().await });
+        follower.site_poll.spawn_restarting("courier.sites", polling);
         follower.add_shards(&[]);
         follower
     }
 
     pub(crate) async fn stop_following(&self) {
-        let site_poll = self.running.lock().site_poll.take();
-        StoppableTask::stop_all(site_poll).await;
+        self.site_poll.stop().await;
         self.release_shards(&ShardId::all().collect::<Vec<_>>()).await;
     }
 
@@ -84,9 +83,12 @@ impl Follower {
         self.owned_shards.add_owned_shards(shards.iter().map(|(shard, _)| *shard));
         if running.singletons.is_empty() && self.owned_shards.owns_shard(COURIER_SINGLETON_SHARD) {
             let start_singleton = |subject: Arc<dyn Subject>| {
-                StoppableTask::spawn("courier.singleton", |stop| async move {
+                let task = Supervisor::with_grace(STOP_GRACE);
+                let run = with_clone(&(subject, task.stop_token()), |(subject, stop)| async move {
                     subject.run_singleton(stop).await;
-                })
+                });
+                task.spawn_isolated("courier.singleton", run);
+                task
             };
             running.singletons = self.subjects.iter().cloned().map(start_singleton).collect();
         }
@@ -143,15 +145,18 @@ impl Follower {
         } else if self.owns_site(&id) {
             let site = Arc::new(FollowedSite::new(&id, &self.context, self.read_permits.clone()));
             let (config, config_updates) = watch::channel(config);
-            let task = StoppableTask::spawn("courier.site", |stop| {
-                follow_site(site.clone(), self.subjects.clone(), config_updates, stop)
+            let task = Supervisor::with_grace(STOP_GRACE);
+            let state = (site.clone(), self.subjects.clone(), config_updates, task.stop_token());
+            let run = with_clone(&state, |(site, subjects, config_updates, stop)| {
+                follow_site(site, subjects, config_updates, stop)
             });
+            task.spawn_isolated("courier.site", run);
             running.sites.insert(id, RunningSite { site, version, config, task });
         }
     }
 
     /// Returns the tasks that must stop.
-    fn remove_shards(&self, shards: &[ShardId]) -> Vec<StoppableTask> {
+    fn remove_shards(&self, shards: &[ShardId]) -> Vec<Supervisor> {
         let mut running = self.running.lock();
         self.owned_shards.remove_shards(shards);
         let lost = running.sites.extract_if(|id, _| !self.owns_site(id));
@@ -191,6 +196,6 @@ impl ShardHost for Follower {
     }
 
     async fn release_shards(&self, shards: &[ShardId]) {
-        StoppableTask::stop_all(self.remove_shards(shards)).await;
+        stop_all(self.remove_shards(shards)).await;
     }
 }

@@ -13,8 +13,8 @@ mod follower;
 mod lane;
 mod metrics;
 mod pages;
+mod pauses;
 pub(crate) mod records;
-mod stoppable_task;
 mod store;
 #[cfg(test)]
 mod store_tests;
@@ -26,7 +26,7 @@ mod write_group;
 
 pub(crate) use cursors::Cursors;
 pub(crate) use follower::Follower;
-pub(crate) use stoppable_task::FailureStreak;
+pub(crate) use pauses::FailureStreak;
 pub(crate) use subscriber::{
     BatchOutcome, EventBatch, NextCall, Pace, Subject, Subscriber, SubscriberProfile,
     SubscriberStart,

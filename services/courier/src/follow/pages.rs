@@ -4,7 +4,7 @@
 use frontdesk_core::conversation::{ConversationSummary, Event};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_rpc::{ApiError, FollowedEvent, FollowedEventPage, Sessions};
-use frontdesk_telemetry::tasks::CallGatherer;
+use frontdesk_runtime::CallGatherer;
 use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::sync::Arc;

@@ -4,27 +4,32 @@
 use super::checks::{run_checks, run_live_checks};
 use super::followed_site::FollowedSite;
 use super::lane::{LaneHandle, run_lane};
+use super::pauses::FailureStreak;
 use super::records::Subscription;
-use super::stoppable_task::{FailureStreak, StoppableTask};
 use super::{Subject, Subscriber, SubscriberStart};
 use crate::context::store_error_to_api_error;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::ApiError;
+use frontdesk_runtime::{Supervisor, with_clone};
 use futures::future::{join, join_all};
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 /// A check may run this long after a change of the configuration without knowing of it.
 const CONFIG_DELAY: Millis = Millis::from_secs(3);
 
+/// Time that a task gets to stop by itself. A shard must be released within some seconds.
+pub(super) const STOP_GRACE: Duration = Duration::from_secs(4);
+
 struct SiteLanes {
     site: Arc<FollowedSite>,
     subjects: Arc<[Arc<dyn Subject>]>,
     config: watch::Receiver<Arc<SiteConfig>>,
-    running: BTreeMap<String, (Arc<LaneHandle>, StoppableTask)>,
+    running: BTreeMap<String, (Arc<LaneHandle>, Supervisor)>,
 }
 
 pub(super) async fn follow_site(
@@ -53,7 +58,12 @@ pub(super) async fn follow_site(
     };
     stop.run_until_cancelled(following).await;
     let tasks: Vec<_> = lanes.running.into_values().map(|(_, task)| task).collect();
-    StoppableTask::stop_all(tasks).await;
+    stop_all(tasks).await;
+}
+
+/// Unfinished work is safe to repeat.
+pub(super) async fn stop_all(tasks: Vec<Supervisor>) {
+    join_all(tasks.iter().map(Supervisor::stop)).await;
 }
 
 impl SiteLanes {
@@ -71,7 +81,7 @@ impl SiteLanes {
         let wanted = self.subscribers_by_name(config);
         let removed = self.running.extract_if(.., |name, _| !wanted.contains_key(name));
         let removed: Vec<_> = removed.map(|(_, (_, task))| task).collect();
-        StoppableTask::stop_all(removed).await;
+        stop_all(removed).await;
 
         let (store, id) = (self.site.context.store.clone(), self.site.id.clone());
         let stored = store.list_subscriptions(&id).await.map_err(store_error_to_api_error)?;
@@ -124,8 +134,10 @@ impl SiteLanes {
         for lane in lanes {
             self.running.entry(lane.profile.name.clone()).or_insert_with(|| {
                 self.site.check_request.notify_one();
-                let run = |stop| run_lane(self.site.clone(), lane.clone(), stop);
-                let task = StoppableTask::spawn("courier.lane", run);
+                let task = Supervisor::with_grace(STOP_GRACE);
+                let state = (self.site.clone(), lane.clone(), task.stop_token());
+                let run = with_clone(&state, |(site, lane, stop)| run_lane(site, lane, stop));
+                task.spawn_isolated("courier.lane", run);
                 (lane, task)
             });
         }

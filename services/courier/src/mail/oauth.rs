@@ -3,7 +3,7 @@
 
 use crate::CourierSettings;
 use frontdesk_core::text::cut_to_bytes;
-use frontdesk_rpc::outbound::{OutboundClient, OutboundError};
+use frontdesk_runtime::outbound::{OutboundClient, OutboundError};
 use parking_lot::Mutex;
 use reqwest::Method;
 use schemars::JsonSchema;

@@ -12,8 +12,8 @@ use frontdesk_core::push::{PUSH_LIFETIME, PlannedPush, PushKey, PushRecipients, 
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::webhooks::parse_webhook_url;
 use frontdesk_proto::v1;
-use frontdesk_rpc::outbound::OutboundError::{Status, Unreachable};
 use frontdesk_rpc::{ApiError, SiteConfig, with_deadline};
+use frontdesk_runtime::outbound::OutboundError::{Status, Unreachable};
 use frontdesk_telemetry::metric_catalog;
 use std::time::Duration;
 

@@ -14,8 +14,8 @@ use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::models::{ModelCaller, ModelJob};
 use frontdesk_core::principal::ParticipantKind;
 use frontdesk_core::site::SiteConfig;
-use frontdesk_rpc::outbound::{OutboundClient, OutboundError, request_transcription};
 use frontdesk_rpc::{ApiError, with_deadline};
+use frontdesk_runtime::outbound::{OutboundClient, OutboundError, request_transcription};
 use std::sync::Arc;
 use std::time::Duration;
 

@@ -10,7 +10,7 @@ use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::webhooks::mailing_list::is_agreement_proven;
 use frontdesk_core::webhooks::{WebhookConfig, parse_webhook_url};
 use frontdesk_rpc::encode_hex;
-use frontdesk_rpc::outbound::OutboundError;
+use frontdesk_runtime::outbound::OutboundError;
 use md5::{Digest as _, Md5};
 use reqwest::{Method, RequestBuilder};
 use serde_json::json;

@@ -5,7 +5,7 @@ use crate::cards::shopify::ShopifyTokens;
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::webhooks::{WebhookConfig, WebhookUrlError, parse_webhook_url};
 use frontdesk_rpc::Clock;
-use frontdesk_rpc::outbound::{OutboundClient, OutboundError, read_answer};
+use frontdesk_runtime::outbound::{OutboundClient, OutboundError, read_answer};
 use frontdesk_store::desk::{DeskDatabase, UnreadableSecret};
 use reqwest::{Method, RequestBuilder, Response};
 use serde_json::Value;

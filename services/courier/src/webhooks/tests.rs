@@ -6,7 +6,7 @@ use crate::store::TestStore;
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::webhooks::{EncryptedWebhookKey, WebhookConfig};
 use frontdesk_rpc::SystemClock;
-use frontdesk_rpc::outbound::{OutboundClient, OutboundError};
+use frontdesk_runtime::outbound::{OutboundClient, OutboundError};
 use std::sync::Arc;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};

@@ -149,7 +149,7 @@ async fn post_to_room(call: Call, request: v1::PostToRoomRequest) -> Result<Room
         return Ok(room);
     }
     let last_seq = stored?;
-    frontdesk_telemetry::tasks::spawn("desk.room_push", async move {
+    frontdesk_runtime::tasks::spawn("desk.room_push", async move {
         tokio::time::sleep(PUSH_DELAY).await;
         for agent in addressees {
             if let Err(error) = push_if_unread(&call, agent, id, last_seq).await {

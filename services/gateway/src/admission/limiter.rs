@@ -7,7 +7,7 @@ use frontdesk_core::limits::{
     BusyRequester, Counting, HeldBudgets, LIMITS, LimitExceeded, RateBudgets, RecentActivity,
     RequestCounts, Requester, Resource,
 };
-use frontdesk_rpc::NetworkRange;
+use frontdesk_runtime::outbound::NetworkRange;
 use frontdesk_telemetry::metric_catalog;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};

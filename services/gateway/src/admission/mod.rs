@@ -22,14 +22,15 @@ mod tls_tests;
 use crate::deps::GatewayDeps;
 use crate::settings::GatewaySettings;
 use frontdesk_core::time::Timestamp;
+use frontdesk_runtime::Supervisor;
 use limiter::Limiter;
 use login_throttle::NetworkLoginThrottle;
 use overload::OverloadGuard;
 use route_list::RouteList;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 use tokio_util::sync::CancellationToken;
-use tokio_util::task::TaskTracker;
 
 pub(crate) struct AdmissionState {
     pub(crate) settings: GatewaySettings,
@@ -38,7 +39,7 @@ pub(crate) struct AdmissionState {
     pub(crate) overload: OverloadGuard,
     pub(crate) login_throttle: NetworkLoginThrottle,
     /// Owns all tasks of the gateway.
-    pub(crate) tasks: TaskTracker,
+    pub(crate) tasks: Supervisor,
     /// Cancelled when the gateway stops.
     pub(crate) stopping: CancellationToken,
     /// Set when a planned stop has begun.
@@ -47,14 +48,15 @@ pub(crate) struct AdmissionState {
 
 impl AdmissionState {
     pub(crate) fn new(settings: GatewaySettings, deps: GatewayDeps) -> Arc<Self> {
+        let tasks = Supervisor::with_grace(Duration::from_secs(settings.stop_grace_seconds));
         Arc::new(Self {
             limiter: Limiter::new(&settings),
             overload: OverloadGuard::new(settings.overload_delay_ms),
             login_throttle: NetworkLoginThrottle::default(),
             settings,
             deps,
-            tasks: TaskTracker::new(),
-            stopping: CancellationToken::new(),
+            stopping: tasks.stop_token(),
+            tasks,
             draining: AtomicBool::new(false),
         })
     }

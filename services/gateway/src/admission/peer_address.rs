@@ -5,7 +5,7 @@
 use axum::http::{HeaderMap, HeaderName};
 use frontdesk_core::limits::Requester;
 use frontdesk_core::principal::Principal;
-use frontdesk_rpc::NetworkRange;
+use frontdesk_runtime::outbound::NetworkRange;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");

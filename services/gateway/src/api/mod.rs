@@ -24,7 +24,7 @@ use crate::pages::PagesState;
 use axum::routing::any;
 use derive_more::Deref;
 use frontdesk_proto::api_methods::{ApiMethod, SchemaError, api_methods};
-use frontdesk_telemetry::tasks::spawn_tracked;
+use frontdesk_runtime::with_clone;
 use handlers::Handlers;
 use over_http::HttpMethods;
 use rule_counter::{RuleCounter, flush_rule_counts_regularly};
@@ -47,7 +47,8 @@ impl ApiState {
         let handlers = Handlers::for_methods(methods)?;
         let (rule_counter, site_teams) = Default::default();
         let api = Arc::new(Self { pages, methods, handlers, rule_counter, site_teams });
-        spawn_tracked(&api.tasks, "gateway.rule_counts", flush_rule_counts_regularly(api.clone()));
+        api.tasks
+            .spawn_isolated("gateway.rule_counts", with_clone(&api, flush_rule_counts_regularly));
         Ok(api)
     }
 }

@@ -10,7 +10,6 @@ use crate::identity::tokens::{ClientTokenError, VerifiedToken};
 use crate::live::connection::token_expiry_instant;
 use frontdesk_core::limits::Resource;
 use frontdesk_rpc::ApiError;
-use frontdesk_telemetry::tasks;
 use futures::stream::{self, BoxStream};
 use futures::{StreamExt as _, TryStreamExt as _};
 use std::sync::Arc;
@@ -63,7 +62,7 @@ impl StreamPermit {
         let expires_at = token_expiry_instant(self.token.expires_at, self.shared.now());
         let (mut end_sender, token_end) = oneshot::channel();
         // A task of its own frees the permit even if the client has stopped reading.
-        tasks::spawn_tracked(&self.shared.tasks.clone(), "gateway.api_stream", async move {
+        self.shared.tasks.clone().spawn("gateway.api_stream", async move {
             let revocation = tokio::select! {
                 revocation = timeout_at(expires_at, self.wait_for_revocation()) => revocation,
                 () = end_sender.closed() => return,

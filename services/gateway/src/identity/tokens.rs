@@ -297,8 +297,8 @@ fn decode_token_key(setting: &TokenKey) -> Option<LoadedTokenKey> {
             if secret.len() < MIN_SECRET_BYTES {
                 return None;
             }
-            let verifying_key = DecodingKey::from_secret(&secret);
-            (Algorithm::HS256, EncodingKey::from_secret(&secret), verifying_key)
+            let verifying_key = DecodingKey::from_secret(&secret).ok()?;
+            (Algorithm::HS256, EncodingKey::from_secret(&secret).ok()?, verifying_key)
         }
         TokenAlgorithm::EdDsa => {
             let public = STANDARD.decode(&setting.public_key).ok()?;

@@ -7,7 +7,7 @@ use crate::identity::IdentityState;
 use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::principal::Principal;
 use frontdesk_rpc::ApiError;
-use frontdesk_telemetry::tasks::CallGatherer;
+use frontdesk_runtime::CallGatherer;
 use std::sync::Arc;
 use std::time::Duration;
 

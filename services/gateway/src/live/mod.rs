@@ -24,7 +24,7 @@ use derive_more::Deref;
 use frames::outbox::Outbox;
 use frontdesk_core::ids::ConnectionId;
 use frontdesk_proto::client_errors::CloseCode;
-use frontdesk_telemetry::tasks::spawn_tracked;
+use frontdesk_runtime::with_clone;
 use open_connections::connection_table::ConnectionTable;
 use open_connections::revoked_sessions::watch_revoked_sessions;
 use std::sync::Arc;
@@ -67,11 +67,16 @@ impl LiveState {
         // Subscribe before the first connection, so that no event is missed.
         let deliveries = live.deps.bus.subscribe_as_gateway(live.deps.node_id.clone());
         let tasks = &live.tasks;
-        spawn_tracked(tasks, "gateway.dispatch", dispatch_bus_deliveries(live.clone(), deliveries));
-        spawn_tracked(tasks, "gateway.presence", forward_presence_changes(live.clone()));
-        spawn_tracked(tasks, "gateway.reattach_shards", reattach_moved_shards(live.clone()));
-        spawn_tracked(tasks, "gateway.profiles", sync_profiles_to_presence(live.clone()));
-        spawn_tracked(tasks, "gateway.revoked_sessions", watch_revoked_sessions(live.clone()));
+        // A new start of these two would not know which deliveries or moves it has missed.
+        tasks.spawn_vital("gateway.dispatch", dispatch_bus_deliveries(live.clone(), deliveries));
+        tasks.spawn_vital("gateway.reattach_shards", reattach_moved_shards(live.clone()));
+
+        tasks.spawn_restarting("gateway.presence", with_clone(&live, forward_presence_changes));
+        tasks.spawn_restarting("gateway.profiles", with_clone(&live, sync_profiles_to_presence));
+        tasks.spawn_restarting(
+            "gateway.revoked_sessions",
+            with_clone(&live, watch_revoked_sessions),
+        );
         live
     }
 

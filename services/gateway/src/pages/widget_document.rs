@@ -19,7 +19,6 @@ use frontdesk_core::rules::PublicInvitation;
 use frontdesk_core::site::widget::WidgetSettings;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{ApiError, SiteConfig};
-use frontdesk_telemetry::tasks;
 use parking_lot::Mutex;
 use serde::Serialize;
 use std::collections::HashMap;
@@ -130,7 +129,7 @@ fn report_origin(shared: &PagesState, site: &SiteId, origin: &PageOrigin) {
     }
     let (desk, site, origin) = (shared.deps.desk.clone(), site.clone(), origin.to_string());
     let now = shared.now();
-    tasks::spawn_tracked(&shared.tasks, "gateway.report_origin", async move {
+    shared.tasks.spawn("gateway.report_origin", async move {
         let call = desk.record_seen_origin(&site, &origin, now);
         if let Err(error) = with_deadline(CALL_DEADLINE, "desk", call).await {
             tracing::debug!(%site, %origin, %error, "failed to record the origin of a page");

@@ -13,7 +13,7 @@ use frontdesk_core::files::file_type;
 use frontdesk_proto::api_methods::api_methods;
 use frontdesk_proto::method::UnaryRequest;
 use frontdesk_proto::v1;
-use frontdesk_rpc::NetworkRange;
+use frontdesk_runtime::outbound::NetworkRange;
 use std::net::{IpAddr, Ipv4Addr};
 
 const MAX_NAME_BYTES: usize = 200;

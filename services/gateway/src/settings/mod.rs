@@ -8,8 +8,8 @@ mod oidc;
 pub use oidc::{OidcSettings, SiteAccessGrant};
 
 use frontdesk_core::limits::LimitSettings;
-use frontdesk_rpc::NetworkRange;
 use frontdesk_rpc::tls::TlsFiles;
+use frontdesk_runtime::outbound::NetworkRange;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::net::{Ipv4Addr, SocketAddr};

@@ -3,6 +3,7 @@
 use async_trait::async_trait;
 use frontdesk_core::cluster::steady_time::{ClockAdjustment, MAX_CLOCK_DRIFT, SteadyTime};
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_runtime::Job;
 use frontdesk_telemetry::metric_catalog;
 use parking_lot::RwLock;
 use std::sync::Arc;
@@ -81,12 +82,11 @@ impl Clock for SteadyClock {
 }
 
 impl SteadyClock {
-    /// Follows the system's clock until the task is aborted.
-    pub async fn follow_system_clock(self: Arc<Self>) {
-        loop {
+    pub fn follow_system_clock(self: Arc<Self>) -> Job {
+        Job::every("server.clock", COMPARISON_INTERVAL, move || {
             self.follow_reference(read_system_time());
-            tokio::time::sleep(COMPARISON_INTERVAL).await;
-        }
+            std::future::ready(())
+        })
     }
 
     pub(crate) fn time_since_epoch(&self) -> Duration {

@@ -20,8 +20,6 @@ mod format_gate;
 pub mod fuzzing;
 mod local_roles;
 mod metrics;
-mod network_range;
-pub mod outbound;
 mod placement;
 mod private_file;
 mod remote;
@@ -31,8 +29,8 @@ pub use api::*;
 pub use calls::{CallTraceLabels, MAX_MESSAGE_BYTES, answer_traced_call, send_traced_call};
 pub use clock::{Clock, SteadyClock, SystemClock};
 pub use cluster::{
-    ChannelPool, ClusterClient, ClusterSettings, ClusterTasks, ClusterView, ProcessClient,
-    VoterClient, VoterClocks, find_stuck_shard_task,
+    ChannelPool, ClusterClient, ClusterSettings, ClusterView, ProcessClient, VoterClient,
+    VoterClocks, find_stuck_shard_task,
 };
 pub use commands::RemoteSessions;
 pub use deadline::with_deadline;
@@ -43,7 +41,6 @@ pub use format_gate::{
 };
 pub use frontdesk_proto::ApiError;
 pub use local_roles::{GroupUpdateStreamFn, LocalRoles};
-pub use network_range::{InvalidNetworkRange, NetworkRange};
 pub use placement::{AcquireError, ShardHost, ShardOwnership, follow_placement};
 pub use private_file::write_file_durably;
 pub use remote::{RemoteConversationObserver, RemoteDesk, RemotePresence, RemoteQueueing};

@@ -22,4 +22,3 @@ mod sql_common;
 pub mod sqlite;
 #[cfg(any(test, feature = "conformance"))]
 mod test_server_folder;
-pub mod trusted_certificates;

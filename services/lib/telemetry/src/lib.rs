@@ -9,7 +9,6 @@ mod process_metrics;
 mod settings;
 pub mod slow_steps;
 mod start_period;
-pub mod tasks;
 pub mod threads;
 pub mod traces;
 

@@ -124,7 +124,8 @@ impl LogControl {
         let until = Instant::now() + duration;
         let inner = self.0.clone();
         // The task ends by itself, or the next change aborts it.
-        let restore_task = crate::tasks::spawn("logs.level", async move {
+        #[expect(clippy::disallowed_methods, reason = "the runtime is built on this crate")]
+        let restore_task = tokio::spawn(async move {
             tokio::time::sleep_until(until).await;
             inner.restore_if_expired();
         });

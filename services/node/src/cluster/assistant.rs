@@ -17,6 +17,6 @@ pub(super) async fn run_assistant(mut process: RoleProcess) -> Result<(), Cluste
     let listeners = process.serve_member(listener, &cluster, roles, DebugPages::default()).await?;
     process.wait_for_stop_signal().await;
     leave_cluster(&cluster, tasks).await;
-    listeners.stop_listeners().await;
+    listeners.stop().await;
     Ok(())
 }

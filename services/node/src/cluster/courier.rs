@@ -36,7 +36,7 @@ pub(super) async fn run_courier(mut process: RoleProcess) -> Result<(), ClusterR
     process.wait_for_stop_signal().await;
     member.hand_over_shards_and_leave(&process).await;
     courier.stop().await;
-    sessions_tasks.stop_tasks().await;
-    listeners.stop_listeners().await;
+    sessions_tasks.stop().await;
+    listeners.stop().await;
     Ok(())
 }

@@ -11,7 +11,7 @@ use frontdesk_desk::{
     VisitorDataService,
 };
 use frontdesk_rpc::{CourierCalls, LocalRoles, RemoteSessions};
-use frontdesk_telemetry::tasks;
+use frontdesk_runtime::tasks;
 use std::sync::Arc;
 
 pub(super) async fn run_desk(mut process: RoleProcess) -> Result<(), ClusterRoleError> {
@@ -47,7 +47,7 @@ pub(super) async fn run_desk(mut process: RoleProcess) -> Result<(), ClusterRole
     retention.abort();
     // From now on other processes use another desk.
     leave_cluster(&cluster, tasks).await;
-    sessions_tasks.stop_tasks().await;
-    listeners.stop_listeners().await;
+    sessions_tasks.stop().await;
+    listeners.stop().await;
     Ok(())
 }

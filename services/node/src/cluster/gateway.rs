@@ -17,7 +17,7 @@ use frontdesk_rpc::{
     ClusterClient, ClusterView, CourierCalls, LocalRoles, RemoteDesk, RemotePresence,
     RemoteQueueing, RemoteSessions,
 };
-use frontdesk_telemetry::tasks;
+use frontdesk_runtime::tasks;
 use futures::FutureExt as _;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -89,9 +89,9 @@ pub(super) async fn run_gateway(mut process: RoleProcess) -> Result<(), ClusterR
     gateway.stop().await;
     rejoin_counter.abort();
     leave_cluster(&cluster, tasks).await;
-    queueing_tasks.stop_tasks().await;
-    sessions_tasks.stop_tasks().await;
-    listeners.stop_listeners().await;
+    queueing_tasks.stop().await;
+    sessions_tasks.stop().await;
+    listeners.stop().await;
     Ok(())
 }
 

@@ -2,16 +2,15 @@
 
 use super::ClusterRoleError;
 use frontdesk_rpc::tls::{ServerStream, TlsIdentity};
-use frontdesk_telemetry::tasks;
+use frontdesk_runtime::Supervisor;
+use frontdesk_runtime::tasks;
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Semaphore, mpsc};
-use tokio::task::JoinHandle;
 use tokio_stream::wrappers::ReceiverStream;
-use tokio_util::sync::CancellationToken;
 use tonic::service::Routes;
 use tonic::transport::Server;
 
@@ -47,13 +46,14 @@ impl InternalListener {
         self.address
     }
 
-    /// Serves in a task. After `stop` the task finishes current calls and ends.
+    /// Serves in a task. At the stop, the task finishes current calls and ends.
     pub(super) fn serve_grpc_routes(
         self,
         routes: Routes,
         tls: Option<TlsIdentity>,
-        stop: CancellationToken,
-    ) -> JoinHandle<()> {
+        tasks: &Supervisor,
+    ) {
+        let stop = tasks.stop_token();
         let (stream_sender, incoming) = mpsc::channel(MAX_HANDSHAKES);
         let server = Server::builder()
             .http2_keepalive_interval(Some(KEEP_ALIVE_INTERVAL))
@@ -61,7 +61,7 @@ impl InternalListener {
             .initial_stream_window_size(FLOW_CONTROL_WINDOW_BYTES)
             .initial_connection_window_size(FLOW_CONTROL_WINDOW_BYTES)
             .add_routes(routes);
-        tasks::spawn("cluster.listener", async move {
+        tasks.spawn_vital("cluster.listener", async move {
             let shutdown = stop.clone().cancelled_owned();
             let serving =
                 server.serve_with_incoming_shutdown(ReceiverStream::new(incoming), shutdown);
@@ -72,10 +72,8 @@ impl InternalListener {
                 tracing::error!(
                     event = "cluster.listener_failed",
                     %error,
-                    "internal listener failed, other processes cannot reach this one: restart it"
-                );
-            }
-        })
+                    "internal listener failed, other processes cannot reach this one"
+); } });
     }
 }
 

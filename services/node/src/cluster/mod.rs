@@ -29,7 +29,6 @@ use frontdesk_presence::PresenceStartError;
 use frontdesk_rpc::tls::{TlsError, load_or_renew_local_certificates};
 use frontdesk_rpc::{ApiError, Clock as _, SystemClock};
 use frontdesk_sessions::SessionsStartError;
-use frontdesk_telemetry::{LogError, MetricsError};
 use futures::FutureExt as _;
 use std::path::Path;
 
@@ -62,13 +61,9 @@ impl ProcessRole {
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ClusterRoleError {
     #[error(transparent)]
-    Log(#[from] LogError),
-    #[error(transparent)]
-    Metrics(#[from] MetricsError),
+    Process(#[from] crate::process::ProcessStartError),
     #[error("{0}")]
     Settings(String),
-    #[error(transparent)]
-    Traces(#[from] frontdesk_telemetry::traces::TracesError),
     #[error(transparent)]
     AdminToken(#[from] crate::health_listener::AdminTokenTooShort),
     #[error("{0}")]
@@ -111,9 +106,9 @@ pub(crate) async fn run_cluster_role(
     role: ProcessRole,
     settings: FrontdeskSettings,
 ) -> Result<(), ClusterRoleError> {
-    let mut process = role_process::RoleProcess::initialize_process(role, settings)?;
+    let process = role_process::RoleProcess::initialize_process(role, settings)?;
     check_format_with_voters(&process.channels, &process.settings.cluster).await?;
-    let traces = process.traces.take();
+    let process_tasks = process.server.tasks.clone();
     let running_role = match role {
         ProcessRole::Gateway => gateway::run_gateway(process).boxed_local(),
         ProcessRole::Sessions => sessions::run_sessions(process).boxed_local(),
@@ -128,9 +123,6 @@ pub(crate) async fn run_cluster_role(
         result = running_role => result,
         error = format_check::wait_until_too_old() => Err(error.into()),
     };
-    // Stopped last, so that traces of the shutdown are sent too.
-    if let Some(traces) = traces {
-        traces.stop().await;
-    }
+    process_tasks.stop().await;
     result
 }

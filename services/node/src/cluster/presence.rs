@@ -9,7 +9,7 @@ use crate::health_listener::DebugPages;
 use crate::private_folder::create_private_folder;
 use frontdesk_presence::{GrpcTransport, PresenceGroup, PresenceService, PresenceSettings};
 use frontdesk_rpc::{LocalRoles, VoterClocks, VoterId};
-use frontdesk_telemetry::tasks;
+use frontdesk_runtime::Supervisor;
 use futures::FutureExt as _;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -91,7 +91,8 @@ async fn run_voter(
             DebugPages::default().with_raft_page(presence.presence_group()),
         )
         .await?;
-    let clock_task = tasks::spawn("cluster.clock", voter_clocks.follow_voter_clocks());
+    let clock_task = Supervisor::new();
+    clock_task.spawn_job(voter_clocks.into_job());
     tracing::info!(voter, "presence started");
     let channels = process.channels.clone();
     let new_id = tokio::select! {
@@ -105,8 +106,8 @@ async fn run_voter(
             "failed to transfer Raft leadership, stopping anyway"
         );
     }
-    clock_task.abort();
-    listeners.stop_listeners().await;
+    clock_task.stop().await;
+    listeners.stop().await;
     presence.shutdown().await;
     Ok(new_id)
 }

@@ -6,17 +6,18 @@ use super::role_process::{RoleProcess, hand_over_shards, leave_cluster};
 use crate::health_listener::DebugPages;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_rpc::{
-    ClusterClient, ClusterTasks, LocalRoles, RemoteDesk, RemotePresence, RemoteQueueing,
-    RemoteSessions, ShardHost, ShardOwnership, follow_placement,
+    ClusterClient, LocalRoles, RemoteDesk, RemotePresence, RemoteQueueing, RemoteSessions,
+    ShardHost, ShardOwnership, follow_placement,
 };
-use frontdesk_telemetry::tasks;
+use frontdesk_runtime::Supervisor;
+use frontdesk_runtime::tasks;
 use std::sync::Arc;
 use tokio::task::JoinHandle;
 
 /// The connection to the cluster, and the task that acquires and releases this process's shards.
 pub(super) struct ClusterMembership {
     cluster: Arc<ClusterClient>,
-    tasks: ClusterTasks,
+    tasks: Supervisor,
     placement_task: JoinHandle<()>,
 }
 
@@ -24,7 +25,7 @@ impl ClusterMembership {
     pub(super) fn start_following_placement(
         role: NodeRole,
         cluster: Arc<ClusterClient>,
-        tasks: ClusterTasks,
+        tasks: Supervisor,
         host: Arc<dyn ShardHost>,
     ) -> Self {
         let placement_loop = follow_placement(cluster.clone(), role, host);
@@ -61,8 +62,8 @@ pub(super) async fn run_queueing(mut process: RoleProcess) -> Result<(), Cluster
     process.wait_for_stop_signal().await;
     member.hand_over_shards_and_leave(&process).await;
     queueing_tasks.stop().await;
-    sessions_tasks.stop_tasks().await;
-    listeners.stop_listeners().await;
+    sessions_tasks.stop().await;
+    listeners.stop().await;
     Ok(())
 }
 
@@ -91,8 +92,8 @@ pub(super) async fn run_routing(mut process: RoleProcess) -> Result<(), ClusterR
     process.wait_for_stop_signal().await;
     member.hand_over_shards_and_leave(&process).await;
     routing_tasks.stop().await;
-    queueing_tasks.stop_tasks().await;
-    sessions_tasks.stop_tasks().await;
-    listeners.stop_listeners().await;
+    queueing_tasks.stop().await;
+    sessions_tasks.stop().await;
+    listeners.stop().await;
     Ok(())
 }

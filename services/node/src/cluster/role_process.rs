@@ -9,22 +9,18 @@ use super::{ClusterRoleError, ProcessRole};
 use crate::health_listener::{
     self, AdminToken, DebugPages, GatewayInspectorCell, HealthListenerState,
 };
+use crate::process::ServerProcess;
 use crate::settings::FrontdeskSettings;
 use frontdesk_bus::FallbackBus;
 use frontdesk_core::presence::{NodeRole, build_node_id};
 use frontdesk_gateway::ReadinessCheck;
-use frontdesk_rpc::tls::{TlsError, TlsIdentity, TlsReloadTask};
-use frontdesk_rpc::{ChannelPool, ClusterClient, ClusterSettings, ClusterTasks, LocalRoles};
-use frontdesk_telemetry::traces::{ProcessIdentity, SpanExporterTask, init_traces};
-use frontdesk_telemetry::{LogControl, MetricsHandle};
+use frontdesk_rpc::tls::{TlsError, TlsIdentity};
+use frontdesk_rpc::{ChannelPool, ClusterClient, ClusterSettings, LocalRoles};
+use frontdesk_runtime::Supervisor;
+use frontdesk_telemetry::traces::ProcessIdentity;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::signal::unix::{Signal, SignalKind, signal};
-use tokio::task::JoinHandle;
-use tokio_util::sync::CancellationToken;
 
-/// Interval at which recorded metrics are merged.
-const METRICS_UPKEEP_INTERVAL: Duration = Duration::from_secs(5);
 /// How long a stop waits for calls from other processes.
 const LISTENER_STOP_TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -32,21 +28,16 @@ const LISTENER_STOP_TIMEOUT: Duration = Duration::from_secs(3);
 pub(super) struct RoleProcess {
     role: ProcessRole,
     pub(super) settings: FrontdeskSettings,
-    metrics: MetricsHandle,
+    pub(super) server: ServerProcess,
     /// Set on a gateway once it runs.
     pub(super) gateway_inspector: GatewayInspectorCell,
     /// Set on processes that publish to gateways.
     pub(super) publishing_bus: Option<Arc<FallbackBus>>,
-    logs: LogControl,
     admin_token: AdminToken,
     pub(super) channels: Arc<ChannelPool>,
-    /// Must be stopped last.
-    pub(super) traces: Option<SpanExporterTask>,
     tls: Option<TlsIdentity>,
     /// Reloads changed certificates while the process runs.
-    _tls_reload: Option<TlsReloadTask>,
-    interrupt: Signal,
-    terminate: Signal,
+    _tls_reload: Option<Supervisor>,
 }
 
 impl RoleProcess {
@@ -55,10 +46,7 @@ impl RoleProcess {
         role: ProcessRole,
         settings: FrontdeskSettings,
     ) -> Result<Self, ClusterRoleError> {
-        let logs = frontdesk_telemetry::init_logs(&settings.log)?;
         frontdesk_telemetry::begin_start_period();
-        let metrics = frontdesk_telemetry::init_metrics()?;
-        frontdesk_telemetry::tasks::install_panic_logger();
         let admin_token = AdminToken::new(&settings.telemetry.admin_token)?;
         if settings.cluster.name.is_empty() {
             return Err(ClusterRoleError::Settings("this process has no name: add --name".into()));
@@ -70,9 +58,8 @@ impl RoleProcess {
         }
         let identity =
             ProcessIdentity { role: role.to_string(), instance: settings.cluster.name.clone() };
-        let traces = init_traces(&settings.telemetry.traces, &identity)?;
-        let interrupt = signal(SignalKind::interrupt())?;
-        let terminate = signal(SignalKind::terminate())?;
+        let server = ServerProcess::start(&settings, &identity)?;
+
         let tls = load_cluster_tls(&settings.cluster)?;
         if tls.is_none() {
             tracing::warn!(
@@ -85,17 +72,13 @@ impl RoleProcess {
         Ok(Self {
             role,
             settings,
-            metrics,
+            server,
             gateway_inspector: GatewayInspectorCell::default(),
             publishing_bus: None,
-            logs,
             admin_token,
-            traces,
             channels,
             tls,
             _tls_reload,
-            interrupt,
-            terminate,
         })
     }
 
@@ -111,7 +94,7 @@ impl RoleProcess {
         &self,
         listener: &InternalListener,
         roles: Vec<NodeRole>,
-    ) -> Result<(Arc<ClusterClient>, ClusterTasks), ClusterRoleError> {
+    ) -> Result<(Arc<ClusterClient>, Supervisor), ClusterRoleError> {
         let section = &self.settings.cluster;
         let settings = ClusterSettings {
             node: build_node_id(&section.name, rand::random())?,
@@ -142,26 +125,22 @@ impl RoleProcess {
         roles: LocalRoles,
         readiness: ReadinessCheck,
         debug: DebugPages,
-    ) -> Result<RunningListeners, ClusterRoleError> {
-        let stop = CancellationToken::new();
-        let health = match self.settings.cluster.health_listen {
-            Some(address) => {
-                let state = HealthListenerState {
-                    metrics: self.metrics.clone(),
-                    readiness,
-                    logs: self.logs.clone(),
-                    admin_token: self.admin_token.clone(),
-                    debug,
-                };
-                let serving =
-                    health_listener::serve_health_listener(address, state, stop.clone()).await;
-                Some(serving.map_err(|source| ClusterRoleError::Listen { address, source })?.1)
-            }
-            None => None,
-        };
-        let server =
-            listener.serve_grpc_routes(roles.into_routes(), self.tls.clone(), stop.clone());
-        Ok(RunningListeners { stop, internal_listener: server, health_listener: health })
+    ) -> Result<Supervisor, ClusterRoleError> {
+        let tasks = Supervisor::with_grace(LISTENER_STOP_TIMEOUT);
+        if let Some(address) = self.settings.cluster.health_listen {
+            let state = HealthListenerState {
+                metrics: self.server.metrics.clone(),
+                readiness,
+                logs: self.server.logs.clone(),
+                admin_token: self.admin_token.clone(),
+                debug,
+            };
+            let serving = health_listener::serve_health_listener(address, state, &tasks).await;
+            serving.map_err(|source| ClusterRoleError::Listen { address, source })?;
+        }
+
+        listener.serve_grpc_routes(roles.into_routes(), self.tls.clone(), &tasks);
+        Ok(tasks)
     }
 
     /// The same for a role that is ready as soon as it has joined the cluster.
@@ -171,7 +150,7 @@ impl RoleProcess {
         cluster: &Arc<ClusterClient>,
         roles: LocalRoles,
         pages: DebugPages,
-    ) -> Result<RunningListeners, ClusterRoleError> {
+    ) -> Result<Supervisor, ClusterRoleError> {
         let roles = roles.add_process(Arc::new(self.build_process_info_service()));
         let pages = pages.with_placement_page(cluster);
         let readiness = cluster_joined_readiness_check(cluster);
@@ -180,18 +159,7 @@ impl RoleProcess {
 
     /// Waits for SIGINT or SIGTERM.
     pub(super) async fn wait_for_stop_signal(&mut self) {
-        let mut metrics_upkeep = tokio::time::interval(METRICS_UPKEEP_INTERVAL);
-        loop {
-            tokio::select! {
-                _ = metrics_upkeep.tick() => {
-                    self.metrics.drain_histogram_samples();
-                    crate::allocator::return_freed_memory();
-                }
-                _ = self.interrupt.recv() => break,
-                _ = self.terminate.recv() => break,
-            }
-        }
-        tracing::info!("received a stop signal, shutting down");
+        self.server.wait_for_stop_signal().await;
     }
 
     /// How long a stop waits for other processes to take over.
@@ -211,28 +179,8 @@ pub(crate) fn load_cluster_tls(
     TlsIdentity::load_certificates(files).map(Some)
 }
 
-/// The running listeners.
-pub(super) struct RunningListeners {
-    stop: CancellationToken,
-    internal_listener: JoinHandle<()>,
-    health_listener: Option<JoinHandle<()>>,
-}
-
-impl RunningListeners {
-    /// Refuses new calls, and waits up to `LISTENER_STOP_TIMEOUT` for current ones.
-    pub(super) async fn stop_listeners(self) {
-        self.stop.cancel();
-        let tasks = [Some(self.internal_listener), self.health_listener];
-        for task in tasks.into_iter().flatten() {
-            if tokio::time::timeout(LISTENER_STOP_TIMEOUT, task).await.is_err() {
-                tracing::debug!("stopped a listener before all calls had ended");
-            }
-        }
-    }
-}
-
 /// Leaves the cluster. If this fails, the group notices the missing heartbeats.
-pub(super) async fn leave_cluster(cluster: &ClusterClient, tasks: ClusterTasks) {
+pub(super) async fn leave_cluster(cluster: &ClusterClient, tasks: Supervisor) {
     if let Err(error) = cluster.leave_cluster().await {
         tracing::warn!(
             event = "cluster.leave_failed",
@@ -240,7 +188,7 @@ pub(super) async fn leave_cluster(cluster: &ClusterClient, tasks: ClusterTasks) 
             "failed to leave the cluster, it removes this process after a timeout"
         );
     }
-    tasks.stop_tasks().await;
+    tasks.stop().await;
 }
 
 /// Hands this process's shards over before it stops.

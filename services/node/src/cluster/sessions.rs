@@ -9,9 +9,9 @@ use frontdesk_core::presence::NodeRole;
 use frontdesk_rpc::{
     ClusterClient, LocalRoles, RemoteConversationObserver, RemoteDesk, follow_placement,
 };
+use frontdesk_runtime::tasks;
 use frontdesk_sessions::{SessionsDeps, SessionsService};
 use frontdesk_store::postgres::PostgresJournal;
-use frontdesk_telemetry::tasks;
 use futures::FutureExt as _;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -77,7 +77,7 @@ pub(super) async fn run_sessions(mut process: RoleProcess) -> Result<(), Cluster
     gateway_cleanup.abort();
     sessions.stop().await;
     leave_cluster(&cluster, tasks).await;
-    listeners.stop_listeners().await;
+    listeners.stop().await;
     journal.close().await;
     Ok(())
 }

@@ -13,9 +13,10 @@ use crate::private_folder::create_private_folder;
 use frontdesk_core::presence::{FoundingProgress, FoundingStep, next_founding_step};
 use frontdesk_presence::{FounderSettings, has_raft_log};
 use frontdesk_rpc::{
-    ChannelPool, ClusterClient, ClusterSettings, ClusterTasks, LocalRoles, ProcessCalls as _,
-    Voter as _, VoterClient, VoterId, VoterStatus, write_file_durably,
+    ChannelPool, ClusterClient, ClusterSettings, LocalRoles, ProcessCalls as _, Voter as _,
+    VoterClient, VoterId, VoterStatus, write_file_durably,
 };
+use frontdesk_runtime::Supervisor;
 use futures::FutureExt as _;
 use futures::future::join_all;
 use std::path::Path;
@@ -78,7 +79,7 @@ pub(super) async fn determine_voter_identity(
         found = lookup.resolve_voter_identity(own_founder_entry, &address) => Some(found),
         () = process.wait_for_stop_signal() => None,
     };
-    listeners.stop_listeners().await;
+    listeners.stop().await;
     outcome.transpose()
 }
 
@@ -128,7 +129,7 @@ struct VoterIdentityLookup<'f> {
     folder: &'f Path,
     own_state: watch::Sender<FoundingProgress>,
     cluster: Arc<ClusterClient>,
-    tasks: ClusterTasks,
+    tasks: Supervisor,
 }
 
 impl<'f> VoterIdentityLookup<'f> {
@@ -168,7 +169,7 @@ impl<'f> VoterIdentityLookup<'f> {
                 VoterIdentity { voter_id: assigned_id, founders: Vec::new() }
             }
         };
-        self.tasks.stop_tasks().await;
+        self.tasks.stop().await;
         Ok(identity)
     }
 

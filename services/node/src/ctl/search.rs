@@ -80,7 +80,8 @@ fn hit_row(hit: &SearchHit, zone: &TimeZone) -> Vec<String> {
     let conversation = hit.conversation.clone().unwrap_or_default();
     let started_at =
         conversation.started_at.and_then(|at| jiff::Timestamp::from_second(at.seconds).ok());
-    let format_time = |at: jiff::Timestamp| at.to_zoned(zone.clone()).strftime("%F %R").to_string();
+    let format_time =
+        |at: jiff::Timestamp| at.to_zoned_datetime(zone.clone()).strftime("%F %R").to_string();
     let excerpt = hit.excerpt.iter().flat_map(|part| part.text.chars()).take(MAX_EXCERPT_CHARS);
     let excerpt: String = excerpt.map(|c| if c.is_whitespace() { ' ' } else { c }).collect();
     vec![

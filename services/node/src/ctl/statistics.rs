@@ -66,7 +66,7 @@ pub(super) fn parse_date_time_or_age(
     } else if let Ok(date) = text.parse::<Date>()
         && text.len() == 10
     {
-        date.to_zoned(zone.clone()).ok().map(|begin| begin.timestamp())
+        date.to_zoned_datetime(zone.clone()).ok().map(|begin| begin.timestamp())
     } else {
         text.parse::<jiff::Timestamp>().ok()
     };

@@ -18,14 +18,12 @@ use axum::response::IntoResponse;
 use axum::routing::get;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_gateway::ReadinessCheck;
+use frontdesk_runtime::{Supervisor, supervision};
 use frontdesk_store::journal::Journal;
-use frontdesk_telemetry::tasks;
 use frontdesk_telemetry::{LogControl, MetricsHandle};
 use std::net::SocketAddr;
 use std::time::Duration;
 use tokio::net::TcpListener;
-use tokio::task::JoinHandle;
-use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
 /// Limit for a readiness check.
@@ -42,16 +40,18 @@ pub(crate) struct HealthListenerState {
     pub(crate) debug: DebugPages,
 }
 
-/// Serves in a task that ends with `stop`. Also returns the address with its real port.
+/// Serves in a task that belongs to `tasks`. Returns the address with its real port.
 pub(crate) async fn serve_health_listener(
     address: SocketAddr,
     state: HealthListenerState,
-    stop: CancellationToken,
-) -> Result<(SocketAddr, JoinHandle<()>), std::io::Error> {
+    tasks: &Supervisor,
+) -> Result<SocketAddr, std::io::Error> {
     let listener = TcpListener::bind(address).await?;
     let router = build_health_router(state);
     let address = listener.local_addr()?;
-    let task = tasks::spawn("health.listener", async move {
+
+    let stop = tasks.stop_token();
+    tasks.spawn_vital("health.listener", async move {
         let served = axum::serve(listener, router).with_graceful_shutdown(stop.cancelled_owned());
         if let Err(error) = served.await {
             tracing::error!(
@@ -61,7 +61,7 @@ pub(crate) async fn serve_health_listener(
             );
         }
     });
-    Ok((address, task))
+    Ok(address)
 }
 
 fn build_health_router(state: HealthListenerState) -> Router {
@@ -77,13 +77,15 @@ fn build_health_router(state: HealthListenerState) -> Router {
         .route("/debug", get(debug::list_debug_pages))
         .route("/debug/", get(debug::list_debug_pages))
         .route("/debug/style.css", get(debug::serve_style_sheet))
-        .route("/debug/{page}", get(debug::show_debug_page))
-        .route_layer(token_check);
+        .route("/debug/{page}", get(debug::show_debug_page));
+    #[cfg(debug_assertions)]
+    let guarded = guarded.route("/admin/panic/{task}", axum::routing::post(inject_panic));
+
     Router::new()
         .route("/livez", get(|| async { answer_liveness_request() }))
         .route("/readyz", get(answer_readiness_request))
         .route("/metrics", get(serve_metrics))
-        .merge(guarded)
+        .merge(guarded.route_layer(token_check))
         .layer(from_fn(security_headers::add_security_headers))
         .with_state(state)
 }
@@ -104,6 +106,9 @@ async fn serve_metrics(State(state): State<HealthListenerState>) -> Result<Strin
 
 /// A process with a stuck task has left the cluster, and only a restart brings it back.
 fn answer_liveness_request() -> (StatusCode, &'static str) {
+    if supervision::find_fatal_failure().is_some() {
+        return (StatusCode::SERVICE_UNAVAILABLE, "a vital task has failed\n");
+    }
     match frontdesk_rpc::find_stuck_shard_task() {
         Some(_) => (StatusCode::SERVICE_UNAVAILABLE, "a shard's task is stuck\n"),
         None => (StatusCode::OK, "ok\n"),
@@ -111,8 +116,17 @@ fn answer_liveness_request() -> (StatusCode, &'static str) {
 }
 
 async fn answer_readiness_request(State(state): State<HealthListenerState>) -> impl IntoResponse {
-    match (state.readiness)().await {
+    match supervision::check_tasks_are_running().and((state.readiness)().await) {
         Ok(()) => (StatusCode::OK, "ready\n".to_owned()),
         Err(missing) => (StatusCode::SERVICE_UNAVAILABLE, format!("{missing}\n")),
+    }
+}
+
+/// For the tests of supervision. Optimised builds do not have this route.
+#[cfg(debug_assertions)]
+async fn inject_panic(task: axum::extract::Path<String>) -> StatusCode {
+    match supervision::inject_panic(&task) {
+        0 => StatusCode::NOT_FOUND,
+        _ => StatusCode::ACCEPTED,
     }
 }

@@ -5,7 +5,7 @@ use super::cluster_files::ClusterFiles;
 use super::layout::{ClusterLayout, PlannedProcess};
 use super::process_list::{NetworkNamespace, ProcessList, ProcessListEntry};
 use crate::ctl::request_health_listener;
-use frontdesk_telemetry::tasks;
+use frontdesk_runtime::tasks;
 use rustix::process::{Pid, Signal, kill_process};
 use std::fs::OpenOptions;
 use std::net::SocketAddr;

@@ -1,10 +1,12 @@
 //! Gets and renews the certificate of `frontdesk serve` by ACME (RFC 8555), with the challenge on
 //! port 443. A failure never stops the server: it keeps the certificate that it has.
 
+use super::acme_challenge::build_challenge;
+use super::acme_http::AcmeHttpClient;
 use super::serve::ServeSettings;
 use crate::ctl::now;
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_rpc::tls::{AcmeChallenge, TlsError, TlsFiles, TlsIdentity, read_validities_in_file};
+use frontdesk_rpc::tls::{TlsError, TlsFiles, TlsIdentity, read_validities_in_file};
 use frontdesk_rpc::{encode_hex, hash_secret, write_file_durably};
 use frontdesk_telemetry::metric_catalog;
 use instant_acme::{
@@ -67,7 +69,7 @@ impl AcmeClient {
     pub(super) async fn renew_if_due(&mut self, tls: &TlsIdentity) -> Duration {
         if self.time_until_renewal().is_zero() {
             let renewed = tokio::time::timeout(ORDER_DEADLINE, self.renew(tls)).await;
-            tls.set_acme_challenge(None);
+            tls.set_challenge(None);
             if let Err(error) = renewed.unwrap_or(Err(Error::Timeout(None).into())) {
                 let pause = self.retry_pause.mul_f64(rand::random_range(1.0..1.2));
                 self.retry_pause = LONGEST_PAUSE.min(self.retry_pause * 2);
@@ -113,7 +115,7 @@ impl AcmeClient {
     async fn load_or_create_account(&self, file: &Path) -> Result<Account, RenewalError> {
         let ServeSettings { acme_directory, acme_email, acme_ca_file, .. } = &self.settings;
         let builder =
-            acme_ca_file.as_ref().map_or_else(Account::builder, Account::builder_with_root)?;
+            Account::builder_with_http(Box::new(AcmeHttpClient::new(acme_ca_file.as_deref())?));
         let stored = fs::read_to_string(file).unwrap_or_default();
         if let Ok(credentials) = serde_json::from_str(&stored) {
             // On a full disk this fails before the authority issues one of its few certificates.
@@ -144,8 +146,8 @@ impl AcmeClient {
             let mut challenge = authorization
                 .challenge(ChallengeType::TlsAlpn01)
                 .ok_or(Error::Unsupported("tls-alpn-01"))?;
-            let proof = AcmeChallenge::new(domain, challenge.key_authorization().digest().as_ref());
-            tls.set_acme_challenge(Some(proof.map_err(Error::Other)?));
+            let proof = build_challenge(domain, challenge.key_authorization().digest().as_ref());
+            tls.set_challenge(Some(proof.map_err(Error::Other)?));
             challenge.set_ready().await?;
         }
         if order.poll_ready(&polling).await? != OrderStatus::Ready {

@@ -9,7 +9,8 @@ use crate::demo_accounts::prepare_demo_accounts;
 use crate::keys;
 use crate::settings::FrontdeskSettings;
 use frontdesk_gateway::DemoSettings;
-use frontdesk_rpc::{NetworkRange, encode_hex};
+use frontdesk_rpc::encode_hex;
+use frontdesk_runtime::outbound::NetworkRange;
 use std::sync::Arc;
 
 /// Runs until SIGINT or SIGTERM.

@@ -2,6 +2,8 @@
 //! The role crates are the same as in a cluster; this module only connects them.
 
 pub(crate) mod acme;
+mod acme_challenge;
+mod acme_http;
 pub(crate) mod dev;
 mod observer_relay;
 mod sample_questions;
@@ -18,6 +20,7 @@ use crate::health_listener::{
 };
 use crate::keys;
 use crate::private_folder::create_private_folder;
+use crate::process::ServerProcess;
 use crate::scheduled_backups::BackupSchedule;
 use crate::settings::FrontdeskSettings;
 use frontdesk_assistant::AssistantService;
@@ -35,33 +38,25 @@ use frontdesk_gateway::{
 use frontdesk_presence::{LocalRouter, PresenceService, PresenceSettings, PresenceStartError};
 use frontdesk_queueing::QueueingService;
 use frontdesk_rpc::{ApiError, ConversationObserver, Routing, ShardOwnership, SteadyClock};
+use frontdesk_runtime::Supervisor;
+use frontdesk_runtime::tasks;
 use frontdesk_sessions::{SessionsDeps, SessionsService, SessionsStartError};
 use frontdesk_store::attachments::{AttachmentStore, LocalAttachments};
 use frontdesk_store::desk::DeskDatabase;
 use frontdesk_store::sqlite::backup::BackupError;
 use frontdesk_store::sqlite::{DataFolder, SqliteJournal, SqliteOpenError};
-use frontdesk_telemetry::traces::{ProcessIdentity, SpanExporterTask, TracesError, init_traces};
-use frontdesk_telemetry::{LogControl, LogError, MetricsError, MetricsHandle, tasks};
+use frontdesk_telemetry::traces::ProcessIdentity;
 use futures::FutureExt as _;
 use observer_relay::ObserverRelay;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Duration;
-use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::task::JoinHandle;
-use tokio_util::sync::{CancellationToken, DropGuard};
-use tracing::info;
-
-/// Interval at which recorded metrics are merged.
-const METRICS_UPKEEP_INTERVAL: Duration = Duration::from_secs(5);
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum SingleServerError {
     #[error(transparent)]
-    Log(#[from] LogError),
-    #[error(transparent)]
-    Metrics(#[from] MetricsError),
+    Process(#[from] crate::process::ProcessStartError),
     #[error(transparent)]
     Open(#[from] SqliteOpenError),
     #[error(
@@ -90,8 +85,6 @@ pub(crate) enum SingleServerError {
     #[error(transparent)]
     Id(#[from] InvalidId),
     #[error(transparent)]
-    Traces(#[from] TracesError),
-    #[error(transparent)]
     AdminToken(#[from] AdminTokenTooShort),
     #[error("cannot print the addresses and accounts: {0}")]
     Announce(#[from] serde_json::Error),
@@ -119,24 +112,19 @@ struct RunningRoles {
     visitor_data: Arc<VisitorDataService>,
     retention: JoinHandle<()>,
     file_sweep: JoinHandle<()>,
-    backups: JoinHandle<()>,
+    backups: Supervisor,
     queueing: Arc<QueueingService>,
-    queueing_tasks: frontdesk_queueing::RunningQueueing,
+    queueing_tasks: Supervisor,
     routing: Arc<dyn Routing>,
-    routing_tasks: frontdesk_routing::RunningRouting,
+    routing_tasks: Supervisor,
     courier: RunningCourier,
     assistant: Arc<AssistantService>,
 }
 
 /// A process whose roles run. Clients can connect after `listen`.
 struct SingleServer {
-    logs: LogControl,
-    metrics: MetricsHandle,
-    traces: Option<SpanExporterTask>,
-    interrupt: Signal,
-    terminate: Signal,
+    process: ServerProcess,
     storage: EmbeddedStorage,
-    clock_task: JoinHandle<()>,
     node: NodeId,
     roles: RunningRoles,
 }
@@ -144,25 +132,19 @@ struct SingleServer {
 struct Listeners {
     gateway: frontdesk_gateway::RunningGateway,
     health_address: SocketAddr,
-    health_guard: DropGuard,
 }
 
 impl SingleServer {
     async fn start(command: &str, settings: &FrontdeskSettings) -> Result<Self, SingleServerError> {
-        let logs = frontdesk_telemetry::init_logs(&settings.log)?;
-        let metrics = frontdesk_telemetry::init_metrics()?;
-        frontdesk_telemetry::tasks::install_panic_logger();
         let identity = ProcessIdentity { role: command.into(), instance: command.into() };
-        let traces = init_traces(&settings.telemetry.traces, &identity)?;
-        let interrupt = signal(SignalKind::interrupt())?;
-        let terminate = signal(SignalKind::terminate())?;
+        let process = ServerProcess::start(settings, &identity)?;
 
         let storage = open_storage(settings).await?;
-        let clock_task = tasks::spawn("server.clock", storage.clock.clone().follow_system_clock());
+        process.tasks.spawn_job(storage.clock.clone().follow_system_clock());
         // One name for both commands, because the Raft log remembers it.
         let node = build_node_id("server", rand::random())?;
         let roles = start_roles(settings, &storage, &node).await?;
-        Ok(Self { logs, metrics, traces, interrupt, terminate, storage, clock_task, node, roles })
+        Ok(Self { process, storage, node, roles })
     }
 
     async fn listen(
@@ -180,39 +162,28 @@ impl SingleServer {
         let gateway =
             Gateway::start(gateway_settings, build_gateway_deps(storage, roles, node)).await?;
         let state = HealthListenerState {
-            metrics: self.metrics.clone(),
+            metrics: self.process.metrics.clone(),
             readiness: journal_readiness_check(storage.journal.clone()),
-            logs: self.logs.clone(),
+            logs: self.process.logs.clone(),
             admin_token: AdminToken::new(&settings.telemetry.admin_token)?,
             debug: build_debug_pages(storage, roles, &gateway),
         };
         let health_listen = health_listen.or(settings.cluster.health_listen);
-        let (health_address, health_guard) = start_health_listener(health_listen, state).await?;
-        Ok(Listeners { gateway, health_address, health_guard })
+        // A free loopback port by default, so that several servers can run side by side.
+        let address = health_listen.unwrap_or(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)));
+        let health_address =
+            health_listener::serve_health_listener(address, state, &self.process.tasks).await?;
+        Ok(Listeners { gateway, health_address })
     }
 
     async fn run_until_stop_signal(mut self, settings: &FrontdeskSettings, listeners: Listeners) {
         let _keys =
             keys::reload_keys_on_change(listeners.gateway.token_keyring(), &settings.gateway);
-        let mut metrics_upkeep = tokio::time::interval(METRICS_UPKEEP_INTERVAL);
-        loop {
-            tokio::select! {
-                _ = metrics_upkeep.tick() => {
-                    self.metrics.drain_histogram_samples();
-                    crate::allocator::return_freed_memory();
-                }
-                _ = self.interrupt.recv() => break,
-                _ = self.terminate.recv() => break,
-            }
-        }
-        info!("received a stop signal, shutting down");
+        self.process.wait_for_stop_signal().await;
+
         stop_roles_and_storage(listeners.gateway, self.roles, self.storage).await;
-        self.clock_task.abort();
-        if let Some(traces) = self.traces {
-            traces.stop().await;
-        }
-        // Dropped last, so that the health listener answers until the end.
-        drop(listeners.health_guard);
+        // Stopped last, so that the health listener answers until the end.
+        self.process.tasks.stop().await;
     }
 }
 
@@ -233,19 +204,6 @@ fn build_debug_pages(
         .with_bus_page(&bus)
 }
 
-/// Starts the health listener, by default on a free loopback port so that several servers can run
-/// side by side. It stops when the guard is dropped.
-async fn start_health_listener(
-    address: Option<SocketAddr>,
-    state: HealthListenerState,
-) -> Result<(SocketAddr, DropGuard), SingleServerError> {
-    let address = address.unwrap_or(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)));
-    let stop = CancellationToken::new();
-    // The task ends when the guard is dropped.
-    let (address, _) = health_listener::serve_health_listener(address, state, stop.clone()).await?;
-    Ok((address, stop.drop_guard()))
-}
-
 /// Stops in this order: new clients, new work, current work, storage.
 async fn stop_roles_and_storage(
     gateway: frontdesk_gateway::RunningGateway,
@@ -256,7 +214,7 @@ async fn stop_roles_and_storage(
     // Unfinished work is safe to repeat.
     roles.retention.abort();
     roles.file_sweep.abort();
-    roles.backups.abort();
+    roles.backups.stop().await;
     roles.courier.stop().await;
     roles.relay.expect_observers_to_stop();
     roles.routing_tasks.stop().await;
@@ -371,13 +329,15 @@ async fn start_roles(
         &visitor_data,
     )?;
     let schedule = BackupSchedule {
+        target: backup_target,
         settings: settings.backup.clone(),
         data: settings.data.clone(),
         database: storage.desk_store.clone(),
         clock: storage.clock.clone(),
     };
-    let expiry = upgrade_backup::expire_upgrade_backups(settings.data.clone());
-    let backups = futures::future::join(schedule.run_backups(backup_target), expiry).map(drop);
+    let backups = Supervisor::new();
+    backups.spawn_job(upgrade_backup::expiry_job(settings.data.clone()));
+    backups.spawn_isolated("backup.schedule", schedule);
     Ok(RunningRoles {
         presence,
         desk,
@@ -387,7 +347,7 @@ async fn start_roles(
         visitor_data,
         retention,
         file_sweep,
-        backups: tasks::spawn("backup.schedule", backups),
+        backups,
         queueing,
         queueing_tasks,
         routing,

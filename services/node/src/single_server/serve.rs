@@ -6,14 +6,15 @@ use crate::cli::{OutputFormat, ServeArgs};
 use crate::operator_identity::current_operator;
 use crate::private_folder::refuse_root_in_foreign_folder;
 use crate::settings::{FrontdeskSettings, SettingsError, load_settings, load_settings_over};
-use frontdesk_rpc::{Desk as _, NetworkRange, encode_hex};
-use frontdesk_telemetry::tasks;
+use frontdesk_rpc::tls::TlsIdentity;
+use frontdesk_rpc::{Desk as _, encode_hex};
+use frontdesk_runtime::outbound::NetworkRange;
+use frontdesk_runtime::{Restartable, Supervisor};
 use rustls::pki_types::DnsName;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 use std::path::PathBuf;
-use tokio_util::task::AbortOnDropHandle;
 
 const HTTPS_PORT: u16 = 443;
 
@@ -113,19 +114,36 @@ pub(crate) async fn run_serve(
         OutputFormat::Json => serde_json::to_string(&announcement)?,
         OutputFormat::Text => announcement.to_text(),
     };
-    let acme = acme.zip(listeners.gateway.tls_identity());
-    let _renewal = AbortOnDropHandle::new(tasks::spawn("serve.certificate", async move {
-        let Some((mut acme, tls)) = acme else { return println!("{text}") };
-        // First, so that the printed link works at once.
-        let mut pause = acme.renew_if_due(&tls).await;
-        println!("{text}");
-        loop {
-            tokio::time::sleep(pause).await;
-            pause = acme.renew_if_due(&tls).await;
+    let renewal = Supervisor::new();
+    match acme.zip(listeners.gateway.tls_identity()) {
+        Some((acme, tls)) => {
+            let task = CertificateRenewal { acme, tls, announcement: Some(text) };
+            renewal.spawn_isolated("serve.certificate", task);
         }
-    }));
+        None => println!("{text}"),
+    }
+
     server.run_until_stop_signal(&settings, listeners).await;
     Ok(())
+}
+
+struct CertificateRenewal {
+    acme: AcmeClient,
+    tls: TlsIdentity,
+    /// Printed after the first attempt, so that its link works at once.
+    announcement: Option<String>,
+}
+
+impl Restartable for CertificateRenewal {
+    async fn run(&mut self) {
+        loop {
+            let pause = self.acme.renew_if_due(&self.tls).await;
+            if let Some(text) = self.announcement.take() {
+                println!("{text}");
+            }
+            tokio::time::sleep(pause).await;
+        }
+    }
 }
 
 #[derive(Serialize)]

@@ -3,6 +3,7 @@
 use super::SingleServerError;
 use crate::desk_schemas::all_desk_schemas;
 use crate::settings::FrontdeskSettings;
+use frontdesk_runtime::Job;
 use frontdesk_store::desk::MigrationError;
 use frontdesk_store::sqlite::backup::BackupTarget;
 use frontdesk_store::sqlite::{SqliteOpenError, find_outdated_state};
@@ -36,23 +37,23 @@ pub(super) async fn back_up_before_upgrade(
     Ok(target.add_backup(&settings.data, &name, crate::ctl::now()).await?)
 }
 
-/// May be aborted at any point.
-pub(super) async fn expire_upgrade_backups(data: PathBuf) {
+pub(super) fn expiry_job(data: PathBuf) -> Job {
+    Job::every("backup.expiry", EXPIRY_INTERVAL, move || expire_upgrade_backups(data.clone()))
+}
+
+async fn expire_upgrade_backups(data: PathBuf) {
     let target = BackupTarget::Folder(data.join(UPGRADE_BACKUPS_FOLDER));
-    loop {
-        for name in target.list_names().await.unwrap_or_default() {
-            let metadata = tokio::fs::metadata(target.location().join(&name)).await;
-            let age = metadata.ok().and_then(|folder| folder.modified().ok()?.elapsed().ok());
-            if age > Some(BACKUP_LIFETIME)
-                && let Err(error) = target.remove_backup(&name).await
-            {
-                tracing::warn!(
-                    event = "backup.not_removed",
-                    %error,
-                    "cannot remove the backup of an earlier upgrade, delete its folder"
-                );
-            }
+    for name in target.list_names().await.unwrap_or_default() {
+        let metadata = tokio::fs::metadata(target.location().join(&name)).await;
+        let age = metadata.ok().and_then(|folder| folder.modified().ok()?.elapsed().ok());
+        if age > Some(BACKUP_LIFETIME)
+            && let Err(error) = target.remove_backup(&name).await
+        {
+            tracing::warn!(
+                event = "backup.not_removed",
+                %error,
+                "cannot remove the backup of an earlier upgrade, delete its folder"
+            );
         }
-        tokio::time::sleep(EXPIRY_INTERVAL).await;
     }
 }

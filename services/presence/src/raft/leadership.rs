@@ -4,24 +4,28 @@
 
 use super::node_liveness::NodeLiveness;
 use super::types::TypeConfig;
-use frontdesk_telemetry::{metric_catalog, tasks};
+use frontdesk_runtime::Supervisor;
+use frontdesk_telemetry::metric_catalog;
 use openraft::async_runtime::WatchReceiver;
 use openraft::type_config::alias::WatchReceiverOf;
 use openraft::{LogIdOptionExt, RaftMetrics};
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::sync::watch;
-use tokio::task::JoinHandle;
 use tokio::time::Instant;
+
+const STOP_GRACE: Duration = Duration::from_secs(1);
 
 /// Starts the task. It ends when the group stops, after sending `false`.
 pub(crate) fn watch_leadership(
     mut raft_metrics: WatchReceiverOf<TypeConfig, RaftMetrics<TypeConfig>>,
     mut can_write: watch::Receiver<bool>,
     liveness: Arc<NodeLiveness>,
-) -> (watch::Receiver<bool>, JoinHandle<()>) {
+) -> (watch::Receiver<bool>, Supervisor) {
     let (is_leader_sender, is_leader) = watch::channel(false);
-    // The group owns this task and waits for its end in `shutdown`.
-    let task = tasks::spawn("raft.leadership", async move {
+    // It is vital, so that the process exits if Raft itself fails.
+    let task = Supervisor::with_grace(STOP_GRACE);
+    task.spawn_vital("raft.leadership", async move {
         loop {
             let leads = {
                 let state = raft_metrics.borrow_watched();

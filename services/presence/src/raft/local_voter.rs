@@ -17,6 +17,7 @@ use openraft::async_runtime::WatchReceiver;
 use openraft::errors::{
     ClientWriteError, Fatal, ForwardToLeader, LinearizableReadError, RaftError,
 };
+use openraft::raft::{StreamAppendError, WriteOption};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Semaphore;
@@ -69,7 +70,9 @@ impl LocalVoter {
         let proposed_at = self.clock.now();
         let to_command = |(request, action)| PresenceCommand { request, proposed_at, action };
         let commands: Vec<_> = proposals.into_iter().map(to_command).collect();
-        let results = self.raft.client_write_many(commands).await.map_err(fatal_to_group_error)?;
+
+        let writing = self.raft.client_write_many(commands, WriteOption::default());
+        let results = writing.await.map_err(fatal_to_group_error)?;
         let results: Vec<_> = results.try_collect().await.map_err(fatal_to_group_error)?;
         let replies = results.into_iter().map(|result| match result {
             Ok(written) => Ok(written.response),
@@ -214,7 +217,9 @@ impl LocalVoter {
         let answer = match request.kind {
             VoterRequestKind::Unspecified => Err(std::io::Error::other("unknown kind of request")),
             VoterRequestKind::AppendEntries => {
-                encode_json(&self.raft.append_entries(decode_body(body)?).await.map_err(stopped)?)
+                let appended =
+                    self.raft.append_entries(decode_body(body)?).await.map_err(stopped)?;
+                encode_json(&appended.map_err(StreamAppendError::from))
             }
             VoterRequestKind::Vote => {
                 encode_json(&self.raft.vote(decode_body(body)?).await.map_err(stopped)?)

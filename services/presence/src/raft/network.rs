@@ -11,8 +11,8 @@ use openraft::errors::{
 };
 use openraft::network::RPCOption;
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
-    TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendResult, SnapshotResponse, StreamAppendResult,
+    TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::{BasicNode, OptionalSend, RPCTypes, RaftNetworkFactory, RaftNetworkV2};
 use serde::Serialize;
@@ -96,8 +96,10 @@ impl RaftNetworkV2<TypeConfig> for VoterConnection {
         &mut self,
         rpc: AppendEntriesRequest<TypeConfig>,
         option: RPCOption,
-    ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
-        self.call_voter(VoterRequestKind::AppendEntries, &rpc, option.hard_ttl()).await
+    ) -> Result<AppendResult<TypeConfig>, RPCError<TypeConfig>> {
+        let answer: StreamAppendResult<TypeConfig> =
+            self.call_voter(VoterRequestKind::AppendEntries, &rpc, option.hard_ttl()).await?;
+        Ok(answer.map_err(Into::into))
     }
 
     async fn vote(

@@ -19,18 +19,17 @@ use frontdesk_core::presence::{
 };
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{Clock, MembershipChange, PresenceChange, PresenceGroupStatus, VoterId};
+use frontdesk_runtime::Supervisor;
 use frontdesk_telemetry::metric_catalog;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use openraft::BasicNode;
 use openraft::async_runtime::WatchReceiver;
 use openraft::errors::{InitializeError, RaftError};
-use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Semaphore, broadcast, watch};
-use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
 
 /// How long `shutdown` waits until proposed entries are written.
@@ -46,7 +45,7 @@ struct PresenceGroupInner {
     voter: LocalVoter,
     proposal_permits: Semaphore,
     is_leader: watch::Receiver<bool>,
-    leadership_task: Mutex<Option<JoinHandle<()>>>,
+    leadership_task: Supervisor,
 }
 
 impl PresenceGroup {
@@ -96,7 +95,6 @@ impl PresenceGroup {
                 liveness,
                 membership_permit: Semaphore::new(1),
             };
-            let leadership_task = Mutex::new(Some(leadership_task));
             let inner = Arc::new(PresenceGroupInner {
                 voter,
                 proposal_permits,
@@ -332,7 +330,7 @@ impl PresenceGroup {
     pub fn shutdown(&self) -> BoxFuture<'_, ()> {
         async move {
             let PresenceGroupInner { voter, leadership_task, .. } = &*self.inner;
-            let leadership_task = leadership_task.lock().take();
+            leadership_task.begin_stop();
             let stop = async {
                 if let Err(error) = voter.raft.shutdown().await {
                     tracing::error!(
@@ -341,10 +339,7 @@ impl PresenceGroup {
                         "Raft did not shut down cleanly, the next start restores it from its log"
                     );
                 }
-                if let Some(leadership_task) = leadership_task {
-                    // The task only copies numbers, so it neither panics nor gets aborted.
-                    let _ = leadership_task.await;
-                }
+                leadership_task.stop().await;
                 voter.writer.stop().await;
             };
             if timeout(SHUTDOWN_TIMEOUT, stop).await.is_err() {

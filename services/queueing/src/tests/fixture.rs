@@ -1,7 +1,7 @@
 //! Queueing between the fake roles. Conversation `n` belongs to visitor `n`, and times are seconds
 //! since the start of the test. Queueing learns of a change only from `notify` or by itself.
 
-use crate::service::{QueueingDeps, QueueingService, RunningQueueing, start_queueing};
+use crate::service::{QueueingDeps, QueueingService, start_queueing};
 use crate::settings::QueueingSettings;
 use crate::site_group::{SiteGroup, SiteGroupMessage};
 use frontdesk_core::conversation::{
@@ -20,11 +20,11 @@ use frontdesk_rpc::{
     Clock as _, ConversationObserver as _, QueueKey, QueuePosition, Queueing as _, ShardOwnership,
     WaitingEntry,
 };
-use frontdesk_telemetry::tasks;
+use frontdesk_runtime::Supervisor;
+use frontdesk_runtime::tasks;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{broadcast, mpsc};
-use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
 pub(super) use frontdesk_fakes::{
@@ -86,12 +86,12 @@ impl QueueingFixture {
         }
     }
 
-    pub(super) fn start_queueing(&self) -> (Arc<QueueingService>, RunningQueueing) {
+    pub(super) fn start_queueing(&self) -> (Arc<QueueingService>, Supervisor) {
         start_queueing(self.queueing_deps(), &QueueingSettings::default())
     }
 
     /// Returns a second later, when the queues have been rebuilt.
-    pub(super) async fn start_ready_queueing(&self) -> (Arc<QueueingService>, RunningQueueing) {
+    pub(super) async fn start_ready_queueing(&self) -> (Arc<QueueingService>, Supervisor) {
         let started = self.start_queueing();
         sleep_secs(1).await;
         started
@@ -105,9 +105,8 @@ impl QueueingFixture {
         let deps = QueueingDeps { owned_shards, ..self.queueing_deps() };
         let group = SiteGroup::new(broadcast::channel(16).0, &deps);
         let (mailbox, messages) = mpsc::channel(16);
-        let stop = CancellationToken::new();
         let no_requests = frontdesk_rpc::fair_channel(1).1;
-        tasks::spawn("queueing.site_group", group.run_until_stopped(messages, no_requests, stop));
+        tasks::spawn("queueing.site_group", group.run_site_group(messages, no_requests));
         mailbox
     }
 

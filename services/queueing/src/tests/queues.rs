@@ -1,7 +1,7 @@
 //! Tests the role with conversations that arrive, leave and move.
 
 use super::fixture::*;
-use crate::service::{QueueingService, RunningQueueing};
+use crate::service::QueueingService;
 use crate::site_group::SiteGroupMessage;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::ConversationId;
@@ -13,6 +13,7 @@ use frontdesk_rpc::{
     ApiError, ConversationObserver, QueueChangeSource as _, Queueing, ShardHost as _,
     ShardOwnership,
 };
+use frontdesk_runtime::Supervisor;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::oneshot;
@@ -26,7 +27,7 @@ async fn let_tasks_run() {
     sleep(Duration::from_millis(20)).await;
 }
 
-async fn start_and_wait(fixture: &QueueingFixture) -> (Arc<QueueingService>, RunningQueueing) {
+async fn start_and_wait(fixture: &QueueingFixture) -> (Arc<QueueingService>, Supervisor) {
     let started = fixture.start_queueing();
     let_tasks_run().await;
     started

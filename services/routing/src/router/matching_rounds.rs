@@ -43,7 +43,7 @@ impl Router {
 
     pub(super) fn start_matching_rounds(&mut self) {
         for site in self.matcher.take_dirty_sites(&self.operations) {
-            if !self.owns_site(&site) {
+            if !self.owns_site(&site) || self.quarantine.is_set_aside(&site) {
                 self.matcher.finish_round_preparation(&site);
                 continue;
             }

@@ -3,6 +3,9 @@
 
 mod conversation_repairs;
 mod matching_rounds;
+mod restart;
+
+pub(crate) use restart::start_router;
 
 use crate::agent_notices;
 use crate::agent_views::{AgentUpdateEffect, AgentViews};
@@ -11,7 +14,6 @@ use crate::reconcile;
 use crate::routed_conversations::RoutedConversations;
 use crate::saga::{SagaReport, SagaRunner};
 use crate::service::RoutingDeps;
-use crate::settings::RoutingSettings;
 use crate::site_matcher::SiteMatcher;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
@@ -19,8 +21,9 @@ use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::presence::AgentView;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{FairReceiver, OpenConversationPager, PresenceChange};
+use frontdesk_runtime::Pacer;
+use frontdesk_runtime::Quarantine;
 use frontdesk_telemetry::metric_catalog;
-use frontdesk_telemetry::tasks::Pacer;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::broadcast::error::RecvError;
@@ -72,31 +75,34 @@ pub(crate) struct Router {
     /// When to read the list of all queues again.
     list_queues_at: Option<Timestamp>,
     last_turn_at: Timestamp,
+    /// Sites whose matching panics.
+    quarantine: Quarantine<SiteId>,
 }
 
 impl Router {
-    pub(crate) fn new(deps: RoutingDeps, settings: &RoutingSettings) -> Self {
+    pub(crate) fn new(deps: RoutingDeps, reconcile_interval: Duration) -> Self {
         let saga = SagaRunner::new(deps);
         Self {
             agent_views: AgentViews::default(),
             conversations: RoutedConversations::default(),
             matcher: SiteMatcher::default(),
             operations: OperationRunner::new(saga.clone()),
-            reconcile_interval: settings.reconcile_interval(),
+            reconcile_interval,
             next_reconcile: Instant::now(),
             pager: None,
             reconcile_started_at: None,
             list_queues_at: None,
             last_turn_at: saga.now(),
+            quarantine: Quarantine::default(),
             saga,
         }
     }
 
-    pub(crate) async fn run_until_stopped(
-        mut self,
-        mut mailbox: FairReceiver<RouterMessage>,
-        mut shard_changes: mpsc::Receiver<RouterMessage>,
-        stop: CancellationToken,
+    async fn run_until_stopped(
+        &mut self,
+        mailbox: &mut FairReceiver<RouterMessage>,
+        shard_changes: &mut mpsc::Receiver<RouterMessage>,
+        stop: &CancellationToken,
     ) {
         let mut agent_changes = self.saga.deps().presence.subscribe_presence_changes();
         let mut queue_changes = self.saga.deps().queueing.subscribe_queue_changes();
@@ -119,12 +125,10 @@ impl Router {
                 () = rounds.wait_for_turn(), if needs_round => self.start_matching_rounds(),
             }
         }
-        drop((mailbox, shard_changes));
-        self.wait_for_operations().await;
     }
 
     /// Waits for running operations. Queued ones are dropped, which refuses them.
-    async fn wait_for_operations(mut self) {
+    async fn wait_for_operations(&mut self) {
         let all_finished = async { while self.operations.next_result().await.is_some() {} };
         if timeout(STOP_TIMEOUT, all_finished).await.is_err() {
             tracing::warn!(
@@ -210,7 +214,9 @@ impl Router {
                 self.operations.finish_and_start_next_operation(conversation);
             }
             RoutingTaskResult::MatchingInputRead(site, input) => {
-                self.plan_and_start_offers(&site, input)
+                self.quarantine.begin_work(site.clone());
+                self.plan_and_start_offers(&site, input);
+                self.quarantine.end_work();
             }
             RoutingTaskResult::ActiveQueuesListed(queues) => {
                 self.request_rounds_of_listed_queues(queues)

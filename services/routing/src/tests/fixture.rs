@@ -1,7 +1,7 @@
 //! Routing between the fake roles. Agents and conversations are numbers, and conversation `n`
 //! belongs to visitor `n`.
 
-use crate::service::{RoutingDeps, RoutingService, RunningRouting, start_routing};
+use crate::service::{RoutingDeps, RoutingService, start_routing};
 use crate::settings::RoutingSettings;
 use frontdesk_bus::{Bus as _, Subscription, SubscriptionItem};
 use frontdesk_core::conversation::{
@@ -17,6 +17,7 @@ use frontdesk_fakes::{
 use frontdesk_proto::internal::{DeliveryBatch, delivery::Kind};
 use frontdesk_proto::v1::{ServerFrame, server_frame::Frame};
 use frontdesk_rpc::{ApiError, Routing as _, ShardOwnership, SiteConfig};
+use frontdesk_runtime::Supervisor;
 use futures::FutureExt as _;
 use prost::Message as _;
 use std::cell::RefCell;
@@ -40,7 +41,7 @@ pub(super) fn principal(role: UserRole, n: u128) -> Principal {
 pub(super) struct RoutingFixture {
     pub(super) roles: FakeRoles,
     pub(super) clock: Arc<TestClock>,
-    routing: RefCell<Option<(Arc<RoutingService>, RunningRouting)>>,
+    routing: RefCell<Option<(Arc<RoutingService>, Supervisor)>>,
     gateway: RefCell<Box<dyn Subscription>>,
 }
 
@@ -88,7 +89,7 @@ impl RoutingFixture {
     }
 
     /// Dropping the result aborts routing at any point, like a crash.
-    pub(super) fn take_running_routing(&self) -> RunningRouting {
+    pub(super) fn take_running_routing(&self) -> Supervisor {
         self.routing.take().unwrap().1
     }
 

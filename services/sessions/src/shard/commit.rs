@@ -25,6 +25,7 @@ impl Shard {
 
     fn handle_finished_append(&mut self, finished_append: FinishedAppend) {
         let FinishedAppend { conversation: id, number, outcome, .. } = finished_append;
+        self.quarantine.begin_work(id);
         let refusal = self.refusal_from_outcome(id, &outcome);
         let Some(active) = self.actors.get_mut(id) else { return };
         let Some(mut uncommitted) = active.uncommitted.take() else { return };

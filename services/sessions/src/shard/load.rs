@@ -11,8 +11,10 @@ use frontdesk_store::journal::{
     DedupKey, Journal, JournalError, Record, RecordPage, RecordPageQuery, Snapshot,
 };
 use frontdesk_telemetry::slow_steps::MessageStep;
+use futures::FutureExt as _;
 use serde::{Deserialize, Serialize};
 use std::collections::HashMap;
+use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Semaphore;
@@ -80,7 +82,11 @@ pub(super) async fn load_conversation(
     let started_at = tokio::time::Instant::now();
     let loading = async {
         let _permit = site_permits.acquire().await;
-        replay_and_find_unpublished(&*journal, conversation, &appends, last_published).await
+        let replaying =
+            replay_and_find_unpublished(&*journal, conversation, &appends, last_published);
+        // A load shares no state with its shard, so the other conversations need no restart.
+        let replayed = AssertUnwindSafe(replaying).catch_unwind().await;
+        replayed.unwrap_or_else(|_| Err(JournalError::Damaged("loading it causes a panic".into())))
     };
     let loaded = tokio::time::timeout(JOURNAL_TIMEOUT, loading).await;
     let subject = ("conversation", conversation);

@@ -15,6 +15,7 @@ mod next_format;
 mod outgoing;
 mod reload;
 mod replies;
+mod restart;
 mod run_requests;
 mod submit;
 mod sweep;
@@ -39,6 +40,7 @@ use frontdesk_bus::Bus;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{ConversationId, Epoch, NodeId, Seq, SiteId};
 use frontdesk_rpc::{ApiError, Clock};
+use frontdesk_runtime::Quarantine;
 use frontdesk_store::journal::{Journal, ReadCursors};
 use futures::future::BoxFuture;
 use futures::stream::{FuturesUnordered, StreamExt as _};
@@ -140,6 +142,7 @@ pub(crate) struct Shard {
     fenced: bool,
     /// Statistics for operators.
     statistics: Arc<ShardStatistics>,
+    quarantine: Quarantine<ConversationId>,
 }
 
 impl Shard {
@@ -182,16 +185,17 @@ impl Shard {
             reported_mailbox_depth: 0,
             fenced: false,
             statistics,
+            quarantine: Quarantine::default(),
         }
     }
 
     /// Runs until the mailbox is closed and empty, then finishes the work in progress.
-    pub(crate) async fn run_shard(mut self) {
+    async fn run_shard(&mut self) {
         let mut batch = Vec::new();
         // One timer for the life of the shard. Registering a timer per turn would cost more than
         // the turn itself.
         let mut timer = pin!(tokio::time::sleep_until(self.turn_started_at));
-        let mut timer_runs = false;
+        let mut timer_runs = self.needs_sweep();
         loop {
             let (can_accept, busy_sites) = (self.can_accept_requests(), self.find_busy_sites());
             tokio::select! {
@@ -273,9 +277,12 @@ impl Shard {
     fn submit_events_and_publish(&mut self) {
         let mut changed_conversations = std::mem::take(&mut self.unsubmitted_conversations);
         for conversation in changed_conversations.drain(..) {
+            self.quarantine.begin_work(conversation);
             self.submit_new_events(conversation);
         }
         self.unsubmitted_conversations = changed_conversations;
+        self.quarantine.end_work();
+
         self.outgoing_batches.publish_batches(&self.deps);
         self.statistics.conversations_in_memory.store(self.actors.len(), Relaxed);
         self.statistics.appends_in_flight.store(self.appends_in_flight.len(), Relaxed);

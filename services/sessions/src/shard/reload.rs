@@ -59,6 +59,7 @@ impl Shard {
             self.unpublished_after.iter().map(|(id, seq)| (*id, *seq)).collect();
         for (id, last_published) in unpublished.into_iter().take(free_loads) {
             match self.actors.peek_actor(id) {
+                _ if self.quarantine.is_set_aside(&id) => {}
                 ActorState::Loading => {}
                 ActorState::InMemory(active) if !active.is_durable() => {}
                 // Later events of this shard are durable, so the late append was lost.
@@ -128,6 +129,7 @@ impl Shard {
     pub(super) fn handle_load_result(&mut self, load_result: LoadResult) {
         let LoadResult { conversation: id, unsettled_appends, last_published, result } =
             load_result;
+        self.quarantine.begin_work(id);
         self.sites_of_loads.remove(&id);
         if result.is_ok() && std::mem::take(&mut self.load_failure_logged) {
             info!(shard = self.id.get(), "conversations can be loaded again");

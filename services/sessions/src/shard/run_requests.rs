@@ -22,6 +22,7 @@ use frontdesk_rpc::{ApiError, GatewayAttachReply, GatewayAttachRequest};
 use std::collections::VecDeque;
 
 const TOO_MANY_WAITING: &str = "too many commands wait for this conversation";
+const SET_ASIDE: &str = "this conversation is set aside for some minutes because of a bug";
 
 impl Shard {
     /// Runs a request, or queues it while its conversation is loaded or its appends must finish.
@@ -30,7 +31,13 @@ impl Shard {
             self.refuse_request(request, ApiError::OwnedByOtherNode);
             return;
         }
+
         let id = request.conversation_id();
+        if self.quarantine.is_set_aside(&id) {
+            return self.refuse_request(request, ApiError::Internal(SET_ASIDE.into()));
+        }
+        self.quarantine.begin_work(id);
+
         if let ShardRequest::Hint { staff_only, encoded_frame, .. } = request {
             self.queue_hint_for_gateways(id, staff_only, None, encoded_frame);
             return;

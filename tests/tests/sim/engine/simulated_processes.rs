@@ -23,10 +23,11 @@ use frontdesk_presence::{
     VoterDisk,
 };
 use frontdesk_rpc::{
-    ApiError, ClusterClient, ClusterSettings, ClusterTasks, DirectDeliverySender, LocalRoles,
-    Presence, ProcessCalls, RemoteConversationObserver, RemotePresence, RemoteQueueing,
-    RemoteSessions, ShardOwnership, SystemClock, follow_placement,
+    ApiError, ClusterClient, ClusterSettings, DirectDeliverySender, LocalRoles, Presence,
+    ProcessCalls, RemoteConversationObserver, RemotePresence, RemoteQueueing, RemoteSessions,
+    ShardOwnership, SystemClock, follow_placement,
 };
+use frontdesk_runtime::Supervisor;
 use frontdesk_sessions::{SessionsDeps, SessionsService};
 use frontdesk_store::journal::Journal;
 use futures::FutureExt as _;
@@ -67,7 +68,7 @@ fn internal_address(host: &str) -> String {
 /// A process's membership in the cluster.
 struct SimulatedClusterNode {
     cluster_client: Arc<ClusterClient>,
-    tasks: ClusterTasks,
+    tasks: Supervisor,
     bus: Arc<FallbackBus>,
 }
 
@@ -118,7 +119,7 @@ impl SimulatedClusterNode {
             _ = self.cluster_client.drain_shards(DRAIN_TIMEOUT) => {}
         }
         let _ = self.cluster_client.leave_cluster().await;
-        self.tasks.stop_tasks().await;
+        self.tasks.stop().await;
         Ok(())
     }
 }
@@ -313,7 +314,7 @@ pub(crate) async fn run_gateway(
     }
     running.stop().await;
     let _ = cluster.leave_cluster().await;
-    node.tasks.stop_tasks().await;
+    node.tasks.stop().await;
     Ok(())
 }
 

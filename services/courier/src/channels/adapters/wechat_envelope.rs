@@ -65,13 +65,14 @@ pub(super) fn decrypt(key: &[u8; 32], encrypted: &str, account_id: &str) -> Opti
 }
 
 /// The texts of the root's children.
-pub(super) struct XmlFields(BTreeMap<Vec<u8>, String>);
+pub(super) struct XmlFields(BTreeMap<String, String>);
 
 impl XmlFields {
     /// Keeps the fields before an error. The first field of a name counts, so that a customer's
     /// text cannot replace the sender.
     pub(super) fn parse(xml: &[u8]) -> Self {
-        let mut reader = quick_xml::Reader::from_reader(xml);
+        let xml = String::from_utf8_lossy(xml);
+        let mut reader = quick_xml::Reader::from_str(&xml);
         let (mut fields, mut text, mut depth) = (BTreeMap::new(), String::new(), 0);
         loop {
             match reader.read_event() {
@@ -79,16 +80,16 @@ impl XmlFields {
                     depth += 1;
                     text.clear();
                 }
-                Ok(Event::Text(part)) => text.push_str(&String::from_utf8_lossy(&part)),
-                Ok(Event::CData(part)) => text.push_str(&String::from_utf8_lossy(&part)),
+                Ok(Event::Text(part)) => text.push_str(&part),
+                Ok(Event::CData(part)) => text.push_str(&part),
                 Ok(Event::GeneralRef(name)) => {
-                    let entity = format!("&{};", String::from_utf8_lossy(&name));
+                    let entity = format!("&{};", &*name);
                     text.push_str(&quick_xml::escape::unescape(&entity).unwrap_or_default());
                 }
                 Ok(Event::End(name)) => {
                     depth -= 1;
                     if depth == 1 {
-                        fields.entry(name.to_vec()).or_insert(std::mem::take(&mut text));
+                        fields.entry(name.to_string()).or_insert(std::mem::take(&mut text));
                     }
                 }
                 Ok(Event::Eof) | Err(_) => return Self(fields),
@@ -99,6 +100,6 @@ impl XmlFields {
 
     /// Empty if the field is absent.
     pub(super) fn text(&self, name: &str) -> &str {
-        self.0.get(name.as_bytes()).map_or("", String::as_str)
+        self.0.get(name).map_or("", String::as_str)
     }
 }

@@ -11,7 +11,7 @@ use async_imap::extensions::idle::IdleResponse;
 use async_imap::types::{Fetch, UnsolicitedResponse};
 use async_imap::{Authenticator, Client, Session};
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::trusted_certificates::load_trusted_roots;
+use frontdesk_runtime::outbound::trusted_certificates::load_trusted_roots;
 use futures::TryStreamExt as _;
 use futures::future::OptionFuture;
 use rustls::ClientConfig;

@@ -19,7 +19,6 @@ use crate::admission::peer_address::PeerAddress;
 use axum::Router;
 use frontdesk_core::limits::{LimitExceeded, Requester, Resource};
 use frontdesk_rpc::tls::TlsIdentity;
-use frontdesk_telemetry::tasks;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::server::conn::auto::Builder;
 use paced_download::{AbortableStreamExecutor, run_abortable, with_paced_downloads};
@@ -95,8 +94,7 @@ pub(crate) async fn accept_sockets(
                     continue;
                 };
                 // One task per socket. It ends with the socket or soon after the gateway stops.
-                tasks::spawn_tracked(
-                    &shared.tasks,
+                shared.tasks.spawn(
                     "gateway.socket",
                     run_abortable(serve_limited_socket(context.clone(), stream, address, permits)),
                 );

@@ -10,7 +10,7 @@ use axum::extract::State;
 use axum::middleware::map_response_with_state;
 use axum::response::Response;
 use bytes::Bytes;
-use frontdesk_telemetry::tasks;
+use frontdesk_runtime::Supervisor;
 use http_body_util::{BodyExt as _, StreamBody};
 use hyper::body::Frame;
 use hyper::rt::Executor;
@@ -21,7 +21,6 @@ use tokio::time::error::Elapsed;
 use tokio::time::timeout;
 use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
-use tokio_util::task::TaskTracker;
 
 /// Pieces of `PROGRESS_BYTES` that hyper may hold for one download.
 const PIECES_IN_FLIGHT: u32 = 4;
@@ -54,18 +53,18 @@ where
 }
 
 /// Paces each response that carries a `DownloadPlace`. Must be served within `run_abortable`.
-pub(super) fn with_paced_downloads(router: Router, tasks: TaskTracker) -> Router {
+pub(super) fn with_paced_downloads(router: Router, tasks: Supervisor) -> Router {
     router.layer(map_response_with_state(tasks, pace_download))
 }
 
-async fn pace_download(State(tracker): State<TaskTracker>, mut response: Response) -> Response {
+async fn pace_download(State(supervisor): State<Supervisor>, mut response: Response) -> Response {
     let Some(place) = response.extensions_mut().remove::<DownloadPlace>() else { return response };
     let abort = ABORT_RESPONSE.get();
     response.map(|source| {
         // One more place for the trailers or an error, so that sending never waits.
         let (frames, receiver) = mpsc::channel(PIECES_IN_FLIGHT as usize + 1);
         // The task ends with the download, which is at most `PROGRESS_DEADLINE` after a stall.
-        tasks::spawn_tracked(&tracker, "gateway.download", async move {
+        supervisor.spawn("gateway.download", async move {
             if forward_frames(source, &frames).await.is_err() {
                 tracing::debug!("download made no progress, ending it");
                 abort.cancel();
@@ -136,6 +135,7 @@ mod tests {
     use axum::response::IntoResponse as _;
     use axum::{Extension, routing};
     use frontdesk_core::limits::Requester;
+    use frontdesk_runtime::tasks;
     use hyper::body::Incoming;
     use hyper::client::conn::{http1, http2};
     use hyper_util::rt::TokioIo;
@@ -157,7 +157,7 @@ mod tests {
             }
         };
         let router = Router::new().route("/{size}", routing::get(download));
-        let service = TowerToHyperService::new(with_paced_downloads(router, TaskTracker::new()));
+        let service = TowerToHyperService::new(with_paced_downloads(router, Supervisor::new()));
         let (client_end, server_end) = tokio::io::duplex(1_024);
         let serving = async move {
             let _ = http_server_builder().serve_connection(TokioIo::new(server_end), service).await;

@@ -12,7 +12,6 @@ use frontdesk_core::visited_pages::VISITED_PAGES_ACTIVITY;
 use frontdesk_proto::convert::summary_to_conversation_state;
 use frontdesk_proto::v1::{self, ExportCustomerPage};
 use frontdesk_rpc::{ApiError, AttachmentFilter, AttachmentRecord};
-use frontdesk_telemetry::tasks;
 use futures::TryStreamExt as _;
 use serde_json::json;
 use tokio::sync::mpsc;
@@ -39,7 +38,7 @@ async fn export_customer(
     call.audit(id, json!({ "conversations": conversations.len() })).await?;
     let (pages, stream) = mpsc::channel(MAX_QUEUED_PAGES);
     // The task ends when everything is sent, the caller disconnects or the gateway stops.
-    tasks::spawn_tracked(&call.tasks.clone(), "gateway.export", async move {
+    call.tasks.clone().spawn("gateway.export", async move {
         let send_all = async {
             send(&pages, first_page).await?;
             for conversation in conversations {

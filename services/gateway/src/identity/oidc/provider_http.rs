@@ -3,13 +3,11 @@
 
 use axum::http::uri::{PathAndQuery, Scheme};
 use axum::http::{Uri, header};
-use frontdesk_rpc::tls::outbound_client_config;
-use reqwest::redirect::Policy;
+use frontdesk_runtime::outbound::client_builder;
 use reqwest::{Client, RequestBuilder};
 use serde::de::DeserializeOwned;
 use std::net::IpAddr;
 use std::path::Path;
-use std::sync::Arc;
 use std::time::Duration;
 
 /// The time limit for a request, from the DNS lookup to the last byte.
@@ -114,11 +112,8 @@ pub(super) struct ProviderHttpClient(Client);
 impl ProviderHttpClient {
     /// Trusts the certificate authorities of the file, or without one those of the system.
     pub(super) fn new(ca: Option<&Path>) -> Result<Self, String> {
-        let tls = outbound_client_config(ca).map_err(|e| e.to_string())?;
-        let client = Client::builder()
-            .tls_backend_preconfigured(Arc::unwrap_or_clone(tls))
-            .redirect(Policy::none())
-            .no_proxy()
+        let client = client_builder(ca)
+            .map_err(|e| e.to_string())?
             .timeout(REQUEST_TIMEOUT)
             // Requests are rare, so an idle connection would be dead by the next one.
             .pool_max_idle_per_host(0)

@@ -15,7 +15,6 @@ use frontdesk_core::ids::{AgentId, ConnectionId, SiteId};
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::Principal;
 use frontdesk_proto::client_errors::CloseCode;
-use frontdesk_telemetry::tasks;
 use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -123,7 +122,7 @@ fn insert_poller(
     let entry = PollerEntry { connection, expires_at: Instant::now() + POLLER_LINGER };
     if entries.insert(key.clone(), entry).is_none() {
         // The task ends with the entry or when the gateway stops.
-        tasks::spawn_tracked(&shared.tasks, "gateway.poller", expire_poller(shared.clone(), key));
+        shared.tasks.spawn("gateway.poller", expire_poller(shared.clone(), key));
     }
 }
 
@@ -153,7 +152,7 @@ impl Drop for AgentStandIn {
         self.shared.registry.agent_connections.remove_agent_connection(&self.reader);
         let (shared, reader, agent) = (self.shared.clone(), self.reader.clone(), self.agent);
         // The task ends when presence has answered or the gateway stops.
-        tasks::spawn_tracked(&self.shared.tasks, "gateway.agent_disconnect", async move {
+        self.shared.tasks.spawn("gateway.agent_disconnect", async move {
             remove_closed_connection(&shared, &reader, agent).await;
         });
     }

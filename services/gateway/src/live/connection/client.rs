@@ -22,7 +22,6 @@ use frontdesk_proto::convert::{
 };
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_telemetry::tasks;
 use std::sync::{Arc, OnceLock};
 
 /// The caller of requests. Dropping the last reference signs the connection off everywhere.
@@ -165,7 +164,7 @@ impl Drop for ConnectedClient {
         };
         let (shared, reader) = (self.shared.clone(), self.reader.clone());
         // The task ends when presence has answered or the gateway stops.
-        tasks::spawn_tracked(&self.shared.tasks, "gateway.agent_disconnect", async move {
+        self.shared.tasks.spawn("gateway.agent_disconnect", async move {
             remove_closed_connection(&shared, &reader, agent).await;
         });
     }

@@ -14,7 +14,6 @@ use frontdesk_core::principal::Principal;
 use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::{ApiError, EventPageQuery};
-use frontdesk_telemetry::tasks;
 use prost::Message as _;
 use std::sync::Arc;
 use std::time::Duration;
@@ -48,7 +47,7 @@ pub(crate) async fn start_conversation_follower(
     let follower = ConversationFollower { shared: shared.clone(), reader };
     following::follow_conversation(shared, &follower.reader, id, cursor).await?;
     // The task ends when the caller disconnects or the gateway stops.
-    tasks::spawn_tracked(&shared.tasks, "gateway.conversation_follower", async move {
+    shared.tasks.spawn("gateway.conversation_follower", async move {
         follower.stream_events(id, events).await
     });
     Ok(())

@@ -6,7 +6,7 @@ use frontdesk_bus::{Bus, GatewayRouteStatus, PublishOutcome, Subscription};
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_rpc::{ClusterClient, ProcessCalls as _};
-use frontdesk_telemetry::tasks;
+use frontdesk_runtime::{Supervisor, with_clone};
 use futures::future::join_all;
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,12 +22,13 @@ const PUBLISHER_ROLES: [NodeRole; 2] = [NodeRole::Sessions, NodeRole::Routing];
 pub struct DirectDeliveryFallbackBus {
     bus: Arc<dyn Bus>,
     cluster: Arc<ClusterClient>,
+    tasks: Supervisor,
 }
 
 impl DirectDeliveryFallbackBus {
     /// Wraps a bus that can also receive direct deliveries.
     pub fn new(bus: Arc<dyn Bus>, cluster: Arc<ClusterClient>) -> Self {
-        Self { bus, cluster }
+        Self { bus, cluster, tasks: Supervisor::new() }
     }
 }
 
@@ -40,13 +41,11 @@ impl Bus for DirectDeliveryFallbackBus {
     fn subscribe_as_gateway(&self, gateway: NodeId) -> Box<dyn Subscription> {
         let subscription = self.bus.subscribe_as_gateway(gateway);
         // The task ends with the subscription.
-        tasks::spawn(
-            "gateway.direct_delivery",
-            request_direct_delivery_while_silent(
-                self.cluster.clone(),
-                subscription.watch_liveness(),
-            ),
-        );
+        let state = (self.cluster.clone(), subscription.watch_liveness());
+        let run = with_clone(&state, |(cluster, live)| {
+            request_direct_delivery_while_silent(cluster, live)
+        });
+        self.tasks.spawn_isolated("gateway.direct_delivery", run);
         subscription
     }
 

@@ -26,7 +26,6 @@ use frontdesk_proto::internal::{
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::PresenceChange;
 use frontdesk_telemetry::slow_steps::MessageStep;
-use frontdesk_telemetry::tasks;
 use prost::Message as _;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -67,7 +66,7 @@ pub(crate) async fn dispatch_bus_deliveries(
                 tracing::warn!(
                     event = "bus.subscription_replaced",
                     gateway = %shared.deps.node_id,
-                    "bus ended the subscription, the gateway receives no more events: restart it"
+                    "bus ended the subscription, the gateway receives no more events"
                 );
                 return;
             }
@@ -227,7 +226,7 @@ fn recover_lost_deliveries(shared: &Arc<LiveState>) {
     shared.registry.mark_all_behind();
     let state = shared.clone();
     // The task ends when every agent here was handled. Each call has a time limit.
-    tasks::spawn_tracked(&shared.tasks, "gateway.resend_to_agents", async move {
+    shared.tasks.spawn("gateway.resend_to_agents", async move {
         for (site, agent) in state.registry.agent_connections.connected_agents() {
             resend_offers_and_assignments(&state, &site, agent).await;
             resend_invitations_and_mentions(&state, &site, agent).await;
@@ -290,13 +289,10 @@ pub(crate) async fn reattach_moved_shards(shared: Arc<LiveState>) {
         let shards: BTreeSet<ShardId> = tokio::select! {
             () = shared.stopping.cancelled() => return,
             () = sleep(ATTACH_RETRY_PAUSE), if !unattached.is_empty() => BTreeSet::new(),
-            changed = rejoined.changed() => {
-                if changed.is_err() {
-                    return;
-                }
+            Ok(()) = rejoined.changed() => {
                 let state = shared.clone();
                 // The task ends when every agent here was handled. Each call has a time limit.
-                tasks::spawn_tracked(&shared.tasks, "gateway.register_agents", async move {
+                shared.tasks.spawn("gateway.register_agents", async move {
                     register_agents_again(&state).await;
                 });
                 ShardId::all().collect()
@@ -310,7 +306,8 @@ pub(crate) async fn reattach_moved_shards(shared: Arc<LiveState>) {
                     shards
                 }
                 Err(broadcast::error::RecvError::Lagged(_)) => ShardId::all().collect(),
-                Err(broadcast::error::RecvError::Closed) => return,
+                // Shards never move when all roles run in one process.
+                Err(broadcast::error::RecvError::Closed) => return shared.stopping.cancelled().await,
             },
         };
         let followed = shared.registry.followed_conversations(|id| {
@@ -354,6 +351,9 @@ async fn register_agents_again(shared: &LiveState) {
 /// Sends agents here their own status and load until the gateway stops.
 pub(crate) async fn forward_presence_changes(shared: Arc<LiveState>) {
     let mut changes = shared.deps.presence.subscribe_presence_changes();
+    // After a restart, connected agents may have missed a change.
+    reload_and_send_agent_states(&shared).await;
+
     loop {
         let change = tokio::select! {
             () = shared.stopping.cancelled() => return,

@@ -11,7 +11,7 @@ use crate::live::requests::audit::record_access_once_unless_own;
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_rpc::{ApiError, GatewayAttachReply, GatewayAttachRequest};
-use frontdesk_telemetry::{LogLimit, metric_catalog, tasks};
+use frontdesk_telemetry::{LogLimit, metric_catalog};
 use futures::stream::{StreamExt as _, iter};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -148,7 +148,7 @@ pub(crate) fn detach_or_report_visitor_left(shared: &Arc<LiveState>, id: Convers
         return;
     };
     let state = shared.clone();
-    tasks::spawn_tracked(&shared.tasks, "gateway.detach", async move {
+    shared.tasks.spawn("gateway.detach", async move {
         let detaching = async {
             let _permit = acquire_attach_lock(&attach_lock).await?;
             let (sessions, gateway) = (&state.deps.sessions, &state.deps.node_id);

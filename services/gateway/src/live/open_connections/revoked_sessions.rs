@@ -9,7 +9,6 @@ use crate::live::frames::outbox::Outbox;
 use frontdesk_core::ids::SiteId;
 use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_rpc::ApiError;
-use frontdesk_telemetry::tasks::spawn_tracked;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::sleep;
@@ -72,7 +71,7 @@ pub(crate) fn close_when_link_ends(
 ) {
     let SessionBasis::ConversationLink { .. } = basis else { return };
     let (shared, basis, outbox) = (live.clone(), basis.clone(), Arc::downgrade(outbox));
-    spawn_tracked(&live.tasks, "gateway.link_check", async move {
+    live.tasks.spawn("gateway.link_check", async move {
         while shared.stopping.run_until_cancelled(sleep(CHECK_INTERVAL)).await.is_some() {
             let Some(outbox) = outbox.upgrade() else { return };
             if let Err(ApiError::Unauthenticated(_)) = check_link_not_ended(&shared, &basis).await {

@@ -9,7 +9,6 @@ use frontdesk_core::principal::Participant;
 use frontdesk_proto::convert::participant_to_proto;
 use frontdesk_proto::v1::{self, ServerFrame, server_frame::Frame};
 use frontdesk_rpc::{ApiError, SiteConfig};
-use frontdesk_telemetry::tasks;
 use prost::Message as _;
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -82,7 +81,7 @@ pub(super) fn notify_agent_on_any_gateway(
 ) {
     let frame = ServerFrame { id: 0, frame: Some(frame) }.encode_to_vec();
     let (routing, site) = (shared.deps.routing.clone(), site.clone());
-    tasks::spawn_tracked(&shared.tasks, "gateway.notify_agent", async move {
+    shared.tasks.spawn("gateway.notify_agent", async move {
         let call = routing.push_frame_to_agent(&site, agent, frame);
         if let Err(error) = with_deadline(CALL_DEADLINE, "routing", call).await {
             tracing::debug!(%agent, %error, "failed to notify agent of an invitation or mention");

@@ -16,7 +16,7 @@ use board_updates::BoardUpdater;
 use frontdesk_core::ids::{ConnectionId, SiteId};
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_rpc::ApiError;
-use frontdesk_telemetry::tasks;
+use frontdesk_runtime::with_clone;
 use futures::TryFutureExt as _;
 use parking_lot::Mutex;
 use std::collections::HashMap;
@@ -52,14 +52,16 @@ pub(crate) fn start_watching_inbox(shared: &Arc<LiveState>, reader: &Arc<ReaderC
     let is_bot = reader.principal.is_bot;
     let watchers = if is_bot { &shared.bot_inbox_watchers } else { &shared.inbox_watchers };
     let Some(watchers_changed) = watchers.add_watcher(reader) else { return };
-    let (live, site) = (shared.clone(), reader.principal.site.clone());
-    tasks::spawn_tracked(&shared.tasks, "gateway.inbox", async move {
+
+    let state = (shared.clone(), reader.principal.site.clone(), watchers_changed);
+    let run = with_clone(&state, move |(live, site, watchers_changed)| async move {
         let load = || load_inbox_push(&live, &site, is_bot);
         let watchers = if is_bot { &live.bot_inbox_watchers } else { &live.inbox_watchers };
         let updater = BoardUpdater::new(watchers, &site, &watchers_changed);
         let updates = updater.update_until_unwatched(load, &live.metrics);
         live.stopping.run_until_cancelled(updates).await;
     });
+    shared.tasks.spawn_isolated("gateway.inbox", run);
 }
 
 async fn load_inbox_push(live: &LiveState, site: &SiteId, is_bot: bool) -> Result<Frame, ApiError> {
@@ -84,8 +86,8 @@ impl BoardWatchers {
     pub(crate) fn start_watching(&self, shared: &Arc<LiveState>, reader: &Arc<ReaderConnection>) {
         let site = &reader.principal.site;
         if let Some(watchers_changed) = self.add_watcher(reader) {
-            let (gateway_state, site) = (shared.clone(), site.clone());
-            tasks::spawn_tracked(&shared.tasks, "gateway.board", async move {
+            let state = (shared.clone(), site.clone(), watchers_changed);
+            let run = with_clone(&state, |(gateway_state, site, watchers_changed)| async move {
                 let day_counts = DayCountsSender::default();
                 let load_board = || {
                     board_loading::load_board(&gateway_state, &site, &day_counts)
@@ -105,6 +107,7 @@ impl BoardWatchers {
                     () = board_loading::refresh_day_counts_periodically(&gateway_state, &site, &day_counts) => {}
                 }
             });
+            shared.tasks.spawn_isolated("gateway.board", run);
         }
     }
 

@@ -15,7 +15,6 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue, Version, header};
 use axum::response::Response;
 use frontdesk_core::ids::OfferId;
 use frontdesk_rpc::ApiError;
-use frontdesk_telemetry::tasks;
 use percent_encoding::percent_decode_str;
 use std::sync::Arc;
 use std::time::Duration;
@@ -44,7 +43,7 @@ pub(crate) async fn serve_frames(
     origin.http_mode = Some(Box::new(mode));
     // The task ends with the response or when the gateway stops.
     let connection_task = connection::serve_connection(shared.clone(), transport, origin);
-    tasks::spawn_tracked(&shared.tasks, "gateway.connection", connection_task);
+    shared.tasks.spawn("gateway.connection", connection_task);
 
     let mut response = Response::new(answer.into_body().await);
     let media_type = if is_stream { EVENT_STREAM_MEDIA_TYPE } else { LINES_MEDIA_TYPE };

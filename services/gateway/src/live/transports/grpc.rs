@@ -12,7 +12,6 @@ use crate::live::metrics::TransportKind;
 use bytes::{Buf as _, Bytes};
 use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_proto::raw_codec::RawCodec;
-use frontdesk_telemetry::tasks;
 use futures::Stream;
 use futures::future::BoxFuture;
 use http_body_util::BodyExt as _;
@@ -117,7 +116,7 @@ impl StreamingService<Bytes> for GrpcChatService {
         let origin = ConnectionOrigin::new(TransportKind::Grpc, peer, &headers);
         let connection_task = connection::serve_connection(self.shared.clone(), transport, origin);
         // The task of one connection. It ends with the connection or when the gateway stops.
-        tasks::spawn_tracked(&self.shared.tasks, "gateway.connection", connection_task);
+        self.shared.tasks.spawn("gateway.connection", connection_task);
         let stream: BatchStream = Box::pin(ReceiverStream::new(batches).map(Ok));
         std::future::ready(Ok(Response::new(stream)))
     }

@@ -14,7 +14,6 @@ use axum::response::{IntoResponse, Response};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use frontdesk_rpc::ApiError;
-use frontdesk_telemetry::tasks;
 use hyper::upgrade::OnUpgrade;
 use hyper_util::rt::TokioIo;
 use hyper_util::server::conn::auto::upgrade::downcast;
@@ -55,11 +54,9 @@ fn accept_upgrade(
         ApiError::InvalidArgument("this connection cannot be upgraded to a WebSocket".into())
     })?;
     // The task ends with the upgrade or at its time limit.
-    tasks::spawn_tracked(
-        &shared.tasks,
-        "gateway.upgrade",
-        start_upgraded_connection(shared.clone(), upgrade, arrival),
-    );
+    shared
+        .tasks
+        .spawn("gateway.upgrade", start_upgraded_connection(shared.clone(), upgrade, arrival));
 
     let mut response = StatusCode::SWITCHING_PROTOCOLS.into_response();
     let out = response.headers_mut();
@@ -91,8 +88,7 @@ async fn start_upgraded_connection(
         WebSocketTransport::new(parts.io.into_inner().into_inner_stream(), format, &parts.read_buf);
     // A separate task, so that the memory of the upgrade is freed. It ends with the connection or
     // when the gateway stops.
-    tasks::spawn_tracked(
-        &shared.tasks,
+    shared.tasks.spawn(
         "gateway.connection",
         connection::serve_connection(shared.clone(), transport, arrival),
     );

@@ -16,7 +16,7 @@ use frontdesk_core::ids::{AttachmentId, ConversationId};
 use frontdesk_core::principal::Principal;
 use frontdesk_core::site::UNSENT_ATTACHMENT_LIFETIME;
 use frontdesk_rpc::{ApiError, AttachmentRecord, AttachmentState};
-use frontdesk_telemetry::{tasks, traces};
+use frontdesk_telemetry::traces;
 use futures::{StreamExt as _, stream};
 use std::io;
 use std::sync::Arc;
@@ -49,7 +49,7 @@ impl FileUpload {
             drop(place);
             result
         };
-        let task = tasks::spawn_tracked(&tracker, "gateway.upload", async move {
+        let task = tracker.spawn("gateway.upload", async move {
             match trace {
                 Some(trace) => traces::run_in_trace_context(trace, uploading).await,
                 None => uploading.await,

@@ -26,7 +26,7 @@ use async_trait::async_trait;
 use bus_metrics::BusMetrics;
 use bytes::Bytes;
 use frontdesk_core::ids::NodeId;
-use frontdesk_telemetry::tasks;
+use frontdesk_runtime::Supervisor;
 use message_mac::ChannelMacKey;
 use parking_lot::Mutex;
 use publisher::{PublishQueue, RedisPublisher, channel_name};
@@ -35,8 +35,7 @@ use std::collections::HashMap;
 use std::sync::{Arc, Weak};
 use subscriber::{RedisSubscriber, SubscriptionState};
 use tokio::sync::watch;
-use tokio::task::AbortHandle;
-use tokio_util::task::AbortOnDropHandle;
+use tokio_util::sync::CancellationToken;
 
 /// The bus between processes. Needs Redis 7 or later. Dropping it ends its subscriptions.
 #[derive(derive_more::Debug)]
@@ -48,7 +47,7 @@ pub struct RedisBus {
     subscriptions: Arc<ActiveSubscriptions>,
     metrics: Arc<BusMetrics>,
     /// The publisher task, which runs as long as the bus.
-    _publisher_task: AbortOnDropHandle<()>,
+    _publisher_task: Supervisor,
 }
 
 /// The current subscription of each gateway in this process.
@@ -57,12 +56,12 @@ type ActiveSubscriptions = Mutex<HashMap<NodeId, ActiveSubscription>>;
 #[derive(Debug)]
 struct ActiveSubscription {
     state: Arc<SubscriptionState>,
-    subscriber_task: AbortHandle,
+    stop_subscriber: CancellationToken,
 }
 
 impl ActiveSubscription {
     fn end_gateway_subscription(&self) {
-        self.subscriber_task.abort();
+        self.stop_subscriber.cancel();
         self.state.set_live(false);
         self.state.queue.end_queue();
     }
@@ -84,8 +83,8 @@ impl RedisBus {
             find_key.clone(),
             metrics.clone(),
         );
-        let _publisher_task =
-            AbortOnDropHandle::new(tasks::spawn("bus.publisher", publisher.run_publisher()));
+        let _publisher_task = Supervisor::new();
+        _publisher_task.spawn_vital("bus.publisher", publisher.run_publisher());
         Ok(Self {
             find_key,
             plan,
@@ -112,19 +111,17 @@ impl Bus for RedisBus {
         let (plan, publish_queue) = (self.plan.clone(), self.publish_queue.clone());
         let subscriber = RedisSubscriber::new(plan, publish_queue, state.clone(), gateway.clone());
         // The task ends with its subscription, or earlier when another subscription replaces it.
-        let task = tasks::spawn("bus.subscriber", subscriber.run_subscriber());
+        let task = Supervisor::new();
+        let receiving = task.stop_token().run_until_cancelled_owned(subscriber.run_subscriber());
+        task.spawn_vital("bus.subscriber", async { receiving.await.unwrap_or_default() });
+
         let active =
-            ActiveSubscription { state: state.clone(), subscriber_task: task.abort_handle() };
+            ActiveSubscription { state: state.clone(), stop_subscriber: task.stop_token() };
         if let Some(replaced) = self.subscriptions.lock().insert(gateway.clone(), active) {
             replaced.end_gateway_subscription();
         }
         let subscriptions = Arc::downgrade(&self.subscriptions);
-        Box::new(RedisSubscription {
-            gateway,
-            state,
-            subscriptions,
-            _subscriber_task: AbortOnDropHandle::new(task),
-        })
+        Box::new(RedisSubscription { gateway, state, subscriptions, _subscriber_task: task })
     }
 
     fn list_route_statuses(&self) -> Vec<GatewayRouteStatus> {
@@ -147,7 +144,7 @@ struct RedisSubscription {
     gateway: NodeId,
     state: Arc<SubscriptionState>,
     subscriptions: Weak<ActiveSubscriptions>,
-    _subscriber_task: AbortOnDropHandle<()>,
+    _subscriber_task: Supervisor,
 }
 
 #[async_trait]

@@ -214,10 +214,10 @@ impl StatisticsTable {
         [start, start + Millis::from_mins(59)].map(|at| self.local_time(at).minute()) == [0, 59]
     }
 
-    fn local_time(&self, at: Timestamp) -> jiff::Zoned {
+    fn local_time(&self, at: Timestamp) -> jiff::ZonedDateTime {
         let millis = i64::try_from(at.as_millis()).unwrap_or(i64::MAX);
         let moment = jiff::Timestamp::from_millisecond(millis).unwrap_or(jiff::Timestamp::MAX);
-        moment.to_zoned(self.time_zone.clone())
+        moment.to_zoned_datetime(self.time_zone.clone())
     }
 
     /// The sums in their stored form.

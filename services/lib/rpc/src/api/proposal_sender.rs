@@ -3,7 +3,7 @@
 use super::{PresenceProposal, Voter};
 use crate::ApiError;
 use frontdesk_core::presence::{PresenceAction, PresenceReply, RequestId};
-use frontdesk_telemetry::tasks::CallGatherer;
+use frontdesk_runtime::CallGatherer;
 use frontdesk_telemetry::traces::current_trace_context;
 use std::sync::Arc;
 use std::time::Duration;

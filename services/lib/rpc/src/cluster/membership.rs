@@ -11,7 +11,7 @@ use frontdesk_core::presence::{
     NodeRole, PresenceAction, PresenceRefusal, PresenceReply, RequestId,
 };
 use frontdesk_proto::ApiError;
-use frontdesk_telemetry::tasks::is_any_task_stuck;
+use frontdesk_runtime::tasks::is_any_task_stuck;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;

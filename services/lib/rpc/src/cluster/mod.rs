@@ -24,12 +24,11 @@ use frontdesk_core::cluster::delivery_key::DeliveryKey;
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::{NodeRole, PresenceAction, PresenceReply};
 use frontdesk_proto::ApiError;
-use frontdesk_telemetry::tasks;
+use frontdesk_runtime::Supervisor;
 use membership::OwnNode;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{broadcast, watch};
-use tokio::task::JoinHandle;
 use tokio::time::Instant;
 use voters::{VoterPool, VoterTarget};
 
@@ -45,19 +44,6 @@ pub struct ClusterSettings {
     pub address: Arc<str>,
     /// `host:port` of each voter; at least one.
     pub voter_addresses: Vec<Arc<str>>,
-}
-
-/// The background tasks of a client. They run until `stop_tasks`.
-pub struct ClusterTasks(pub(crate) Vec<JoinHandle<()>>);
-
-impl ClusterTasks {
-    pub async fn stop_tasks(self) {
-        for task in self.0 {
-            task.abort();
-            // The task was aborted, so an error is expected.
-            let _ = task.await;
-        }
-    }
 }
 
 pub struct ClusterClient {
@@ -79,7 +65,7 @@ impl ClusterClient {
     pub fn start_client(
         settings: ClusterSettings,
         channels: Arc<ChannelPool>,
-    ) -> (Arc<Self>, ClusterTasks) {
+    ) -> (Arc<Self>, Supervisor) {
         let voter_clocks = VoterClocks::new(channels.clone(), settings.voter_addresses.clone());
         let clock = voter_clocks.own_clock();
         let is_gateway = settings.roles.contains(&NodeRole::Gateway);
@@ -99,13 +85,14 @@ impl ClusterClient {
         let (turn_sender, last_heartbeat_turn) = watch::channel(Instant::now());
         let (agent_changes, _) = broadcast::channel(AGENT_CHANGE_CAPACITY);
         let changes = agent_changes.clone();
-        // `ClusterTasks` owns these tasks and ends them in `stop_tasks`.
-        let mut tasks = vec![tasks::spawn(
+
+        let tasks = Supervisor::new();
+        tasks.spawn_vital(
             "cluster.updates",
             group_updates::follow_presence_group(voter_pool, view_sender, changes, needs_agents),
-        )];
+        );
         if !own_node.roles.is_empty() {
-            tasks.push(tasks::spawn(
+            tasks.spawn_vital(
                 "cluster.membership",
                 membership::maintain_membership(
                     own_node.clone(),
@@ -114,8 +101,8 @@ impl ClusterClient {
                     joined_sender,
                     turn_sender,
                 ),
-            ));
-            tasks.push(tasks::spawn("cluster.clock", voter_clocks.follow_voter_clocks()));
+            );
+            tasks.spawn_job(voter_clocks.into_job());
         }
         let cluster = Self {
             last_heartbeat_turn,
@@ -127,7 +114,7 @@ impl ClusterClient {
             agent_changes,
             joined,
         };
-        (Arc::new(cluster), ClusterTasks(tasks))
+        (Arc::new(cluster), tasks)
     }
 
     pub fn own_node_id(&self) -> &NodeId {

@@ -5,6 +5,7 @@ use super::membership::{HEARTBEAT_INTERVAL, STUCK_AFTER};
 use super::voters::{VoterPool, VoterTarget};
 use super::{ChannelPool, ClusterClient, VoterClient};
 use crate::Voter as _;
+use frontdesk_runtime::supervision::spawn_vital_thread;
 use std::sync::Arc;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
@@ -21,7 +22,7 @@ impl ClusterClient {
         let voters = VoterClient(VoterTarget::Any(Arc::new(voters)));
         let (node, last_turn) = (self.own_node.node_id.clone(), self.last_heartbeat_turn.clone());
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-        let thread = std::thread::Builder::new().name("heartbeats".into()).spawn(move || {
+        let thread = spawn_vital_thread("heartbeats", move || {
             // The regular task logs it if the voters are away.
             let send = async || drop(voters.report_heartbeat(&node).await);
             runtime.block_on(send_while_late(last_turn, send));
@@ -45,7 +46,7 @@ mod tests {
     use super::*;
     use crate::{ClusterSettings, calls::RoleService};
     use frontdesk_core::presence::NodeRole;
-    use frontdesk_telemetry::tasks;
+    use frontdesk_runtime::tasks;
     use tokio::time::timeout;
     use tonic::service::Routes;
     use tonic::transport::{Server, server::TcpIncoming};
@@ -76,7 +77,8 @@ mod tests {
         let (unblock, blocked) = std::sync::mpsc::sync_channel::<()>(1);
         let (entered, blocked_at) = (process.enter(), Instant::now());
         tasks::spawn("sessions.shard", async move { blocked.recv() });
-        let (client, _) = ClusterClient::start_client(settings, Arc::new(ChannelPool::new(None)));
+        let (client, _tasks) =
+            ClusterClient::start_client(settings, Arc::new(ChannelPool::new(None)));
         client.start_standby_heartbeats(ChannelPool::new(None), voters).unwrap();
         drop(entered);
 

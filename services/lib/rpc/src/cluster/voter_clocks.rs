@@ -6,10 +6,11 @@ use super::voters::VoterClient;
 use crate::clock::{COMPARISON_INTERVAL, read_system_time};
 use crate::{SteadyClock, Voter as _};
 use frontdesk_core::cluster::steady_time::median_of_voter_times;
+use frontdesk_runtime::Job;
 use futures::future::join_all;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, timeout};
 
 /// A later answer says too little about the time.
 const ANSWER_DEADLINE: Duration = Duration::from_secs(1);
@@ -51,11 +52,11 @@ impl VoterClocks {
     }
 
     /// Runs until the task is aborted.
-    pub async fn follow_voter_clocks(self) {
-        loop {
-            self.compare_with_voters().await;
-            sleep(COMPARISON_INTERVAL).await;
-        }
+    pub fn into_job(self) -> Job {
+        Job::every("cluster.clock", COMPARISON_INTERVAL, move || {
+            let clocks = self.clone();
+            async move { clocks.compare_with_voters().await }
+        })
     }
 
     /// Asks the voters now, unless they have answered before.

@@ -8,7 +8,7 @@ use crate::{ClusterClient, ClusterView};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{Epoch, NodeId};
 use frontdesk_core::presence::NodeRole;
-use frontdesk_telemetry::tasks;
+use frontdesk_runtime::tasks;
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;

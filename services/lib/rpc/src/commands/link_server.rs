@@ -17,7 +17,7 @@ use frontdesk_proto::internal::{
     GatewayAttachRequest, MessageStored, OpenLinkRequest, OwnerReply, OwnerReplyBatch,
     OwnerRequest, ReadEventPageRequest, owner_reply, owner_request,
 };
-use frontdesk_telemetry::tasks;
+use frontdesk_runtime::tasks;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use futures::stream::{FuturesUnordered, StreamExt as _};

@@ -17,8 +17,8 @@ pub(crate) use link_server::{command_service, sessions_service};
 
 use crate::calls::{CallRoute, RpcMethod};
 use crate::{
-    ApiError, ClusterClient, ClusterTasks, CommandEnvelope, CommandReplyFuture, ConversationOwner,
-    EventPage, EventPageQuery, GatewayAttachReply, GatewayAttachRequest,
+    ApiError, ClusterClient, CommandEnvelope, CommandReplyFuture, ConversationOwner, EventPage,
+    EventPageQuery, GatewayAttachReply, GatewayAttachRequest,
 };
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -27,7 +27,8 @@ use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::ids::{ConversationId, NodeId};
 use frontdesk_proto::convert::encode_command_envelope;
 use frontdesk_proto::internal::{GatewayDetachRequest, OwnerHint};
-use frontdesk_telemetry::{tasks, traces};
+use frontdesk_runtime::Supervisor;
+use frontdesk_telemetry::traces;
 use prost::Message;
 use queued_call::{LinkRequest, QueuedCall};
 use serde::de::DeserializeOwned;
@@ -56,7 +57,7 @@ pub struct RemoteSessions {
 
 impl RemoteSessions {
     /// Stopping the tasks ends all links, and answers waiting commands with `Unavailable`.
-    pub fn start_client(cluster: Arc<ClusterClient>) -> (Arc<Self>, ClusterTasks) {
+    pub fn start_client(cluster: Arc<ClusterClient>) -> (Arc<Self>, Supervisor) {
         let shard_queues = Arc::new(ShardQueues::default());
         let (owner_changes, _) = broadcast::channel(OWNER_CHANGE_CAPACITY);
         let dispatching = dispatcher::run_dispatcher(
@@ -64,8 +65,9 @@ impl RemoteSessions {
             shard_queues.clone(),
             owner_changes.clone(),
         );
-        let task = tasks::spawn("gateway.dispatcher", dispatching);
-        (Arc::new(Self { cluster, shard_queues, owner_changes }), ClusterTasks(vec![task]))
+        let tasks = Supervisor::new();
+        tasks.spawn_vital("gateway.dispatcher", dispatching);
+        (Arc::new(Self { cluster, shard_queues, owner_changes }), tasks)
     }
 
     pub(crate) async fn send_call<T: DeserializeOwned>(

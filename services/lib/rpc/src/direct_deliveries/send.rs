@@ -8,7 +8,7 @@ use frontdesk_core::ids::NodeId;
 use frontdesk_proto::convert::error_from_rpc_status;
 use frontdesk_proto::internal::DeliverRequest;
 use frontdesk_proto::internal::gateway_service_client::GatewayServiceClient;
-use frontdesk_telemetry::tasks;
+use frontdesk_runtime::tasks;
 use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::sync::Arc;

@@ -292,7 +292,7 @@ mod tests {
         assert!(!follower.apply_placement(&seen).await);
         assert!(!follower.apply_placement(&seen).await, "shard 1 must be tried again");
         assert_eq!(follower.owned_shards, BTreeMap::from([(shard_id(2), Epoch::new(5))]));
-        tasks.stop_tasks().await;
+        tasks.stop().await;
     }
 
     #[test]

@@ -2,20 +2,18 @@
 //! node of the role.
 
 use crate::calls::{CallRoute, RpcMethod, receive_updates};
-use crate::{
-    ApiError, ClusterClient, ClusterTasks, QueueChange, QueueChangeSource, QueueKey, Queueing,
-};
+use crate::{ApiError, ClusterClient, QueueChange, QueueChangeSource, QueueKey, Queueing};
 use bytes::Bytes;
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::NodeRole;
-use frontdesk_telemetry::tasks;
+use frontdesk_runtime::Supervisor;
+use frontdesk_runtime::tasks;
 use serde::de::DeserializeOwned;
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::broadcast::error::RecvError;
 use tokio::sync::{broadcast, mpsc};
-use tokio::task::{AbortHandle, JoinSet};
 use tonic::transport::Channel;
 
 /// Number of changes that a listener may lag behind before it must read all queues again.
@@ -31,12 +29,17 @@ pub struct RemoteQueueing {
 }
 
 impl RemoteQueueing {
-    pub fn start_client(cluster: Arc<ClusterClient>) -> (Arc<Self>, ClusterTasks) {
+    pub fn start_client(cluster: Arc<ClusterClient>) -> (Arc<Self>, Supervisor) {
         let (changes, _) = broadcast::channel(CHANGE_CHANNEL_CAPACITY);
-        let receiving = receive_changes_from_all_nodes(cluster.clone(), changes.clone());
-        let is_routing = cluster.has_role(NodeRole::Routing);
-        let task = is_routing.then(|| tasks::spawn("cluster.queue_changes", receiving));
-        (Arc::new(Self { cluster, changes }), ClusterTasks(Vec::from_iter(task)))
+        let tasks = Supervisor::new();
+        if cluster.has_role(NodeRole::Routing) {
+            let cluster = cluster.clone();
+            let changes = changes.clone();
+            tasks.spawn_restarting("cluster.queueing_nodes", move || {
+                receive_changes_from_all_nodes(cluster.clone(), changes.clone())
+            });
+        }
+        (Arc::new(Self { cluster, changes }), tasks)
     }
 
     pub(crate) async fn send_call<T: DeserializeOwned>(
@@ -55,28 +58,22 @@ async fn receive_changes_from_all_nodes(
     changes: broadcast::Sender<QueueChange>,
 ) {
     let mut view = cluster.watch_cluster_view();
-    let mut receiver_tasks = JoinSet::new();
-    let mut task_by_node: HashMap<NodeId, AbortHandle> = HashMap::new();
+    let mut task_by_node: HashMap<NodeId, Supervisor> = HashMap::new();
     loop {
         let seen = view.borrow_and_update().clone();
-        task_by_node.retain(|node, task| {
-            let is_running = seen.find_node(node).is_some();
-            if !is_running {
-                task.abort();
-            }
-            is_running
-        });
+        task_by_node.retain(|node, _| seen.find_node(node).is_some());
         for node in seen.nodes_with_role(NodeRole::Queueing) {
             if !task_by_node.contains_key(&node.id)
                 && let Ok(channel) = cluster.channel_pool().channel_to(&node.address)
             {
-                let receiving = receive_changes_from_node(channel, changes.clone());
-                let task =
-                    tasks::spawn_in_set(&mut receiver_tasks, "cluster.queue_changes", receiving);
+                let task = Supervisor::new();
+                let changes = changes.clone();
+                task.spawn_restarting("cluster.queue_changes", move || {
+                    receive_changes_from_node(channel.clone(), changes.clone())
+                });
                 task_by_node.insert(node.id.clone(), task);
             }
         }
-        while receiver_tasks.try_join_next().is_some() {}
         if view.changed().await.is_err() {
             return;
         }
@@ -124,7 +121,7 @@ pub(crate) fn stream_queue_changes(
     let mut changes = queueing.subscribe_queue_changes();
     tasks::spawn("queueing.change_stream", async move {
         let mut changed = read_active_queues(&*queueing).await;
-        let mut pacer = tasks::Pacer::with_free_turns(BUSY_MESSAGE_INTERVAL, 32);
+        let mut pacer = frontdesk_runtime::Pacer::with_free_turns(BUSY_MESSAGE_INTERVAL, 32);
         loop {
             let failed = changed.is_err();
             if out.send(changed).await.is_err() || failed {

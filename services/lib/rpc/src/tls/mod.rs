@@ -3,23 +3,19 @@
 //! Between roles both sides must present a certificate of the cluster's own authority. Certificates
 //! are reloaded when their files change; open connections are not affected.
 
-mod acme_challenge;
 mod certificate_validity;
 mod error;
 mod local_authority;
-mod outbound;
 mod reload;
 mod stream;
 #[cfg(test)]
 mod tests;
 mod tls_configs;
 
-pub use acme_challenge::AcmeChallenge;
 pub use certificate_validity::{CertificateValidity, read_validities_in_file};
 pub use error::TlsError;
 pub use local_authority::{create_local_ca_and_certificate, load_or_renew_local_certificates};
-pub use outbound::outbound_client_config;
-pub use reload::{TlsIdentity, TlsReloadTask};
+pub use reload::TlsIdentity;
 pub use stream::ServerStream;
 
 use schemars::JsonSchema;

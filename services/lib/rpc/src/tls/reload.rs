@@ -1,11 +1,12 @@
 //! The certificates in use, and the task that reloads them when their files change.
 
-use super::acme_challenge::{ALPN_ACME, AcmeChallenge};
 use super::stream::ServerStream;
 use super::tls_configs::{TlsConfigs, TlsFileContents};
 use super::{INTERNAL_NAME, TlsError, TlsFiles};
-use frontdesk_telemetry::{metric_catalog, tasks};
+use frontdesk_runtime::Supervisor;
+use frontdesk_telemetry::metric_catalog;
 use parking_lot::RwLock;
+use rustls::ServerConfig;
 use rustls::pki_types::ServerName;
 use std::io;
 use std::sync::Arc;
@@ -13,7 +14,6 @@ use std::time::Duration;
 use tokio::net::TcpStream;
 use tokio::time::{MissedTickBehavior, interval, timeout};
 use tokio_rustls::{LazyConfigAcceptor, TlsConnector, client};
-use tokio_util::task::AbortOnDropHandle;
 
 /// Interval of checking the files. Certificates are renewed days before they expire.
 const CHECK_INTERVAL: Duration = Duration::from_secs(5);
@@ -24,7 +24,7 @@ const HANDSHAKE_DEADLINE: Duration = Duration::from_secs(5);
 pub struct TlsIdentity {
     files: Arc<TlsFiles>,
     loaded: Arc<RwLock<LoadedTls>>,
-    acme_challenge: Arc<RwLock<Option<AcmeChallenge>>>,
+    challenge: Arc<RwLock<Option<Arc<ServerConfig>>>>,
 }
 
 struct LoadedTls {
@@ -32,51 +32,52 @@ struct LoadedTls {
     file_contents: TlsFileContents,
 }
 
-/// Reloads changed files until this is dropped.
-pub type TlsReloadTask = AbortOnDropHandle<()>;
-
 impl TlsIdentity {
     pub fn load_certificates(files: TlsFiles) -> Result<Self, TlsError> {
         let contents = TlsFileContents::read_files(&files)?;
         let configs = TlsConfigs::new(&files, &contents)?;
         let loaded = Arc::new(RwLock::new(LoadedTls { configs, file_contents: contents }));
-        Ok(Self { files: Arc::new(files), loaded, acme_challenge: Arc::default() })
+        Ok(Self { files: Arc::new(files), loaded, challenge: Arc::default() })
     }
 
-    /// Starts a task that reloads the files when they change.
-    pub fn watch_files(&self) -> TlsReloadTask {
+    /// Starts a task that reloads the files when they change, until the result is dropped.
+    pub fn watch_files(&self) -> Supervisor {
         let tls = self.clone();
-        AbortOnDropHandle::new(tasks::spawn("tls.reload", async move {
-            let mut check_timer = interval(CHECK_INTERVAL);
-            check_timer.set_missed_tick_behavior(MissedTickBehavior::Delay);
-            let mut last_error = String::new();
-            loop {
-                check_timer.tick().await;
-                match tls.reload_if_changed() {
-                    Ok(true) => {
-                        tracing::info!(
-                            cert = %tls.files.cert.display(),
-                            "reloaded TLS certificates"
-                        )
-                    }
-                    Ok(false) => {}
-                    // The same error is logged only once.
-                    Err(error) if error.to_string() == last_error => continue,
-                    Err(error) => {
-                        metric_catalog::TLS_RELOADS.with_labels(["failed"]).increment(1);
-                        tracing::error!(
-                            event = "tls.reload_failed",
-                            cert = %tls.files.cert.display(),
-                            %error,
-                            "cannot reload TLS certificates, keeping the previous ones"
-                        );
-                        last_error = error.to_string();
-                        continue;
-                    }
+        let task = Supervisor::new();
+        task.spawn_restarting("tls.reload", move || tls.clone().reload_regularly());
+        task
+    }
+
+    async fn reload_regularly(self) {
+        let mut check_timer = interval(CHECK_INTERVAL);
+        check_timer.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut last_error = String::new();
+        loop {
+            check_timer.tick().await;
+            match self.reload_if_changed() {
+                Ok(true) => {
+                    tracing::info!(
+                        cert = %self.files.cert.display(),
+                        "reloaded TLS certificates"
+                    )
                 }
-                last_error.clear();
+                Ok(false) => {}
+                // The same error is logged only once.
+                Err(error) if error.to_string() == last_error => continue,
+                Err(error) => {
+                    metric_catalog::TLS_RELOADS.with_labels(["failed"]).increment(1);
+                    tracing::error!(
+                        event = "tls.reload_failed",
+                        cert = %self.files.cert.display(),
+                        %error,
+                        "cannot reload TLS certificates, keeping the previous ones"
+                    );
+                    last_error = error.to_string();
+                    continue;
+                }
             }
-        }))
+            last_error.clear();
+        }
     }
 
     /// Reloads the files if they have changed, and returns whether they had. If the new files are
@@ -92,20 +93,23 @@ impl TlsIdentity {
         Ok(true)
     }
 
-    /// While a challenge is set, clients that ask for it get its certificate and nothing else.
-    pub fn set_acme_challenge(&self, challenge: Option<AcmeChallenge>) {
-        *self.acme_challenge.write() = challenge;
+    /// While this is set, a client that asks for exactly its ALPN protocols gets its certificate and
+    /// nothing else.
+    pub fn set_challenge(&self, challenge: Option<Arc<ServerConfig>>) {
+        *self.challenge.write() = challenge;
     }
 
     /// Performs the TLS handshake on an accepted connection.
     pub async fn handshake_as_server(&self, stream: TcpStream) -> io::Result<ServerStream> {
         let handshake = async {
             let start = LazyConfigAcceptor::new(Default::default(), stream).await?;
-            let is_acme = start.client_hello().alpn().is_some_and(|names| names.eq([ALPN_ACME]));
-            let challenge = self.acme_challenge.read().clone().filter(|_| is_acme);
-            if let Some(AcmeChallenge(config)) = challenge {
+            let is_asked_for = |config: &Arc<ServerConfig>| {
+                start.client_hello().alpn().is_some_and(|names| names.eq(&config.alpn_protocols))
+            };
+            let challenge = self.challenge.read().clone().filter(is_asked_for);
+            if let Some(config) = challenge {
                 start.into_stream(config).await?;
-                return Err(io::Error::other("the client only checked the ACME challenge"));
+                return Err(io::Error::other("the client only checked the challenge"));
             }
             let config = self.loaded.read().configs.server_config.clone();
             start.into_stream(config).await

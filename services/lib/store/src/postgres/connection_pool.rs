@@ -6,7 +6,7 @@ use super::error::{PostgresOpenError, StatementError, describe_postgres_error};
 use super::settings::PostgresSettings;
 use super::tls::PostgresTls;
 use backon::{BackoffBuilder as _, ExponentialBackoff, ExponentialBuilder};
-use frontdesk_telemetry::tasks;
+use frontdesk_runtime::tasks;
 use futures::TryStreamExt as _;
 use std::collections::HashMap;
 use std::pin::pin;

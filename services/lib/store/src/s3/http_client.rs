@@ -1,15 +1,11 @@
 //! The HTTP client for the object store. It follows no redirects and uses no proxy.
 
 use super::settings::{S3Settings, S3SettingsError};
-use crate::trusted_certificates;
+use frontdesk_runtime::outbound::client_builder;
 use object_store::ClientOptions;
 use object_store::client::{
     HttpClient, HttpConnector, HttpError, HttpRequest, HttpResponse, HttpService as _,
 };
-use reqwest::redirect::Policy;
-use rustls::ClientConfig;
-use rustls::crypto::ring;
-use std::sync::Arc;
 use std::time::Duration;
 
 /// Time limit for connecting.
@@ -30,17 +26,8 @@ pub(super) struct S3HttpClient(reqwest::Client);
 impl S3HttpClient {
     /// Reads the configured authorities in their present state.
     pub(super) fn new(settings: &S3Settings) -> Result<Self, S3SettingsError> {
-        let roots = trusted_certificates::load_trusted_roots(settings.ca.as_deref());
-        let roots = roots.map_err(|error| S3SettingsError::UnusableFile(error.to_string()))?;
-        let tls = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
-            .with_safe_default_protocol_versions()
-            .map_err(|error| S3SettingsError::RejectedByLibrary(error.to_string()))?
-            .with_root_certificates(roots)
-            .with_no_client_auth();
-        let client = reqwest::Client::builder()
-            .tls_backend_preconfigured(tls)
-            .redirect(Policy::none())
-            .no_proxy()
+        let client = client_builder(settings.ca.as_deref())
+            .map_err(|error| S3SettingsError::UnusableFile(error.to_string()))?
             .tcp_keepalive(KEEP_ALIVE_IDLE)
             .connect_timeout(CONNECT_TIMEOUT)
             .read_timeout(READ_TIMEOUT)

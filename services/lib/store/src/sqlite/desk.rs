@@ -100,7 +100,7 @@ fn run_transaction(
     for statement in statements {
         let checked = match run_statement(&transaction, statement) {
             Ok(outcome) => statement.check_outcome(outcome),
-            Err(error) => match error.sqlite_error().map(|error| error.extended_code) {
+            Err(error) => match error.sqlite_error().map(|error| error.extended_code.get()) {
                 Some(SQLITE_CONSTRAINT_UNIQUE | SQLITE_CONSTRAINT_PRIMARYKEY) => {
                     Err(DeskStoreError::Taken(statement.taken_object))
                 }

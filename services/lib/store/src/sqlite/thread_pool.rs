@@ -1,6 +1,7 @@
 //! Runs blocking work on a few threads, each with a connection of its own. The queue is bounded. If
 //! it is full, more work is refused at once.
 
+use frontdesk_runtime::supervision::spawn_vital_thread;
 use parking_lot::Mutex;
 use rusqlite::Connection;
 use std::future::Future;
@@ -56,7 +57,7 @@ impl DatabaseThreadPool {
             .enumerate()
             .map(|(n, connection)| {
                 let receiver = receiver.clone();
-                std::thread::Builder::new().name(format!("{name}-{n}")).spawn(move || {
+                spawn_vital_thread(&format!("{name}-{n}"), move || {
                     // Only Linux has a nice value for each thread. A refusal costs only speed.
                     if cfg!(target_os = "linux") && priority == ThreadPriority::Background {
                         let _ = rustix::process::nice(5);

@@ -63,6 +63,8 @@ declare_metrics! {
     GATEWAY_UNREADABLE_DELIVERIES: Counter = "frontdesk_gateway_unreadable_deliveries_total";
     /// Panics in tasks and threads. Each one is a bug; the log names the location in the code.
     TASKS_PANICS: Counter = "frontdesk_tasks_panics_total";
+    /// Failed tasks that the supervisor starts again. The log names each one.
+    TASKS_RESTARTS: Counter = "frontdesk_tasks_restarts_total";
     /// When the certificate that `frontdesk serve` got by ACME expires, as Unix time; 0 without one.
     ACME_EXPIRY_TIMESTAMP_SECONDS: Gauge = "frontdesk_acme_expiry_timestamp_seconds";
     /// Reloads of changed TLS certificates, by result. failed: the old certificate stays in use.

@@ -9,15 +9,13 @@ use opentelemetry_otlp::{SpanExporter, WithExportConfig as _};
 use opentelemetry_sdk::Resource;
 use opentelemetry_sdk::trace::{SpanData, SpanExporter as _};
 use std::time::Duration;
-use tokio::sync::{mpsc, oneshot};
-use tokio::task::JoinHandle;
+use tokio::sync::mpsc;
+use tokio_util::sync::CancellationToken;
 
 /// Spans per export: about 100 KiB.
 const MAX_BATCH_SPANS: usize = 512;
 const EXPORT_INTERVAL: Duration = Duration::from_secs(1);
 const EXPORT_DEADLINE: Duration = Duration::from_secs(5);
-/// The time limit for sending the remaining spans at shutdown.
-const STOP_DEADLINE: Duration = Duration::from_secs(2);
 /// Failures of unrecorded work that are traced per second. This keeps a flood of refused requests
 /// from becoming a flood of spans.
 const FAILURES_PER_SECOND: u64 = 100;
@@ -64,26 +62,10 @@ impl SpanQueue {
     }
 }
 
-#[derive(Debug)]
-pub struct SpanExporterTask {
-    stop_sender: oneshot::Sender<()>,
-    task: JoinHandle<()>,
-}
-
-impl SpanExporterTask {
-    pub async fn stop(self) {
-        // This fails only when the task has already ended.
-        let _ = self.stop_sender.send(());
-        if tokio::time::timeout(STOP_DEADLINE, self.task).await.is_err() {
-            tracing::debug!("cannot export the last spans before the stop");
-        }
-    }
-}
-
-pub(super) fn start_exporter(
+pub(super) fn build_exporter(
     settings: &TraceSettings,
     identity: &ProcessIdentity,
-) -> Result<(SpanQueue, SpanExporterTask), TracesError> {
+) -> Result<(SpanQueue, SpanExportLoop), TracesError> {
     let mut exporter = SpanExporter::builder()
         .with_tonic()
         .with_endpoint(&settings.endpoint)
@@ -98,33 +80,27 @@ pub(super) fn start_exporter(
     ];
     exporter.set_resource(&Resource::builder_empty().with_attributes(resource_attributes).build());
     let (spans, queued_spans) = mpsc::channel(settings.queue_spans);
-    let (stop_sender, stop_receiver) = oneshot::channel();
     let drop_counter = |reason| metric_catalog::TRACES_DROPPED_SPANS.with_labels([reason]);
     let span_queue = SpanQueue::new(spans, drop_counter);
-    // `SpanExporterTask::stop` ends this task.
-    let task = crate::tasks::spawn(
-        "traces.export",
-        SpanExportLoop { exporter, queued_spans, is_collector_available: true }
-            .run_until_stopped(stop_receiver),
-    );
-    Ok((span_queue, SpanExporterTask { stop_sender, task }))
+    Ok((span_queue, SpanExportLoop { exporter, queued_spans, is_collector_available: true }))
 }
 
-struct SpanExportLoop {
+pub struct SpanExportLoop {
     exporter: SpanExporter,
     queued_spans: mpsc::Receiver<SpanData>,
     is_collector_available: bool,
 }
 
 impl SpanExportLoop {
-    async fn run_until_stopped(mut self, mut stop_receiver: oneshot::Receiver<()>) {
+    /// Sends the remaining spans after `stop`.
+    pub async fn run_until_stopped(&mut self, stop: &CancellationToken) {
         let mut batch = Vec::new();
         let mut ticker = tokio::time::interval(EXPORT_INTERVAL);
         ticker.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
         let mut is_running = true;
         while is_running {
             tokio::select! {
-                _ = &mut stop_receiver => is_running = false,
+                () = stop.cancelled() => is_running = false,
                 _ = ticker.tick() => {}
                 received = self.queued_spans.recv_many(&mut batch, MAX_BATCH_SPANS), if batch.len() < MAX_BATCH_SPANS => {
                     if received > 0 && batch.len() < MAX_BATCH_SPANS {

@@ -20,7 +20,7 @@ pub use capture::{CapturedSpans, EndedSpan, capture_spans};
 pub use current::{
     begin_child_span, current_trace_context, run_in_trace_context, run_sync_in_trace_context,
 };
-pub use export::SpanExporterTask;
+pub use export::SpanExportLoop;
 pub use settings::{TraceSettings, TracesError};
 pub use span::{Span, TraceSpanKind};
 
@@ -47,23 +47,23 @@ pub struct ProcessIdentity {
 }
 
 /// Starts tracing when a collector is configured. Must be called within a runtime. The caller must
-/// stop the returned task last.
+/// run the returned loop.
 pub fn init_traces(
     settings: &TraceSettings,
     identity: &ProcessIdentity,
-) -> Result<Option<SpanExporterTask>, TracesError> {
+) -> Result<Option<SpanExportLoop>, TracesError> {
     settings.check_trace_settings()?;
     if settings.endpoint.is_empty() {
         return Ok(None);
     }
-    let (span_queue, exporter_task) = export::start_exporter(settings, identity)?;
+    let (span_queue, export_loop) = export::build_exporter(settings, identity)?;
     let tracer = Tracer {
         sampling_threshold: ratio_to_threshold(settings.sample_ratio),
         accepts_traceparent: settings.accept_traceparent,
         span_queue,
     };
     TRACER.set(tracer).map_err(|_| TracesError::AlreadyInitialized)?;
-    Ok(Some(exporter_task))
+    Ok(Some(export_loop))
 }
 
 /// Converts a ratio to a limit for random numbers.

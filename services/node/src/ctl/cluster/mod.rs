@@ -19,9 +19,10 @@ use crate::settings::{self, FrontdeskSettings};
 use frontdesk_core::presence::{ClusterNode, NodeRole, PresenceAction, PresenceReply, node_name};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{
-    ApiError, ChannelPool, Clock as _, ClusterClient, ClusterSettings, ClusterTasks, ClusterView,
-    SystemClock, Voter as _,
+    ApiError, ChannelPool, Clock as _, ClusterClient, ClusterSettings, ClusterView, SystemClock,
+    Voter as _,
 };
+use frontdesk_runtime::Supervisor;
 use recorded_actions::RecordedActions;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -37,7 +38,7 @@ pub(crate) struct ClusterLink {
     /// Continue even if the action cannot be written to the audit log.
     allow_unrecorded: bool,
     recorded_actions: RecordedActions,
-    tasks: ClusterTasks,
+    tasks: Supervisor,
 }
 
 impl ClusterLink {
@@ -61,7 +62,7 @@ impl ClusterLink {
 
     /// Stops the client's tasks.
     pub(crate) async fn close_cluster_link(self) {
-        self.tasks.stop_tasks().await;
+        self.tasks.stop().await;
     }
 
     async fn propose_action(&self, action: PresenceAction) -> Result<(), CtlError> {

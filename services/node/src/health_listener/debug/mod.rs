@@ -47,6 +47,11 @@ impl Default for DebugPages {
     fn default() -> Self {
         Self(BTreeMap::new())
             .with_debug_page(
+                "supervisor",
+                "Long-lived tasks by name, with their policy for failures and their restarts.",
+                || Ok(json!(frontdesk_runtime::supervision::list_supervised_tasks())),
+            )
+            .with_debug_page(
                 "tasks",
                 "Tasks by name. A busiest_ratio near 1 means an overloaded task, a large \
                  running_for_ms a stuck one. Tasks without a name belong to libraries.",
@@ -274,7 +279,7 @@ mod tests {
 
     #[tokio::test]
     async fn page_rows_have_the_same_fields() {
-        frontdesk_telemetry::tasks::spawn("test.page", async {}).await.unwrap();
+        frontdesk_runtime::tasks::spawn("test.page", async {}).await.unwrap();
         for (name, page) in &DebugPages::default().0 {
             let rows = (page.load_rows)(None).await.unwrap();
             let rows = rows.as_array().unwrap();

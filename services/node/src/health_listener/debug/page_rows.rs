@@ -8,7 +8,7 @@ use frontdesk_core::presence::NodeRole;
 use frontdesk_core::time::Timestamp;
 use frontdesk_gateway::ConnectionInspector;
 use frontdesk_rpc::{ApiError, ClusterClient, PresenceGroupStatus, QueueView, Queueing};
-use frontdesk_telemetry::tasks;
+use frontdesk_runtime::tasks;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use tokio::runtime::Handle;

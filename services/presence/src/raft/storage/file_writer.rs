@@ -8,6 +8,7 @@
 use super::SnapshotBytes;
 use super::sqlite_file::{RaftFile, StorageChange, is_temporary_error};
 use crate::raft::types::{LogEntry, RaftSnapshotMeta, TypeConfig};
+use frontdesk_runtime::supervision::spawn_vital_thread;
 use frontdesk_telemetry::metric_catalog;
 use openraft::storage::IOFlushed;
 #[cfg(feature = "simulation")]
@@ -79,7 +80,7 @@ impl RaftFileWriter {
             can_write: can_write.clone(),
         };
         // Owned by its handles: the thread ends with the last of them, or at `stop`.
-        std::thread::Builder::new().name("raft-storage".into()).spawn(move || thread.run_jobs())?;
+        spawn_vital_thread("raft-storage", move || thread.run_jobs())?;
         Ok(Self { executor: JobExecutor::WriterThread(jobs), can_write })
     }
 

@@ -232,7 +232,7 @@ fn sign_claims(behaviour: &ProviderBehaviour, claims: &Value) -> String {
         SigningMode::Valid => sign_with(&behaviour.key),
         SigningMode::OtherKey => sign_with(&ProviderKeyPair::new("other")),
         SigningMode::SharedSecret => {
-            let key = EncodingKey::from_secret(&behaviour.key.public);
+            let key = EncodingKey::from_secret(&behaviour.key.public).unwrap();
             jsonwebtoken::encode(&named(Algorithm::HS256), claims, &key).unwrap()
         }
         SigningMode::Unsigned => {

@@ -9,7 +9,7 @@ use jiff::ToSpan as _;
 pub fn day_bounds(at: Timestamp, zone: &str) -> Option<(Timestamp, Timestamp)> {
     let zone = TIME_ZONES.get(zone).ok()?;
     let moment = jiff::Timestamp::from_millisecond(i64::try_from(at.as_millis()).ok()?).ok()?;
-    let begin = moment.to_zoned(zone).start_of_day().ok()?;
+    let begin = moment.to_zoned_datetime(zone).start_of_day().ok()?;
     let end = begin.checked_add(1.day()).ok()?.start_of_day().ok()?;
     let millis = |at: jiff::Timestamp| u64::try_from(at.as_millisecond()).ok();
     let [begin, end] = [begin, end].map(|at| millis(at.timestamp()));

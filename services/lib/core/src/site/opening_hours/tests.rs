@@ -10,7 +10,7 @@ const MINUTE_MILLIS: u64 = 60_000;
 
 fn local_timestamp(zone: &str, local: &str) -> Timestamp {
     let local: DateTime = local.parse().unwrap();
-    let moment = local.to_zoned(TIME_ZONES.get(zone).unwrap()).unwrap().timestamp();
+    let moment = local.to_zoned_datetime(TIME_ZONES.get(zone).unwrap()).unwrap().timestamp();
     Timestamp::from_millis(moment.as_millisecond().unsigned_abs())
 }
 

@@ -1,7 +1,7 @@
 //! A proxy to PostgreSQL that can lose an answer together with its connection.
 
 use crate::postgres::PostgresSettings;
-use frontdesk_telemetry::tasks;
+use frontdesk_runtime::tasks;
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;

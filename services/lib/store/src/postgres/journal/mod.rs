@@ -35,15 +35,14 @@ use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
 use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
-use frontdesk_telemetry::tasks::{self, CallGatherer};
+use frontdesk_runtime::CallGatherer;
+use frontdesk_runtime::Supervisor;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
-use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::oneshot;
-use tokio::task::JoinHandle;
 use uuid::Uuid;
 
 /// How long `close` waits for queued appends.
@@ -74,7 +73,7 @@ pub struct PostgresJournal {
     long_query_pool: PostgresPool,
     append_queues: Vec<Arc<AppendQueue>>,
     cursor_saves: CallGatherer<CursorSave, (), JournalError>,
-    worker_tasks: Mutex<Vec<JoinHandle<()>>>,
+    worker_tasks: Supervisor,
 }
 
 impl PostgresJournal {
@@ -85,17 +84,20 @@ impl PostgresJournal {
         let long_query_pool =
             PostgresPool::new(settings, PostgresSettings::LONG_QUERY_CONNECTIONS)?;
         let append_pool = PostgresPool::new(settings, settings.append_connections)?;
-        let (mut append_queues, mut worker_tasks) = (Vec::new(), Vec::new());
+
+        let worker_tasks = Supervisor::with_grace(CLOSE_TIMEOUT);
+        let mut append_queues = Vec::new();
         for worker_number in 0..append_pool.pool_size() {
             let queue = Arc::new(AppendQueue::new(settings.commit_interval()));
             append_queues.push(queue.clone());
             // The task ends when its queue is closed.
-            worker_tasks.push(tasks::spawn(
+            worker_tasks.spawn_vital(
                 "journal.append_worker",
                 BatchAppender::new(append_pool.clone(), worker_number).run_append_loop(queue),
-            ));
+            );
         }
-        let (cursor_pool, worker_tasks) = (pool.clone(), Mutex::new(worker_tasks));
+
+        let cursor_pool = pool.clone();
         let upsert = move |saves| upsert_read_cursors(cursor_pool.clone(), saves);
         let cursor_saves = CallGatherer::start("journal.cursors", CURSOR_SAVE_INTERVAL, upsert);
         Ok(Self { pool, long_query_pool, append_queues, cursor_saves, worker_tasks })
@@ -104,10 +106,9 @@ impl PostgresJournal {
     /// Accepts no more appends, and waits a few seconds for the queued ones. May be called
     /// repeatedly.
     pub async fn close(&self) {
+        self.worker_tasks.begin_stop();
         self.append_queues.iter().for_each(|queue| queue.close());
-        let worker_tasks = std::mem::take(&mut *self.worker_tasks.lock());
-        let all_ended = futures::future::join_all(worker_tasks);
-        if tokio::time::timeout(CLOSE_TIMEOUT, all_ended).await.is_err() {
+        if self.worker_tasks.stop().await > 0 {
             tracing::error!(
                 event = "journal.close_timed_out",
                 "PostgreSQL did not confirm all messages before shutdown, clients send them again"

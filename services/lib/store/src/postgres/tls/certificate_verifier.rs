@@ -1,7 +1,7 @@
 //! Checks the server's certificate as far as `sslmode` requires, and no further.
 
 use super::{CertificateCheck, PostgresOpenError, tls_setup_error};
-use crate::trusted_certificates::load_trusted_roots;
+use frontdesk_runtime::outbound::trusted_certificates::load_trusted_roots;
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signature};

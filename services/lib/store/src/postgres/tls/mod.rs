@@ -5,8 +5,8 @@
 mod certificate_verifier;
 
 use super::error::PostgresOpenError;
-use crate::trusted_certificates::{self, CertificateFileError};
 use certificate_verifier::SslModeVerifier;
+use frontdesk_runtime::outbound::trusted_certificates::{self, CertificateFileError};
 use rustls::ClientConfig;
 use rustls::crypto::ring;
 use rustls::pki_types::PrivateKeyDer;

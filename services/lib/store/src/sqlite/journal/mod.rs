@@ -41,6 +41,7 @@ use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch, Seq};
 use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
+use frontdesk_runtime::supervision::spawn_vital_thread;
 use frontdesk_telemetry::metric_catalog;
 use futures::FutureExt;
 use futures::future::BoxFuture;
@@ -137,10 +138,9 @@ impl SqliteJournal {
         .map_err(thread_error)?;
         let write_queue = Arc::new(WriteQueue::default());
         let queue_of_writer = write_queue.clone();
-        let thread = std::thread::Builder::new()
-            .name("journal-write".into())
-            .spawn(move || writer.run_commit_loop(queue_of_writer))
-            .map_err(thread_error)?;
+        let thread =
+            spawn_vital_thread("journal-write", move || writer.run_commit_loop(queue_of_writer))
+                .map_err(thread_error)?;
         Ok(Self {
             write_queue,
             writer_thread: Mutex::new(Some(thread)),

@@ -1,6 +1,6 @@
 //! Tests how a panic is logged. It runs in its own process, because the panic hook is global.
 
-use frontdesk_telemetry::tasks;
+use frontdesk_runtime::tasks;
 use frontdesk_telemetry::{LogFormat, LogSettings, init_logs, init_metrics};
 use std::process::Command;
 

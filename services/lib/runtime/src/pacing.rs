@@ -1,12 +1,12 @@
 //! Gathers work into batches while a process is busy, because wake-ups, system calls and commits
 //! cost more than the work itself. A quiet process never waits here.
 
+use crate::Supervisor;
 use futures::FutureExt as _;
 use std::panic::AssertUnwindSafe;
 use std::time::Duration;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep_until};
-use tokio_util::task::AbortOnDropHandle;
 
 /// Turns that may follow each other at once after a pause, so one person's steps never wait.
 const FREE_TURNS: u32 = 8;
@@ -60,7 +60,7 @@ impl Pacer {
 #[derive(Debug)]
 pub struct CallGatherer<Q, A, E> {
     calls: mpsc::Sender<(Q, oneshot::Sender<Result<A, E>>)>,
-    _task: AbortOnDropHandle<()>,
+    _task: Supervisor,
 }
 
 impl<Q: Send + 'static, A: Send + 'static, E: Clone + Send + 'static> CallGatherer<Q, A, E> {
@@ -71,7 +71,8 @@ impl<Q: Send + 'static, A: Send + 'static, E: Clone + Send + 'static> CallGather
         mut answer_batch: impl FnMut(Vec<Q>) -> F + Send + 'static,
     ) -> Self {
         let (calls, mut waiting) = mpsc::channel::<(Q, oneshot::Sender<_>)>(MAX_GATHERED_CALLS);
-        let task = super::spawn(task_name, async move {
+        let task = Supervisor::new();
+        task.spawn_vital(task_name, async move {
             let mut pacer = Pacer::new(interval);
             while let Some(batch) = pacer.next_batch(&mut waiting, MAX_GATHERED_CALLS).await {
                 let (requests, callers): (Vec<Q>, Vec<oneshot::Sender<_>>) =
@@ -90,7 +91,7 @@ impl<Q: Send + 'static, A: Send + 'static, E: Clone + Send + 'static> CallGather
                 }
             }
         });
-        Self { calls, _task: AbortOnDropHandle::new(task) }
+        Self { calls, _task: task }
     }
 
     /// Returns `None` if `answer_batch` has panicked or left the answer out.

@@ -1,23 +1,28 @@
-//! Calls addresses that a site has chosen, such as its webhooks and models. The client follows no
-//! redirect, and connects only to public addresses and to the networks that the operator allows.
+//! The one way out for HTTP. Every client starts from [`client_builder`], which holds the rules for
+//! certificates, redirects and proxies. [`OutboundClient`] adds the rule for addresses.
 
 mod name_lookups;
+mod network_range;
 mod speech;
+pub mod trusted_certificates;
 
+pub use network_range::{InvalidNetworkRange, NetworkRange};
 pub use speech::request_transcription;
 
-use crate::NetworkRange;
-use crate::tls::outbound_client_config;
 use frontdesk_core::models::ModelAccess;
 use frontdesk_core::webhooks::{MAX_WEBHOOK_CONCURRENCY, is_public_address};
 use name_lookups::NameLookups;
 use reqwest::dns::{Addrs, Name, Resolve, Resolving};
 use reqwest::redirect::Policy;
-use reqwest::{Client, Method, Proxy, RequestBuilder};
+use reqwest::{Client, ClientBuilder, Method, Proxy, RequestBuilder};
+use rustls::ClientConfig;
+use rustls::crypto::ring;
 use std::error::Error;
 use std::net::IpAddr;
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
+use trusted_certificates::{CertificateFileError, load_trusted_roots};
 use url::{Host, Url};
 
 /// From the DNS lookup to the last byte.
@@ -92,6 +97,22 @@ impl Resolve for AddressFilter {
     }
 }
 
+/// For a server that the operator has chosen. It trusts the authorities of the file, or without one
+/// those of the system. It follows no redirect. The caller adds its time limits.
+#[expect(clippy::disallowed_methods, reason = "only this function builds HTTP clients")]
+pub fn client_builder(ca_file: Option<&Path>) -> Result<ClientBuilder, CertificateFileError> {
+    let tls = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+        .with_safe_default_protocol_versions()
+        .expect("ring supports the default versions of TLS")
+        .with_root_certificates(load_trusted_roots(ca_file)?)
+        .with_no_client_auth();
+
+    let builder = Client::builder().tls_backend_preconfigured(tls);
+    Ok(builder.user_agent("Frontdesk").redirect(Policy::none()).no_proxy())
+}
+
+/// For addresses that a site has chosen, such as its webhooks and models. It connects only to public
+/// addresses and to the networks that the operator allows.
 #[derive(Clone)]
 pub struct OutboundClient {
     client: Client,
@@ -108,12 +129,8 @@ impl OutboundClient {
             allowed_networks: allowed_networks.into(),
             lookups: NameLookups::default(),
         };
-        let tls = outbound_client_config(None).map_err(|e| e.to_string())?;
-        let builder = Client::builder()
-            .tls_backend_preconfigured(Arc::unwrap_or_clone(tls))
-            .user_agent("Frontdesk")
-            .redirect(Policy::none())
-            .no_proxy()
+        let builder = client_builder(None)
+            .map_err(|e| e.to_string())?
             .timeout(REQUEST_TIMEOUT)
             .pool_idle_timeout(IDLE_TIMEOUT)
             .pool_max_idle_per_host(MAX_WEBHOOK_CONCURRENCY);

@@ -1,6 +1,7 @@
 //! Tests of the task statistics: live, waiting, spinning and panicking tasks.
 
 use super::*;
+use crate::CallGatherer;
 use std::time::Duration;
 use tokio::sync::oneshot;
 

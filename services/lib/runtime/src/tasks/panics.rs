@@ -3,7 +3,7 @@
 //! chat text.
 
 use super::running_task_name;
-use crate::metric_catalog;
+use frontdesk_telemetry::metric_catalog;
 use std::backtrace::{Backtrace, BacktraceStatus};
 use std::panic::{self, PanicHookInfo};
 use std::thread;
@@ -13,6 +13,7 @@ use std::thread;
 pub fn install_panic_logger() {
     // Creates the series before the first panic, so that Prometheus can compute its rate.
     metric_catalog::TASKS_PANICS.increment(0);
+    metric_catalog::TASKS_RESTARTS.increment(0);
     panic::set_hook(Box::new(log_panic));
 }
 
@@ -33,6 +34,6 @@ fn log_panic(panic: &PanicHookInfo<'_>) {
         location,
         panic_message,
         backtrace,
-        "task panicked and ended, please report this bug"
+        "task panicked, please report this bug"
     );
 }

@@ -16,7 +16,7 @@ pub struct CertificateFileError {
 }
 
 impl CertificateFileError {
-    pub(crate) fn new(path: &Path, reason: impl Display) -> Self {
+    pub fn new(path: &Path, reason: impl Display) -> Self {
         Self { path: path.to_owned(), reason: reason.to_string() }
     }
 }
@@ -39,7 +39,7 @@ pub fn load_trusted_roots(ca_file: Option<&Path>) -> Result<RootCertStore, Certi
 }
 
 /// All certificates of a file; at least one.
-pub(crate) fn read_certificates(
+pub fn read_certificates(
     path: &Path,
 ) -> Result<Vec<CertificateDer<'static>>, CertificateFileError> {
     let pem = read_pem_file(path)?;
@@ -53,6 +53,6 @@ pub(crate) fn read_certificates(
     }
 }
 
-pub(crate) fn read_pem_file(path: &Path) -> Result<Vec<u8>, CertificateFileError> {
+pub fn read_pem_file(path: &Path) -> Result<Vec<u8>, CertificateFileError> {
     fs::read(path).map_err(|e| CertificateFileError::new(path, e))
 }

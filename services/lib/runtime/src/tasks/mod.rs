@@ -4,13 +4,11 @@
 //!
 //! Only heartbeats may depend on these measurements, and no lock may be held while a task runs.
 
-mod pacing;
 mod panics;
 mod task_statistics;
 #[cfg(test)]
 mod tests;
 
-pub use pacing::{CallGatherer, Pacer};
 pub use panics::install_panic_logger;
 pub use task_statistics::TaskGroupStatistics;
 
@@ -34,8 +32,8 @@ thread_local! {
     static RUNNING_TASK_NAME: Cell<Option<&'static str>> = const { Cell::new(None) };
 }
 
-/// Starts a task. All tasks of one kind share a name, such as `gateway.connection`. Must be called
-/// within a runtime.
+/// Starts a task that ends with its request or connection; a long-lived one needs a `Supervisor`.
+/// All tasks of one kind share a name, such as `gateway.connection`. Must be called within a runtime.
 #[track_caller]
 #[expect(clippy::disallowed_methods, reason = "only these functions start tasks")]
 pub fn spawn<F>(name: &'static str, task: F) -> JoinHandle<F::Output>
@@ -60,7 +58,11 @@ where
 /// Like `spawn`, for a task that a `TaskTracker` waits for.
 #[track_caller]
 #[expect(clippy::disallowed_methods, reason = "only these functions start tasks")]
-pub fn spawn_tracked<F>(tracker: &TaskTracker, name: &'static str, task: F) -> JoinHandle<F::Output>
+pub(crate) fn spawn_tracked<F>(
+    tracker: &TaskTracker,
+    name: &'static str,
+    task: F,
+) -> JoinHandle<F::Output>
 where
     F: Future + Send + 'static,
     F::Output: Send + 'static,
@@ -82,8 +84,15 @@ pub fn is_any_task_stuck(name: &str, limit: Duration) -> bool {
 }
 
 /// The name of the task that runs on this thread, if any.
-fn running_task_name() -> Option<&'static str> {
+pub(crate) fn running_task_name() -> Option<&'static str> {
     RUNNING_TASK_NAME.get()
+}
+
+/// Counts a panic that did not end its task.
+pub(crate) fn count_caught_panic(name: &str) {
+    if let Some(kind) = TASK_KINDS.lock().get(name) {
+        kind.count_panic();
+    }
 }
 
 fn wrap_with_measurement<F: Future>(name: &'static str, task: F) -> MeasuredTask<F> {

@@ -1,0 +1,10 @@
+//! What every role runs on: supervised tasks, jobs, and the way to other servers. This crate knows
+//! no role and no business rule.
+
+pub mod outbound;
+mod pacing;
+pub mod supervision;
+pub mod tasks;
+
+pub use pacing::{CallGatherer, Pacer};
+pub use supervision::{Blame, Job, Quarantine, Restartable, Supervisor, with_clone};

@@ -1,0 +1,55 @@
+//! Restarts a shard from its journal after a panic. The mailbox and the attached gateways stay, so
+//! that no client has to reconnect. No conversation in memory is trusted afterwards.
+
+use super::Shard;
+use super::active_conversation::{EventEncoder, UncommittedPool};
+use super::head_beacons::BEACONS_PER_CHANGE;
+use super::outgoing::OutgoingBatches;
+use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_runtime::{Blame, Restartable};
+
+impl Restartable for Shard {
+    async fn run(&mut self) {
+        self.run_shard().await;
+    }
+
+    fn recover(&mut self) -> Blame {
+        self.forget_conversations();
+        self.announce_heads_again();
+        self.quarantine.blame_panic()
+    }
+}
+
+impl Shard {
+    /// Callers whose requests are dropped here get `Unavailable`, and repeat them.
+    fn forget_conversations(&mut self) {
+        let (conversations, waiting_requests) = self.actors.remove_all_actors();
+        self.deps.metrics.conversations_in_memory.decrement(conversations.len() as f64);
+        for request in waiting_requests {
+            self.refuse_request(
+                request,
+                frontdesk_rpc::ApiError::unavailable("the shard restarts"),
+            );
+        }
+
+        // The journal may still store these, and their events must then be published.
+        self.late_appends.extend(std::mem::take(&mut self.appends_in_flight));
+        self.loads_in_flight.clear();
+        self.sites_of_loads.clear();
+
+        self.unsubmitted_conversations.clear();
+        self.spare_boxes = UncommittedPool::default();
+        self.event_encoder = EventEncoder::default();
+        self.outgoing_batches = OutgoingBatches::default();
+    }
+
+    /// The panic may have come between a commit and its publish. The next sweep therefore loads the
+    /// followed conversations, and their beacons send the gateways to the journal.
+    fn announce_heads_again(&mut self) {
+        let followed: Vec<ConversationId> = self.attached_gateways.keys().copied().collect();
+        for id in followed {
+            self.mark_unpublished(id, Seq::new(u32::MAX));
+            self.remaining_beacons.insert(id, 2 * BEACONS_PER_CHANGE);
+        }
+    }
+}
