@@ -23,6 +23,7 @@ pub mod ready_message;
 pub mod second_cluster;
 pub mod server;
 pub mod shift_change;
+pub mod task_panics;
 pub mod test_connection;
 pub mod trace_collector;
 pub mod webhook_receiver;

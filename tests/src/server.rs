@@ -196,7 +196,12 @@ impl TestServer {
 
     /// Sends SIGTERM. The server must then end by itself.
     pub fn terminate(&mut self) -> ExitStatus {
-        let status = self.process_mut().terminate(STEP_TIMEOUT);
+        self.process().send_signal("TERM");
+        self.wait_for_exit(STEP_TIMEOUT)
+    }
+
+    pub fn wait_for_exit(&mut self, timeout: Duration) -> ExitStatus {
+        let status = self.process_mut().wait_for_exit(timeout);
         self.check_log();
         self.process = None;
         status

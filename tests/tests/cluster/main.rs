@@ -22,6 +22,7 @@ mod rooms;
 mod rules;
 mod search;
 mod shift_change;
+mod task_panics;
 mod traces;
 mod unreliable_surroundings;
 mod upgrade;

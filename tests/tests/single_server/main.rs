@@ -54,6 +54,7 @@ mod statistics;
 mod stored_formats;
 mod supervision;
 mod supervisor_board;
+mod task_panics;
 mod terminal_commands;
 mod terminal_consent;
 mod tickets;

@@ -73,7 +73,9 @@ impl InternalListener {
                     event = "cluster.listener_failed",
                     %error,
                     "internal listener failed, other processes cannot reach this one"
-); } });
+                );
+            }
+        });
     }
 }
 

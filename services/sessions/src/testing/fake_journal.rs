@@ -54,6 +54,8 @@ pub(crate) struct FakeJournalState {
     pub(crate) load_delay: Duration,
     /// Whether loads fail as if the file were damaged.
     pub(crate) loads_report_damage: bool,
+    pub(crate) panics_on_load: Option<ConversationId>,
+    pub(crate) panics_on_append: Option<ConversationId>,
     pub(crate) cursor_write_count: usize,
     pub(crate) cursor_writes_to_fail: usize,
     pub(crate) cursor_write_delay: Duration,
@@ -156,6 +158,9 @@ impl Journal for FakeJournal {
     }
 
     fn append(&self, append: Append) -> BoxFuture<'static, AppendOutcome> {
+        let broken = self.lock_state().panics_on_append;
+        assert_ne!(broken, Some(append.conversation), "a planned panic");
+
         let (reply, outcome) = oneshot::channel();
         self.lock_state().append_count += 1;
         if self.queue.try_send((append, reply)).is_err() {
@@ -169,6 +174,9 @@ impl Journal for FakeJournal {
         &self,
         id: ConversationId,
     ) -> Result<Option<StoredConversation>, JournalError> {
+        let broken = self.lock_state().panics_on_load;
+        assert_ne!(broken, Some(id), "a planned panic");
+
         let (delay, cursors) = {
             let state = self.lock_state();
             (state.load_delay, state.content.cursors_of(id))

@@ -8,6 +8,7 @@ mod inspection;
 mod journal_loss;
 mod list_sizes;
 mod memory_eviction;
+mod panics;
 mod proptests;
 mod refused_appends;
 mod site_rules;
