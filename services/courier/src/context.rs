@@ -1,14 +1,12 @@
 //! The dependencies of the role, and the part of them that its subjects share.
 
 use crate::budgets::CourierBudgets;
-use crate::follow::Cursors;
+use crate::cursors::Cursors;
 use crate::settings::CourierSettings;
 use crate::store::CourierStore;
-use frontdesk_rpc::{
-    ApiError, Assistant, Clock, Desk, Presence, Sessions, ShardOwnership, VisitorData,
-};
+use frontdesk_rpc::{Assistant, Clock, Desk, Presence, Sessions, ShardOwnership, VisitorData};
 use frontdesk_store::attachments::AttachmentStore;
-use frontdesk_store::desk::{DeskDatabase, DeskStoreError};
+use frontdesk_store::desk::DeskDatabase;
 use std::sync::Arc;
 
 pub struct CourierDeps {
@@ -56,24 +54,6 @@ impl CourierContext {
             budgets: Arc::new(CourierBudgets::new(&settings.limits)),
             settings: Arc::new(settings),
             cursors,
-        }
-    }
-}
-
-#[derive(Debug, thiserror::Error)]
-pub enum CourierStartError {
-    /// The text names the setting.
-    #[error("{0}")]
-    InvalidSetting(String),
-}
-
-pub(crate) fn store_error_to_api_error(error: DeskStoreError) -> ApiError {
-    match error {
-        DeskStoreError::Missing(object) => ApiError::NotFound(object.into()),
-        DeskStoreError::Taken(_) => ApiError::InvalidState(error.to_string()),
-        DeskStoreError::Damaged(_) => ApiError::Internal(error.to_string()),
-        DeskStoreError::VersionConflict { .. } | DeskStoreError::Unavailable(_) => {
-            ApiError::unavailable(error.to_string())
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The role `courier`: it follows conversations and runs everything that talks to the outside.
 //!
-//! `follow` calls subscribers with the events after their stored cursors. Each other folder is one
-//! subject. Chats never wait for this role.
+//! `follow` calls subscribers with the events after their stored cursors. The subjects build on it, and
+//! `service` lists them. Chats never wait for this role.
 
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tasks of tests need no names"))]
 
@@ -11,32 +11,47 @@ mod budgets;
 mod cards;
 mod channels;
 mod context;
+mod cursors;
 mod customers;
 mod delayed_rules;
+mod event_pages;
 mod follow;
 mod inbox;
 mod mail;
 mod push;
+mod quoted_text;
 mod reports;
 mod search;
 mod service;
 mod settings;
+mod signed_requests;
 mod store;
 mod voice;
 mod webhooks;
 
 pub use channels::{decrypt_channel_values, fuzz_channel_request, list_channel_kinds};
 pub(crate) use context::CourierContext;
-pub use context::{CourierDeps, CourierStartError};
+pub use context::CourierDeps;
 pub use mail::incoming::{examine_mailbox, fuzz_incoming_mail};
-pub use mail::oauth::MailOauthSettings;
 pub use mail::outgoing::check_smtp_server;
 pub use service::{RunningCourier, start_courier};
-pub use settings::CourierSettings;
+pub use settings::{CourierSettings, CourierStartError, MailOauthSettings};
 
-use frontdesk_store::desk::Schema;
-use frontdesk_store::schema;
+use frontdesk_store::desk::{FeatureTables, Schema};
 
-/// The tables of the subjects. A schema comes after those that it refers to.
-pub const COURIER_SCHEMAS: &[Schema] =
-    &[schema!("channels"), schema!("follow"), schema!("mail/incoming"), schema!("mail/outgoing")];
+/// The desk exports and erases these too. A schema comes after those that it refers to.
+pub const COURIER_TABLES: &[FeatureTables] = &[
+    channels::store::TABLES,
+    cursors::store::TABLES,
+    mail::incoming::store::TABLES,
+    mail::outgoing::store::TABLES,
+];
+pub const COURIER_SCHEMAS: &[Schema] = frontdesk_store::schemas_of!(COURIER_TABLES);
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn every_table_about_customers_has_an_erasure() {
+        frontdesk_store::conformance::desk::assert_erasure_covers(super::COURIER_TABLES);
+    }
+}

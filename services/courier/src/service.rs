@@ -30,6 +30,8 @@ pub fn start_courier(
     let context = CourierContext::new(deps, settings.clone());
 
     let webhooks = Arc::new(WebhookService::new(&context)?);
+    let pushes =
+        Arc::new(PushSubject { context: context.clone(), sender: webhooks.sender.clone() });
     let search = Arc::new(SearchService::new(&context));
     let outgoing_mail = Arc::new(OutgoingMailService::new(&context)?);
     let incoming_mail = Arc::new(IncomingMailService::new(&context)?);
@@ -38,7 +40,7 @@ pub fn start_courier(
     let subjects: Vec<Arc<dyn Subject>> = vec![
         Arc::new(AssignmentSubject(context.clone())),
         webhooks.clone(),
-        Arc::new(PushSubject { context: context.clone(), sender: webhooks.sender.clone() }),
+        pushes.clone(),
         Arc::new(AssistantSubject { context: context.clone(), sender: webhooks.sender.clone() }),
         Arc::new(VoiceSubject { context: context.clone(), client: webhooks.sender.client.clone() }),
         search.clone(),
@@ -51,7 +53,8 @@ pub fn start_courier(
     ];
     let follower = Follower::start_following(&context, subjects, owned_shards);
     let notices = follower.clone();
-    let calls = CourierCalls { notices, webhooks, search, outgoing_mail, incoming_mail, channels };
+    let calls =
+        CourierCalls { notices, webhooks, pushes, search, outgoing_mail, incoming_mail, channels };
     Ok(RunningCourier { calls, follower })
 }
 

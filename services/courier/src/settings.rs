@@ -1,7 +1,5 @@
 //! The settings of the courier role.
 
-use crate::CourierStartError;
-use crate::mail::oauth::MailOauthSettings;
 use frontdesk_core::limits::LimitSettings;
 use frontdesk_runtime::outbound::NetworkRange;
 use frontdesk_runtime::outbound::OutboundClient;
@@ -84,4 +82,26 @@ impl Default for CourierSettings {
             webhook_proxy_url: None,
         }
     }
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct MailOauthSettings {
+    /// The provider's token endpoint, such as `https://oauth2.googleapis.com/token`.
+    pub token_endpoint: String,
+    /// The id of your application at the provider.
+    pub client_id: String,
+    /// The secret of that application.
+    pub client_secret: String,
+    /// For Gmail. Empty: the application signs in as itself, as Microsoft 365 allows.
+    pub refresh_token: String,
+    /// For Microsoft 365: `https://outlook.office365.com/.default`.
+    pub scope: String,
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum CourierStartError {
+    /// The text names the setting.
+    #[error("{0}")]
+    InvalidSetting(String),
 }

@@ -1,108 +1,71 @@
-//! Answers the methods of the public API that gateways forward. The gateway has already checked the
+//! The arguments of the handlers that answer the public API. The gateway has already checked the
 //! caller, the budget and the form of the request. A call may be repeated, so each handler must be
 //! safe to run twice.
 
-use crate::audit::site_change_audit_entry;
-use crate::calls::CallKeeper;
 use crate::error::DeskError;
-use crate::{DeskService, StatisticsService, VisitorDataService};
-use async_trait::async_trait;
+use crate::state::{DeskState, site_change_audit_entry};
 use derive_more::Deref;
 use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditEntry};
-use frontdesk_core::calls::CallState;
-use frontdesk_core::identity::open_sign_ins::{SignInId, TokenOrigin};
-use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
+use frontdesk_core::identity::open_sign_ins::SignInId;
+use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::Principal;
-use frontdesk_core::time::Timestamp;
-use frontdesk_proto::v1;
+use frontdesk_proto::method::UnaryRequest;
 use frontdesk_rpc::{
-    ApiError, ApiHandlers, Assistant, CourierCalls, DeskApi, ForwardedAnswer, ForwardedCall,
-    Sessions,
+    ApiError, ApiHandlers, Assistant, Clock, CourierCalls, ForwardedCall, Sessions,
 };
+use frontdesk_store::attachments::AttachmentStore;
 use serde_json::Value;
 use std::str::FromStr;
 use std::sync::Arc;
 
-pub(crate) type Handlers = ApiHandlers<Call>;
-
-/// The parts of the desk and the other roles that handlers use.
-pub struct DeskApiDeps {
-    pub desk: Arc<DeskService>,
-    pub statistics: Arc<StatisticsService>,
-    pub visitor_data: Arc<VisitorDataService>,
-    pub sessions: Arc<dyn Sessions>,
-    pub courier: CourierCalls,
-    pub assistant: Arc<dyn Assistant>,
+/// Jobs and handlers of all features may use these.
+#[derive(Clone)]
+pub(crate) struct DeskContext {
+    pub(crate) desk: Arc<DeskState>,
+    pub(crate) sessions: Arc<dyn Sessions>,
+    pub(crate) files: Arc<dyn AttachmentStore>,
+    pub(crate) clock: Arc<dyn Clock>,
 }
 
-pub struct DeskApiService {
-    deps: Arc<DeskApiDeps>,
-    handlers: Handlers,
+#[derive(Deref)]
+pub(crate) struct HandlerDeps {
+    #[deref]
+    pub(crate) context: DeskContext,
+    pub(crate) courier: CourierCalls,
+    pub(crate) assistant: Arc<dyn Assistant>,
 }
 
-impl DeskApiService {
-    pub fn new(deps: DeskApiDeps) -> Self {
-        let mut handlers = Handlers::default();
-        crate::FEATURES.iter().for_each(|add_handlers| add_handlers(&mut handlers));
-        Self { deps: Arc::new(deps), handlers }
-    }
+/// Collects the handlers of one feature.
+pub(crate) struct Handlers<'a, State = ()> {
+    pub(crate) table: &'a mut ApiHandlers<Call>,
+    pub(crate) state: &'a Arc<State>,
+}
 
-    fn calls_at(&self, now: Timestamp) -> CallKeeper<'_> {
-        CallKeeper { desk: &self.deps.desk, sessions: &*self.deps.sessions, now }
+impl<State: Send + Sync + 'static> Handlers<'_, State> {
+    /// The handler takes a `Call`, or a `CallTo<State>`. The type of its request selects the method.
+    pub(crate) fn add<C, R, F, E>(&mut self, handler: fn(C, R) -> F)
+    where
+        C: From<CallTo<State>> + 'static,
+        R: UnaryRequest,
+        F: Future<Output = Result<R::Answer, E>> + Send + 'static,
+        E: Into<ApiError>,
+    {
+        let feature = self.state.clone();
+        self.table.add(move |call, request| handler(CallTo { call, feature }.into(), request));
     }
 }
 
-#[async_trait]
-impl DeskApi for DeskApiService {
-    async fn answer_forwarded_call(
-        &self,
-        forwarded: ForwardedCall,
-    ) -> Result<ForwardedAnswer, ApiError> {
-        let ForwardedCall {
-            method,
-            request,
-            caller,
-            sign_in,
-            author,
-            audit_action,
-            random_bytes,
-            ..
-        } = forwarded;
-        let handler = self.handlers.find_handler(&method).ok_or(ApiError::Unimplemented(method))?;
-        let deps = self.deps.clone();
-        let call = Call { deps, caller, sign_in, author, audit_action, random_bytes };
-        match handler(call, request).await {
-            Err(ApiError::InvalidFields(problems)) => Ok(ForwardedAnswer::InvalidFields(problems)),
-            answer => answer.map(ForwardedAnswer::Message),
-        }
-    }
+/// A call together with the state of the feature that answers it.
+#[derive(Deref)]
+pub(crate) struct CallTo<State> {
+    #[deref]
+    call: Call,
+    pub(crate) feature: Arc<State>,
+}
 
-    async fn open_call(
-        &self,
-        site: &SiteId,
-        conversation: ConversationId,
-        new_agent: Option<(AgentId, TokenOrigin)>,
-        now: Timestamp,
-    ) -> Result<CallState, ApiError> {
-        Ok(self.calls_at(now).open_call(site, conversation, new_agent).await?)
-    }
-
-    async fn withdraw_call(&self, agent_secret: &str) -> Result<(), ApiError> {
-        Ok(self
-            .deps
-            .desk
-            .store
-            .delete_unopened_call(agent_secret)
-            .await
-            .map_err(DeskError::from)?)
-    }
-
-    async fn sync_call(
-        &self,
-        request: v1::SyncCallRequest,
-        now: Timestamp,
-    ) -> Result<v1::SyncCallResponse, ApiError> {
-        Ok(self.calls_at(now).sync_call(&request).await?)
+impl<State> From<CallTo<State>> for Call {
+    fn from(with_state: CallTo<State>) -> Self {
+        with_state.call
     }
 }
 
@@ -110,7 +73,7 @@ impl DeskApi for DeskApiService {
 #[derive(Deref)]
 pub(crate) struct Call {
     #[deref(forward)]
-    deps: Arc<DeskApiDeps>,
+    deps: Arc<HandlerDeps>,
     pub(crate) caller: Principal,
     pub(crate) sign_in: Option<SignInId>,
     /// The caller as the audit log names them, with the time of the call.
@@ -121,6 +84,16 @@ pub(crate) struct Call {
 }
 
 impl Call {
+    /// Also returns the request.
+    pub(crate) fn from_forwarded(
+        deps: Arc<HandlerDeps>,
+        forwarded: ForwardedCall,
+    ) -> (Self, Vec<u8>) {
+        let ForwardedCall { request, caller, sign_in, author, audit_action, random_bytes, .. } =
+            forwarded;
+        (Self { deps, caller, sign_in, author, audit_action, random_bytes }, request)
+    }
+
     /// The only site that the call may read or change.
     pub(crate) fn site(&self) -> &SiteId {
         &self.caller.site

@@ -1,7 +1,11 @@
 //! The role that keeps configuration and accounts: sites with their queues, accounts, the list of
 //! uploaded files, and the audit log. It also computes statistics of a site's conversations, and
 //! erases the data of visitors.
+//!
+//! The layers, lowest first: `store` and `state`; `api` and `feature`; the features, one folder each;
+//! `service_parts`, `service` and `running`, which assemble them.
 
+mod account_store;
 mod accounts;
 mod api;
 mod api_keys;
@@ -21,6 +25,7 @@ mod copilot;
 mod customers;
 mod error;
 mod expiring_cache;
+mod feature;
 mod help;
 mod identity_secrets;
 mod images;
@@ -30,18 +35,21 @@ mod mail_server;
 mod matcher_examples;
 mod metrics;
 mod models;
+mod passwords;
 mod push;
 mod questions;
 mod reviews;
 mod rooms;
 mod rule_results;
+mod running;
 mod search;
 mod seen_origins;
 mod service;
-mod service_state;
+mod service_parts;
 mod settings;
 mod setup;
 mod sign_in;
+mod state;
 mod statistics;
 mod store;
 #[cfg(test)]
@@ -54,84 +62,99 @@ mod validate;
 mod visitor_data;
 mod webhooks;
 
-pub use accounts::password::Password;
-pub use accounts::{CreatedAgentWithPassword, NewAgent};
-pub use api::{DeskApiDeps, DeskApiService};
-pub use attachments::sweep::AttachmentSweep;
+pub use accounts::{Accounts, CreatedAgentWithPassword, NewAgent};
 pub use backups::BackupStatus;
-pub use calls::relay::RelaySettings;
-pub use configuration::dev_site::{DevAccount, DevSite};
 pub use configuration::outcome::SiteConfigProblem;
 pub use configuration::{ConfigPreview, preview_config};
 pub use error::DeskError;
-pub use service::DeskService;
-pub use settings::{DeskSettings, PasswordCost};
-pub use setup::SetupSettings;
+pub use passwords::Password;
+pub use running::RunningDesk;
+pub use service_parts::DeskService;
+pub use settings::{DeskSettings, PasswordCost, RelaySettings, SetupSettings};
+pub use setup::SiteSetup;
+pub use setup::dev_site::{DevAccount, DevSite};
+pub use sign_in::SignIns;
+pub use state::DeskState;
 pub use statistics::StatisticsService;
 pub use statistics::staffing::{plan_expected_load, simulate_staffing_row};
 pub use visitor_data::VisitorDataService;
+pub use webhooks::recovery::reset_unreadable_webhook_secrets;
 
-use frontdesk_store::desk::Schema;
-use frontdesk_store::schema;
+use api::DeskContext;
+use feature::{FeatureStarter, features};
+use frontdesk_rpc::{ApiHandlers, Clock, Sessions};
+use frontdesk_runtime::Supervisor;
+use frontdesk_store::attachments::AttachmentStore;
+use frontdesk_store::desk::{FeatureTables, Schema};
+use std::sync::Arc;
 
-/// The tables of the features. A schema comes after those that it refers to.
-pub const DESK_SCHEMAS: &[Schema] = &[
-    schema!("accounts"),
-    schema!("api_keys"),
-    schema!("articles"),
-    schema!("attachments"),
-    schema!("audit"),
-    schema!("backups"),
-    schema!("blocks"),
-    schema!("calls"),
-    schema!("config_history"),
-    schema!("conversation_links"),
-    schema!("images"),
-    schema!("inbox"),
-    schema!("mail_server"),
-    schema!("models"),
-    schema!("seen_origins"),
-    schema!("setup"),
-    schema!("sign_in"),
-    schema!("push"),
-    schema!("questions"),
-    schema!("reviews"),
-    schema!("rooms"),
-    schema!("statistics"),
-    schema!("visitor_data"),
-];
+// In alphabetical order, but a feature comes after those that its tables refer to.
+features! {
+    |service: &DeskService,
+     statistics: &Arc<StatisticsService>,
+     visitor_data: &Arc<VisitorDataService>|
+    accounts: &service.accounts,
+    api_keys: &service.api_keys,
+    articles: &service.articles,
+    attachments,
+    audit,
+    backups,
+    blocks,
+    calls: &service.relay,
+    cards,
+    channels,
+    config_history,
+    configuration: &service.documents,
+    conversation_links,
+    conversations,
+    copilot,
+    customers,
+    help: &service.help,
+    images,
+    import,
+    inbox,
+    mail_server,
+    models,
+    questions: &service.articles,
+    reviews,
+    rooms,
+    rule_results: statistics,
+    search,
+    seen_origins,
+    setup,
+    sign_in: &service.sign_ins,
+    push,
+    statistics: statistics,
+    visitor_data: visitor_data,
+    webhooks,
+}
 
-/// Each feature adds the handlers of its methods of the public API.
-const FEATURES: &[fn(&mut api::Handlers)] = &[
-    accounts::api::add_handlers,
-    api_keys::api::add_handlers,
-    articles::api::add_handlers,
-    audit::api::add_handlers,
-    backups::add_handlers,
-    blocks::add_handlers,
-    calls::add_handlers,
-    cards::add_handlers,
-    channels::add_handlers,
-    configuration::api::add_handlers,
-    conversations::add_handlers,
-    copilot::add_handlers,
-    customers::api::add_handlers,
-    help::add_handlers,
-    images::api::add_handlers,
-    import::add_handlers,
-    inbox::add_handlers,
-    mail_server::add_handlers,
-    models::add_handlers,
-    push::add_handlers,
-    questions::add_handlers,
-    reviews::add_handlers,
-    rooms::add_handlers,
-    rule_results::add_handlers,
-    search::add_handlers,
-    sign_in::open_sign_ins::add_handlers,
-    sign_in::second_factor::add_handlers,
-    statistics::report::add_handlers,
-    visitor_data::erasure::add_handlers,
-    visitor_data::removal::add_handlers,
-    webhooks::api::add_handlers,
-];
+pub const DESK_SCHEMAS: &[Schema] = frontdesk_store::schemas_of!(DESK_TABLES);
+
+pub struct DeskDeps {
+    pub service: Arc<DeskService>,
+    pub sessions: Arc<dyn Sessions>,
+    pub files: Arc<dyn AttachmentStore>,
+    pub clock: Arc<dyn Clock>,
+    /// They are in the same database, and the desk exports and erases them too.
+    pub courier_tables: &'static [FeatureTables],
+}
+
+/// Starts all features. Their jobs end with the supervisor, and unfinished work is safe to repeat.
+pub fn start_desk(deps: DeskDeps, supervisor: &Supervisor) -> RunningDesk {
+    let DeskDeps { service, sessions, files, clock, courier_tables } = deps;
+    let desk = service.state.clone();
+    let documents = service.documents.clone();
+    let statistics =
+        Arc::new(StatisticsService::new(desk.clone(), documents, sessions.clone(), clock.clone()));
+
+    let context = DeskContext { desk, sessions, files, clock };
+    let tables = [DESK_TABLES, courier_tables].concat();
+    let visitor_data = Arc::new(VisitorDataService::new(context.clone(), &tables));
+
+    let mut handlers = ApiHandlers::default();
+    let starter = FeatureStarter { context: &context, supervisor, handlers: &mut handlers };
+    start_features(starter, &service, &statistics, &visitor_data);
+
+    RunningDesk { service, statistics, visitor_data, context, handlers: Arc::new(handlers) }
+}

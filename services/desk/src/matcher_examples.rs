@@ -1,26 +1,23 @@
 //! Collects the texts from which the assistant learns. Drafts and articles for staff must stay out.
 
-use crate::DeskService;
+use crate::articles::ArticleCache;
 use crate::error::DeskError;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::matcher::{MatcherExamples, collect_examples};
 
-impl DeskService {
-    pub(crate) async fn collect_matcher_examples(
-        &self,
-        site: &SiteId,
-        known_revision: Option<u64>,
-    ) -> Result<MatcherExamples, DeskError> {
-        // Read first, so that a change in between causes another load.
-        let revision = self.store.find_examples_revision(site).await?;
-        if known_revision == Some(revision) {
-            return Ok(MatcherExamples { revision, examples: Vec::new() });
-        }
-        let loaded = self.load_site_articles(site).await?;
-        let sorted = self.store.list_sorted_examples(site).await?;
-        let examples =
-            tokio::task::spawn_blocking(move || collect_examples(&loaded.articles, sorted));
-        let examples = examples.await.map_err(|error| DeskError::Internal(error.to_string()))?;
-        Ok(MatcherExamples { revision, examples })
+pub(crate) async fn collect_matcher_examples(
+    articles: &ArticleCache,
+    site: &SiteId,
+    known_revision: Option<u64>,
+) -> Result<MatcherExamples, DeskError> {
+    // Read first, so that a change in between causes another load.
+    let revision = articles.store.find_examples_revision(site).await?;
+    if known_revision == Some(revision) {
+        return Ok(MatcherExamples { revision, examples: Vec::new() });
     }
+    let loaded = articles.load_site_articles(site).await?;
+    let sorted = articles.store.list_sorted_examples(site).await?;
+    let examples = tokio::task::spawn_blocking(move || collect_examples(&loaded.articles, sorted));
+    let examples = examples.await.map_err(|error| DeskError::Internal(error.to_string()))?;
+    Ok(MatcherExamples { revision, examples })
 }

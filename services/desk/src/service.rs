@@ -1,12 +1,17 @@
-//! Implements the trait `Desk` on top of a store.
-
-pub use crate::service_state::DeskService;
+//! Implements the trait `Desk`: each RPC goes to its feature.
 
 use crate::api_keys::unknown_key_error;
+use crate::attachments::MAX_LISTED_ATTACHMENTS;
 use crate::attachments::store::AttachmentListQuery;
 use crate::audit::unknown_author;
+use crate::configuration::site_rules::find_changed_site_rules;
+use crate::conversation_links::{load_conversation_link, store_conversation_link};
 use crate::error::DeskError;
+use crate::identity_secrets::{delete_identity_secret, store_identity_secret};
+use crate::inbox::build_inbox_push;
+use crate::matcher_examples::collect_matcher_examples;
 use crate::push::store::delete_endpoint_statement;
+use crate::service_parts::DeskService;
 use crate::sign_in::without_site::MAX_TRIED_ACCOUNTS;
 use crate::validate;
 use async_trait::async_trait;
@@ -36,8 +41,6 @@ use frontdesk_rpc::{
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// Maximum number of attachments in one list of old ones.
-const MAX_LISTED_ATTACHMENTS: u32 = 500;
 /// Keeps the list of a conversation's files below 1 MB. Running uploads may add a few more.
 const MAX_CONVERSATION_ATTACHMENTS: usize = 1_000;
 /// Origins that are remembered for each site.
@@ -49,28 +52,19 @@ impl Desk for DeskService {
         &self,
         key: &str,
     ) -> Result<Option<Arc<SiteConfig>>, ApiError> {
-        if let Some(site) = self.sites_by_widget_key.get(&key.to_owned()) {
-            return Ok(Some(site));
-        }
-        let stored = self.store.find_site_by_widget_key(key).await.map_err(DeskError::from)?;
-        Ok(stored.map(|site| self.cache_site(site)))
+        self.state.find_site_by_widget_key(key).await
     }
 
     async fn find_site_config(&self, site: &SiteId) -> Result<Option<Arc<SiteConfig>>, ApiError> {
-        if let Some(site) = self.sites_by_id.get(site) {
-            return Ok(Some(site));
-        }
-        let stored = self.store.find_site(site).await.map_err(DeskError::from)?;
-        Ok(stored.map(|site| self.cache_site(site)))
+        self.state.find_site_config(site).await
     }
 
     async fn read_last_inbox_change(&self, site: &SiteId) -> Result<v1::InboxPush, ApiError> {
-        Ok(self.build_inbox_push(site).await?)
+        Ok(build_inbox_push(self, site).await?)
     }
 
     async fn list_site_configs(&self) -> Result<Vec<Arc<SiteConfig>>, ApiError> {
-        let stored = self.store.list_sites().await.map_err(DeskError::from)?;
-        Ok(stored.into_iter().map(|site| self.cache_site(site)).collect())
+        self.state.list_site_configs().await
     }
 
     async fn set_up_site(
@@ -79,21 +73,21 @@ impl Desk for DeskService {
         administrator: AgentId,
         origin: SignInTimeAndAddress,
     ) -> Result<v1::SetUpSiteResponse, ApiError> {
-        Ok(self.set_up_by_link(request, administrator, origin).await?)
+        Ok(self.setup.set_up_by_link(request, administrator, origin).await?)
     }
 
     async fn list_site_rules(
         &self,
         known_version: Option<u64>,
     ) -> Result<Option<SiteRulesUpdate>, ApiError> {
-        Ok(self.find_changed_site_rules(known_version).await?)
+        Ok(find_changed_site_rules(self, known_version).await?)
     }
 
     async fn sign_in_with_password(
         &self,
         attempt: PasswordSignIn,
     ) -> Result<PasswordOutcome, ApiError> {
-        self.check_password_and_sign_in(attempt).await
+        self.sign_ins.check_password_and_sign_in(attempt).await
     }
 
     async fn add_sign_in(&self, sign_in: NewSignIn) -> Result<SignInId, ApiError> {
@@ -104,7 +98,7 @@ impl Desk for DeskService {
         &self,
         sign_in: ProviderSignIn,
     ) -> Result<AgentAccount, ApiError> {
-        self.resolve_account_and_sign_in(sign_in).await
+        self.sign_ins.resolve_account_and_sign_in(sign_in).await
     }
 
     async fn find_agent_account(
@@ -112,12 +106,7 @@ impl Desk for DeskService {
         site: &SiteId,
         agent: AgentId,
     ) -> Result<Option<Arc<AgentAccount>>, ApiError> {
-        let key = (site.clone(), agent);
-        if let Some(account) = self.accounts_by_id.get(&key) {
-            return Ok(Some(account));
-        }
-        let stored = self.store.find_account(site, agent).await.map_err(DeskError::from)?;
-        Ok(stored.map(Arc::new).inspect(|account| self.accounts_by_id.put(key, account.clone())))
+        self.state.find_agent_account(site, agent).await
     }
 
     async fn list_enabled_account_ids(&self, site: &SiteId) -> Result<BTreeSet<AgentId>, ApiError> {
@@ -140,7 +129,10 @@ impl Desk for DeskService {
         query: HelpQuery,
         language_tag: String,
     ) -> Result<HelpContent, ApiError> {
-        Ok(self.read_library(site, move |all| all.answer_visitor(&query, &language_tag)).await?)
+        Ok(self
+            .help
+            .read_library(site, move |all| all.answer_visitor(&query, &language_tag))
+            .await?)
     }
 
     async fn count_help_outcome(
@@ -150,7 +142,7 @@ impl Desk for DeskService {
         subject: String,
         now: Timestamp,
     ) -> Result<(), ApiError> {
-        Ok(self.store_help_outcome(site, outcome, subject, now).await?)
+        Ok(self.help.store_help_outcome(site, outcome, subject, now).await?)
     }
 
     async fn find_image(&self, key: ImageKey) -> Result<Option<Vec<u8>>, ApiError> {
@@ -175,7 +167,7 @@ impl Desk for DeskService {
         &self,
         attempt: PasswordSignIn,
     ) -> Result<PasswordOutcome, ApiError> {
-        self.find_site_and_sign_in(attempt).await
+        self.sign_ins.find_site_and_sign_in(attempt).await
     }
 
     async fn create_requested_password_link(
@@ -186,7 +178,7 @@ impl Desk for DeskService {
         origin: SignInTimeAndAddress,
     ) -> Result<PasswordLinkWithAccount, ApiError> {
         let (purpose, author) = (LinkPurpose::Reset, unknown_author(&origin));
-        Ok(self.store_password_link(site, email, purpose, token_hash, author).await?)
+        Ok(self.accounts.store_password_link(site, email, purpose, token_hash, author).await?)
     }
 
     async fn list_site_accounts(&self, site: &SiteId) -> Result<Vec<AgentAccount>, ApiError> {
@@ -206,7 +198,7 @@ impl Desk for DeskService {
         mail_address: &str,
         now: Timestamp,
     ) -> Result<String, ApiError> {
-        Ok(self.store_conversation_link(site, conversation, mail_address, now).await?)
+        Ok(store_conversation_link(self, site, conversation, mail_address, now).await?)
     }
 
     async fn read_conversation_link(
@@ -214,7 +206,7 @@ impl Desk for DeskService {
         secret: &str,
         now: Timestamp,
     ) -> Result<ConversationLink, ApiError> {
-        Ok(self.load_conversation_link(secret, now).await?)
+        Ok(load_conversation_link(self, secret, now).await?)
     }
 
     async fn read_password_link(
@@ -222,14 +214,14 @@ impl Desk for DeskService {
         token_hash: LinkTokenHash,
         now: Timestamp,
     ) -> Result<PasswordLinkWithAccount, ApiError> {
-        Ok(self.load_usable_password_link(token_hash, now).await?)
+        Ok(self.accounts.load_usable_password_link(token_hash, now).await?)
     }
 
     async fn use_password_link(
         &self,
         link_use: PasswordLinkUse,
     ) -> Result<PasswordOutcome, ApiError> {
-        Ok(self.set_password_by_link(link_use).await?)
+        Ok(self.sign_ins.set_password_by_link(link_use).await?)
     }
 
     async fn change_own_password(
@@ -238,7 +230,7 @@ impl Desk for DeskService {
         password: &str,
         author: AuditAuthor,
     ) -> Result<AgentAccount, ApiError> {
-        Ok(self.store_own_password(site, password, author).await?)
+        Ok(self.accounts.store_own_password(site, password, author).await?)
     }
 
     async fn add_kept_out_mail(
@@ -266,13 +258,7 @@ impl Desk for DeskService {
         &self,
         site: &SiteId,
     ) -> Result<Arc<BTreeMap<AgentId, TokenRevocations>>, ApiError> {
-        if let Some(revocations) = self.token_revocations.get(site) {
-            return Ok(revocations);
-        }
-        let stored = self.store.list_token_revocations(site).await.map_err(DeskError::from)?;
-        let revocations = Arc::new(stored);
-        self.token_revocations.put(site.clone(), revocations.clone());
-        Ok(revocations)
+        self.state.list_token_revocations(site).await
     }
 
     async fn sign_in_with_api_key(
@@ -280,23 +266,18 @@ impl Desk for DeskService {
         key: SentApiKey,
         origin: SignInTimeAndAddress,
     ) -> Result<ApiKeyWithAccount, ApiError> {
-        self.check_api_key_and_sign_in(&key, &origin).await
+        self.api_keys.check_api_key_and_sign_in(&key, &origin).await
     }
 
     async fn find_api_key(&self, key: SentApiKey) -> Result<ApiKeyWithAccount, ApiError> {
-        self.find_usable_api_key(&key).await?.ok_or_else(unknown_key_error)
+        self.api_keys.find_usable_api_key(&key).await?.ok_or_else(unknown_key_error)
     }
 
     async fn list_api_key_revocations(
         &self,
         site: &SiteId,
     ) -> Result<Arc<ApiKeyRevocations>, ApiError> {
-        if let Some(revocations) = self.api_key_revocations.get(site) {
-            return Ok(revocations);
-        }
-        let revocations = Arc::new(self.load_sign_in_settings(site).await?.api_key_revocations());
-        self.api_key_revocations.put(site.clone(), revocations.clone());
-        Ok(revocations)
+        self.state.list_api_key_revocations(site).await
     }
 
     async fn add_identity_secret(
@@ -306,7 +287,7 @@ impl Desk for DeskService {
         others_expire_at: Option<Timestamp>,
         author: AuditAuthor,
     ) -> Result<(), ApiError> {
-        Ok(self.store_identity_secret(site, &secret, others_expire_at, &author).await?)
+        Ok(store_identity_secret(self, site, &secret, others_expire_at, &author).await?)
     }
 
     async fn remove_identity_secret(
@@ -315,7 +296,7 @@ impl Desk for DeskService {
         id: &str,
         author: AuditAuthor,
     ) -> Result<IdentitySecretRecord, ApiError> {
-        Ok(self.delete_identity_secret(site, id, &author).await?)
+        Ok(delete_identity_secret(self, site, id, &author).await?)
     }
 
     async fn record_audit_entry(&self, entry: AuditEntry) -> Result<(), ApiError> {
@@ -393,7 +374,7 @@ impl Desk for DeskService {
         site: &SiteId,
         known_revision: Option<u64>,
     ) -> Result<MatcherExamples, ApiError> {
-        Ok(self.collect_matcher_examples(site, known_revision).await?)
+        Ok(collect_matcher_examples(&self.articles, site, known_revision).await?)
     }
 
     async fn reserve_model_call(

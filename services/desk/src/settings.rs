@@ -1,10 +1,10 @@
 //! The settings of the desk.
 
-use crate::calls::relay::RelaySettings;
-use crate::setup::SetupSettings;
+use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Millis;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use std::path::PathBuf;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
@@ -55,4 +55,33 @@ impl Default for PasswordCost {
     fn default() -> Self {
         Self { memory_kib: 19 * 1024, passes: 2 }
     }
+}
+
+#[derive(derive_more::Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[debug("SetupSettings {{ site: {site:?}, .. }}")]
+#[serde(default, deny_unknown_fields)]
+pub struct SetupSettings {
+    /// Makes the link `/#setup=TOKEN` work once. At least 24 letters and digits.
+    /// `frontdesk serve` makes its own.
+    pub token: Option<String>,
+    /// Creates the site and its administrator at the first start, without a link.
+    pub admin_email: Option<String>,
+    /// The password of `admin_email`.
+    pub admin_password: Option<String>,
+    /// A file whose first line is used instead of `admin_password`.
+    pub admin_password_file: Option<PathBuf>,
+    /// The id of the site for `admin_email`; `main` if it is absent.
+    pub site: Option<SiteId>,
+    /// The first document of the site for `admin_email`, as for `frontdesk ctl apply`.
+    pub document_file: Option<PathBuf>,
+}
+
+#[derive(derive_more::Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct RelaySettings {
+    /// The addresses of one server, such as `turn:relay.shop.example:3478?transport=tcp`.
+    pub urls: Vec<String>,
+    /// The server's `static-auth-secret`.
+    #[debug(skip)]
+    pub secret: String,
 }

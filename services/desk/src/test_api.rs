@@ -1,12 +1,13 @@
 //! Calls the desk's methods of the public API as a gateway would, for tests.
 
 use crate::tests::{operator_author, start_desk};
-use crate::{DeskApiDeps, DeskApiService, DeskService, StatisticsService, VisitorDataService};
+use crate::{DeskDeps, DeskService, VisitorDataService};
 use frontdesk_core::principal::UserRole;
 use frontdesk_fakes::{FakeRoles, test_principal};
 use frontdesk_proto::api_methods::api_methods;
 use frontdesk_proto::method::UnaryRequest;
-use frontdesk_rpc::{ApiError, CourierCalls, DeskApi as _, ForwardedCall, SystemClock};
+use frontdesk_rpc::{ApiError, CourierCalls, DeskApi, ForwardedCall, SystemClock};
+use frontdesk_runtime::Supervisor;
 use frontdesk_store::attachments::LocalAttachments;
 use prost::Message as _;
 use std::sync::Arc;
@@ -17,7 +18,7 @@ use tempfile::TempDir;
 pub(crate) struct TestApi {
     pub(crate) desk: Arc<DeskService>,
     pub(crate) visitor_data: Arc<VisitorDataService>,
-    api: DeskApiService,
+    api: Arc<dyn DeskApi>,
     _folder: TempDir,
 }
 
@@ -25,21 +26,19 @@ impl TestApi {
     pub(crate) async fn start() -> Self {
         let (folder, clock) = (tempfile::tempdir().unwrap(), Arc::new(SystemClock));
         let desk = Arc::new(start_desk(folder.path()).await);
-        desk.ensure_dev_site().await.unwrap();
+        desk.setup.ensure_dev_site().await.unwrap();
         let sessions = FakeRoles::new(clock.clone()).sessions;
         let files = Arc::new(LocalAttachments::open(folder.path().join("files")).unwrap());
-        let statistics = StatisticsService::new(desk.clone(), sessions.clone(), clock.clone());
-        let visitor_data =
-            Arc::new(VisitorDataService::new(desk.clone(), sessions.clone(), files, clock));
-        let api = DeskApiService::new(DeskApiDeps {
-            desk: desk.clone(),
-            statistics: Arc::new(statistics),
-            visitor_data: visitor_data.clone(),
-            sessions,
-            courier: CourierCalls::absent(),
-            assistant: Arc::new(frontdesk_rpc::AbsentAssistant),
-        });
-        Self { desk, visitor_data, api, _folder: folder }
+
+        let supervisor = Supervisor::new();
+        let deps = DeskDeps { service: desk.clone(), sessions, files, clock, courier_tables: &[] };
+        let running = crate::start_desk(deps, &supervisor);
+        // The tests decide when a job's work runs.
+        supervisor.stop().await;
+
+        let api =
+            running.public_api(CourierCalls::absent(), Arc::new(frontdesk_rpc::AbsentAssistant));
+        Self { desk, visitor_data: running.visitor_data, api, _folder: folder }
     }
 
     pub(crate) async fn call<R: UnaryRequest>(&self, request: R) -> Result<R::Answer, ApiError> {

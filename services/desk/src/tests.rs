@@ -30,7 +30,7 @@ pub(crate) async fn start_desk(folder: &Path) -> DeskService {
 pub(crate) async fn start_demo_desk() -> (DeskService, TempDir) {
     let folder = tempfile::tempdir().unwrap();
     let desk = start_desk(folder.path()).await;
-    desk.ensure_dev_site().await.unwrap();
+    desk.setup.ensure_dev_site().await.unwrap();
     (desk, folder)
 }
 
@@ -57,7 +57,7 @@ pub(crate) fn signed_in_account(outcome: PasswordOutcome) -> AgentAccount {
 
 /// The audit log of the site `demo`, newest first.
 pub(crate) async fn read_audit_log(desk: &DeskService) -> Vec<AuditEntry> {
-    desk.refused_sign_in_log.wait_for_writes().await;
+    desk.sign_ins.wait_for_audit_writes().await;
     desk.store.list_audit_entries(AuditQuery::query_for_site(demo_site_id())).await.unwrap()
 }
 
@@ -105,7 +105,7 @@ pub(crate) fn sample_new_agent(email: &str) -> NewAgent {
 async fn dev_site_is_created_once() {
     let temp = tempfile::tempdir().unwrap();
     let desk = start_desk(temp.path()).await;
-    let first = desk.ensure_dev_site().await.unwrap();
+    let first = desk.setup.ensure_dev_site().await.unwrap();
     assert!(first.site.widget_key.starts_with("pk_") && first.site.widget_key.len() >= 27);
     assert_eq!(first.site.queues.len(), 2);
     assert_eq!(first.site.queues[0].offer_timeout, Millis::from_secs(30));
@@ -115,7 +115,7 @@ async fn dev_site_is_created_once() {
     drop(desk);
 
     let desk = start_desk(temp.path()).await;
-    let second = desk.ensure_dev_site().await.unwrap();
+    let second = desk.setup.ensure_dev_site().await.unwrap();
     assert_eq!(second.site.widget_key, first.site.widget_key);
     assert!(second.accounts.iter().all(|a| a.password.is_none()));
     assert_eq!(desk.find_site_config(&demo_site_id()).await.unwrap().unwrap(), second.site);
@@ -142,9 +142,9 @@ async fn dev_site_is_created_once() {
 async fn example_sites_have_own_keys_and_accounts() {
     let temp = tempfile::tempdir().unwrap();
     let desk = start_desk(temp.path()).await;
-    let first = desk.ensure_dev_site().await.unwrap();
+    let first = desk.setup.ensure_dev_site().await.unwrap();
     let name = "helm-test".parse().unwrap();
-    let other = desk.ensure_example_site(&name, &[]).await.unwrap();
+    let other = desk.setup.ensure_example_site(&name, &[]).await.unwrap();
     assert_eq!(other.site.title, "helm-test");
     assert_ne!(other.site.widget_key, first.site.widget_key);
     let emails: Vec<&str> = other.accounts.iter().map(|a| &*a.account.email).collect();
@@ -170,7 +170,7 @@ async fn new_origins_are_added_to_existing_site() {
         (vec![&shop, &blog], vec![&shop, &blog]),
     ] {
         let added: Vec<OriginRule> = added.into_iter().cloned().collect();
-        let updated = desk.ensure_example_site(&demo_site_id(), &added).await.unwrap();
+        let updated = desk.setup.ensure_example_site(&demo_site_id(), &added).await.unwrap();
         assert_eq!(updated.site.origins.iter().collect::<Vec<_>>(), all);
     }
 }
@@ -178,7 +178,7 @@ async fn new_origins_are_added_to_existing_site() {
 #[tokio::test]
 async fn refused_sign_in_does_not_reveal_the_reason() {
     let (desk, _temp) = start_demo_desk().await;
-    desk.create_agent(sample_new_agent("Kim@Demo.example")).await.unwrap();
+    desk.accounts.create_agent(sample_new_agent("Kim@Demo.example")).await.unwrap();
     assert!(sign_in(&desk, " kim@demo.EXAMPLE", "correct horse").await.is_ok());
     let mut refusals = Vec::new();
     for (site, email, password) in [
@@ -201,13 +201,18 @@ async fn refused_sign_in_does_not_reveal_the_reason() {
 #[tokio::test]
 async fn password_reset_invalidates_old_password() {
     let (desk, _temp) = start_demo_desk().await;
-    desk.create_agent(sample_new_agent("kim@demo.example")).await.unwrap();
-    let new_password =
-        desk.reset_password(&demo_site_id(), "KIM@demo.example", operator_author()).await.unwrap();
+    desk.accounts.create_agent(sample_new_agent("kim@demo.example")).await.unwrap();
+    let new_password = desk
+        .accounts
+        .reset_password(&demo_site_id(), "KIM@demo.example", operator_author())
+        .await
+        .unwrap();
     assert!(sign_in(&desk, "kim@demo.example", new_password.reveal()).await.is_ok());
     assert!(sign_in(&desk, "kim@demo.example", "correct horse").await.is_err());
-    let missing =
-        desk.reset_password(&demo_site_id(), "nobody@demo.example", operator_author()).await;
+    let missing = desk
+        .accounts
+        .reset_password(&demo_site_id(), "nobody@demo.example", operator_author())
+        .await;
     assert_eq!(missing, Err(DeskError::NotFound("account")));
 }
 
@@ -225,14 +230,20 @@ async fn invalid_new_accounts_are_refused() {
         NewAgent { password: Some("short".into()), ..valid_agent() },
     ];
     for new in bad {
-        let refused = desk.create_agent(new.clone()).await;
+        let refused = desk.accounts.create_agent(new.clone()).await;
         assert!(matches!(refused, Err(DeskError::Invalid(_))), "{new:?}: {refused:?}");
     }
     let unknown_site = NewAgent { site: "other".parse().unwrap(), ..valid_agent() };
-    assert_eq!(desk.create_agent(unknown_site).await.unwrap_err(), DeskError::NotFound("site"));
-    let created = desk.create_agent(valid_agent()).await.unwrap();
+    assert_eq!(
+        desk.accounts.create_agent(unknown_site).await.unwrap_err(),
+        DeskError::NotFound("site")
+    );
+    let created = desk.accounts.create_agent(valid_agent()).await.unwrap();
     assert_eq!(created.password.reveal(), "correct horse");
-    assert_eq!(desk.create_agent(valid_agent()).await.unwrap_err(), DeskError::Taken("account"));
+    assert_eq!(
+        desk.accounts.create_agent(valid_agent()).await.unwrap_err(),
+        DeskError::Taken("account")
+    );
     assert_eq!(desk.list_accounts(&demo_site_id()).await.unwrap().len(), 3);
     let unknown_id = AgentId::from_uuid(Uuid::from_u128(1));
     assert_eq!(desk.find_agent_account(&demo_site_id(), unknown_id).await.unwrap(), None);
@@ -252,7 +263,7 @@ async fn attachment_needs_a_plain_name_and_a_new_id() {
 #[tokio::test(start_paused = true)]
 async fn failed_sign_ins_are_throttled_even_without_account() {
     let (desk, _temp) = start_demo_desk().await;
-    desk.create_agent(sample_new_agent("kim@demo.example")).await.unwrap();
+    desk.accounts.create_agent(sample_new_agent("kim@demo.example")).await.unwrap();
     let limited = ApiError::RateLimited { retry_after: Duration::from_secs(1) };
     for email in ["kim@demo.example", "nobody@demo.example"] {
         for _ in 0..6 {
@@ -280,7 +291,8 @@ async fn read_actions_and_details(desk: &DeskService) -> Vec<(AuditAction, serde
 #[tokio::test]
 async fn sign_in_fails_unless_it_is_logged() {
     let (desk, _temp) = start_demo_desk().await;
-    let kim = desk.create_agent(sample_new_agent("kim@demo.example")).await.unwrap().account;
+    let kim =
+        desk.accounts.create_agent(sample_new_agent("kim@demo.example")).await.unwrap().account;
     let correct_sign_in = password_sign_in("demo", "kim@demo.example", "correct horse");
     let unwritable = SignInTimeAndAddress { client_address: "x".repeat(300), ..sign_in_origin() };
     for _ in 0..20 {
@@ -310,7 +322,8 @@ async fn sign_in_fails_unless_it_is_logged() {
 #[tokio::test(start_paused = true)]
 async fn refusal_series_is_logged_once_for_existing_accounts() {
     let (desk, _temp) = start_demo_desk().await;
-    let kim = desk.create_agent(sample_new_agent("kim@demo.example")).await.unwrap().account;
+    let kim =
+        desk.accounts.create_agent(sample_new_agent("kim@demo.example")).await.unwrap().account;
     let fail_sign_ins = async |email: &str, times: usize| {
         for _ in 0..times {
             assert!(sign_in(&desk, email, "a wrong password").await.is_err());
@@ -365,15 +378,24 @@ async fn refusal_series_is_logged_once_for_existing_accounts() {
 #[tokio::test]
 async fn password_reset_fails_unless_it_is_logged() {
     let (desk, _temp) = start_demo_desk().await;
-    desk.create_agent(sample_new_agent("kim@demo.example")).await.unwrap();
+    desk.accounts.create_agent(sample_new_agent("kim@demo.example")).await.unwrap();
     let unwritable = AuditAuthor { network_address: "x".repeat(300).into(), ..operator_author() };
-    let refused = desk.reset_password(&demo_site_id(), "kim@demo.example", unwritable).await;
+    let refused =
+        desk.accounts.reset_password(&demo_site_id(), "kim@demo.example", unwritable).await;
     assert!(refused.is_err());
     assert!(sign_in(&desk, "kim@demo.example", "correct horse").await.is_ok());
-    desk.reset_password(&demo_site_id(), "kim@demo.example", operator_author()).await.unwrap();
+    desk.accounts
+        .reset_password(&demo_site_id(), "kim@demo.example", operator_author())
+        .await
+        .unwrap();
     let (action, details) = read_actions_and_details(&desk).await.remove(0);
     assert_eq!(
         (action, &details["email"]),
         (AuditAction::CHANGE_PASSWORD, &json!("kim@demo.example"))
     );
+}
+
+#[test]
+fn every_table_about_customers_has_an_erasure() {
+    frontdesk_store::conformance::desk::assert_erasure_covers(crate::DESK_TABLES);
 }

@@ -1,12 +1,13 @@
 //! Checks values that people type. Each error says what is wrong and names the limit.
 
-use crate::accounts::password::Password;
 use crate::error::DeskError;
+use crate::passwords::Password;
 use frontdesk_core::ids::QueueId;
 use frontdesk_core::presence::limits::MAX_CAPACITY;
 use frontdesk_core::principal::UserRole;
+use frontdesk_core::search::MAX_FILTER_BYTES;
 use frontdesk_core::site::{SiteConfig, agents};
-use frontdesk_rpc::{MAX_PASSWORD_BYTES, WEAK_PASSWORD_PROBLEM};
+use frontdesk_rpc::{ApiError, MAX_PASSWORD_BYTES, WEAK_PASSWORD_PROBLEM};
 
 const MIN_PASSWORD_BYTES: usize = 10;
 /// The time of a rating grows faster than the square of this length.
@@ -82,6 +83,16 @@ pub(crate) fn check_file_name(name: &str) -> Result<(), DeskError> {
         return invalid_value_error("the file name contains a path or control characters");
     }
     Ok(())
+}
+
+pub(crate) fn check_filter_text(field: &str, text: String) -> Result<String, ApiError> {
+    if text.len() > MAX_FILTER_BYTES {
+        return Err(ApiError::invalid_field(
+            field,
+            format!("has at most {MAX_FILTER_BYTES} bytes"),
+        ));
+    }
+    Ok(text)
 }
 
 #[cfg(test)]

@@ -8,7 +8,7 @@ use crate::operator_identity::current_operator;
 use crate::private_folder::refuse_root_in_foreign_folder;
 use crate::settings::{FrontdeskSettings, SettingsError, load_settings};
 use frontdesk_core::ids::SiteId;
-use frontdesk_desk::{DeskError, DeskService};
+use frontdesk_desk::{DeskError, DeskService, reset_unreadable_webhook_secrets};
 use frontdesk_store::desk::{DeskDatabase, DeskStoreError};
 use frontdesk_store::postgres::PostgresOpenError;
 use frontdesk_store::sqlite::{DataFolder, SqliteOpenError, find_outdated_state};
@@ -75,7 +75,7 @@ async fn recover_secrets(settings: &FrontdeskSettings) -> Result<(), RecoverErro
     }
     let desk = DeskService::new(database.clone(), &settings.desk).await?;
     for (site, _) in database.list_site_versions().await? {
-        for webhook in desk.reset_unreadable_webhook_secrets(&site, &current_operator()).await? {
+        for webhook in reset_unreadable_webhook_secrets(&desk, &site, &current_operator()).await? {
             println!("The webhook {webhook} of the site {site} needs a new secret.");
         }
         for channel in database.find_site(&site).await?.iter().flat_map(|s| &s.value.channels) {
@@ -84,7 +84,7 @@ async fn recover_secrets(settings: &FrontdeskSettings) -> Result<(), RecoverErro
             }
         }
     }
-    for account in desk.reset_unreadable_second_factors(current_operator()).await? {
+    for account in desk.sign_ins.reset_unreadable_second_factors(current_operator()).await? {
         println!("{} of the site {} needs a new second factor.", account.email, account.site);
     }
     if !settings.is_cluster() && reset_token_key_copy(&settings.data, &database)? {
@@ -103,16 +103,16 @@ async fn recover_account(
     resets_password: bool,
 ) -> Result<(), RecoverError> {
     let desk = DeskService::new(open_desk_database(settings).await?, &settings.desk).await?;
-    let site = match (chosen_site, desk.list_sites_of_email(email).await?.as_slice()) {
+    let site = match (chosen_site, desk.accounts.list_sites_of_email(email).await?.as_slice()) {
         (Some(site), _) => site,
         (None, [site]) => site.clone(),
         (None, []) => return Err(DeskError::NotFound("account").into()),
         (None, _) => return Err(RecoverError::SeveralAccounts),
     };
-    desk.reset_second_factor(&site, email, current_operator()).await?;
+    desk.sign_ins.reset_second_factor(&site, email, current_operator()).await?;
     println!("{email} of the site {site} is signed out, and has no second factor now.");
     if resets_password {
-        let password = desk.reset_password(&site, email, current_operator()).await?;
+        let password = desk.accounts.reset_password(&site, email, current_operator()).await?;
         println!("New password: {}", password.reveal());
     }
     Ok(())

@@ -2,8 +2,8 @@
 //! from the rows of the lists, so a quiet site costs one small query a second.
 
 use crate::CourierContext;
-use crate::context::store_error_to_api_error;
 use crate::follow::{FailureStreak, Subject};
+use crate::store::store_error_to_api_error;
 use async_trait::async_trait;
 use frontdesk_core::conversation::CommandEnvelope;
 use frontdesk_core::ids::{ConversationId, SiteId};

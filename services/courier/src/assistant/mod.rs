@@ -7,7 +7,7 @@ use crate::CourierContext;
 use crate::follow::{
     BatchOutcome, EventBatch, Pace, Subject, Subscriber, SubscriberProfile, SubscriberStart,
 };
-use crate::webhooks::sender::WebhookSender;
+use crate::signed_requests::WebhookSender;
 use async_trait::async_trait;
 use frontdesk_core::assistant::AssistantReply;
 use frontdesk_core::conversation::{Command, CommandEnvelope};

@@ -2,8 +2,8 @@
 
 use crate::CourierContext;
 use crate::cards::shopify::ShopifyShop;
-use crate::mail::outgoing::read_events;
-use crate::webhooks::sender::{DeliveryError, WebhookSender, read_json_answer};
+use crate::event_pages::read_events;
+use crate::signed_requests::{DeliveryError, WebhookSender, read_json_answer};
 use frontdesk_core::articles::{Article, ArticleText};
 use frontdesk_core::assistant::{
     AnswerWording, AssistantOutcome, AssistantReply, CitedArticle, ProvenIdentity,

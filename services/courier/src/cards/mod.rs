@@ -2,7 +2,7 @@
 
 pub(crate) mod shopify;
 
-use crate::webhooks::sender::{DeliveryError, WebhookSender, read_json_answer};
+use crate::signed_requests::{DeliveryError, WebhookSender, read_json_answer};
 use frontdesk_core::cards::CardCustomer;
 use frontdesk_core::cards::shopify::{ShopifyOrders, build_order_queries};
 use frontdesk_core::ids::SiteId;

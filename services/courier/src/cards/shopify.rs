@@ -1,22 +1,17 @@
 //! Calls Shopify's Admin API with a token for the client id and secret of the shop's own app.
 
 use super::CARD_DEADLINE;
-use crate::webhooks::sender::{DeliveryError, WebhookSender, read_json_answer, with_json_body};
+use crate::signed_requests::{DeliveryError, WebhookSender, read_json_answer, with_json_body};
 use frontdesk_core::cards::shopify::SHOPIFY_QUERY_PATH;
-use frontdesk_core::ids::{SiteId, WebhookId};
+use frontdesk_core::ids::SiteId;
 use frontdesk_core::text::cut_to_bytes;
-use frontdesk_core::webhooks::{WebhookConfig, WebhookSecrets, parse_webhook_url};
+use frontdesk_core::webhooks::{WebhookConfig, parse_webhook_url};
 use frontdesk_runtime::outbound::OutboundError;
-use parking_lot::Mutex;
 use reqwest::RequestBuilder;
 use serde_json::{Value, json};
-use std::collections::HashMap;
 
 const MAX_ANSWER_BYTES: usize = 128 * 1024;
 const MAX_TOKEN_ANSWER_BYTES: usize = 8 * 1024;
-
-/// Each token with the secret that has obtained it. It is used until Shopify refuses it.
-pub(crate) type ShopifyTokens = Mutex<HashMap<(SiteId, WebhookId), (WebhookSecrets, String)>>;
 
 pub(crate) struct ShopifyShop<'s> {
     pub(crate) sender: &'s WebhookSender,

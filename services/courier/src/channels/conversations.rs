@@ -2,7 +2,7 @@
 
 use super::files::StoredFiles;
 use crate::CourierContext;
-use crate::mail::outgoing::read_events;
+use crate::event_pages::read_events;
 use frontdesk_core::conversation::{
     Activity, Command, CommandOutcome, ConversationSummary, EventBody, StartRequest,
 };

@@ -7,7 +7,7 @@ use super::conversations::{
 };
 use super::store::SenderThread;
 use super::{ChannelItem, IncomingMessage};
-use crate::context::store_error_to_api_error;
+use crate::store::store_error_to_api_error;
 use frontdesk_core::channels::{ALIAS_ACTIVITY, BUTTON_KEY, CHANNEL_PATIENCE, WRITTEN_AT_KEY};
 use frontdesk_core::conversation::{
     Activity, Command, ContactDetails, ConversationPhase, ConversationSummary, MAX_EMAIL_BYTES,

@@ -4,9 +4,9 @@
 use super::conversations::hashed_message_id;
 use super::is_same_secret;
 use crate::CourierContext;
-use crate::context::store_error_to_api_error;
 use crate::follow::EventBatch;
-use crate::mail::incoming::quoted_text::unquoted_lines;
+use crate::quoted_text::unquoted_lines;
+use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::{Activity, Command, CommandOutcome, EventBody, SenderCheck};
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::mail::facts::{COLLEAGUE, SUBJECT};

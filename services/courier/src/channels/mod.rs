@@ -16,7 +16,7 @@ mod receipts;
 mod removed;
 mod service;
 mod settings;
-mod store;
+pub(crate) mod store;
 #[cfg(test)]
 mod tests;
 

@@ -10,10 +10,10 @@ use super::{
     Button, ChannelEngine, ChannelTemplate, OutgoingFile, OutgoingPart, PartContent, PlatformError,
     PlatformResult, TemplateParameter,
 };
+use crate::event_pages::read_events;
 use crate::follow::{
     BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
 };
-use crate::mail::outgoing::read_events;
 use async_trait::async_trait;
 use frontdesk_core::channels::{
     ChannelConfig, ChannelHistory, DeliveryRecord, DeliveryState, DeliveryStep, PlannedPart,

@@ -1,12 +1,20 @@
 //! The statements of the channel engine.
 
-use crate::context::store_error_to_api_error;
-use crate::store::CourierStore;
+use crate::store::{CourierStore, store_error_to_api_error};
 use frontdesk_core::channels::CHANNEL_PATIENCE;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::ApiError;
+use frontdesk_store::desk::{FeatureTables, PersonalData};
 use frontdesk_store::sql;
+
+pub(crate) const TABLES: FeatureTables = FeatureTables {
+    schema: Some(frontdesk_store::schema!("channels")),
+    personal_data: &[PersonalData::Kept {
+        tables: &["channel_senders"],
+        reason: "the ids keep a repeated delivery from bringing an erased message back",
+    }],
+};
 
 /// Site, channel and the name of the entry.
 pub(super) type EntryKey<'a> = (&'a SiteId, &'a str, &'a str);

@@ -2,8 +2,8 @@
 
 use crate::CourierContext;
 use crate::channels::links::use_received_codes;
-use crate::context::store_error_to_api_error;
 use crate::follow::EventBatch;
+use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::EventBody;
 use frontdesk_core::customers::{CustomerFacts, CustomerRecord};
 use frontdesk_core::ids::{Seq, VisitorId};

@@ -4,8 +4,8 @@
 use super::checks::{CONVERSATIONS_PER_PAGE, LATE_COMMIT_MARGIN};
 use super::followed_site::FollowedSite;
 use super::lane::LaneHandle;
-use super::records::{CatchUp, CatchUpStage, Subscription};
-use crate::context::store_error_to_api_error;
+use crate::cursors::records::{CatchUp, CatchUpStage, Subscription};
+use crate::store::store_error_to_api_error;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{ApiError, ConversationPageStart, HeadNotice};
 use std::sync::Arc;

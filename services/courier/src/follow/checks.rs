@@ -4,8 +4,8 @@
 use super::followed_site::{FollowedSite, LaneGroup};
 use super::lane::LaneHandle;
 use super::pauses::{FailureStreak, with_jitter};
-use super::records::RaisedHead;
-use crate::context::store_error_to_api_error;
+use crate::cursors::records::RaisedHead;
+use crate::store::store_error_to_api_error;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{ApiError, ConversationPageStart, HeadNotice};

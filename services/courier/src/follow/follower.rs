@@ -6,7 +6,7 @@ use super::metrics::publish_backlog_gauges;
 use super::pauses::FailureStreak;
 use super::subscriptions::{STOP_GRACE, follow_site, stop_all};
 use crate::CourierContext;
-use crate::context::store_error_to_api_error;
+use crate::store::store_error_to_api_error;
 use async_trait::async_trait;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{Epoch, SiteId};

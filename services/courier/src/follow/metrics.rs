@@ -2,7 +2,7 @@
 //! is unlimited.
 
 use super::followed_site::FollowedSite;
-use super::records::CursorCounts;
+use crate::cursors::records::CursorCounts;
 use frontdesk_core::time::Timestamp;
 use frontdesk_telemetry::metric_catalog;
 use std::sync::Arc;

@@ -7,24 +7,18 @@
 mod call;
 mod catch_up;
 mod checks;
-mod cursors;
 mod followed_site;
 mod follower;
 mod lane;
 mod metrics;
 mod pages;
 mod pauses;
-pub(crate) mod records;
-mod store;
-#[cfg(test)]
-mod store_tests;
 mod subscriber;
 mod subscriptions;
 #[cfg(test)]
 mod tests;
 mod write_group;
 
-pub(crate) use cursors::Cursors;
 pub(crate) use follower::Follower;
 pub(crate) use pauses::FailureStreak;
 pub(crate) use subscriber::{

@@ -4,10 +4,10 @@
 use super::checks::{run_checks, run_live_checks};
 use super::followed_site::FollowedSite;
 use super::lane::{LaneHandle, run_lane};
-use super::pauses::FailureStreak;
-use super::records::Subscription;
+use super::pauses::{FailureStreak};
 use super::{Subject, Subscriber, SubscriberStart};
-use crate::context::store_error_to_api_error;
+use crate::cursors::records::Subscription;
+use crate::store::store_error_to_api_error;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::ApiError;

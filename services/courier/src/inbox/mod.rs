@@ -2,11 +2,11 @@
 //! cursor, and many conversations share one commit.
 
 use crate::CourierContext;
-use crate::context::store_error_to_api_error;
 use crate::follow::{
     BatchOutcome, EventBatch, Pace, Subject, Subscriber, SubscriberProfile, SubscriberStart,
     WriteGroup,
 };
+use crate::store::store_error_to_api_error;
 use async_trait::async_trait;
 use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::inbox::InboxRow;

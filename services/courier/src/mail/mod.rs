@@ -2,7 +2,7 @@
 //! see.
 
 pub(crate) mod incoming;
-pub(crate) mod oauth;
+mod oauth;
 pub(crate) mod outgoing;
 mod status;
 

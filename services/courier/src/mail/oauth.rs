@@ -6,8 +6,6 @@ use frontdesk_core::text::cut_to_bytes;
 use frontdesk_runtime::outbound::{OutboundClient, OutboundError};
 use parking_lot::Mutex;
 use reqwest::Method;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -15,21 +13,6 @@ use url::{Url, form_urlencoded};
 
 const MAX_ANSWER_BYTES: usize = 64 * 1024;
 const LONGEST_LIFETIME_SECS: u64 = 3_600;
-
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub struct MailOauthSettings {
-    /// The provider's token endpoint, such as `https://oauth2.googleapis.com/token`.
-    pub token_endpoint: String,
-    /// The id of your application at the provider.
-    pub client_id: String,
-    /// The secret of that application.
-    pub client_secret: String,
-    /// For Gmail. Empty: the application signs in as itself, as Microsoft 365 allows.
-    pub refresh_token: String,
-    /// For Microsoft 365: `https://outlook.office365.com/.default`.
-    pub scope: String,
-}
 
 pub(super) struct MailTokens {
     client: OutboundClient,

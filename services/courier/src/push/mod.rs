@@ -10,7 +10,7 @@ use crate::follow::{
     BatchOutcome, EventBatch, NextCall, Pace, Subject, Subscriber, SubscriberProfile,
     SubscriberStart,
 };
-use crate::webhooks::sender::WebhookSender;
+use crate::signed_requests::WebhookSender;
 use async_trait::async_trait;
 use frontdesk_core::customers::derive_visitor_id;
 use frontdesk_core::ids::{AgentId, QueueId, Seq, SiteId};

@@ -3,17 +3,17 @@
 
 use super::protocol::{choose_contact, encrypt_push, vapid_authorization};
 use super::{CALL_DEADLINE, PushSubject, PushSubscriber};
-use crate::context::store_error_to_api_error;
 use crate::follow::EventBatch;
-use crate::webhooks::sender::{DeliveryError, send_request};
+use crate::signed_requests::{DeliveryError, send_request};
+use crate::store::store_error_to_api_error;
+use async_trait::async_trait;
 use frontdesk_core::ids::{AgentId, SiteId, VisitorId};
 use frontdesk_core::mail::MailAddress;
 use frontdesk_core::push::{PUSH_LIFETIME, PlannedPush, PushKey, PushRecipients, PushSubscription};
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::webhooks::parse_webhook_url;
-use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, SiteConfig, with_deadline};
 use frontdesk_runtime::outbound::OutboundError::{Status, Unreachable};
+use frontdesk_rpc::{ApiError, SiteConfig, StaffAlert, StaffPushes, with_deadline};
 use frontdesk_telemetry::metric_catalog;
 use std::time::Duration;
 
@@ -24,7 +24,7 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 struct OutgoingPush<'a> {
     site: &'a SiteConfig,
     key: &'a PushKey,
-    /// The id of a conversation or room. A device that was off gets only its newest push.
+    /// An id, such as that of a conversation. A device that was off gets only its newest push.
     topic: String,
     expires_at: Timestamp,
     payload: String,
@@ -76,16 +76,18 @@ impl PushSubscriber {
     }
 }
 
-impl PushSubject {
-    pub(crate) async fn send_room_alert(
+#[async_trait]
+impl StaffPushes for PushSubject {
+    async fn push_staff_alert(
         &self,
         site: &SiteId,
         agent: AgentId,
-        room: v1::Room,
+        alert: StaffAlert,
     ) -> Result<(), ApiError> {
-        if !self.context.budgets.spend_push(site, agent, &room.room_id) {
+        if !self.context.budgets.spend_push(site, agent, &alert.topic) {
             return Ok(());
         }
+
         let (desk, now) = (&self.context.desk, self.context.clock.now());
         let config = with_deadline(CALL_DEADLINE, "desk", desk.find_site_config(site)).await?;
         let Some(site @ SiteConfig { push_key: Some(key), .. }) = config.as_deref() else {
@@ -93,15 +95,17 @@ impl PushSubject {
         };
         let devices = desk.list_push_subscriptions(&site.id, PushRecipients::Agent(agent), now);
         let devices = with_deadline(CALL_DEADLINE, "desk", devices).await?;
-        let occasion = if room.colleague_id.is_empty() { "roomMention" } else { "directMessage" };
-        let href = format!("#/rooms/{}", room.room_id);
-        let payload = serde_json::json!({ "occasion": occasion, "href": href, "name": room.name });
+
+        let StaffAlert { topic, occasion, href, name } = alert;
+        let payload = serde_json::json!({ "occasion": occasion, "href": href, "name": name });
         let (payload, expires_at) = (payload.to_string(), now + PUSH_LIFETIME);
-        let push = OutgoingPush { site, key, topic: room.room_id, expires_at, payload };
+        let push = OutgoingPush { site, key, topic, expires_at, payload };
         futures::future::join_all(devices.iter().map(|to| self.deliver_push(&push, to))).await;
         Ok(())
     }
+}
 
+impl PushSubject {
     async fn deliver_push(&self, push: &OutgoingPush<'_>, device: &PushSubscription) {
         let mut result = self.post_push(push, device).await;
         if let Err(DeliveryError::Outbound(Status(500..) | Unreachable(_))) = result {

@@ -1,7 +1,7 @@
 //! Runs a query on the index, and reads the conversations that it finds.
 
 use crate::CourierContext;
-use crate::context::store_error_to_api_error;
+use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::customers::CustomerFacts;
 use frontdesk_core::ids::{AgentId, ConversationId, Seq};

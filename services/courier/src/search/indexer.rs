@@ -1,10 +1,10 @@
 //! The subscriber that writes the index. It reads only new events, and writes only new terms.
 
 use crate::CourierContext;
-use crate::context::store_error_to_api_error;
 use crate::follow::{
     BatchOutcome, EventBatch, Pace, Subscriber, SubscriberProfile, SubscriberStart, WriteGroup,
 };
+use crate::store::store_error_to_api_error;
 use async_trait::async_trait;
 use frontdesk_core::conversation::EventBody;
 use frontdesk_core::ids::{Seq, SiteId};

@@ -6,8 +6,8 @@ mod hits;
 mod indexer;
 
 use crate::CourierContext;
-use crate::context::store_error_to_api_error;
 use crate::follow::{Subject, Subscriber};
+use crate::store::store_error_to_api_error;
 use async_trait::async_trait;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::principal::Principal;

@@ -1,10 +1,12 @@
 //! Adds customers who have agreed to a Mailchimp audience. It must never change the status of an
 //! existing member, so a person who has left stays out.
 
-use super::sender::{DeliveryError, WebhookSender, read_json_answer, send_request, with_json_body};
 use crate::CourierContext;
 use crate::channels::conversations::{hashed_message_id, record_activity};
-use crate::mail::outgoing::read_events_before;
+use crate::event_pages::read_events_before;
+use crate::signed_requests::{
+    DeliveryError, WebhookSender, read_json_answer, send_request, with_json_body,
+};
 use frontdesk_core::conversation::{Activity, ConversationSummary, Event, EventBody};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::webhooks::mailing_list::is_agreement_proven;

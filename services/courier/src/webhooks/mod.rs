@@ -1,30 +1,24 @@
 //! Webhooks: sends the events of conversations to the receivers that a site has configured.
 
 mod mailchimp;
-mod request;
-pub(crate) mod sender;
 mod subscriber;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use request::sign_request;
-
 use crate::cards::fetch_card;
-use crate::follow::records::SkipExtent;
+use crate::cursors::records::SkipExtent;
 use crate::follow::{Subject, Subscriber};
-use crate::push::PushSubject;
+use crate::signed_requests::{WebhookRequest, WebhookSender};
 use crate::{CourierContext, CourierStartError};
 use async_trait::async_trait;
 use frontdesk_core::cards::CardCustomer;
-use frontdesk_core::ids::{AgentId, SiteId, WebhookId};
+use frontdesk_core::ids::{SiteId, WebhookId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::webhooks::{WebhookConfig, WebhookFormat};
 use frontdesk_proto::convert::duration_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, SiteConfig, WebhookBacklog, Webhooks};
 use mailchimp::MailchimpAudience;
-use request::WebhookRequest;
-use sender::WebhookSender;
 use std::sync::Arc;
 use subscriber::{WebhookSubscriber, subscriber_name};
 use tokio::time::Instant;
@@ -103,16 +97,6 @@ impl Webhooks for WebhookService {
             error: result.err().map(|error| error.to_string()).unwrap_or_default(),
             duration: Some(duration_to_proto(started_at.elapsed())),
         })
-    }
-
-    async fn push_room_alert(
-        &self,
-        site: &SiteId,
-        agent: AgentId,
-        room: v1::Room,
-    ) -> Result<(), ApiError> {
-        let pushes = PushSubject { context: self.context.clone(), sender: self.sender.clone() };
-        pushes.send_room_alert(site, agent, room).await
     }
 
     async fn load_card(

@@ -2,12 +2,11 @@
 //! has accepted the previous one.
 
 use super::mailchimp::MailchimpAudience;
-use super::request::WebhookRequest;
-use super::sender::{DeliveryError, WebhookSender};
 use crate::CourierContext;
 use crate::follow::{
     BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
 };
+use crate::signed_requests::{DeliveryError, WebhookRequest, WebhookSender};
 use async_trait::async_trait;
 use frontdesk_core::conversation::{Event, EventBody};
 use frontdesk_core::ids::{Seq, WebhookId};

@@ -1,7 +1,6 @@
 //! Tests the sender against sockets that misbehave, and against addresses that it must refuse.
 
-use super::request::WebhookRequest;
-use super::sender::{DeliveryError, WebhookSender};
+use crate::signed_requests::{DeliveryError, WebhookRequest, WebhookSender};
 use crate::store::TestStore;
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::webhooks::{EncryptedWebhookKey, WebhookConfig};

@@ -1,8 +1,9 @@
 //! The calls about accounts and password links. The gateway answers those that issue a token.
 
-use super::NewAgent;
-use crate::api::{Call, Handlers};
+use super::{Accounts, NewAgent};
+use crate::api::{Call, CallTo, Handlers};
 use crate::error::DeskError;
+use crate::images::store_agent_picture;
 use crate::validate;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -21,7 +22,7 @@ use std::collections::{BTreeSet, HashMap};
 /// Accounts cannot be deleted, and each version of the site's document lists them all.
 const MAX_DISABLED_ACCOUNTS: usize = 1_000;
 
-pub(crate) fn add_handlers(handlers: &mut Handlers) {
+pub(crate) fn add_handlers(handlers: &mut Handlers<Accounts>) {
     handlers.add(create_agent);
     handlers.add(sign_out_account);
     handlers.add(unlink_provider);
@@ -31,7 +32,7 @@ pub(crate) fn add_handlers(handlers: &mut Handlers) {
 }
 
 async fn create_agent(
-    call: Call,
+    call: CallTo<Accounts>,
     request: v1::CreateAgentRequest,
 ) -> Result<v1::CreateAgentResponse, DeskError> {
     let describe = |account: &AgentAccount| {
@@ -60,16 +61,16 @@ async fn create_agent(
         ..AgentProfile::default()
     };
     let agent = NewAgent { site, email, role: UserRole::Agent, profile, password: None };
-    let account = call.desk.create_account(agent, disabled).await?.account;
-    call.desk.record_config_version(call.site(), (&call.author).into()).await;
+    let account = call.feature.create_account(agent, disabled).await?.account;
+    call.feature.documents.record_config_version(call.site(), (&call.author).into()).await;
     Ok(describe(&account))
 }
 
 async fn sign_out_account(
-    call: Call,
+    call: CallTo<Accounts>,
     request: v1::SignOutAccountRequest,
 ) -> Result<v1::SignOutAccountResponse, DeskError> {
-    let account = call.desk.find_account_by_id_or_email(call.site(), &request.account).await?;
+    let account = call.feature.find_account_by_id_or_email(call.site(), &request.account).await?;
     call.audit(account.id, json!({ "email": account.email })).await?;
     call.desk.store.revoke_account_tokens(call.site(), account.id).await?;
     call.desk.clear_caches();
@@ -98,22 +99,22 @@ async fn unlink_provider(
 }
 
 async fn change_own_profile(
-    call: Call,
+    call: CallTo<Accounts>,
     request: v1::ChangeOwnProfileRequest,
 ) -> Result<v1::Participant, DeskError> {
-    let mut account = call.desk.load_own_account(call.site(), &call.author).await?;
+    let mut account = call.feature.load_own_account(call.site(), &call.author).await?;
     account.profile.name = validate::normalize_name(&request.name)?.into();
     // The audit entry also stands for the picture, so it comes first.
-    call.desk.audit_and_store_own_profile(&account, call.author.clone()).await?;
+    call.feature.audit_and_store_own_profile(&account, call.author.clone()).await?;
     if let Some(picture) = request.picture {
         let picture = Some(picture).filter(|content| !content.is_empty());
-        call.desk.store_agent_picture(call.site(), account.id, picture).await?;
+        store_agent_picture(&call.desk, call.site(), account.id, picture).await?;
     }
     Ok(participant_to_proto(&Participant::from_agent_profile(account.id, &account.profile)))
 }
 
 async fn create_password_link(
-    call: Call,
+    call: CallTo<Accounts>,
     request: v1::CreatePasswordLinkRequest,
 ) -> Result<v1::CreatePasswordLinkResponse, DeskError> {
     let purpose = match request.purpose() {
@@ -125,7 +126,8 @@ async fn create_password_link(
     };
     let token = URL_SAFE_NO_PAD.encode(call.random_bytes);
     let (hash, author) = (hash_secret(&token), call.author.clone());
-    let link = call.desk.store_password_link(call.site(), &request.account, purpose, hash, author);
+    let link =
+        call.feature.store_password_link(call.site(), &request.account, purpose, hash, author);
     let link = Some(password_link_to_proto(&link.await?, call.author.at));
     Ok(v1::CreatePasswordLinkResponse { token, link })
 }
@@ -174,8 +176,13 @@ mod tests {
     #[tokio::test]
     async fn sign_out_and_new_password_end_earlier_tokens() {
         let (api, site) = (TestApi::start().await, demo_site_id());
-        let kim =
-            api.desk.create_agent(sample_new_agent("kim@demo.example")).await.unwrap().account;
+        let kim = api
+            .desk
+            .accounts
+            .create_agent(sample_new_agent("kim@demo.example"))
+            .await
+            .unwrap()
+            .account;
         let sign_out = |account: &str| v1::SignOutAccountRequest { account: account.into() };
         assert!(api.desk.list_token_revocations(&site).await.unwrap().is_empty());
         for (generation, account) in (1..).zip([&kim.id.to_string(), "Kim@demo.example"]) {
@@ -183,7 +190,7 @@ mod tests {
             let account = api.desk.find_agent_account(&site, kim.id).await.unwrap().unwrap();
             assert_eq!(account.token_generation, generation);
         }
-        api.desk.reset_password(&site, &kim.email, operator_author()).await.unwrap();
+        api.desk.accounts.reset_password(&site, &kim.email, operator_author()).await.unwrap();
         assert_eq!(api.desk.list_token_revocations(&site).await.unwrap()[&kim.id].generation, 3);
         let log = api.call(v1::ListAuditEntriesRequest::default()).await.unwrap().entries;
         let actions: Vec<_> = log.iter().map(|entry| &entry.action).collect();

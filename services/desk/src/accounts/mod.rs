@@ -1,23 +1,33 @@
 //! Creates and changes accounts, for operators' commands and for tests.
 
-pub(crate) mod api;
+mod api;
 pub(crate) mod own_account;
-pub(crate) mod password;
 pub(crate) mod password_links;
-pub(crate) mod store;
 #[cfg(test)]
 pub(crate) mod store_tests;
 
-use crate::accounts::password::Password;
+use crate::configuration::SiteDocuments;
 use crate::error::DeskError;
-use crate::service::DeskService;
+use crate::feature::Feature;
+use crate::passwords::{Password, PasswordChecker};
+use crate::state::DeskState;
 use crate::validate;
+use derive_more::Deref;
 use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
 use frontdesk_rpc::AgentAccount;
+use frontdesk_store::desk::FeatureTables;
+use frontdesk_store::schema;
+use std::sync::Arc;
 use uuid::Uuid;
+
+pub(crate) const FEATURE: Feature<Accounts> = Feature {
+    tables: FeatureTables { schema: Some(schema!("accounts")), personal_data: &[] },
+    handlers: &[api::add_handlers],
+    jobs: &[],
+};
 
 /// An account to create.
 #[derive(Debug, Clone)]
@@ -41,7 +51,24 @@ pub struct CreatedAgentWithPassword {
     pub password: Password,
 }
 
-impl DeskService {
+/// Creates and changes the accounts of the staff.
+#[derive(Deref)]
+pub struct Accounts {
+    #[deref(forward)]
+    desk: Arc<DeskState>,
+    password_checker: Arc<PasswordChecker>,
+    documents: Arc<SiteDocuments>,
+}
+
+impl Accounts {
+    pub(crate) fn new(
+        desk: Arc<DeskState>,
+        password_checker: Arc<PasswordChecker>,
+        documents: Arc<SiteDocuments>,
+    ) -> Self {
+        Self { desk, password_checker, documents }
+    }
+
     /// Creates an account.
     ///
     /// # Errors
@@ -126,10 +153,5 @@ impl DeskService {
         let email = validate::normalize_email(email)?;
         let accounts = self.store.list_accounts_with_email(&email, u32::MAX).await?;
         Ok(accounts.into_iter().map(|(account, _)| account.site).collect())
-    }
-
-    /// The accounts of a site, sorted by address.
-    pub async fn list_accounts(&self, site: &SiteId) -> Result<Vec<AgentAccount>, DeskError> {
-        Ok(self.store.list_accounts(site).await?)
     }
 }

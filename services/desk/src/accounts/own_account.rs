@@ -1,16 +1,16 @@
 //! The changes that people make to their own accounts. Each is written to the audit log first.
 
-use crate::accounts::password::Password;
+use super::Accounts;
 use crate::audit::account_change_audit_entry;
 use crate::error::DeskError;
-use crate::service::DeskService;
+use crate::passwords::Password;
 use crate::validate;
 use frontdesk_core::audit::{AuditAction, AuditAuthor};
 use frontdesk_core::ids::SiteId;
 use frontdesk_rpc::AgentAccount;
 use serde_json::json;
 
-impl DeskService {
+impl Accounts {
     pub(crate) async fn store_own_password(
         &self,
         site: &SiteId,
@@ -48,7 +48,7 @@ impl DeskService {
             .await?;
         self.store.change_account_name(account.clone()).await?;
         self.clear_caches();
-        self.record_config_version(&account.site, account.into()).await;
+        self.documents.record_config_version(&account.site, account.into()).await;
         Ok(())
     }
 

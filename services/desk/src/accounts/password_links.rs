@@ -1,18 +1,17 @@
 //! Links with which people accept an invitation or choose a new password. Only the hash of a
 //! link's token is stored.
 
-use crate::audit::{SignInMethod, account_as_author, account_change_audit_entry};
+use super::Accounts;
+use crate::audit::account_change_audit_entry;
 use crate::error::DeskError;
-use crate::service::DeskService;
-use crate::validate;
 use frontdesk_core::audit::{AuditAction, AuditAuthor};
 use frontdesk_core::identity::password_link::{LinkPurpose, LinkTokenHash, PasswordLinkRecord};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{PasswordLinkUse, PasswordLinkWithAccount, PasswordOutcome, VerifiedAccount};
+use frontdesk_rpc::PasswordLinkWithAccount;
 use serde_json::json;
 
-impl DeskService {
+impl Accounts {
     pub(crate) async fn store_password_link(
         &self,
         site: &SiteId,
@@ -52,30 +51,5 @@ impl DeskService {
         let account = self.store.find_account(&link.site, link.account).await?;
         let account = account.filter(|account| link.is_usable(account, now)).ok_or(NO_LINK)?;
         Ok(PasswordLinkWithAccount { link, account })
-    }
-
-    /// The link stays usable if the name, the password or the code is refused.
-    pub(crate) async fn set_password_by_link(
-        &self,
-        PasswordLinkUse { token_hash, password, name, second_factor, origin }: PasswordLinkUse,
-    ) -> Result<PasswordOutcome, DeskError> {
-        let mut account = self.load_usable_password_link(token_hash, origin.at).await?.account;
-        let name = name.as_deref().map(validate::normalize_name).transpose()?;
-        let password = validate::check_new_password(&password, &account.email).await?;
-        let checked = self.check_second_factor(&account, &second_factor, &origin).await?;
-        let recovery_codes = match checked {
-            Ok(codes) => codes,
-            Err(refusal) => return Ok(PasswordOutcome::SecondFactorNeeded(refusal)),
-        };
-        let author = account_as_author(&account, &origin);
-        let hash = self.audit_and_hash_new_password(&account, &password, author.clone()).await?;
-        if let Some(name) = name.filter(|name| **name != *account.profile.name) {
-            account.profile.name = name.into();
-            self.audit_and_store_own_profile(&account, author).await?;
-        }
-        account.token_generation = self.store.use_password_link(token_hash, hash).await?;
-        self.clear_caches();
-        self.record_successful_sign_in(&account, &SignInMethod::Password, &origin).await?;
-        Ok(PasswordOutcome::SignedIn(VerifiedAccount { account, recovery_codes }.into()))
     }
 }

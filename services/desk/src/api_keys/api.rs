@@ -1,5 +1,6 @@
 //! Creates, lists and revokes API keys. Only the answer that creates a key contains its secret.
 
+use super::ApiKeys;
 use crate::accounts::NewAgent;
 use crate::api::{Call, Handlers};
 use crate::error::DeskError;
@@ -23,7 +24,7 @@ use std::collections::BTreeSet;
 const BOT_EMAIL_DOMAIN: &str = "bots.invalid";
 const KEY_SECRET_BYTES: usize = 24;
 
-pub(crate) fn add_handlers(handlers: &mut Handlers) {
+pub(crate) fn add_handlers(handlers: &mut Handlers<ApiKeys>) {
     handlers.add(create_api_key);
     handlers.add(list_api_keys);
     handlers.add(revoke_api_key);
@@ -127,7 +128,7 @@ async fn find_or_create_bot(
     let (desk, site) = (&call.desk, call.site());
     let queues = request.queues.iter().map(|queue| queue.parse()).collect::<Result<_, _>>()?;
     if request.bot.contains('@') || request.bot.parse::<AgentId>().is_ok() {
-        return desk.find_account_by_id_or_email(site, &request.bot).await;
+        return desk.accounts.find_account_by_id_or_email(site, &request.bot).await;
     }
     let name = validate::normalize_name(&request.bot)?;
     let email = format!("{}@{BOT_EMAIL_DOMAIN}", name.replace(char::is_whitespace, "-"));
@@ -143,8 +144,8 @@ async fn find_or_create_bot(
     // Nobody learns the random password.
     let bot =
         NewAgent { site: site.clone(), email, role: UserRole::Agent, profile, password: None };
-    let account = desk.create_agent(bot).await?.account;
-    desk.record_config_version(site, (&call.author).into()).await;
+    let account = desk.accounts.create_agent(bot).await?.account;
+    desk.documents.record_config_version(site, (&call.author).into()).await;
     Ok(account)
 }
 

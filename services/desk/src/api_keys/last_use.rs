@@ -1,6 +1,6 @@
 //! Remembers when each key was last used, without a write for each call.
 
-use crate::service::DeskService;
+use super::ApiKeys;
 use crate::store::DeskStore;
 use frontdesk_core::identity::sign_in_settings::ApiKeyId;
 use frontdesk_core::ids::SiteId;
@@ -13,7 +13,7 @@ use std::time::Duration;
 /// Each desk stores a key's use at most once in this time.
 pub(crate) const KEY_USE_INTERVAL: Duration = Duration::from_secs(60);
 
-impl DeskService {
+impl ApiKeys {
     pub(super) async fn record_key_use(&self, site: &SiteId, id: ApiKeyId, now: Timestamp) {
         let key = (site.clone(), id.0);
         if self.recently_used_keys.get(&key).is_some() {

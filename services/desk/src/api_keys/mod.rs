@@ -1,18 +1,60 @@
 //! The API keys of bots. A key must never sign in to the account of a person.
 
-pub(crate) mod api;
+mod api;
 pub(crate) mod last_use;
 
+use crate::accounts::Accounts;
 use crate::audit::SignInMethod;
+use crate::configuration::SiteDocuments;
 use crate::error::DeskError;
+use crate::expiring_cache::ExpiringCache;
+use crate::feature::Feature;
 use crate::metrics::{self, SignInOutcome};
-use crate::service::DeskService;
+use crate::sign_in::SignIns;
+use crate::state::DeskState;
+use derive_more::Deref;
 use frontdesk_core::identity::sign_in_settings::ApiKeyRecord;
+use frontdesk_core::ids::SiteId;
 use frontdesk_rpc::{
     ApiError, ApiKeyWithAccount, Clock as _, SentApiKey, SignInTimeAndAddress, SystemClock,
 };
+use frontdesk_store::desk::FeatureTables;
+use frontdesk_store::schema;
+use std::sync::Arc;
 
-impl DeskService {
+pub(crate) const FEATURE: Feature<ApiKeys> = Feature {
+    tables: FeatureTables { schema: Some(schema!("api_keys")), personal_data: &[] },
+    handlers: &[api::add_handlers],
+    jobs: &[],
+};
+
+/// Checks keys, and records their use.
+#[derive(Deref)]
+pub(crate) struct ApiKeys {
+    #[deref(forward)]
+    desk: Arc<DeskState>,
+    documents: Arc<SiteDocuments>,
+    accounts: Arc<Accounts>,
+    sign_ins: Arc<SignIns>,
+    recently_used_keys: ExpiringCache<(SiteId, u32), ()>,
+}
+
+impl ApiKeys {
+    pub(crate) fn new(
+        desk: Arc<DeskState>,
+        documents: Arc<SiteDocuments>,
+        accounts: Arc<Accounts>,
+        sign_ins: Arc<SignIns>,
+    ) -> Self {
+        Self {
+            desk,
+            documents,
+            accounts,
+            sign_ins,
+            recently_used_keys: ExpiringCache::new(last_use::KEY_USE_INTERVAL),
+        }
+    }
+
     pub(crate) async fn check_api_key_and_sign_in(
         &self,
         sent: &SentApiKey,
@@ -23,7 +65,7 @@ impl DeskService {
             return Err(unknown_key_error());
         };
         let method = SignInMethod::ApiKey(found.key.id);
-        self.record_successful_sign_in(&found.account, &method, origin).await?;
+        self.sign_ins.record_successful_sign_in(&found.account, &method, origin).await?;
         Ok(found)
     }
 

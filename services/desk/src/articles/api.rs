@@ -1,7 +1,7 @@
 //! Lists, reads and changes articles for the staff and for programs.
 
-use super::count_text_bytes;
-use crate::api::{Call, Handlers};
+use super::{ArticleCache, count_text_bytes};
+use crate::api::{Call, CallTo, Handlers};
 use crate::error::DeskError;
 use frontdesk_core::articles::{Article, MAX_BODY_BYTES, make_slug, render_article};
 use frontdesk_core::ids::ArticleId;
@@ -19,7 +19,7 @@ use uuid::Uuid;
 const MAX_ARTICLES: u32 = 10_000;
 const MAX_PAGE_SIZE: usize = 500;
 
-pub(crate) fn add_handlers(handlers: &mut Handlers) {
+pub(crate) fn add_handlers(handlers: &mut Handlers<ArticleCache>) {
     handlers.add(list_articles);
     handlers.add(get_article);
     handlers.add(create_article);
@@ -30,10 +30,10 @@ pub(crate) fn add_handlers(handlers: &mut Handlers) {
 }
 
 async fn list_articles(
-    call: Call,
+    call: CallTo<ArticleCache>,
     request: v1::ListArticlesRequest,
 ) -> Result<v1::ListArticlesResponse, DeskError> {
-    let site = call.desk.load_site_articles(call.site()).await?;
+    let site = call.feature.load_site_articles(call.site()).await?;
     let query = fold_words(request.query.trim());
     let mut found = site.articles.iter().filter(|article| {
         let is_unfinished = article.texts.iter().any(|text| text.draft || text.out_of_date);
@@ -57,7 +57,7 @@ async fn get_article(call: Call, request: v1::GetArticleRequest) -> Result<v1::A
 }
 
 async fn create_article(
-    call: Call,
+    call: CallTo<ArticleCache>,
     request: v1::CreateArticleRequest,
 ) -> Result<v1::Article, DeskError> {
     let seed = match request.request_id.as_bytes() {
@@ -84,7 +84,7 @@ async fn create_article(
 }
 
 async fn update_article(
-    call: Call,
+    call: CallTo<ArticleCache>,
     request: v1::UpdateArticleRequest,
 ) -> Result<v1::Article, DeskError> {
     let latest = load_version(&call, &request.article_id, 0).await?;
@@ -166,7 +166,7 @@ async fn read_sent_article(
 }
 
 async fn store_next_version(
-    call: &Call,
+    call: &CallTo<ArticleCache>,
     article: Article,
     latest: &Article,
 ) -> Result<v1::Article, DeskError> {
@@ -180,9 +180,9 @@ async fn store_next_version(
         return Err(DeskError::Forbidden("only an administrator may change a look-up".into()));
     }
     if count_text_bytes(&article) > count_text_bytes(latest) {
-        call.desk.check_room_for_articles(call.site()).await?;
+        call.feature.check_room_for_articles(call.site()).await?;
     }
-    call.desk.check_room_for_languages(call.site(), &article).await?;
+    call.feature.check_room_for_languages(call.site(), &article).await?;
     let (updated_at, author_name) = (call.author.at, call.author.name.to_string());
     let article = Article { version: latest.version + 1, updated_at, author_name, ..article };
     call.audit(article.id, json!({ "version": article.version })).await?;

@@ -1,6 +1,6 @@
 //! Keeps the articles of a site with their versions, and a copy of the latest ones in memory.
 
-pub(crate) mod api;
+mod api;
 mod store;
 #[cfg(test)]
 mod tests;
@@ -8,13 +8,23 @@ mod tests;
 pub(crate) use store::raise_revision;
 
 use crate::error::DeskError;
-use crate::service::DeskService;
+use crate::feature::Feature;
+use crate::state::DeskState;
+use derive_more::Deref;
 use frontdesk_core::articles::Article;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::site::language::Language;
 use frontdesk_rpc::ApiError;
+use frontdesk_store::desk::FeatureTables;
+use frontdesk_store::schema;
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
+
+pub(crate) const FEATURE: Feature<ArticleCache> = Feature {
+    tables: FeatureTables { schema: Some(schema!("articles")), personal_data: &[] },
+    handlers: &[api::add_handlers],
+    jobs: &[],
+};
 
 /// The latest versions stay in memory, and any agent can write drafts.
 const MAX_SITE_TEXT_BYTES: usize = 128 * 1024 * 1024;
@@ -33,10 +43,22 @@ pub(crate) struct SiteArticles {
 }
 
 /// The inner lock lets one call load a site's changes while the others wait.
-pub(crate) type ArticleCache =
+type ArticlesBySite =
     parking_lot::Mutex<HashMap<SiteId, Arc<tokio::sync::Mutex<Arc<SiteArticles>>>>>;
 
-impl DeskService {
+/// The latest articles of each site.
+#[derive(Deref)]
+pub(crate) struct ArticleCache {
+    #[deref(forward)]
+    desk: Arc<DeskState>,
+    articles: ArticlesBySite,
+}
+
+impl ArticleCache {
+    pub(crate) fn new(desk: Arc<DeskState>) -> Self {
+        Self { desk, articles: ArticlesBySite::default() }
+    }
+
     /// Is current also in a cluster, and reads only the articles that have changed.
     pub(crate) async fn load_site_articles(
         &self,

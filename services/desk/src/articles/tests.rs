@@ -121,14 +121,14 @@ async fn site_has_a_limited_number_of_languages() {
 async fn full_site_lets_articles_only_shrink() {
     let (api, site) = (TestApi::start().await, site_id("demo"));
     let article = create(&api, "first").await;
-    let loaded = api.desk.load_site_articles(&site).await.unwrap();
+    let loaded = api.desk.articles.load_site_articles(&site).await.unwrap();
     assert!(loaded.text_bytes > article.texts[0].body.len());
     let full = SiteArticles {
         text_bytes: MAX_SITE_TEXT_BYTES,
         revision: loaded.revision,
         ..SiteArticles::default()
     };
-    api.desk.articles.lock().insert(site, Arc::new(Arc::new(full).into()));
+    api.desk.articles.articles.lock().insert(site, Arc::new(Arc::new(full).into()));
     let lengthen = |article: &v1::Article| edit(article, |new| new.texts[0].body.push('!'));
     assert!(matches!(api.call(lengthen(&article)).await, Err(ApiError::InvalidState(_))));
     let shorter = api.call(edit(&article, |new| new.texts.truncate(1))).await.unwrap();

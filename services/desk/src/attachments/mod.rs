@@ -1,6 +1,29 @@
 //! The records of uploaded files.
 
+mod erasure;
 pub(crate) mod store;
 #[cfg(test)]
 pub(crate) mod store_tests;
-pub(crate) mod sweep;
+mod sweep;
+
+pub(crate) use erasure::list_conversation_files;
+
+use crate::feature::Feature;
+use erasure::erase_files;
+use frontdesk_store::desk::{CustomerExport, FeatureTables, PersonalData};
+use frontdesk_store::schema;
+
+pub(crate) const FEATURE: Feature = Feature {
+    tables: FeatureTables { schema: Some(schema!("attachments")), personal_data: PERSONAL_DATA },
+    handlers: &[],
+    jobs: &[sweep::file_sweep_job],
+};
+
+const PERSONAL_DATA: &[PersonalData] = &[PersonalData::Erased {
+    tables: &["attachments"],
+    export: CustomerExport::Omitted { reason: "the exported messages name their files" },
+    erase: |database, erasure| Box::pin(erase_files(database.into(), erasure)),
+}];
+
+/// Maximum number of attachments in one list of old ones.
+pub(crate) const MAX_LISTED_ATTACHMENTS: u32 = 500;

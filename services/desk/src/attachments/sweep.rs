@@ -1,13 +1,15 @@
 //! Removes failed uploads, and files that no message names, after an hour. It must never remove a
 //! file that was sent. Every desk process sweeps, and repeating a step is harmless.
 
+use crate::api::DeskContext;
 use crate::attachments::store::AttachmentListQuery;
 use crate::metrics;
-use crate::service::DeskService;
+use crate::state::DeskState;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::site::{AttachmentRecord, AttachmentState, UNSENT_ATTACHMENT_LIFETIME};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::Clock;
+use frontdesk_runtime::Job;
 use frontdesk_store::attachments::{AttachmentStore, measure_file_operation};
 use frontdesk_store::desk::DeskStoreError;
 use std::sync::Arc;
@@ -20,32 +22,29 @@ const MAX_LISTS_PER_SITE: usize = 40;
 /// Failed deletions after which the sweep leaves a site, because the file store may be unavailable.
 const MAX_FAILED_DELETIONS: usize = 10;
 
-pub struct AttachmentSweep {
-    desk: Arc<DeskService>,
+pub(super) fn file_sweep_job(
+    DeskContext { desk, files, clock, .. }: DeskContext,
+    _: Arc<()>,
+) -> Job {
+    let sweep = AttachmentSweep { desk, files, clock };
+    Job::every("desk.file_sweep", SWEEP_INTERVAL, move || sweep.clone().sweep_and_log_failure())
+}
+
+#[derive(Clone)]
+struct AttachmentSweep {
+    desk: Arc<DeskState>,
     files: Arc<dyn AttachmentStore>,
     clock: Arc<dyn Clock>,
 }
 
 impl AttachmentSweep {
-    pub fn new(
-        desk: Arc<DeskService>,
-        files: Arc<dyn AttachmentStore>,
-        clock: Arc<dyn Clock>,
-    ) -> Self {
-        Self { desk, files, clock }
-    }
-
-    /// Never returns. The task may be aborted at any time.
-    pub async fn run_sweeps(self) {
-        loop {
-            if let Err(error) = self.sweep_all_sites().await {
-                tracing::warn!(
-                    event = "desk.file_sweep_failed",
-                    %error,
-                    "failed to remove files that were never sent, retrying in five minutes"
-                );
-            }
-            tokio::time::sleep(SWEEP_INTERVAL).await;
+    async fn sweep_and_log_failure(self) {
+        if let Err(error) = self.sweep_all_sites().await {
+            tracing::warn!(
+                event = "desk.file_sweep_failed",
+                %error,
+                "failed to remove files that were never sent, retrying in five minutes"
+            );
         }
     }
 
@@ -122,9 +121,13 @@ mod tests {
     /// A sweep at 02:00.
     async fn start_sweep(folder: &Path) -> AttachmentSweep {
         let desk = Arc::new(start_desk(folder).await);
-        desk.ensure_dev_site().await.unwrap();
+        desk.setup.ensure_dev_site().await.unwrap();
         let files = Arc::new(LocalAttachments::open(folder.join("files")).unwrap());
-        AttachmentSweep::new(desk, files, TestClock::stopped_at(at_minute(120)))
+        AttachmentSweep {
+            desk: desk.state.clone(),
+            files,
+            clock: TestClock::stopped_at(at_minute(120)),
+        }
     }
 
     async fn add_file(

@@ -1,26 +1,30 @@
 //! Creates, checks and reads entries of the audit log. An entry records an action that is about to
 //! happen, not whether it succeeded.
 
-pub(crate) mod api;
+mod api;
 mod store;
 #[cfg(test)]
 mod store_tests;
 
-use crate::error::DeskError;
-use crate::service::DeskService;
-use crate::sign_in::refusals::SignInRefusalReason;
-use frontdesk_core::audit::{
-    AuditAction, AuditAuthor, AuditEntry, MAX_DETAILS_BYTES, MAX_NETWORK_ADDRESS_BYTES,
-    MAX_SUBJECT_BYTES,
-};
+use crate::feature::Feature;
+use crate::state::site_change_audit_entry;
+use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditEntry, MAX_DETAILS_BYTES};
 use frontdesk_core::identity::oidc_identity::OidcIdentity;
 use frontdesk_core::identity::sign_in_settings::ApiKeyId;
-use frontdesk_core::ids::{AgentId, AuditId, CustomerId, SiteId};
+use frontdesk_core::ids::{AgentId, CustomerId, SiteId};
 use frontdesk_core::principal::UserRole;
 use frontdesk_rpc::{AgentAccount, ProviderSignIn, SignInTimeAndAddress};
+use frontdesk_store::desk::FeatureTables;
+use frontdesk_store::schema;
 use serde_json::{Value, json};
 use std::sync::Arc;
 use uuid::Uuid;
+
+pub(crate) const FEATURE: Feature = Feature {
+    tables: FeatureTables { schema: Some(schema!("audit")), personal_data: &[] },
+    handlers: &[api::add_handlers],
+    jobs: &[],
+};
 
 /// The name of an identity provider in the log.
 const PROVIDER_AUTHOR_NAME: &str = "provider";
@@ -30,18 +34,6 @@ const UNKNOWN_AUTHOR_NAME: &str = "unknown person";
 /// Limit for the listed changes of a configuration. With quotes and escapes they stay below
 /// `MAX_DETAILS_BYTES`.
 const MAX_CHANGE_LINES_BYTES: usize = 8 * 1024;
-
-impl DeskService {
-    pub(crate) async fn write_audit_entry(&self, entry: AuditEntry) -> Result<(), DeskError> {
-        let is_within_limits = entry.details.len() <= MAX_DETAILS_BYTES
-            && entry.subject.len() <= MAX_SUBJECT_BYTES
-            && entry.author.network_address.len() <= MAX_NETWORK_ADDRESS_BYTES;
-        if !is_within_limits {
-            return Err(DeskError::Invalid("the audit entry is too long".into()));
-        }
-        Ok(self.store.add_audit_entry(entry).await?)
-    }
-}
 
 /// The entry for applying a configuration. `version` is the new version.
 pub(crate) fn config_change_audit_entry(
@@ -68,23 +60,6 @@ pub(crate) fn config_change_audit_entry(
     let omitted = changes.len() - shown.len();
     let details = json!({ "version": version, "changes": shown, "omitted_changes": omitted });
     site_change_audit_entry(&site, AuditAction::APPLY_CONFIGURATION, author, &details)
-}
-
-/// The entry for a change that concerns the whole site.
-pub(crate) fn site_change_audit_entry(
-    site: &SiteId,
-    action: AuditAction,
-    author: AuditAuthor,
-    details: &Value,
-) -> AuditEntry {
-    AuditEntry {
-        id: AuditId::from_uuid(Uuid::now_v7()),
-        site: site.clone(),
-        author,
-        action,
-        subject: site.to_string(),
-        details: details.to_string(),
-    }
 }
 
 /// The entry for changing an account.
@@ -139,6 +114,29 @@ pub(crate) fn sign_in_audit_entry(
 ) -> AuditEntry {
     let author = account_as_author(account, origin);
     account_change_audit_entry(account, AuditAction::SIGN_IN, author, method.audit_details())
+}
+
+/// Why a sign-in was refused.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum SignInRefusalReason {
+    /// Too many earlier failures.
+    TooManyFailures,
+    AccountDisabled,
+    /// The code of the second factor was wrong or used.
+    WrongCode,
+    /// The account is linked to another identity of the same provider.
+    BoundToOther,
+}
+
+impl SignInRefusalReason {
+    pub(crate) fn as_str(self) -> &'static str {
+        match self {
+            Self::TooManyFailures => "throttled",
+            Self::AccountDisabled => "disabled",
+            Self::WrongCode => "wrong_code",
+            Self::BoundToOther => "linked_to_another",
+        }
+    }
 }
 
 /// The entry for a refused sign-in.
@@ -253,7 +251,7 @@ mod tests {
         let options =
             crate::configuration::outcome::ApplyOptions { prune: true, ..Default::default() };
         let site = demo_site_id();
-        let apply = |text, author| desk.apply_site_config(&site, text, options, author);
+        let apply = |text, author| desk.documents.apply_site_config(&site, text, options, author);
         let unwritable = AuditAuthor { network_address: "x".repeat(300).into(), ..author_at(1) };
         assert!(apply(text, Some(unwritable)).await.is_err());
         assert_ne!(

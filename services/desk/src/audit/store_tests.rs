@@ -89,7 +89,7 @@ async fn audit_entries_are_filtered_by_each_condition(desk: &mut TestStore) {
     add_sites(desk, &["one"]).await;
     for n in 1..=6_u64 {
         let entry = sample_audit_entry("one", n.into(), n * 10);
-        let action = if n <= 3 { AuditAction::WATCH } else { AuditAction::TAKE_OVER };
+        let action = if n <= 3 { AuditAction::WATCH } else { AuditAction::ASSIGN };
         assert_eq!(desk.add_audit_entry(AuditEntry { action, ..entry }).await, Ok(()));
     }
     let check = async |query: AuditQuery, numbers: &[u128]| {
@@ -100,7 +100,7 @@ async fn audit_entries_are_filtered_by_each_condition(desk: &mut TestStore) {
     let all = || AuditQuery::query_for_site(site_id("one"));
     let at = |millis| Some(Timestamp::from_millis(millis));
     let by_name = |name: &str| Some(AuditActorFilter::ByName(name.into()));
-    let (actor, action) = (Some(AuditActorFilter::ById(agent_id(2))), Some(AuditAction::TAKE_OVER));
+    let (actor, action) = (Some(AuditActorFilter::ById(agent_id(2))), Some(AuditAction::ASSIGN));
     check(AuditQuery { from: at(20), to: at(50), ..all() }, &[4, 3, 2]).await;
     check(AuditQuery { actor: actor.clone(), ..all() }, &[5, 3, 1]).await;
     check(AuditQuery { actor: by_name("Supervisor 1"), ..all() }, &[6, 4, 2]).await;

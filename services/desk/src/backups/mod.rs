@@ -2,12 +2,19 @@
 
 use crate::api::{Call, Handlers};
 use crate::error::DeskError;
+use crate::feature::Feature;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
-use frontdesk_store::desk::{DeskDatabase, Row, StoreResult, as_json};
-use frontdesk_store::sql;
+use frontdesk_store::desk::{DeskDatabase, FeatureTables, Row, StoreResult, as_json};
+use frontdesk_store::{schema, sql};
 use serde::{Deserialize, Serialize};
+
+pub(crate) const FEATURE: Feature = Feature {
+    tables: FeatureTables { schema: Some(schema!("backups")), personal_data: &[] },
+    handlers: &[add_handlers],
+    jobs: &[],
+};
 
 #[derive(Debug, Serialize, Deserialize)]
 pub struct BackupStatus {
@@ -40,7 +47,7 @@ impl BackupStatus {
     }
 }
 
-pub(crate) fn add_handlers(handlers: &mut Handlers) {
+fn add_handlers(handlers: &mut Handlers) {
     handlers.add(get_backup_status);
 }
 

@@ -8,9 +8,9 @@ pub(crate) mod store_tests;
 use crate::api::{Call, Handlers};
 use crate::blocks::store::VisitorBlockRemoval;
 use crate::error::DeskError;
-use crate::service::DeskService;
+use crate::feature::Feature;
 use frontdesk_core::conversation::{Command, ConversationPhase, ConversationSummary};
-use frontdesk_core::ids::{SiteId, VisitorId};
+use frontdesk_core::ids::VisitorId;
 use frontdesk_core::limits::visitor_block::{
     BLOCK_DURATIONS, MAX_BLOCK_REASON_BYTES, VisitorBlockDetails, VisitorBlockRecord,
 };
@@ -19,14 +19,29 @@ use frontdesk_core::time::Millis;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, CommandEnvelope, ConversationFilter, Sessions};
+use frontdesk_store::desk::{CustomerExport, FeatureTables, PersonalData};
+use frontdesk_store::schema;
 use serde_json::json;
+use store::erase_blocks;
+
+pub(crate) const FEATURE: Feature = Feature {
+    tables: FeatureTables { schema: Some(schema!("blocks")), personal_data: PERSONAL_DATA },
+    handlers: &[add_handlers],
+    jobs: &[],
+};
+
+const PERSONAL_DATA: &[PersonalData] = &[PersonalData::Erased {
+    tables: &["visitor_blocks"],
+    export: CustomerExport::Omitted { reason: "a block is an internal note of the staff" },
+    erase: |database, erasure| Box::pin(erase_blocks(database.into(), erasure)),
+}];
 
 /// At about 1.5 KiB each at most, a list stays below 1 MiB.
 const MAX_LISTED_BLOCKS: u32 = 500;
 /// The open conversations are searched among so many of the visitor's newest ones.
 const MAX_SEARCHED_CONVERSATIONS: u32 = 1_000;
 
-pub(crate) fn add_handlers(handlers: &mut Handlers) {
+fn add_handlers(handlers: &mut Handlers) {
     handlers.add(block_visitor);
     handlers.add(list_visitor_blocks);
     handlers.add(lift_visitor_block);
@@ -83,18 +98,11 @@ async fn lift_visitor_block(
     let block = call.desk.store.find_visitor_block(call.site(), visitor, call.author.at).await?;
     let block = block.ok_or(DeskError::NotFound("block"))?;
     audit_block(&call, &block).await?;
-    call.desk.remove_blocks(call.site(), VisitorBlockRemoval::OfVisitor(visitor)).await?;
+    call.desk
+        .store
+        .remove_visitor_blocks(call.site(), VisitorBlockRemoval::OfVisitor(visitor))
+        .await?;
     Ok(block_to_proto(block))
-}
-
-impl DeskService {
-    pub(crate) async fn remove_blocks(
-        &self,
-        site: &SiteId,
-        removal: VisitorBlockRemoval,
-    ) -> Result<(), DeskError> {
-        Ok(self.store.remove_visitor_blocks(site, removal).await?)
-    }
 }
 
 async fn audit_block(call: &Call, block: &VisitorBlockRecord) -> Result<(), DeskError> {

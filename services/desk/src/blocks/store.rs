@@ -4,7 +4,7 @@ use crate::store::DeskStore;
 use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::limits::visitor_block::VisitorBlockRecord;
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::desk::{Row, StoreResult, as_json, as_list};
+use frontdesk_store::desk::{DataErasure, ErasureTarget, Row, StoreResult, as_json, as_list};
 use frontdesk_store::sql;
 
 const SELECT_CURRENT: &str = "SELECT site, visitor, created_at, ends_at, details
@@ -109,4 +109,18 @@ fn read_block(row: &mut Row) -> StoreResult<VisitorBlockRecord> {
         ends_at: row.read()?,
         details: row.read_json()?,
     })
+}
+
+pub(super) async fn erase_blocks(store: DeskStore, erasure: DataErasure<'_>) -> StoreResult<()> {
+    let removal = match erasure.target {
+        ErasureTarget::Visitor(visitor) => VisitorBlockRemoval::OfVisitor(visitor),
+        ErasureTarget::Expired { now, retention } => VisitorBlockRemoval::Expired {
+            now,
+            created_until: retention.conversation_retention_cutoff(now),
+        },
+        ErasureTarget::Message { .. }
+        | ErasureTarget::Conversation(_)
+        | ErasureTarget::Record(_) => return Ok(()),
+    };
+    store.remove_visitor_blocks(erasure.site, removal).await
 }

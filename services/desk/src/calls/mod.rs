@@ -4,9 +4,12 @@
 pub(crate) mod relay;
 mod store;
 
-use crate::accounts::password::random_characters;
-use crate::api::{Call, Handlers};
-use crate::{DeskError, DeskService};
+use crate::api::{CallTo, DeskContext, Handlers};
+use crate::error::DeskError;
+use crate::feature::Feature;
+use crate::passwords::random_characters;
+use crate::settings::RelaySettings;
+use crate::state::DeskState;
 use frontdesk_core::calls::{CallEndReason, CallReport, CallState};
 use frontdesk_core::conversation::Command;
 use frontdesk_core::identity::open_sign_ins::TokenOrigin;
@@ -14,29 +17,62 @@ use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::principal::{Origin, UserRole};
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, CommandEnvelope, Desk as _, Sessions, hash_secret, with_deadline};
+use frontdesk_rpc::{ApiError, CommandEnvelope, Sessions, hash_secret, with_deadline};
+use frontdesk_runtime::Job;
+use frontdesk_store::desk::{CustomerExport, FeatureTables, PersonalData};
+use frontdesk_store::schema;
+use std::sync::Arc;
 use std::time::Duration;
+use store::erase_calls;
+
+pub(crate) const FEATURE: Feature<RelaySettings> = Feature {
+    tables: FeatureTables { schema: Some(schema!("calls")), personal_data: PERSONAL_DATA },
+    handlers: &[add_handlers],
+    jobs: &[abandoned_calls_job],
+};
+
+const PERSONAL_DATA: &[PersonalData] = &[PersonalData::Erased {
+    tables: &["calls"],
+    export: CustomerExport::Omitted { reason: "the conversation records each voice call" },
+    erase: |database, erasure| Box::pin(erase_calls(database.into(), erasure)),
+}];
 
 /// 128 random bits.
 const SECRET_CHARACTERS: usize = 26;
 const MAX_DEVICE_BYTES: usize = 64;
+const SWEEP_INTERVAL: Duration = Duration::from_secs(60);
 const MAX_ATTEMPTS: u32 = 5;
 const JOURNAL_DEADLINE: Duration = Duration::from_secs(2);
 
-pub(crate) fn add_handlers(handlers: &mut Handlers) {
+fn add_handlers(handlers: &mut Handlers<RelaySettings>) {
     handlers.add(get_relay);
 }
 
-async fn get_relay(call: Call, _: v1::GetCallRelayRequest) -> Result<v1::CallRelay, DeskError> {
-    let relay = call.desk.relay.grant_access(call.site().as_str(), call.author.at);
+async fn get_relay(
+    call: CallTo<RelaySettings>,
+    _: v1::GetCallRelayRequest,
+) -> Result<v1::CallRelay, DeskError> {
+    let relay = call.feature.grant_access(call.site().as_str(), call.author.at);
     Ok(match call.caller.role {
         UserRole::Administrator => relay,
         _ => v1::CallRelay { urls: relay.urls, ..Default::default() },
     })
 }
 
+fn abandoned_calls_job(context: DeskContext, _: Arc<RelaySettings>) -> Job {
+    Job::every("desk.abandoned_calls", SWEEP_INTERVAL, move || end_abandoned_calls(context.clone()))
+        .starting_after(SWEEP_INTERVAL)
+}
+
+async fn end_abandoned_calls(DeskContext { desk, sessions, clock, .. }: DeskContext) {
+    let calls = CallKeeper { desk: &desk, sessions: &*sessions, now: clock.now() };
+    if let Err(error) = calls.sweep_calls().await {
+        tracing::debug!(%error, "failed to end abandoned calls, retrying in a minute");
+    }
+}
+
 pub(crate) struct CallKeeper<'d> {
-    pub(crate) desk: &'d DeskService,
+    pub(crate) desk: &'d DeskState,
     pub(crate) sessions: &'d dyn Sessions,
     pub(crate) now: Timestamp,
 }
@@ -62,6 +98,7 @@ impl CallKeeper<'_> {
     pub(crate) async fn sync_call(
         &self,
         request: &v1::SyncCallRequest,
+        relay: &RelaySettings,
     ) -> Result<v1::SyncCallResponse, DeskError> {
         let (secret, report) = (request.secret.as_str(), parse_report(request)?);
         let apply_report = |call: &mut CallState| {
@@ -88,12 +125,12 @@ impl CallKeeper<'_> {
             site_title: site.map(|site| site.title.clone()).unwrap_or_default(),
             is_accepted: accepted_at.is_some(),
             peer_description: peer.description.clone(),
-            relay: accepted_at.map(|at| self.desk.relay.grant_access(&user, at)),
+            relay: accepted_at.map(|at| relay.grant_access(&user, at)),
         })
     }
 
     /// Ends the calls that both pages have left without a word, and forgets ended ones.
-    pub(crate) async fn sweep_calls(&self) -> Result<(), DeskError> {
+    async fn sweep_calls(&self) -> Result<(), DeskError> {
         for (call, _) in self.desk.store.list_due_calls(self.now).await? {
             if call.end.is_some() {
                 self.record_activities(&call).await?;
@@ -175,8 +212,11 @@ mod tests {
         let call = keeper.open_call(&site, id, Some((agent, TokenOrigin::default()))).await;
         let report =
             v1::SyncCallRequest { secret: call.unwrap().agent.secret, ..Default::default() };
-        assert_eq!(keeper.sync_call(&report).await.unwrap().end_reason, "");
+        assert_eq!(keeper.sync_call(&report, &api.desk.relay).await.unwrap().end_reason, "");
         api.call(v1::SignOutAccountRequest { account: agent.to_string() }).await.unwrap();
-        assert_eq!(keeper.sync_call(&report).await.unwrap().end_reason, "cancelled");
+        assert_eq!(
+            keeper.sync_call(&report, &api.desk.relay).await.unwrap().end_reason,
+            "cancelled"
+        );
     }
 }

@@ -1,25 +1,14 @@
 //! The operator's TURN server, and passwords in the form of coturn's `use-auth-secret`.
 
+use crate::settings::RelaySettings;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::v1;
 use ring::hmac;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
 
 /// coturn checks the time only when a browser connects.
 const PASSWORD_SECONDS: u64 = 300;
-
-#[derive(derive_more::Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub struct RelaySettings {
-    /// The addresses of one server, such as `turn:relay.shop.example:3478?transport=tcp`.
-    pub urls: Vec<String>,
-    /// The server's `static-auth-secret`.
-    #[debug(skip)]
-    pub secret: String,
-}
 
 impl RelaySettings {
     pub(crate) fn to_checked(&self) -> Result<Self, String> {

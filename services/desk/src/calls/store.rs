@@ -5,7 +5,7 @@ use frontdesk_core::calls::CallState;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::hash_secret;
-use frontdesk_store::desk::{Row, Statement, StoreResult};
+use frontdesk_store::desk::{DataErasure, ErasureTarget, Row, Statement, StoreResult};
 use frontdesk_store::sql;
 
 const ENCRYPTION_CONTEXT: &str = "call";
@@ -100,6 +100,11 @@ impl DeskStore {
 
 fn read_columns(row: &mut Row) -> StoreResult<([u8; 32], Vec<u8>, u64)> {
     Ok((row.read()?, row.read()?, row.read()?))
+}
+
+pub(super) async fn erase_calls(store: DeskStore, erasure: DataErasure<'_>) -> StoreResult<()> {
+    let ErasureTarget::Conversation(id) = erasure.target else { return Ok(()) };
+    store.erase_call(erasure.site, id).await
 }
 
 #[cfg(test)]

@@ -3,13 +3,18 @@
 use crate::api::{Call, Handlers};
 use crate::customers::load_visible_customer;
 use crate::error::DeskError;
+use crate::feature::Feature;
 use frontdesk_core::cards::CardCustomer;
 use frontdesk_core::conversation::MAX_LANGUAGE_BYTES;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, Desk as _};
+use frontdesk_rpc::ApiError;
+use frontdesk_store::desk::FeatureTables;
 use serde_json::json;
 
-pub(crate) fn add_handlers(handlers: &mut Handlers) {
+pub(crate) const FEATURE: Feature =
+    Feature { tables: FeatureTables::NONE, handlers: &[add_handlers], jobs: &[] };
+
+fn add_handlers(handlers: &mut Handlers) {
     handlers.add(get_card);
 }
 

@@ -4,6 +4,7 @@
 use crate::api::{Call, Handlers, parse_optional};
 use crate::customers::find_queue_limit;
 use crate::error::DeskError;
+use crate::feature::Feature;
 use frontdesk_core::channels::{ChannelConfig, MAX_CHANNELS, is_messenger};
 use frontdesk_core::conversation::{
     ConversationSummary, MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, is_valid_channel_name,
@@ -11,12 +12,16 @@ use frontdesk_core::conversation::{
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, Desk as _};
+use frontdesk_rpc::ApiError;
+use frontdesk_store::desk::FeatureTables;
 use serde_json::json;
+
+pub(crate) const FEATURE: Feature =
+    Feature { tables: FeatureTables::NONE, handlers: &[add_handlers], jobs: &[] };
 
 const NO_SITE: DeskError = DeskError::NotFound("site");
 
-pub(crate) fn add_handlers(handlers: &mut Handlers) {
+fn add_handlers(handlers: &mut Handlers) {
     handlers.add(|call: Call, _: v1::ListChannelKindsRequest| async move {
         let kinds = call.courier.channels.list_channel_kinds().await;
         kinds.map(|kinds| v1::ListChannelKindsResponse { kinds })

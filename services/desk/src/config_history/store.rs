@@ -1,7 +1,8 @@
 //! The table of versions, and the transaction that stores a new one.
 
-use crate::accounts::store::{add_accounts_statement, change_accounts_statement};
-use crate::sign_in::open_sign_ins::end_password_only_sign_ins_statement;
+use crate::account_store::{
+    add_accounts_statement, change_accounts_statement, end_password_only_sign_ins_statement,
+};
 use crate::store::DeskStore;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::site::history::ConfigVersion;

@@ -1,7 +1,7 @@
 //! The calls about a site's document and its history.
 
-use crate::api::parse_optional;
-use crate::api::{Call, Handlers};
+use super::SiteDocuments;
+use crate::api::{CallTo, Handlers, parse_optional};
 use crate::configuration::outcome::{ApplyOptions, SiteConfigProblem};
 use crate::error::DeskError;
 use frontdesk_proto::v1;
@@ -10,7 +10,7 @@ use frontdesk_rpc::{ApiError, resolve_page_limit};
 const DEFAULT_HISTORY_PAGE: u32 = 20;
 const MAX_HISTORY_PAGE: u32 = 50;
 
-pub(crate) fn add_handlers(handlers: &mut Handlers) {
+pub(crate) fn add_handlers(handlers: &mut Handlers<SiteDocuments>) {
     handlers.add(get_configuration);
     handlers.add(apply_configuration);
     handlers.add(list_configuration_versions);
@@ -18,21 +18,21 @@ pub(crate) fn add_handlers(handlers: &mut Handlers) {
 }
 
 async fn get_configuration(
-    call: Call,
+    call: CallTo<SiteDocuments>,
     request: v1::GetConfigurationRequest,
 ) -> Result<v1::Configuration, DeskError> {
-    call.desk.export_site_document(call.site(), request.known_version).await
+    call.feature.export_site_document(call.site(), request.known_version).await
 }
 
 async fn apply_configuration(
-    call: Call,
+    call: CallTo<SiteDocuments>,
     request: v1::ApplyConfigurationRequest,
 ) -> Result<v1::ApplyConfigurationResponse, DeskError> {
     let v1::ApplyConfigurationRequest { document, dry_run, prune, expected_version } = request;
     let author = (!dry_run).then(|| call.author.clone());
     let expected_version = Some(expected_version).filter(|n| *n > 0);
     let options = ApplyOptions { prune, expected_version, is_by_api_key: call.caller.is_bot };
-    let applied = call.desk.apply_site_config(call.site(), &document, options, author).await?;
+    let applied = call.feature.apply_site_config(call.site(), &document, options, author).await?;
     if !applied.problems.is_empty() {
         return Err(invalid_document_error(applied.problems).into());
     }
@@ -52,12 +52,12 @@ async fn apply_configuration(
 }
 
 async fn list_configuration_versions(
-    call: Call,
+    call: CallTo<SiteDocuments>,
     request: v1::ListConfigurationVersionsRequest,
 ) -> Result<v1::ListConfigurationVersionsResponse, DeskError> {
     let limit = resolve_page_limit(request.page_size, DEFAULT_HISTORY_PAGE, MAX_HISTORY_PAGE)?;
     let before = parse_optional("page_token", &request.page_token)?.unwrap_or(u32::MAX);
-    let mut versions = call.desk.list_config_history(call.site(), before, limit + 1).await?;
+    let mut versions = call.feature.list_config_history(call.site(), before, limit + 1).await?;
     let has_more = versions.len() > limit as usize;
     versions.truncate(limit as usize);
     let next_page = versions.last().filter(|_| has_more).map(|last| last.version.to_string());
@@ -68,10 +68,10 @@ async fn list_configuration_versions(
 }
 
 async fn get_configuration_version(
-    call: Call,
+    call: CallTo<SiteDocuments>,
     request: v1::GetConfigurationVersionRequest,
 ) -> Result<v1::Configuration, DeskError> {
-    call.desk.export_config_version(call.site(), request.version).await
+    call.feature.export_config_version(call.site(), request.version).await
 }
 
 pub(crate) fn invalid_document_error(problems: Vec<SiteConfigProblem>) -> ApiError {

@@ -5,15 +5,15 @@ use super::change_lines::describe_changes;
 use super::checks::TakenMailAddresses;
 use super::history::{self, CurrentConfig};
 use super::read_document::{CheckedDocument, DocumentBase, read_document};
-use super::{accounts_of_document, export};
-use crate::accounts::password::Password;
+use super::{SiteDocuments, accounts_of_document, export};
 use crate::audit;
 use crate::config_history::store::{ConfigChange, StoredConfigVersion};
 use crate::configuration::outcome::{
     ApplyOptions, ApplySiteConfigResult, CreatedAccountWithPassword, SiteConfigProblem,
 };
 use crate::error::DeskError;
-use crate::service::DeskService;
+use crate::images::sweep_unused_images;
+use crate::passwords::Password;
 use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::UserRole;
@@ -33,7 +33,7 @@ struct PlannedChange {
     change_lines: Vec<String>,
 }
 
-impl DeskService {
+impl SiteDocuments {
     /// Without `author` it only returns the changes.
     pub(crate) async fn apply_site_config(
         &self,
@@ -129,7 +129,7 @@ impl DeskService {
         self.write_audit_entry(entry).await?;
         let widgets = [&current.site.value.widget, &plan.site.widget];
         let used_images: Vec<_> = widgets.iter().flat_map(|widget| widget.image_ids()).collect();
-        self.sweep_unused_images(site, &used_images, author.at).await?;
+        sweep_unused_images(self, site, &used_images, author.at).await?;
         // Otherwise connections with an API key would continue as a person's.
         for account in plan.changed_accounts.iter().filter(|account| !account.profile.bot) {
             if current.accounts.iter().any(|old| old.id == account.id && old.profile.bot) {

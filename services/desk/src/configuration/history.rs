@@ -3,10 +3,9 @@
 //! The site and its accounts are the truth. If they differ from the newest stored document, reading
 //! them adds a version. So a version never stands for two different documents.
 
-use super::{change_lines, export};
+use super::{SiteDocuments, change_lines, export};
 use crate::config_history::store::{ConfigChange, StoredConfigVersion};
 use crate::error::DeskError;
-use crate::service::DeskService;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::site::history::{ConfigAuthor, ConfigVersion};
 use frontdesk_core::time::Timestamp;
@@ -29,7 +28,7 @@ pub(super) struct CurrentConfig {
     pub(super) history_entry: StoredConfigVersion,
 }
 
-impl DeskService {
+impl SiteDocuments {
     /// Adds a version after `author` has changed an account without a document. If this fails, the
     /// next reader of the document adds the version, without an author.
     pub(crate) async fn record_config_version(&self, site: &SiteId, author: ConfigAuthor) {

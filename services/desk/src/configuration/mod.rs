@@ -8,7 +8,6 @@ pub(crate) mod api;
 mod apply;
 mod change_lines;
 mod checks;
-pub(crate) mod dev_site;
 mod document_tree;
 mod document_worker;
 mod export;
@@ -26,13 +25,36 @@ pub(crate) mod tests;
 
 pub use preview_config::{ConfigPreview, preview_config};
 
-pub(crate) use document_worker::DocumentWorker;
-
+use crate::feature::Feature;
+use crate::passwords::PasswordChecker;
+use crate::state::DeskState;
+use derive_more::Deref;
+use document_worker::DocumentWorker;
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::site::{AgentAccount, SiteDocument};
+use frontdesk_store::desk::FeatureTables;
 use serde_json::Value;
 use std::collections::HashMap;
+use std::sync::Arc;
 use uuid::Uuid;
+
+pub(crate) const FEATURE: Feature<SiteDocuments> =
+    Feature { tables: FeatureTables::NONE, handlers: &[api::add_handlers], jobs: &[] };
+
+/// Applies and exports the documents of all sites.
+#[derive(Deref)]
+pub(crate) struct SiteDocuments {
+    #[deref(forward)]
+    desk: Arc<DeskState>,
+    password_checker: Arc<PasswordChecker>,
+    document_worker: DocumentWorker,
+}
+
+impl SiteDocuments {
+    pub(crate) fn new(desk: Arc<DeskState>, password_checker: Arc<PasswordChecker>) -> Self {
+        Self { desk, password_checker, document_worker: DocumentWorker::default() }
+    }
+}
 
 /// The accounts that the document lists, as they will be: those that exist, and the new ones.
 fn accounts_of_document(

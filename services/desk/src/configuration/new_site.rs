@@ -4,8 +4,8 @@ use super::api::invalid_document_error;
 use super::checks::TakenMailAddresses;
 use super::read_document::{DocumentBase, read_document};
 use super::{accounts_of_document, export};
-use crate::accounts::password::random_characters;
 use crate::error::DeskError;
+use crate::passwords::random_characters;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::time::Timestamp;
@@ -15,7 +15,7 @@ const FIRST_QUEUE: &str = "general";
 /// Length of the site's public key, without the prefix `pk_`.
 const WIDGET_KEY_CHARS: usize = 28;
 
-pub(super) fn new_site_config(id: SiteId) -> Result<SiteConfig, DeskError> {
+pub(crate) fn new_site_config(id: SiteId) -> Result<SiteConfig, DeskError> {
     Ok(SiteConfig {
         title: id.to_string(),
         id,

@@ -4,41 +4,56 @@ mod store;
 #[cfg(test)]
 mod store_tests;
 
-use crate::accounts::password::random_characters;
 use crate::error::DeskError;
-use crate::service::DeskService;
+use crate::feature::Feature;
+use crate::passwords::random_characters;
+use crate::state::DeskState;
 use frontdesk_core::identity::conversation_link::{CONVERSATION_LINK_LIFETIME, ConversationLink};
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::build_link_secret;
+use frontdesk_store::desk::{FeatureTables, PersonalData};
+use frontdesk_store::schema;
 use sha2::{Digest as _, Sha256};
+
+pub(crate) const FEATURE: Feature = Feature {
+    tables: FeatureTables {
+        schema: Some(schema!("conversation_links")),
+        personal_data: PERSONAL_DATA,
+    },
+    handlers: &[],
+    jobs: &[],
+};
+
+const PERSONAL_DATA: &[PersonalData] = &[PersonalData::Kept {
+    tables: &["conversation_links"],
+    reason: "a link expires, and opens only what the erasure has left",
+}];
 
 /// More than 128 random bits.
 const RANDOM_CHARACTERS: usize = 32;
 
-impl DeskService {
-    pub(crate) async fn store_conversation_link(
-        &self,
-        site: &SiteId,
-        conversation: ConversationId,
-        mail_address: &str,
-        now: Timestamp,
-    ) -> Result<String, DeskError> {
-        let secret = build_link_secret(&random_characters(RANDOM_CHARACTERS), mail_address);
-        let expires_at = now + CONVERSATION_LINK_LIFETIME;
-        let link = ConversationLink { site: site.clone(), conversation, expires_at };
-        self.store.add_conversation_link(Sha256::digest(&secret).into(), link, now).await?;
-        Ok(secret)
-    }
+pub(crate) async fn store_conversation_link(
+    desk: &DeskState,
+    site: &SiteId,
+    conversation: ConversationId,
+    mail_address: &str,
+    now: Timestamp,
+) -> Result<String, DeskError> {
+    let secret = build_link_secret(&random_characters(RANDOM_CHARACTERS), mail_address);
+    let expires_at = now + CONVERSATION_LINK_LIFETIME;
+    let link = ConversationLink { site: site.clone(), conversation, expires_at };
+    desk.store.add_conversation_link(Sha256::digest(&secret).into(), link, now).await?;
+    Ok(secret)
+}
 
-    pub(crate) async fn load_conversation_link(
-        &self,
-        secret: &str,
-        now: Timestamp,
-    ) -> Result<ConversationLink, DeskError> {
-        let link = self.store.find_conversation_link(Sha256::digest(secret).into()).await?;
-        link.filter(|link| now < link.expires_at).ok_or(DeskError::NotFound("link"))
-    }
+pub(crate) async fn load_conversation_link(
+    desk: &DeskState,
+    secret: &str,
+    now: Timestamp,
+) -> Result<ConversationLink, DeskError> {
+    let link = desk.store.find_conversation_link(Sha256::digest(secret).into()).await?;
+    link.filter(|link| now < link.expires_at).ok_or(DeskError::NotFound("link"))
 }
 
 #[cfg(test)]

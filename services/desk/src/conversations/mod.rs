@@ -7,6 +7,7 @@ mod tests;
 use crate::api::{Call, Handlers, parse_optional};
 use crate::customers::{find_or_create_customer, find_queue_limit, refuse_hidden_customer};
 use crate::error::DeskError;
+use crate::feature::Feature;
 use frontdesk_core::conversation::{
     Command, ContactDetails, EMAIL_ATTRIBUTE, MAX_TEXT_BYTES, MessageOrigin, ReceivedMessage,
     SUBJECT_ATTRIBUTE, SenderCheck, SignedCustomer, StaffOpening, StartRequest,
@@ -18,18 +19,22 @@ use frontdesk_core::principal::{Audience, Origin, Principal, UserRole};
 use frontdesk_core::queue::routes::{VisitContext, choose_route};
 use frontdesk_proto::convert::summary_to_conversation_state;
 use frontdesk_proto::v1::{self, CreateConversationRequest, FirstMessageKind};
-use frontdesk_rpc::{ApiError, CommandEnvelope, Desk as _, SiteConfig};
+use frontdesk_rpc::{ApiError, CommandEnvelope, SiteConfig};
+use frontdesk_store::desk::FeatureTables;
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use uuid::Uuid;
 
+pub(crate) const FEATURE: Feature =
+    Feature { tables: FeatureTables::NONE, handlers: &[add_handlers], jobs: &[] };
+
 const MAX_SUBJECT_BYTES: usize = 200;
 /// The owner checks the exact limits, but first looks for card numbers, which holds up its shard.
 const MAX_BYTES_OF_ATTRIBUTES: usize = 64 * 1024;
 
-pub(crate) fn add_handlers(handlers: &mut Handlers) {
+fn add_handlers(handlers: &mut Handlers) {
     handlers.add(create_conversation);
 }
 

@@ -3,6 +3,7 @@
 
 use crate::api::{Call, Handlers};
 use crate::error::DeskError;
+use crate::feature::Feature;
 use crate::models::read_settings;
 use frontdesk_core::articles::{ArticleText, drop_known_tags};
 use frontdesk_core::assistant::is_backed_by_source;
@@ -12,7 +13,11 @@ use frontdesk_core::models::ChatPrompt;
 use frontdesk_core::text::cut_to_bytes;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
+use frontdesk_store::desk::FeatureTables;
 use serde_json::json;
+
+pub(crate) const FEATURE: Feature =
+    Feature { tables: FeatureTables::NONE, handlers: &[add_handlers], jobs: &[] };
 
 const MAX_SOURCES: usize = 3;
 /// Three sources fit into a context of 4,096 tokens.
@@ -25,7 +30,7 @@ const SUMMARY_TASK: &str = "Summarize this conversation for the support agent wh
 const TRANSLATION_TASK: &str = "Translate this message of a support conversation. Do not answer it. \
     Keep its tone, Markdown, names, numbers and links.";
 
-pub(crate) fn add_handlers(handlers: &mut Handlers) {
+fn add_handlers(handlers: &mut Handlers) {
     handlers.add(get_copilot);
     handlers.add(suggest_reply);
     handlers.add(|call: Call, request: v1::SummarizeTextRequest| async move {

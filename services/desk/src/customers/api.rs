@@ -2,18 +2,19 @@
 
 use super::edits::{apply_edits, check_limits};
 use super::{
-    EXTERNAL_ID_PREFIX, NO_CUSTOMER, find_queue_limit, list_latest_conversations,
-    load_visible_customer, may_see_customer, parse_customer_id, retain_visible,
+    DEFAULT_PAGE_LIMIT, EXTERNAL_ID_PREFIX, MAX_PAGE_LIMIT, NO_CUSTOMER, find_queue_limit,
+    list_latest_conversations, load_visible_customer, may_see_customer, parse_customer_id,
+    retain_visible,
 };
 use crate::api::{Call, Handlers};
 use crate::error::DeskError;
-use crate::search::{DEFAULT_PAGE_LIMIT, MAX_PAGE_LIMIT, check_text};
+use crate::validate::check_filter_text;
 use frontdesk_core::customers::{CustomerRecord, derive_visitor_id};
 use frontdesk_core::ids::CustomerId;
 use frontdesk_core::messages::mask_card_numbers;
 use frontdesk_proto::convert::customer_record_to_proto;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, Desk as _, resolve_page_limit};
+use frontdesk_rpc::{ApiError, resolve_page_limit};
 use frontdesk_store::desk::{ChangeAttempts, empty_customer_record};
 use serde_json::json;
 use std::sync::Arc;
@@ -40,7 +41,7 @@ async fn list_customers(
     request: v1::ListCustomersRequest,
 ) -> Result<v1::ListCustomersResponse, DeskError> {
     let limit = resolve_page_limit(request.page_size, DEFAULT_PAGE_LIMIT, MAX_PAGE_LIMIT)?;
-    let query = check_text("query", request.query)?;
+    let query = check_filter_text("query", request.query)?;
     let query_hash = format!("{:08x}", derive_visitor_id(&query).as_uuid().as_fields().0);
     let before = request.page_token.strip_prefix(&query_hash);
     let before = before.and_then(|id| id.parse::<CustomerId>().ok());

@@ -1,13 +1,14 @@
 //! Finds the records of customers, for the API and for other features. `visitor_data` exports and
 //! erases them. The audit log must get only their ids.
 
-pub(crate) mod api;
+mod api;
 mod edits;
 #[cfg(test)]
 mod tests;
 
 use crate::api::Call;
 use crate::error::DeskError;
+use crate::feature::Feature;
 use frontdesk_core::conversation::{ConversationSummary, SignedCustomer};
 use frontdesk_core::customers::{
     CustomerAddress, CustomerFacts, CustomerRecord, customer_visitor_id, mail_visitor_id,
@@ -16,10 +17,17 @@ use frontdesk_core::ids::{AgentId, QueueId, SiteId, VisitorId};
 use frontdesk_core::mail::MailAddress;
 use frontdesk_core::site::queue_limit::ReadableQueues;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, ConversationFilter, Desk as _, Sessions};
-use frontdesk_store::desk::{DeskDatabase, as_list, empty_customer_record};
+use frontdesk_rpc::{ApiError, ConversationFilter, Sessions};
+use frontdesk_store::desk::{DeskDatabase, FeatureTables, as_list, empty_customer_record};
 use frontdesk_store::sql;
 use std::sync::Arc;
+
+pub(crate) const FEATURE: Feature =
+    Feature { tables: FeatureTables::NONE, handlers: &[api::add_handlers], jobs: &[] };
+
+/// For searches of customers and of conversations.
+pub(crate) const DEFAULT_PAGE_LIMIT: u32 = 25;
+pub(crate) const MAX_PAGE_LIMIT: u32 = 100;
 
 const EXTERNAL_ID_PREFIX: &str = "external_id=";
 const NO_CUSTOMER: DeskError = DeskError::NotFound("customer");

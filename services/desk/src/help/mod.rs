@@ -1,34 +1,54 @@
 //! Searches and lists the articles of a site. This takes at most one thread for each site, and
 //! never one that carries chats.
 
-use crate::api::{Call, Handlers};
+use crate::api::{CallTo, Handlers};
+use crate::articles::ArticleCache;
 use crate::error::DeskError;
+use crate::feature::Feature;
 use crate::questions::HelpSignal;
-use crate::service::DeskService;
+use crate::state::DeskState;
+use derive_more::Deref;
 use frontdesk_core::articles::Article;
 use frontdesk_core::help::{ArticleLibrary, ArticleLink, article_url};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::v1::{self, HelpOutcome};
-use frontdesk_rpc::{ApiError, Desk as _, SiteConfig};
+use frontdesk_rpc::{ApiError, SiteConfig};
+use frontdesk_store::desk::FeatureTables;
 use std::collections::HashMap;
 use std::sync::Arc;
 
+pub(crate) const FEATURE: Feature<HelpLibraries> =
+    Feature { tables: FeatureTables::NONE, handlers: &[add_handlers], jobs: &[] };
+
 /// Each library comes with the revision of its articles.
-pub(crate) type LibraryCache =
+type LibraryCache =
     parking_lot::Mutex<HashMap<SiteId, Arc<tokio::sync::Mutex<(u64, ArticleLibrary)>>>>;
 
-pub(crate) fn add_handlers(handlers: &mut Handlers) {
+fn add_handlers(handlers: &mut Handlers<HelpLibraries>) {
     handlers.add(search_articles);
 }
 
-impl DeskService {
+/// The search indexes of each site's articles.
+#[derive(Deref)]
+pub(crate) struct HelpLibraries {
+    #[deref(forward)]
+    desk: Arc<DeskState>,
+    articles: Arc<ArticleCache>,
+    libraries: LibraryCache,
+}
+
+impl HelpLibraries {
+    pub(crate) fn new(desk: Arc<DeskState>, articles: Arc<ArticleCache>) -> Self {
+        Self { desk, articles, libraries: LibraryCache::default() }
+    }
+
     pub(crate) async fn read_library<T: Send + 'static>(
         &self,
         site: &SiteId,
         read: impl FnOnce(&ArticleLibrary) -> T + Send + 'static,
     ) -> Result<T, DeskError> {
-        let latest = self.load_site_articles(site).await?;
+        let latest = self.articles.load_site_articles(site).await?;
         let entry = self.libraries.lock().entry(site.clone()).or_default().clone();
         let mut cached = entry.lock_owned().await;
         let answer = tokio::task::spawn_blocking(move || {
@@ -67,13 +87,13 @@ impl DeskService {
 }
 
 async fn search_articles(
-    call: Call,
+    call: CallTo<HelpLibraries>,
     request: v1::SearchArticlesRequest,
 ) -> Result<v1::SearchArticlesResponse, DeskError> {
     let site = call.desk.find_site_config(call.site()).await?.ok_or(DeskError::NotFound("site"))?;
     let v1::SearchArticlesRequest { query, language, page_size } = request;
     let limit = if page_size == 0 { 10 } else { page_size.min(50) as usize };
-    let hits = call.desk.read_library(call.site(), move |library| {
+    let hits = call.feature.read_library(call.site(), move |library| {
         let found = library.search_for_staff(&query, &language).into_iter();
         found.filter_map(|article| describe_hit(&site, article, &language)).take(limit).collect()
     });

@@ -1,56 +1,52 @@
 //! Adds and removes the records of a site's identity secrets. The desk never sees a secret.
 
-use crate::audit::site_change_audit_entry;
 use crate::error::DeskError;
-use crate::service::DeskService;
+use crate::state::{DeskState, site_change_audit_entry};
 use frontdesk_core::audit::{AuditAction, AuditAuthor};
 use frontdesk_core::identity::sign_in_settings::{IdentitySecretRecord, MAX_IDENTITY_SECRETS};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::time::Timestamp;
 use serde_json::json;
 
-impl DeskService {
-    pub(crate) async fn store_identity_secret(
-        &self,
-        site: &SiteId,
-        secret: &IdentitySecretRecord,
-        others_expire_at: Option<Timestamp>,
-        author: &AuditAuthor,
-    ) -> Result<(), DeskError> {
-        self.change_sign_in_settings(site, |settings| {
-            let secrets = &mut settings.identity_secrets;
-            secrets.retain(|other| other.id != secret.id);
-            for other in secrets.iter_mut() {
-                other.expires_at = other.expires_at.into_iter().chain(others_expire_at).min();
-            }
-            secrets.retain(|other| other.is_valid_at(secret.created_at));
-            if secrets.len() >= MAX_IDENTITY_SECRETS {
-                return Err(DeskError::Invalid(format!(
-                    "a site has at most {MAX_IDENTITY_SECRETS} identity secrets; remove one first"
-                )));
-            }
-            secrets.push(secret.clone());
-            let details = json!({ "secret_id": secret.id, "others_expire_at": others_expire_at });
-            let action = AuditAction::CREATE_IDENTITY_SECRET;
-            Ok(((), site_change_audit_entry(site, action, author.clone(), &details)))
-        })
-        .await
-    }
+pub(crate) async fn store_identity_secret(
+    desk: &DeskState,
+    site: &SiteId,
+    secret: &IdentitySecretRecord,
+    others_expire_at: Option<Timestamp>,
+    author: &AuditAuthor,
+) -> Result<(), DeskError> {
+    desk.change_sign_in_settings(site, |settings| {
+        let secrets = &mut settings.identity_secrets;
+        secrets.retain(|other| other.id != secret.id);
+        for other in secrets.iter_mut() {
+            other.expires_at = other.expires_at.into_iter().chain(others_expire_at).min();
+        }
+        secrets.retain(|other| other.is_valid_at(secret.created_at));
+        if secrets.len() >= MAX_IDENTITY_SECRETS {
+            return Err(DeskError::Invalid(format!(
+                "a site has at most {MAX_IDENTITY_SECRETS} identity secrets; remove one first"
+            )));
+        }
+        secrets.push(secret.clone());
+        let details = json!({ "secret_id": secret.id, "others_expire_at": others_expire_at });
+        let action = AuditAction::CREATE_IDENTITY_SECRET;
+        Ok(((), site_change_audit_entry(site, action, author.clone(), &details)))
+    })
+    .await
+}
 
-    pub(crate) async fn delete_identity_secret(
-        &self,
-        site: &SiteId,
-        id: &str,
-        author: &AuditAuthor,
-    ) -> Result<IdentitySecretRecord, DeskError> {
-        self.change_sign_in_settings(site, |settings| {
-            let secrets = &mut settings.identity_secrets;
-            let position = secrets.iter().position(|secret| *secret.id == *id);
-            let removed = secrets.remove(position.ok_or(DeskError::NotFound("identity secret"))?);
-            let (action, details) =
-                (AuditAction::REMOVE_IDENTITY_SECRET, json!({ "secret_id": id }));
-            Ok((removed, site_change_audit_entry(site, action, author.clone(), &details)))
-        })
-        .await
-    }
+pub(crate) async fn delete_identity_secret(
+    desk: &DeskState,
+    site: &SiteId,
+    id: &str,
+    author: &AuditAuthor,
+) -> Result<IdentitySecretRecord, DeskError> {
+    desk.change_sign_in_settings(site, |settings| {
+        let secrets = &mut settings.identity_secrets;
+        let position = secrets.iter().position(|secret| *secret.id == *id);
+        let removed = secrets.remove(position.ok_or(DeskError::NotFound("identity secret"))?);
+        let (action, details) = (AuditAction::REMOVE_IDENTITY_SECRET, json!({ "secret_id": id }));
+        Ok((removed, site_change_audit_entry(site, action, author.clone(), &details)))
+    })
+    .await
 }

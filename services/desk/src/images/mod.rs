@@ -1,75 +1,82 @@
 //! Stores the public images of a site, and removes those that its document no longer names.
 
-pub(crate) mod api;
+mod api;
 mod cleaning;
 mod store;
 #[cfg(test)]
 mod store_tests;
 
 use crate::error::DeskError;
-use crate::service::DeskService;
+use crate::feature::Feature;
+use crate::state::DeskState;
 use cleaning::clean_image;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::site::images::{ImageId, ImageKey};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{Clock as _, SystemClock};
+use frontdesk_store::desk::FeatureTables;
+use frontdesk_store::schema;
 use sha2::{Digest as _, Sha256};
+
+pub(crate) const FEATURE: Feature = Feature {
+    tables: FeatureTables { schema: Some(schema!("images")), personal_data: &[] },
+    handlers: &[api::add_handlers],
+    jobs: &[],
+};
 
 /// Unused images stay for a while, so that an earlier version can be restored with its logo.
 const UNUSED_IMAGE_LIFETIME: Millis = Millis::from_mins(30 * 24 * 60);
 /// The pictures of an article, in all its languages, are unused until it is saved.
 const MAX_UNUSED_IMAGES: usize = 200;
 
-impl DeskService {
-    pub(crate) async fn store_uploaded_image(
-        &self,
-        site: &SiteId,
-        content: Vec<u8>,
-    ) -> Result<ImageId, DeskError> {
-        let content = clean_image(content)?;
-        let hash = Sha256::digest(&content);
-        let id = ImageId(hash.iter().take(16).fold(0, |id, byte| id << 8 | u128::from(*byte)));
-        let stored = self.store.find_site(site).await?.ok_or(DeskError::NotFound("site"))?;
-        let now = SystemClock.now();
-        let used: Vec<ImageId> = stored.value.widget.image_ids().chain([id]).collect();
-        self.store.put_image(site, ImageKey::Uploaded(id), content, now).await?;
-        self.sweep_unused_images(site, &used, now).await?;
-        Ok(id)
-    }
+pub(crate) async fn store_uploaded_image(
+    desk: &DeskState,
+    site: &SiteId,
+    content: Vec<u8>,
+) -> Result<ImageId, DeskError> {
+    let content = clean_image(content)?;
+    let hash = Sha256::digest(&content);
+    let id = ImageId(hash.iter().take(16).fold(0, |id, byte| id << 8 | u128::from(*byte)));
+    let stored = desk.store.find_site(site).await?.ok_or(DeskError::NotFound("site"))?;
+    let now = SystemClock.now();
+    let used: Vec<ImageId> = stored.value.widget.image_ids().chain([id]).collect();
+    desk.store.put_image(site, ImageKey::Uploaded(id), content, now).await?;
+    sweep_unused_images(desk, site, &used, now).await?;
+    Ok(id)
+}
 
-    /// `None` removes the picture.
-    pub(crate) async fn store_agent_picture(
-        &self,
-        site: &SiteId,
-        agent: AgentId,
-        content: Option<Vec<u8>>,
-    ) -> Result<(), DeskError> {
-        self.store.find_account(site, agent).await?.ok_or(DeskError::NotFound("account"))?;
-        let key = ImageKey::AgentPicture(agent);
-        let Some(content) = content else { return Ok(self.store.remove_image(site, key).await?) };
-        let content = clean_image(content)?;
-        Ok(self.store.put_image(site, key, content, SystemClock.now()).await?)
-    }
+/// `None` removes the picture.
+pub(crate) async fn store_agent_picture(
+    desk: &DeskState,
+    site: &SiteId,
+    agent: AgentId,
+    content: Option<Vec<u8>>,
+) -> Result<(), DeskError> {
+    desk.store.find_account(site, agent).await?.ok_or(DeskError::NotFound("account"))?;
+    let key = ImageKey::AgentPicture(agent);
+    let Some(content) = content else { return Ok(desk.store.remove_image(site, key).await?) };
+    let content = clean_image(content)?;
+    Ok(desk.store.put_image(site, key, content, SystemClock.now()).await?)
+}
 
-    pub(crate) async fn sweep_unused_images(
-        &self,
-        site: &SiteId,
-        used: &[ImageId],
-        now: Timestamp,
-    ) -> Result<(), DeskError> {
-        let mut unused_count = 0;
-        for (id, used_at) in self.store.list_uploaded_images(site).await? {
-            if used.contains(&id) {
-                self.store.mark_image_used(site, id, now).await?;
-                continue;
-            }
-            unused_count += 1;
-            if unused_count > MAX_UNUSED_IMAGES || now.since(used_at) > UNUSED_IMAGE_LIFETIME {
-                self.store.remove_image(site, ImageKey::Uploaded(id)).await?;
-            }
+pub(crate) async fn sweep_unused_images(
+    desk: &DeskState,
+    site: &SiteId,
+    used: &[ImageId],
+    now: Timestamp,
+) -> Result<(), DeskError> {
+    let mut unused_count = 0;
+    for (id, used_at) in desk.store.list_uploaded_images(site).await? {
+        if used.contains(&id) {
+            desk.store.mark_image_used(site, id, now).await?;
+            continue;
         }
-        Ok(())
+        unused_count += 1;
+        if unused_count > MAX_UNUSED_IMAGES || now.since(used_at) > UNUSED_IMAGE_LIFETIME {
+            desk.store.remove_image(site, ImageKey::Uploaded(id)).await?;
+        }
     }
+    Ok(())
 }
 
 #[cfg(test)]
@@ -91,15 +98,15 @@ mod tests {
     async fn only_small_raster_images_are_accepted() {
         let temp = tempfile::tempdir().unwrap();
         let desk = start_desk(temp.path()).await;
-        let agent = desk.ensure_dev_site().await.unwrap().accounts[0].account.id;
+        let agent = desk.setup.ensure_dev_site().await.unwrap().accounts[0].account.id;
         let site = demo_site_id();
         let long = [&include_bytes!("samples/photo.png")[..], &vec![0; MAX_IMAGE_BYTES]].concat();
         for content in [b"<svg/>".to_vec(), Vec::new(), long, png(4_097)] {
-            assert!(desk.store_uploaded_image(&site, content.clone()).await.is_err());
-            assert!(desk.store_agent_picture(&site, agent, Some(content)).await.is_err());
+            assert!(store_uploaded_image(&desk, &site, content.clone()).await.is_err());
+            assert!(store_agent_picture(&desk, &site, agent, Some(content)).await.is_err());
         }
         for content in [Some(png(4_096)), None] {
-            desk.store_agent_picture(&site, agent, content.clone()).await.unwrap();
+            store_agent_picture(&desk, &site, agent, content.clone()).await.unwrap();
             assert_eq!(desk.store.find_image(ImageKey::AgentPicture(agent)).await, Ok(content));
         }
     }
@@ -108,16 +115,16 @@ mod tests {
     async fn sweep_keeps_the_logo_and_the_latest_uploads() {
         let (desk, _temp) = start_demo_desk().await;
         let site = demo_site_id();
-        let logo = desk.store_uploaded_image(&site, png(1_000)).await.unwrap();
+        let logo = store_uploaded_image(&desk, &site, png(1_000)).await.unwrap();
         let text = format!("queues: [{{ name: a }}]\nwidget: {{ logo: '{logo}' }}");
         assert_eq!(apply_document(&desk, &text, false).await.problems, []);
         for n in 1..210 {
-            desk.store_uploaded_image(&site, png(n)).await.unwrap();
+            store_uploaded_image(&desk, &site, png(n)).await.unwrap();
         }
         let count = async || desk.store.list_uploaded_images(&site).await.unwrap().len();
         assert_eq!(count().await, MAX_UNUSED_IMAGES + 2);
         let later = SystemClock.now() + UNUSED_IMAGE_LIFETIME + Millis::from_mins(1);
-        desk.sweep_unused_images(&site, &[logo], later).await.unwrap();
+        sweep_unused_images(&desk, &site, &[logo], later).await.unwrap();
         assert_eq!(count().await, 1);
         assert_eq!(desk.store.find_image(ImageKey::Uploaded(logo)).await, Ok(Some(png(1_000))));
     }

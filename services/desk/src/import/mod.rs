@@ -8,6 +8,7 @@ mod tests;
 use crate::api::{Call, Handlers};
 use crate::customers::{read_customer_reference, store_referenced_customer};
 use crate::error::DeskError;
+use crate::feature::Feature;
 use frontdesk_core::conversation::{
     Command, CommandEnvelope, ConversationHistory, EMAIL_ATTRIBUTE, MAX_IMPORTED_MESSAGES,
     MAX_IMPORTS_PER_CALL, MAX_NAME_CHARS,
@@ -16,11 +17,15 @@ use frontdesk_core::customers::CustomerFacts;
 use frontdesk_core::ids::{AuditId, ConversationId, SiteId};
 use frontdesk_core::principal::{Origin, Principal, UserRole};
 use frontdesk_proto::v1::{self, ImportOutcome};
-use frontdesk_rpc::{AgentAccount, ApiError, Desk as _, SiteConfig};
+use frontdesk_rpc::{AgentAccount, ApiError, SiteConfig};
+use frontdesk_store::desk::FeatureTables;
 use futures::future::{join_all, try_join_all};
 use sha2::{Digest as _, Sha256};
 use std::collections::HashSet;
 use uuid::Uuid;
+
+pub(crate) const FEATURE: Feature =
+    Feature { tables: FeatureTables::NONE, handlers: &[add_handlers], jobs: &[] };
 
 const MAIL_CHANNEL: &str = "email";
 /// An import makes a dozen calls a second, which would bury all other entries of the audit log.
@@ -28,7 +33,7 @@ const AUDIT_INTERVAL_MILLIS: u64 = 3_600_000;
 /// Leaves room in the databases' queues for the calls of live chats.
 const CONCURRENT_IMPORTS: usize = 20;
 
-pub(crate) fn add_handlers(handlers: &mut Handlers) {
+fn add_handlers(handlers: &mut Handlers) {
     handlers.add(import_conversations);
 }
 

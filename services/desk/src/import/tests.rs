@@ -41,7 +41,7 @@ async fn refused_conversation_leaves_no_customer() {
 #[tokio::test]
 async fn each_site_imports_an_id_once_and_an_erasure_lasts() {
     let api = TestApi::start().await;
-    api.desk.ensure_example_site(&"other".parse().unwrap(), &[]).await.unwrap();
+    api.desk.setup.ensure_example_site(&"other".parse().unwrap(), &[]).await.unwrap();
     assert_eq!(import(&api, "demo", json!({})).await.outcome(), ImportOutcome::Imported);
     assert_eq!(import(&api, "demo", json!({})).await.outcome(), ImportOutcome::Exists);
     assert_eq!(import(&api, "other", json!({})).await.outcome(), ImportOutcome::Imported);

@@ -1,34 +1,45 @@
 //! Lists of conversations. The courier's rows only name the conversations. Everything that a page
 //! shows comes from `sessions`, so an outdated row never shows erased or forbidden content.
 
+mod push;
 mod request;
 mod store;
 #[cfg(test)]
 mod tests;
 mod views;
 
-use crate::DeskService;
+pub(crate) use push::{build_inbox_push, raise_feature_revision};
+
 use crate::api::{Call, Handlers};
 use crate::customers::visitors_of_customer;
 use crate::error::DeskError;
+use crate::feature::Feature;
 use frontdesk_core::conversation::ConversationSummary;
-use frontdesk_core::ids::{AgentId, ConversationId, Seq, SiteId};
+use frontdesk_core::ids::{AgentId, ConversationId, Seq};
 use frontdesk_core::inbox::{InboxReader, customer_waiting_since};
 use frontdesk_core::principal::Audience;
 use frontdesk_core::site::queue_limit::ReadableQueues;
 use frontdesk_proto::convert::{summary_to_conversation_state, timestamp_to_proto};
 use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_proto::v1::{self, event::Body};
-use frontdesk_rpc::{ApiError, ConversationFilter, Desk as _, resolve_page_limit};
+use frontdesk_rpc::{ApiError, ConversationFilter, resolve_page_limit};
+use frontdesk_store::desk::FeatureTables;
+use frontdesk_store::schema;
 use serde_json::json;
 use store::InboxList;
+
+pub(crate) const FEATURE: Feature = Feature {
+    tables: FeatureTables { schema: Some(schema!("inbox")), personal_data: &[] },
+    handlers: &[add_handlers],
+    jobs: &[],
+};
 
 const DEFAULT_PAGE_SIZE: u32 = 50;
 const MAX_PAGE_SIZE: u32 = 100;
 /// As JSON. The page ends early, so that it stays below the 4 MiB that gRPC clients accept.
 const MAX_BYTES_WITH_MESSAGES: usize = 1024 * 1024;
 
-pub(crate) fn add_handlers(handlers: &mut Handlers) {
+fn add_handlers(handlers: &mut Handlers) {
     handlers.add(list_conversations);
     views::add_handlers(handlers);
 }
@@ -152,12 +163,4 @@ async fn load_entry_with_messages(
 fn micros_to_proto(micros: i64) -> ProtoTimestamp {
     let nanos = micros.rem_euclid(1_000_000) as i32 * 1_000;
     ProtoTimestamp { seconds: micros.div_euclid(1_000_000), nanos }
-}
-
-impl DeskService {
-    pub(crate) async fn build_inbox_push(&self, site: &SiteId) -> Result<v1::InboxPush, DeskError> {
-        let (micros, rooms_revision) = self.store.read_inbox_clock(site).await?;
-        let changed_at = micros.map(micros_to_proto);
-        Ok(v1::InboxPush { changed_at, rooms_revision, ..Default::default() })
-    }
 }

@@ -7,3 +7,11 @@ CREATE TABLE saved_views (
     query text NOT NULL,
     PRIMARY KEY (site, id)
 );
+
+-- `InboxPush` carries them to the workspaces, which then load the feature's data again.
+CREATE TABLE feature_revisions (
+    site text NOT NULL,
+    feature text NOT NULL,
+    revision bigint NOT NULL,
+    PRIMARY KEY (site, feature)
+);

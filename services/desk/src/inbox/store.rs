@@ -290,15 +290,3 @@ impl InboxList<'_> {
         })
     }
 }
-
-impl DeskStore {
-    /// The last change of a list in microseconds, and the revision of the rooms.
-    pub(super) async fn read_inbox_clock(&self, site: &SiteId) -> StoreResult<(Option<i64>, u32)> {
-        let select = sql!(
-            "SELECT (SELECT changed_at FROM inbox_clocks WHERE site = $1),
-                coalesce((SELECT revision FROM room_revisions WHERE site = $1), 0)",
-            site
-        );
-        self.fetch_one(select, |row| Ok((row.read()?, row.read()?))).await
-    }
-}

@@ -153,7 +153,7 @@ async fn changes_survive_an_earlier_clock_and_a_late_writer(desk: &mut TestStore
 #[tokio::test]
 async fn agent_changes_only_own_views() {
     let api = TestApi::start().await;
-    let agent = api.desk.ensure_dev_site().await.unwrap().accounts[0].account.id.as_uuid();
+    let agent = api.desk.setup.ensure_dev_site().await.unwrap().accounts[0].account.id.as_uuid();
     let as_agent = |call: &mut ForwardedCall| call.caller = test_principal(UserRole::Agent, agent);
     let create = |n: u32, shared: bool| {
         let (name, request_id) = (format!("View {n}"), n.to_string());

@@ -61,7 +61,7 @@ async fn list_views(
             list => list?.count_unresolved().await?,
         };
     }
-    let unread_reviews = match call.statistics.load_site_config(call.site()).await?.scorecards[..] {
+    let unread_reviews = match call.desk.load_site_config(call.site()).await?.scorecards[..] {
         [] => None,
         _ => Some(call.desk.store.count_unread_reviews(call.site(), call.caller.id).await?),
     };

@@ -5,14 +5,32 @@ pub(crate) mod store;
 
 use crate::api::{Call, Handlers, parse_optional};
 use crate::error::DeskError;
+use crate::feature::Feature;
 use frontdesk_core::mail::MailAddress;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
+use frontdesk_store::desk::{CustomerExport, FeatureTables, PersonalData};
+use frontdesk_store::schema;
+use store::{erase_mails, export_mails};
+
+pub(crate) const FEATURE: Feature = Feature {
+    tables: FeatureTables { schema: Some(schema!("mail_server")), personal_data: PERSONAL_DATA },
+    handlers: &[add_handlers],
+    jobs: &[],
+};
+
+const PERSONAL_DATA: &[PersonalData] = &[PersonalData::Erased {
+    tables: &["kept_out_mails"],
+    export: CustomerExport::With(|database, customer| {
+        Box::pin(export_mails(database.into(), customer))
+    }),
+    erase: |database, erasure| Box::pin(erase_mails(database.into(), erasure)),
+}];
 
 const MAILS_PER_PAGE: u32 = 50;
 const MAX_SIGNATURE_CHARS: usize = 500;
 
-pub(crate) fn add_handlers(handlers: &mut Handlers) {
+fn add_handlers(handlers: &mut Handlers) {
     handlers.add(get_mail_server_status);
     handlers.add(send_test_mail);
     handlers.add(get_mailbox_status);

@@ -4,9 +4,12 @@ use crate::store::DeskStore;
 use frontdesk_core::customers::mail_visitor_id;
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_proto::v1::KeptOutMail;
-use frontdesk_store::desk::{Row, StoreResult, as_json};
+use frontdesk_proto::v1::{ExportCustomerPage, KeptOutMail};
+use frontdesk_store::desk::{
+    DataErasure, ErasureTarget, ExportedCustomer, Row, StoreResult, as_json,
+};
 use frontdesk_store::sql;
+use prost::Message as _;
 
 const KEPT_OUT_LIFETIME: Millis = Millis::from_mins(30 * 24 * 60);
 /// The hourly check leaves a site this many. In between, a flood can reach five times as many.
@@ -134,6 +137,33 @@ impl DeskStore {
         );
         self.execute(insert).await
     }
+}
+
+pub(super) async fn export_mails(
+    store: DeskStore,
+    customer: ExportedCustomer<'_>,
+) -> StoreResult<Vec<u8>> {
+    let mut kept_out_mails = Vec::new();
+    for &visitor in &customer.record.visitors {
+        kept_out_mails.extend(store.list_kept_out_mails_of(customer.site, visitor).await?);
+    }
+    Ok(ExportCustomerPage { kept_out_mails, ..Default::default() }.encode_to_vec())
+}
+
+pub(super) async fn erase_mails(store: DeskStore, erasure: DataErasure<'_>) -> StoreResult<()> {
+    let selection = match erasure.target {
+        // A bounce or an automatic reply may quote any message.
+        ErasureTarget::Message { conversation, .. } | ErasureTarget::Conversation(conversation) => {
+            KeptOutSelection::OfConversation(conversation)
+        }
+        ErasureTarget::Visitor(visitor) => KeptOutSelection::OfVisitor(visitor),
+        ErasureTarget::Record(_) => return Ok(()),
+        ErasureTarget::Expired { now, retention } => {
+            let cutoff = retention.conversation_retention_cutoff(now);
+            return store.erase_old_kept_out_mails(erasure.site, now, cutoff).await;
+        }
+    };
+    store.erase_kept_out_mails(erasure.site, selection).await
 }
 
 #[cfg(test)]

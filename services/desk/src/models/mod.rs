@@ -1,8 +1,10 @@
 //! The endpoints of a site's language models, and its daily budget. No answer of the API has a key.
 
 use crate::api::{Call, Handlers};
+use crate::error::DeskError;
+use crate::feature::Feature;
+use crate::state::DeskState;
 use crate::store::DeskStore;
-use crate::{DeskError, DeskService};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::models::{
     BUDGET_USED_UP, ModelAccess, ModelCaller, ModelEndpoint, ModelJob, ModelSettings,
@@ -10,14 +12,20 @@ use frontdesk_core::models::{
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::webhooks::parse_webhook_url;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, Desk as _};
-use frontdesk_store::desk::{Row, StoreResult};
-use frontdesk_store::sql;
+use frontdesk_rpc::ApiError;
+use frontdesk_store::desk::{FeatureTables, Row, StoreResult};
+use frontdesk_store::{schema, sql};
 use serde_json::json;
+
+pub(crate) const FEATURE: Feature = Feature {
+    tables: FeatureTables { schema: Some(schema!("models")), personal_data: &[] },
+    handlers: &[add_handlers],
+    jobs: &[],
+};
 
 const DAY_MS: u64 = 86_400_000;
 
-pub(crate) fn add_handlers(handlers: &mut Handlers) {
+fn add_handlers(handlers: &mut Handlers) {
     handlers.add(get_models);
     handlers.add(set_model);
     handlers.add(set_model_budget);
@@ -25,14 +33,14 @@ pub(crate) fn add_handlers(handlers: &mut Handlers) {
 }
 
 pub(crate) async fn read_settings(
-    desk: &DeskService,
+    desk: &DeskState,
     site: &SiteId,
 ) -> Result<ModelSettings, DeskError> {
     Ok(desk.find_site_config(site).await?.ok_or(DeskError::NotFound("site"))?.models.clone())
 }
 
 pub(crate) async fn reserve_call(
-    desk: &DeskService,
+    desk: &DeskState,
     site: &SiteId,
     job: ModelJob,
     caller: ModelCaller,

@@ -4,18 +4,26 @@ pub(crate) mod store;
 
 use crate::api::{Call, Handlers};
 use crate::error::DeskError;
+use crate::feature::Feature;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use frontdesk_core::push::{PushKey, PushRecipients, PushSubscription};
 use frontdesk_core::webhooks::parse_webhook_url;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_store::sql;
+use frontdesk_store::desk::FeatureTables;
+use frontdesk_store::{schema, sql};
 use ring::rand::SystemRandom;
 use ring::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair as _};
 use serde_json::json;
 
-pub(crate) fn add_handlers(handlers: &mut Handlers) {
+pub(crate) const FEATURE: Feature = Feature {
+    tables: FeatureTables { schema: Some(schema!("push")), personal_data: &[] },
+    handlers: &[add_handlers],
+    jobs: &[],
+};
+
+fn add_handlers(handlers: &mut Handlers) {
     handlers.add(ensure_push_key);
     handlers.add(set_own_push_subscription);
     handlers.add(delete_own_push_subscription);

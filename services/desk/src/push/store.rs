@@ -81,7 +81,7 @@ pub(crate) fn delete_endpoint_statement(site: &SiteId, endpoint: &str) -> Statem
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::accounts::store::revoke_tokens_statement;
+    use crate::account_store::revoke_tokens_statement;
     use crate::accounts::store_tests::{add_account, sample_account};
     use crate::store::TestStore;
     use frontdesk_rpc::NewSignIn;

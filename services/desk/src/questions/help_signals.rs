@@ -56,9 +56,14 @@ impl DeskStore {
         self.execute(insert).await
     }
 
-    pub(crate) async fn remove_old_help_signals(&self, now: Timestamp) -> StoreResult<()> {
+    pub(super) async fn remove_old_help_signals(
+        &self,
+        site: &SiteId,
+        now: Timestamp,
+    ) -> StoreResult<()> {
         let day = (now.as_millis() / DAY_MILLIS).saturating_sub(RECENT_DAYS);
-        self.execute(sql!("DELETE FROM help_signals WHERE day <= $1", day)).await
+        self.execute(sql!("DELETE FROM help_signals WHERE site = $1 AND day <= $2", site, day))
+            .await
     }
 
     async fn sum_help_signals(&self, site: &SiteId, kind: &str) -> StoreResult<Vec<(String, u32)>> {
@@ -101,7 +106,7 @@ mod tests {
             let signal = HelpSignal::FoundNothing(text.into());
             desk.count_help_signal(&site, signal, on_day(day)).await.unwrap();
         }
-        desk.remove_old_help_signals(on_day(31)).await.unwrap();
+        desk.remove_old_help_signals(&site, on_day(31)).await.unwrap();
         let counts = desk.sum_help_signals(&site, "found_nothing").await;
         assert_eq!(counts, Ok(vec![("order".into(), 2)]));
     }

@@ -7,8 +7,10 @@ mod trial;
 
 pub(crate) use help_signals::HelpSignal;
 
-use crate::api::{Call, Handlers, parse_optional};
+use crate::api::{Call, CallTo, Handlers, parse_optional};
+use crate::articles::ArticleCache;
 use crate::error::DeskError;
+use crate::feature::Feature;
 use frontdesk_core::conversation::EventBody;
 use frontdesk_core::ids::{ArticleId, ConversationId, Seq};
 use frontdesk_core::matcher::{MAX_MATCHED_QUESTIONS, cut_matched_text};
@@ -17,7 +19,22 @@ use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_proto::convert::{event_from_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
+use frontdesk_store::desk::{CustomerExport, FeatureTables, PersonalData};
+use frontdesk_store::schema;
 use std::collections::HashMap;
+use store::erase_questions;
+
+pub(crate) const FEATURE: Feature<ArticleCache> = Feature {
+    tables: FeatureTables { schema: Some(schema!("questions")), personal_data: PERSONAL_DATA },
+    handlers: &[add_handlers],
+    jobs: &[],
+};
+
+const PERSONAL_DATA: &[PersonalData] = &[PersonalData::Erased {
+    tables: &["sorted_questions", "help_signals"],
+    export: CustomerExport::Omitted { reason: "questions repeat messages; signals name nobody" },
+    erase: |database, erasure| Box::pin(erase_questions(database.into(), erasure)),
+}];
 
 const DAY_MILLIS: u64 = 24 * 60 * 60 * 1_000;
 const RECENT_DAYS: u64 = 30;
@@ -34,7 +51,7 @@ pub(crate) struct FirstQuestion {
     pub(crate) article: Option<ArticleId>,
 }
 
-pub(crate) fn add_handlers(handlers: &mut Handlers) {
+fn add_handlers(handlers: &mut Handlers<ArticleCache>) {
     handlers.add(list_questions);
     handlers.add(sort_question);
     handlers.add(trial::get_assistant_accuracy);
@@ -79,14 +96,14 @@ async fn read_recent_questions(call: &Call) -> Result<(Vec<FirstQuestion>, u32),
 }
 
 async fn list_questions(
-    call: Call,
+    call: CallTo<ArticleCache>,
     request: v1::ListQuestionsRequest,
 ) -> Result<v1::ListQuestionsResponse, DeskError> {
     let (site, assistant) = (call.site(), &call.assistant);
     let sorted = call.desk.store.list_sorted_questions(site, store::MAX_EXAMPLES).await?;
     let choices: HashMap<_, _> =
         sorted.iter().map(|q| (q.text.to_lowercase(), (q.article, q.at))).collect();
-    let articles = call.desk.load_site_articles(site).await?;
+    let articles = call.feature.load_site_articles(site).await?;
     let changes: HashMap<_, _> = articles.articles.iter().map(|a| (a.id, a.updated_at)).collect();
     let (asked, weight) = match request.sorted {
         true => (sorted.into_iter().take(MAX_MATCHED_QUESTIONS).collect(), 1),

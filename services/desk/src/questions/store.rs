@@ -5,7 +5,9 @@ use crate::articles::raise_revision;
 use crate::store::DeskStore;
 use frontdesk_core::ids::{ArticleId, ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::desk::{DeskStoreError, Row, StoreResult, as_json};
+use frontdesk_store::desk::{
+    DataErasure, DeskStoreError, ErasureTarget, Row, StoreResult, as_json,
+};
 use frontdesk_store::sql;
 use std::collections::HashSet;
 
@@ -94,6 +96,18 @@ impl DeskStore {
             size
         );
         self.fetch_all(select.long_read(), |row| Ok((row.read()?, row.read()?))).await
+    }
+}
+
+pub(super) async fn erase_questions(store: DeskStore, erasure: DataErasure<'_>) -> StoreResult<()> {
+    match erasure.target {
+        ErasureTarget::Message { conversation, .. } | ErasureTarget::Conversation(conversation) => {
+            store.erase_sorted_question(erasure.site, conversation).await
+        }
+        ErasureTarget::Expired { now, .. } => {
+            store.remove_old_help_signals(erasure.site, now).await
+        }
+        ErasureTarget::Visitor(_) | ErasureTarget::Record(_) => Ok(()),
     }
 }
 

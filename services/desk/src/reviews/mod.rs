@@ -6,16 +6,38 @@ mod store;
 
 use crate::api::{Call, Handlers, parse_optional};
 use crate::error::DeskError;
+use crate::feature::Feature;
 use frontdesk_core::reviews::ScorecardConfig;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
-use frontdesk_store::desk::{Statement, as_list};
-use frontdesk_store::sql;
+use frontdesk_store::desk::{CustomerExport, FeatureTables, PersonalData, Statement, as_list};
+use frontdesk_store::{schema, sql};
+use store::{erase_comments, export_comments};
 use uuid::Uuid;
+
+pub(crate) const FEATURE: Feature = Feature {
+    tables: FeatureTables { schema: Some(schema!("reviews")), personal_data: PERSONAL_DATA },
+    handlers: &[add_handlers],
+    jobs: &[],
+};
+
+const PERSONAL_DATA: &[PersonalData] = &[
+    PersonalData::Erased {
+        tables: &["review_comments"],
+        export: CustomerExport::With(|database, customer| {
+            Box::pin(export_comments(database.into(), customer))
+        }),
+        erase: |database, erasure| Box::pin(erase_comments(database.into(), erasure)),
+    },
+    PersonalData::Kept {
+        tables: &["reviews"],
+        reason: "the scores are about agents, and keep reports correct",
+    },
+];
 
 const PAGE_SIZE: usize = 50;
 
-pub(crate) fn add_handlers(handlers: &mut Handlers) {
+fn add_handlers(handlers: &mut Handlers) {
     handlers.add(list_reviews);
     handlers.add(saving::set_review);
     handlers.add(sample::get_review_sample);
@@ -79,7 +101,7 @@ async fn list_reviews(
         let mark = sql!("UPDATE reviews SET is_unread = false WHERE {OWN}", site, id, caller);
         store.execute(mark).await?;
     }
-    let config = call.statistics.load_site_config(call.site()).await?;
+    let config = call.desk.load_site_config(call.site()).await?;
     page.scorecards = config.scorecards.iter().map(scorecard_to_proto).collect();
     Ok(page)
 }

@@ -17,7 +17,7 @@ use uuid::Uuid;
 const MAX_LISTED: usize = 100;
 
 async fn draw_sample(call: &Call, (from, to): TimeRange) -> Result<SampleDraw, DeskError> {
-    let (store, config) = (&call.desk.store, call.statistics.load_site_config(call.site()).await?);
+    let (store, config) = (&call.desk.store, call.desk.load_site_config(call.site()).await?);
     let (mut draw, mut next_page) = (SampleDraw::default(), Some((to, Uuid::nil())));
     while let Some(before) = next_page.take() {
         for (at, id, share) in store.list_report_shares(call.site(), from, before).await? {

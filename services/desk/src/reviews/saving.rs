@@ -100,7 +100,7 @@ pub(super) async fn set_review(
         store_with_comments(&call, delete.or_missing("review"), (conversation, id), &[]).await?;
         return Ok(v1::Review::default());
     }
-    let config = call.statistics.load_site_config(site).await?;
+    let config = call.desk.load_site_config(site).await?;
     for comment in request.comments.iter_mut().filter(|_| !config.privacy.keep_card_numbers) {
         let mut text = comment.text.as_str().into();
         mask_card_numbers(&mut text);

@@ -6,8 +6,11 @@ use frontdesk_core::statistics::{StatisticsTable, TimeRange, write_review_cell};
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
-use frontdesk_store::desk::{Row, StoreResult, as_list, damaged_report_error};
+use frontdesk_store::desk::{
+    DataErasure, ErasureTarget, ExportedCustomer, Row, StoreResult, as_list, damaged_report_error,
+};
 use frontdesk_store::sql;
+use prost::Message as _;
 use std::collections::BTreeMap;
 use uuid::Uuid;
 
@@ -19,7 +22,7 @@ impl DeskStore {
     }
 
     /// Without ratings and names, which are the staff's data.
-    pub(crate) async fn export_review_comments(
+    async fn export_review_comments(
         &self,
         site: &SiteId,
         ids: &[ConversationId],
@@ -33,16 +36,16 @@ impl DeskStore {
         let read_comment = |row: &mut Row| {
             Ok(v1::StaffComment {
                 conversation_id: row.read::<Uuid>()?.to_string(),
-                room: String::new(),
                 written_at: Some(timestamp_to_proto(row.read()?)),
                 text: row.read_json()?,
+                ..Default::default()
             })
         };
         self.fetch_all(select.long_read(), read_comment).await
     }
 
     /// Erases those of one message, or else all.
-    pub(crate) async fn erase_review_comments(
+    async fn erase_review_comments(
         &self,
         site: &SiteId,
         id: ConversationId,
@@ -98,5 +101,27 @@ impl DeskStore {
             }
         }
         Ok(())
+    }
+}
+
+pub(super) async fn export_comments(
+    store: DeskStore,
+    customer: ExportedCustomer<'_>,
+) -> StoreResult<Vec<u8>> {
+    let staff_comments =
+        store.export_review_comments(customer.site, customer.conversations).await?;
+    Ok(v1::ExportCustomerPage { staff_comments, ..Default::default() }.encode_to_vec())
+}
+
+pub(super) async fn erase_comments(store: DeskStore, erasure: DataErasure<'_>) -> StoreResult<()> {
+    let site = erasure.site;
+    match erasure.target {
+        ErasureTarget::Message { conversation, seq, .. } => {
+            store.erase_review_comments(site, conversation, Some(seq)).await
+        }
+        ErasureTarget::Conversation(id) => store.erase_review_comments(site, id, None).await,
+        ErasureTarget::Visitor(_) | ErasureTarget::Record(_) | ErasureTarget::Expired { .. } => {
+            Ok(())
+        }
     }
 }

@@ -1,32 +1,51 @@
 //! Team rooms and direct messages. They must stay out of the journal, which feeds lists, search,
 //! reports and webhooks.
 
-pub(crate) mod store;
+mod store;
+#[cfg(test)]
+mod tests;
 
 use crate::api::{Call, Handlers, parse_optional};
 use crate::error::DeskError;
+use crate::feature::Feature;
 use crate::validate::normalize_name;
 use frontdesk_core::conversation::MAX_MENTIONS;
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::messages::mask_card_numbers;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1::{self, Room};
-use frontdesk_rpc::{ApiError, Desk as _};
-use frontdesk_store::desk::{DeskStoreError, Row, StoreResult, as_json};
-use frontdesk_store::sql;
+use frontdesk_rpc::{ApiError, StaffAlert};
+use frontdesk_store::desk::{
+    CustomerExport, DeskStoreError, FeatureTables, PersonalData, Row, StoreResult, as_json,
+};
+use frontdesk_store::{schema, sql};
 use sha2::{Digest as _, Sha256};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
-use store::next_revision_statement;
+use store::{erase_messages, export_messages, next_revision_statement};
 use uuid::Uuid;
+
+pub(crate) const FEATURE: Feature = Feature {
+    tables: FeatureTables { schema: Some(schema!("rooms")), personal_data: PERSONAL_DATA },
+    handlers: &[add_handlers],
+    jobs: &[],
+};
+
+const PERSONAL_DATA: &[PersonalData] = &[PersonalData::Erased {
+    tables: &["room_messages"],
+    export: CustomerExport::With(|database, customer| {
+        Box::pin(export_messages(database.into(), customer))
+    }),
+    erase: |database, erasure| Box::pin(erase_messages(database.into(), erasure)),
+}];
 
 const MAX_TEAM_ROOMS: u32 = 50;
 const MAX_TEXT_BYTES: usize = 4096;
 const PAGE_SIZE: usize = 100;
 const PUSH_DELAY: Duration = Duration::from_secs(5);
 
-pub(crate) fn add_handlers(handlers: &mut Handlers) {
+fn add_handlers(handlers: &mut Handlers) {
     handlers.add(list_rooms);
     handlers.add(ensure_room);
     handlers.add(delete_room);
@@ -199,7 +218,12 @@ async fn store_room_message(
 async fn push_if_unread(call: &Call, agent: AgentId, id: Uuid, seq: u32) -> Result<(), DeskError> {
     let room = call.desk.store.list_rooms(call.site(), agent, Some(id)).await?.pop();
     let Some(room) = room.filter(|room| room.alert_seq == seq) else { return Ok(()) };
-    Ok(call.courier.webhooks.push_room_alert(call.site(), agent, room).await?)
+
+    let occasion = if room.colleague_id.is_empty() { "roomMention" } else { "directMessage" };
+    let href = format!("#/rooms/{id}");
+    let alert =
+        StaffAlert { topic: room.room_id, occasion: occasion.into(), href, name: room.name };
+    Ok(call.courier.pushes.push_staff_alert(call.site(), agent, alert).await?)
 }
 
 async fn delete_room_message(

@@ -35,5 +35,3 @@ CREATE TABLE room_reads (
     read_seq bigint NOT NULL,
     PRIMARY KEY (room, account)
 );
-
-CREATE TABLE room_revisions (site text PRIMARY KEY, revision bigint NOT NULL);

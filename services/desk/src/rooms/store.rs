@@ -1,12 +1,16 @@
 //! The statements that several handlers share, and the export and erasure of messages.
 
+use crate::inbox::raise_feature_revision;
 use crate::store::DeskStore;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
-use frontdesk_store::desk::{Row, Statement, StoreResult, as_list};
+use frontdesk_store::desk::{
+    DataErasure, ErasureTarget, ExportedCustomer, Row, Statement, StoreResult, as_list,
+};
 use frontdesk_store::sql;
+use prost::Message as _;
 use std::collections::BTreeSet;
 use uuid::Uuid;
 
@@ -40,7 +44,7 @@ impl DeskStore {
     }
 
     /// Only from team rooms. Otherwise an export would show direct messages to a third person.
-    pub(crate) async fn export_room_links(
+    async fn export_room_links(
         &self,
         site: &SiteId,
         targets: &BTreeSet<Uuid>,
@@ -62,13 +66,13 @@ impl DeskStore {
     }
 
     /// `target` is a conversation or a customer.
-    pub(crate) async fn erase_room_links(&self, site: &SiteId, target: Uuid) -> StoreResult<()> {
+    async fn erase_room_links(&self, site: &SiteId, target: Uuid) -> StoreResult<()> {
         let select = sql!("SELECT id {LINKING} AND links LIKE $2", site, format!("%{target}%"));
         self.erase_room_messages(site, select.long_read()).await
     }
 
     /// Repeats `select` until it finds no more ids.
-    pub(crate) async fn erase_room_messages(
+    pub(super) async fn erase_room_messages(
         &self,
         site: &SiteId,
         select: Statement,
@@ -87,17 +91,13 @@ impl DeskStore {
     }
 }
 
-pub(crate) fn select_old_room_messages(site: &SiteId, cutoff: Option<Timestamp>) -> Statement {
+fn select_old_room_messages(site: &SiteId, cutoff: Option<Timestamp>) -> Statement {
     sql!("SELECT id FROM room_messages WHERE site = $1 AND sent_at <= $2 LIMIT 500", site, cutoff)
 }
 
 /// Makes the site's workspaces load their rooms again.
 pub(super) fn next_revision_statement(site: &SiteId) -> Statement {
-    sql!(
-        "INSERT INTO room_revisions (site, revision) VALUES ($1, 1)
-        ON CONFLICT (site) DO UPDATE SET revision = room_revisions.revision + 1",
-        site
-    )
+    raise_feature_revision(site, "rooms")
 }
 
 fn read_listed_room(row: &mut Row) -> StoreResult<v1::Room> {
@@ -109,4 +109,33 @@ fn read_listed_room(row: &mut Row) -> StoreResult<v1::Room> {
         unread_count: row.read()?,
         alert_seq: row.read()?,
     })
+}
+
+pub(super) async fn export_messages(
+    store: DeskStore,
+    customer: ExportedCustomer<'_>,
+) -> StoreResult<Vec<u8>> {
+    let visitors = customer.record.visitors.iter().map(|id| id.as_uuid());
+    let targets = visitors.chain(customer.conversations.iter().map(|id| id.as_uuid())).collect();
+    let staff_comments = store.export_room_links(customer.site, &targets).await?;
+    Ok(v1::ExportCustomerPage { staff_comments, ..Default::default() }.encode_to_vec())
+}
+
+pub(super) async fn erase_messages(store: DeskStore, erasure: DataErasure<'_>) -> StoreResult<()> {
+    let site = erasure.site;
+    match erasure.target {
+        ErasureTarget::Conversation(id) => store.erase_room_links(site, id.as_uuid()).await,
+        // The visitors include the record's id, and those of the records that were merged into it.
+        ErasureTarget::Record(record) => {
+            for visitor in &record.visitors {
+                store.erase_room_links(site, visitor.as_uuid()).await?;
+            }
+            Ok(())
+        }
+        ErasureTarget::Expired { now, retention } => {
+            let old = select_old_room_messages(site, retention.conversation_retention_cutoff(now));
+            store.erase_room_messages(site, old).await
+        }
+        ErasureTarget::Message { .. } | ErasureTarget::Visitor(_) => Ok(()),
+    }
 }

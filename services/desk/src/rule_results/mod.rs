@@ -1,34 +1,40 @@
 //! Shows what rules achieve. Gateways collect the counts, and `statistics` stores them.
 
-use crate::api::{Call, Handlers};
+use crate::api::{CallTo, Handlers};
 use crate::error::DeskError;
+use crate::feature::Feature;
+use crate::statistics::StatisticsService;
 use crate::statistics::rule_counts::DEFAULT_PERIOD_DAYS;
 use frontdesk_proto::v1;
+use frontdesk_store::desk::FeatureTables;
 
-pub(crate) fn add_handlers(handlers: &mut Handlers) {
+pub(crate) const FEATURE: Feature<StatisticsService> =
+    Feature { tables: FeatureTables::NONE, handlers: &[add_handlers], jobs: &[] };
+
+fn add_handlers(handlers: &mut Handlers<StatisticsService>) {
     handlers.add(get_rule_counts);
     handlers.add(get_canned_reply_uses);
     handlers.add(try_rules);
 }
 
 async fn get_rule_counts(
-    call: Call,
+    call: CallTo<StatisticsService>,
     request: v1::GetRuleCountsRequest,
 ) -> Result<v1::GetRuleCountsResponse, DeskError> {
-    Ok(call.statistics.summarize_rule_counts(call.site(), request.days).await?)
+    Ok(call.feature.summarize_rule_counts(call.site(), request.days).await?)
 }
 
 async fn get_canned_reply_uses(
-    call: Call,
+    call: CallTo<StatisticsService>,
     _: v1::GetCannedReplyUsesRequest,
 ) -> Result<v1::CannedReplyUses, DeskError> {
-    let counts = call.statistics.summarize_rule_counts(call.site(), DEFAULT_PERIOD_DAYS).await?;
+    let counts = call.feature.summarize_rule_counts(call.site(), DEFAULT_PERIOD_DAYS).await?;
     Ok(v1::CannedReplyUses { uses: counts.canned_reply_uses })
 }
 
 async fn try_rules(
-    call: Call,
+    call: CallTo<StatisticsService>,
     request: v1::TryRulesRequest,
 ) -> Result<v1::TryRulesResponse, DeskError> {
-    Ok(call.statistics.replay_draft_rules(call.site(), &request).await?)
+    Ok(call.feature.replay_draft_rules(call.site(), &request).await?)
 }

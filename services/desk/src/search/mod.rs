@@ -3,19 +3,22 @@
 
 use crate::api::parse_optional;
 use crate::api::{Call, Handlers};
-use crate::customers::load_visible_customer;
+use crate::customers::{DEFAULT_PAGE_LIMIT, MAX_PAGE_LIMIT, load_visible_customer};
 use crate::error::DeskError;
-use frontdesk_core::search::{IndexPosition, MAX_FILTER_BYTES, SearchFilter, SearchedState};
+use crate::feature::Feature;
+use crate::validate::check_filter_text;
+use frontdesk_core::search::{IndexPosition, SearchFilter, SearchedState};
 use frontdesk_core::tickets::ConversationReference;
 use frontdesk_proto::convert::timestamp_from_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, SearchPageRequest, resolve_page_limit};
+use frontdesk_store::desk::FeatureTables;
 use serde_json::{Value, json};
 
-pub(crate) const DEFAULT_PAGE_LIMIT: u32 = 25;
-pub(crate) const MAX_PAGE_LIMIT: u32 = 100;
+pub(crate) const FEATURE: Feature =
+    Feature { tables: FeatureTables::NONE, handlers: &[add_handlers], jobs: &[] };
 
-pub(crate) fn add_handlers(handlers: &mut Handlers) {
+fn add_handlers(handlers: &mut Handlers) {
     handlers.add(search_conversations);
     handlers.add(rebuild_indexes);
 }
@@ -75,10 +78,10 @@ fn parse_filter(request: v1::SearchConversationsRequest) -> Result<SearchFilter,
     };
     let reference: Option<ConversationReference> = parse_optional("reference", &request.reference)?;
     Ok(SearchFilter {
-        text: check_text("text", request.text)?,
-        name: check_text("name", request.name)?,
-        address: check_text("address", request.address)?,
-        tag: check_text("tag", request.tag)?,
+        text: check_filter_text("text", request.text)?,
+        name: check_filter_text("name", request.name)?,
+        address: check_filter_text("address", request.address)?,
+        tag: check_filter_text("tag", request.tag)?,
         reference: reference.map(|reference| reference.to_string()).unwrap_or_default(),
         agent: parse_optional("agent_id", &request.agent_id)?,
         queue: parse_optional("queue", &request.queue)?,
@@ -87,14 +90,4 @@ fn parse_filter(request: v1::SearchConversationsRequest) -> Result<SearchFilter,
         started_from: request.started_from.as_ref().and_then(timestamp_from_proto),
         started_before: request.started_before.as_ref().and_then(timestamp_from_proto),
     })
-}
-
-pub(crate) fn check_text(field: &str, text: String) -> Result<String, ApiError> {
-    if text.len() > MAX_FILTER_BYTES {
-        return Err(ApiError::invalid_field(
-            field,
-            format!("has at most {MAX_FILTER_BYTES} bytes"),
-        ));
-    }
-    Ok(text)
 }

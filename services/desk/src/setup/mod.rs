@@ -1,52 +1,63 @@
 //! Gives a new installation its site and its first administrator, by a link or from the settings.
 //! Both are stored together, and only once.
 
+pub(crate) mod dev_site;
 #[cfg(test)]
 mod tests;
 
-use crate::accounts::password::Password;
-use crate::accounts::store::add_accounts_statement;
+use crate::account_store::add_accounts_statement;
+use crate::accounts::Accounts;
 use crate::configuration::new_site::plan_new_site;
 use crate::error::DeskError;
-use crate::service::DeskService;
+use crate::feature::Feature;
+use crate::passwords::{Password, PasswordChecker};
+use crate::settings::SetupSettings;
+use crate::state::{DeskState, site_change_audit_entry};
 use crate::{audit, validate};
+use derive_more::Deref;
 use frontdesk_core::audit::{AuditAction, AuditAuthor};
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{AgentAccount, ApiError, SignInTimeAndAddress, hash_secret};
-use frontdesk_store::sql;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use frontdesk_store::desk::FeatureTables;
+use frontdesk_store::{schema, sql};
 use serde_json::json;
 use std::path::PathBuf;
+use std::sync::Arc;
+
+pub(crate) const FEATURE: Feature = Feature {
+    tables: FeatureTables { schema: Some(schema!("setup")), personal_data: &[] },
+    handlers: &[],
+    jobs: &[],
+};
 
 const MIN_TOKEN_CHARS: usize = 24;
 const MAX_SITE_ID_CHARS: usize = 40;
 const DEFAULT_SITE_ID: &str = "main";
 const ADMINISTRATOR_CAPACITY: u32 = 4;
 
-#[derive(derive_more::Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[debug("SetupSettings {{ site: {site:?}, .. }}")]
-#[serde(default, deny_unknown_fields)]
-pub struct SetupSettings {
-    /// Makes the link `/#setup=TOKEN` work once. At least 24 letters and digits.
-    /// `frontdesk serve` makes its own.
-    pub token: Option<String>,
-    /// Creates the site and its administrator at the first start, without a link.
-    pub admin_email: Option<String>,
-    /// The password of `admin_email`.
-    pub admin_password: Option<String>,
-    /// A file whose first line is used instead of `admin_password`.
-    pub admin_password_file: Option<PathBuf>,
-    /// The id of the site for `admin_email`; `main` if it is absent.
-    pub site: Option<SiteId>,
-    /// The first document of the site for `admin_email`, as for `frontdesk ctl apply`.
-    pub document_file: Option<PathBuf>,
+/// Creates the first site, and demo sites.
+#[derive(Deref)]
+pub struct SiteSetup {
+    #[deref(forward)]
+    desk: Arc<DeskState>,
+    password_checker: Arc<PasswordChecker>,
+    accounts: Arc<Accounts>,
+    settings: SetupSettings,
 }
 
-impl DeskService {
+impl SiteSetup {
+    pub(crate) fn new(
+        desk: Arc<DeskState>,
+        password_checker: Arc<PasswordChecker>,
+        accounts: Arc<Accounts>,
+        settings: SetupSettings,
+    ) -> Self {
+        Self { desk, password_checker, accounts, settings }
+    }
+
     pub async fn is_set_up(&self) -> Result<bool, DeskError> {
         Ok(self.find_setup().await?.is_some())
     }
@@ -68,7 +79,7 @@ impl DeskService {
     }
 
     async fn create_declared_site(&self, operator: AuditAuthor) -> Result<(), DeskError> {
-        let settings = &self.setup;
+        let settings = &self.settings;
         let fits_link = |c: char| c.is_ascii_alphanumeric() || "+/=-_".contains(c);
         let is_usable =
             |token: &str| token.len() >= MIN_TOKEN_CHARS && token.chars().all(fits_link);
@@ -106,7 +117,7 @@ impl DeskService {
         origin: SignInTimeAndAddress,
     ) -> Result<v1::SetUpSiteResponse, DeskError> {
         // The time for comparing hashes reveals nothing about the token.
-        if self.setup.token.as_deref().map(hash_secret) != Some(hash_secret(&request.token)) {
+        if self.settings.token.as_deref().map(hash_secret) != Some(hash_secret(&request.token)) {
             return Err(DeskError::NotFound("link"));
         }
         let mut created = Ok(());
@@ -153,8 +164,7 @@ impl DeskService {
         self.store.put_site_together_with(&site, 0, changes).await?;
         self.clear_caches();
         let action = AuditAction::SET_UP_SITE;
-        self.write_audit_entry(audit::site_change_audit_entry(&site.id, action, author, &details))
-            .await
+        self.write_audit_entry(site_change_audit_entry(&site.id, action, author, &details)).await
     }
 
     /// Returns the first administrator and their site.

@@ -29,7 +29,7 @@ async fn link_works_once(store: &mut TestStore) {
             ..Default::default()
         };
         change(&mut request);
-        desk.set_up_by_link(
+        desk.setup.set_up_by_link(
             request,
             AgentId::from_uuid(uuid::Uuid::from_u128(call)),
             sign_in_origin(),
@@ -66,7 +66,7 @@ async fn declared_site_is_created_once(store: &mut TestStore) {
     let desk = start_desk(store, settings).await;
     let start_with = |document: &str| {
         std::fs::write(&file, document).unwrap();
-        desk.set_up_from_settings(operator_author())
+        desk.setup.set_up_from_settings(operator_author())
     };
     let refusal = start_with("title: Tea\nqueus: []").await.unwrap_err().to_string();
     assert!(refusal.contains("queus"), "{refusal}");

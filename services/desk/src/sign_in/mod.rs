@@ -1,14 +1,70 @@
 //! Signs staff in, with a password or through an identity provider.
 
-pub(crate) mod known_networks;
-pub(crate) mod open_sign_ins;
-pub(crate) mod refusals;
-pub(crate) mod second_factor;
-pub(crate) mod settings;
+mod known_networks;
+mod open_sign_ins;
+mod refusals;
+mod second_factor;
 mod store;
 #[cfg(test)]
 mod store_tests;
-pub(crate) mod throttle;
-pub(crate) mod with_password;
-pub(crate) mod with_provider;
+mod throttle;
+mod with_link;
+mod with_password;
+mod with_provider;
 pub(crate) mod without_site;
+
+use crate::accounts::Accounts;
+use crate::configuration::SiteDocuments;
+use crate::feature::Feature;
+use crate::passwords::PasswordChecker;
+use crate::state::DeskState;
+use derive_more::Deref;
+use frontdesk_store::desk::FeatureTables;
+use frontdesk_store::schema;
+use known_networks::KnownNetworks;
+use refusals::RefusedSignInLog;
+use std::sync::Arc;
+use throttle::AccountLoginThrottle;
+
+pub(crate) const FEATURE: Feature<SignIns> = Feature {
+    tables: FeatureTables { schema: Some(schema!("sign_in")), personal_data: &[] },
+    handlers: &[open_sign_ins::add_handlers, second_factor::add_handlers],
+    jobs: &[],
+};
+
+/// Checks sign-ins, and remembers the recent attempts at this process.
+#[derive(Deref)]
+pub struct SignIns {
+    #[deref(forward)]
+    desk: Arc<DeskState>,
+    password_checker: Arc<PasswordChecker>,
+    documents: Arc<SiteDocuments>,
+    accounts: Arc<Accounts>,
+    login_throttle: AccountLoginThrottle,
+    known_networks: Arc<KnownNetworks>,
+    refused_sign_in_log: RefusedSignInLog,
+}
+
+impl SignIns {
+    pub(crate) fn new(
+        desk: Arc<DeskState>,
+        password_checker: Arc<PasswordChecker>,
+        documents: Arc<SiteDocuments>,
+        accounts: Arc<Accounts>,
+    ) -> Self {
+        Self {
+            desk,
+            password_checker,
+            documents,
+            accounts,
+            login_throttle: AccountLoginThrottle::default(),
+            known_networks: Arc::default(),
+            refused_sign_in_log: RefusedSignInLog::default(),
+        }
+    }
+
+    #[cfg(test)]
+    pub(crate) async fn wait_for_audit_writes(&self) {
+        self.refused_sign_in_log.wait_for_writes().await;
+    }
+}

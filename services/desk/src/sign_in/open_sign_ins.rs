@@ -1,5 +1,6 @@
 //! The list of an account's open sign-ins. People see and end only their own.
 
+use super::SignIns;
 use crate::api::{Call, Handlers, parse_optional};
 use crate::error::DeskError;
 use crate::store::DeskStore;
@@ -9,14 +10,14 @@ use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::NewSignIn;
-use frontdesk_store::desk::{DeskStoreError, Statement, StoreResult};
+use frontdesk_store::desk::{DeskStoreError, StoreResult};
 use frontdesk_store::sql;
 use serde_json::json;
 
 /// Their ids travel with the account, in about 1 KB.
 pub(super) const MAX_OPEN_SIGN_INS: u32 = 200;
 
-pub(crate) fn add_handlers(handlers: &mut Handlers) {
+pub(crate) fn add_handlers(handlers: &mut Handlers<SignIns>) {
     handlers.add(list_own_sign_ins);
     handlers.add(end_own_sign_in);
 }
@@ -49,8 +50,7 @@ async fn end_own_sign_in(
         id.0
     );
     call.desk.store.execute(delete).await?;
-    call.desk.accounts_by_id.clear();
-    call.desk.token_revocations.clear();
+    call.desk.clear_account_caches();
     Ok(v1::EndOwnSignInResponse {})
 }
 
@@ -115,13 +115,4 @@ impl DeskStore {
         });
         sign_ins.await
     }
-}
-
-/// Setting up a second factor ends all earlier sign-ins, so the remaining ones have used it.
-pub(crate) fn end_password_only_sign_ins_statement(site: &SiteId) -> Statement {
-    sql!(
-        "DELETE FROM sign_ins WHERE site = $1 AND NOT with_provider
-            AND account NOT IN (SELECT account FROM second_factors WHERE site = $1 AND enabled)",
-        site
-    )
 }

@@ -4,8 +4,8 @@
 //! could fill the log, and Frontdesk never deletes its entries. The entry is written in the
 //! background, so that the answer does not take longer for an existing account.
 
-use crate::audit::{self, SignInMethod};
-use crate::service::DeskService;
+use super::SignIns;
+use crate::audit::{self, SignInMethod, SignInRefusalReason};
 use crate::sign_in::throttle;
 use crate::store::DeskStore;
 use frontdesk_core::audit::AuditEntry;
@@ -27,29 +27,6 @@ const SERIES_QUIET_PERIOD: Duration = throttle::FORGET_FAILURES_AFTER;
 const MAX_REFUSAL_SERIES: usize = 10_000;
 /// Maximum number of entries that are written at the same time. The store accepts a thousand.
 const MAX_CONCURRENT_WRITES: usize = 64;
-
-/// Why a sign-in was refused.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum SignInRefusalReason {
-    /// Too many earlier failures.
-    TooManyFailures,
-    AccountDisabled,
-    /// The code of the second factor was wrong or used.
-    WrongCode,
-    /// The account is linked to another identity of the same provider.
-    BoundToOther,
-}
-
-impl SignInRefusalReason {
-    pub(crate) fn as_str(self) -> &'static str {
-        match self {
-            Self::TooManyFailures => "throttled",
-            Self::AccountDisabled => "disabled",
-            Self::WrongCode => "wrong_code",
-            Self::BoundToOther => "linked_to_another",
-        }
-    }
-}
 
 struct RefusalSeries {
     started_at: Instant,
@@ -97,7 +74,7 @@ impl RefusedSignInLog {
     }
 }
 
-impl DeskService {
+impl SignIns {
     /// Records a refused sign-in.
     pub(crate) fn audit_refused_sign_in(
         &self,

@@ -1,6 +1,6 @@
 //! The table of links between accounts and their identities at providers.
 
-use crate::accounts::store::{SELECT_ACCOUNTS, read_account, revoke_tokens_statement};
+use crate::account_store::{SELECT_ACCOUNTS, read_account, revoke_tokens_statement};
 use crate::store::DeskStore;
 use frontdesk_core::identity::oidc_identity::OidcIdentity;
 use frontdesk_core::ids::{AgentId, SiteId};

@@ -1,6 +1,7 @@
 //! Tests the links between accounts and identities, and the open sign-ins, on both databases.
 
-use super::open_sign_ins::{MAX_OPEN_SIGN_INS, end_password_only_sign_ins_statement};
+use super::open_sign_ins::MAX_OPEN_SIGN_INS;
+use crate::account_store::end_password_only_sign_ins_statement;
 use crate::accounts::store_tests::{add_account, add_two_accounts, agent_id, sample_account};
 use crate::store::{DeskStore, TestStore};
 use frontdesk_core::identity::oidc_identity::OidcIdentity;

@@ -1,11 +1,10 @@
 //! Signs people in with a password. Neither the answer nor its duration may reveal whether the
 //! account exists. A successful sign-in is written to the audit log before the answer.
 
-use crate::audit::{self, SignInMethod};
+use super::SignIns;
+use crate::audit::{self, SignInMethod, SignInRefusalReason};
 use crate::error::DeskError;
 use crate::metrics::{self, SignInOutcome};
-use crate::service::DeskService;
-use crate::sign_in::refusals::SignInRefusalReason;
 use crate::sign_in::throttle::{SignInAllowance, SignInThrottleKey, typed_account_name};
 use crate::validate;
 use frontdesk_core::ids::SiteId;
@@ -18,7 +17,7 @@ use std::time::Duration;
 /// Time after which clients may retry if there were too many concurrent sign-ins.
 pub(crate) const RETRY_AFTER_OVERLOAD: Duration = Duration::from_secs(1);
 
-impl DeskService {
+impl SignIns {
     /// See `Desk::sign_in_with_password`.
     pub(crate) async fn check_password_and_sign_in(
         &self,
@@ -164,7 +163,7 @@ mod tests {
             last_answer = sign_in(desk, address, is_known_browser, "a wrong password").await;
         }
         assert!(matches!(last_answer, Err(ApiError::RateLimited { .. })), "{address}");
-        desk.refused_sign_in_log.wait_for_writes().await;
+        desk.sign_ins.wait_for_audit_writes().await;
     }
 
     #[tokio::test(start_paused = true)]
@@ -172,7 +171,7 @@ mod tests {
         const HOME: &str = "2001:db8::1";
         const STRANGER: &str = "203.0.113.1";
         let (desk, _temp) = start_demo_desk().await;
-        desk.create_agent(sample_new_agent("kim@demo.example")).await.unwrap();
+        desk.accounts.create_agent(sample_new_agent("kim@demo.example")).await.unwrap();
         sign_in(&desk, HOME, false, "correct horse").await.unwrap();
 
         // Another process knows the network only from the audit log.
@@ -190,7 +189,7 @@ mod tests {
     #[tokio::test]
     async fn old_browser_token_cannot_lock_out_a_known_network() {
         let (desk, _temp) = start_demo_desk().await;
-        desk.create_agent(sample_new_agent("kim@demo.example")).await.unwrap();
+        desk.accounts.create_agent(sample_new_agent("kim@demo.example")).await.unwrap();
         sign_in(&desk, "192.0.2.1", true, "correct horse").await.unwrap();
         guess_until_throttled(&desk, "203.0.113.1", true).await;
         assert_eq!(sign_in(&desk, "192.0.2.1", true, "correct horse").await, Ok(()));
@@ -199,7 +198,7 @@ mod tests {
     #[tokio::test]
     async fn unchecked_passwords_do_not_delay_sign_ins() {
         let (desk, _temp) = start_demo_desk().await;
-        let account = desk.ensure_dev_site().await.unwrap().accounts.remove(0).account;
+        let account = desk.setup.ensure_dev_site().await.unwrap().accounts.remove(0).account;
         let fail_sign_in = async || {
             let sign_in = password_sign_in("demo", &account.email, "correct horse");
             desk.sign_in_with_password(sign_in).await.unwrap_err()

@@ -1,26 +1,21 @@
 //! Signs in people who name no site. Neither the answer, nor its duration, nor a delay may reveal
 //! in which sites an address has accounts.
 
-use crate::audit::SignInMethod;
+use super::SignIns;
+use crate::audit::{SignInMethod, SignInRefusalReason};
 use crate::error::DeskError;
 use crate::metrics::{self, SignInOutcome};
-use crate::service::DeskService;
-use crate::sign_in::refusals::SignInRefusalReason;
 use crate::sign_in::throttle::{SignInThrottleKey, typed_account_name};
 use crate::sign_in::with_password::RETRY_AFTER_OVERLOAD;
 use crate::validate;
 use frontdesk_core::ids::SiteId;
 use frontdesk_rpc::{AgentAccount, ApiError, PasswordOutcome, PasswordSignIn};
-use std::collections::BTreeMap;
-use std::sync::Arc;
 
 /// Each attempt costs one hash for each of them. The oldest accounts count, so that another site
 /// cannot push an account out by adding the same address.
 pub(crate) const MAX_TRIED_ACCOUNTS: u32 = 4;
 
-pub(crate) type SiteTitles = Arc<BTreeMap<SiteId, String>>;
-
-impl DeskService {
+impl SignIns {
     /// See `Desk::sign_in_without_site`.
     pub(crate) async fn find_site_and_sign_in(
         &self,
@@ -111,22 +106,12 @@ impl DeskService {
         }
         Ok(accounts)
     }
-
-    async fn load_site_titles(&self) -> Result<SiteTitles, DeskError> {
-        if let Some(titles) = self.site_titles.get(&()) {
-            return Ok(titles);
-        }
-        let sites = self.store.list_sites().await?.into_iter();
-        let titles: SiteTitles =
-            Arc::new(sites.map(|site| (site.value.id, site.value.title)).collect());
-        self.site_titles.put((), titles.clone());
-        Ok(titles)
-    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::DeskService;
     use crate::NewAgent;
     use crate::tests::{
         demo_site_id, password_sign_in, sample_new_agent, signed_in_account, start_demo_desk,
@@ -142,7 +127,7 @@ mod tests {
         desk.store.put_site_if_unchanged(site.clone(), 0).await.unwrap();
         let password = Some(password.into());
         let agent = NewAgent { site: site.id, password, ..sample_new_agent(EMAIL) };
-        desk.create_agent(agent).await.unwrap();
+        desk.accounts.create_agent(agent).await.unwrap();
     }
 
     /// The sites that the answer names.
@@ -158,7 +143,7 @@ mod tests {
     #[tokio::test]
     async fn site_is_required_only_if_address_and_password_fit_several() {
         let (desk, _temp) = start_demo_desk().await;
-        desk.create_agent(sample_new_agent(EMAIL)).await.unwrap();
+        desk.accounts.create_agent(sample_new_agent(EMAIL)).await.unwrap();
         assert_eq!(sign_in(&desk, EMAIL, "correct horse").await.unwrap(), "demo");
         add_site_with_account(&desk, "one", "battery staple").await;
         add_site_with_account(&desk, "two", "battery staple").await;
@@ -182,19 +167,19 @@ mod tests {
         }
         assert!(matches!(last_error, Some(ApiError::RateLimited { .. })), "{last_error:?}");
         assert_eq!(sign_in(&desk, EMAIL, "battery staple").await.unwrap(), "one");
-        desk.refused_sign_in_log.wait_for_writes().await;
+        desk.sign_ins.wait_for_audit_writes().await;
     }
 
     #[tokio::test(start_paused = true)]
     async fn account_in_another_site_gives_no_unlimited_guesses() {
         let (desk, _temp) = start_demo_desk().await;
-        desk.create_agent(sample_new_agent(EMAIL)).await.unwrap();
+        desk.accounts.create_agent(sample_new_agent(EMAIL)).await.unwrap();
         add_site_with_account(&desk, "one", "battery staple").await;
         for _ in 0..10 {
             assert_eq!(sign_in(&desk, EMAIL, "battery staple").await.unwrap(), "one");
         }
         assert!(sign_in(&desk, EMAIL, "correct horse").await.is_err(), "demo was tried");
         desk.sign_in_with_password(password_sign_in("demo", EMAIL, "correct horse")).await.unwrap();
-        desk.refused_sign_in_log.wait_for_writes().await;
+        desk.sign_ins.wait_for_audit_writes().await;
     }
 }

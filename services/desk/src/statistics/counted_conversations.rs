@@ -1,7 +1,8 @@
 //! Lists the conversations behind a figure. It reads the same shares as a report, so the two agree.
 
+use super::StatisticsService;
 use super::report::create_filtered_table;
-use crate::api::Call;
+use crate::api::{Call, CallTo};
 use crate::error::DeskError;
 use crate::inbox::{load_summaries, summary_to_list_entry};
 use frontdesk_core::conversation::{EventBody, QuestionPart};
@@ -29,7 +30,7 @@ struct CountedEpisode {
 }
 
 pub(super) async fn list_counted_conversations(
-    call: Call,
+    call: CallTo<StatisticsService>,
     request: v1::ListCountedConversationsRequest,
 ) -> Result<v1::ListCountedConversationsResponse, DeskError> {
     let (episodes, next_page_token) = find_counted_episodes(&call, &request).await?;
@@ -81,12 +82,12 @@ fn parse_share_position(token: &str) -> Option<(Timestamp, Uuid)> {
 
 /// Returns a page, and the token of the next.
 async fn find_counted_episodes(
-    call: &Call,
+    call: &CallTo<StatisticsService>,
     request: &v1::ListCountedConversationsRequest,
 ) -> Result<(Vec<CountedEpisode>, String), DeskError> {
     let size = resolve_page_limit(request.page_size, DEFAULT_PAGE_SIZE, MAX_PAGE_SIZE)?;
     let (from, to) =
-        call.statistics.parse_statistics_period(request.from.as_ref(), request.to.as_ref())?;
+        call.feature.parse_statistics_period(request.from.as_ref(), request.to.as_ref())?;
     let mut table = create_filtered_table(Vec::new(), &request.time_zone, &request.filters)?;
     let is_wanted = |row: &StatisticsRow| {
         let unknown = |field: &str| ApiError::invalid_field(field, "is no count and no duration");

@@ -1,9 +1,10 @@
 //! Compares groups of visitors. Goals come from the anonymous counts of browsers. Ratings come from
 //! the reports, by the tags that the variants of a message leave.
 
+use super::StatisticsService;
 use super::report::MAX_REPORT_ROWS;
 use super::rule_counts::variant_result_to_proto;
-use crate::api::Call;
+use crate::api::{Call, CallTo};
 use crate::error::DeskError;
 use frontdesk_core::inbox::ListFact;
 use frontdesk_core::rules::counts::CountedStep::{Joined, Reached, Value};
@@ -20,12 +21,12 @@ use std::collections::BTreeMap;
 type GroupFigures = [u64; 3];
 
 pub(super) async fn get_goal_results(
-    call: Call,
+    call: CallTo<StatisticsService>,
     request: v1::GetGoalResultsRequest,
 ) -> Result<v1::GetGoalResultsResponse, DeskError> {
     let (from, to) =
-        call.statistics.parse_statistics_period(request.from.as_ref(), request.to.as_ref())?;
-    let site = call.statistics.load_site_config(call.site()).await?;
+        call.feature.parse_statistics_period(request.from.as_ref(), request.to.as_ref())?;
+    let site = call.desk.load_site_config(call.site()).await?;
     let days = UtcDay::containing(from)..=UtcDay::containing(to - Millis::new(1));
     let sums = call.desk.store.sum_rule_counts(call.site(), days).await?;
     let sums: BTreeMap<_, _> = sums.into_iter().map(|sum| (sum.key, sum.count)).collect();

@@ -16,35 +16,44 @@ mod store_tests;
 #[cfg(test)]
 mod tests;
 
+use crate::configuration::SiteDocuments;
 use crate::error::DeskError;
-use crate::service::DeskService;
+use crate::feature::Feature;
+use crate::state::DeskState;
 use async_trait::async_trait;
 use frontdesk_core::ids::{QueueId, SiteId};
 use frontdesk_core::rules::counts::{RuleCount, UtcDay};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_proto::convert::timestamp_from_proto;
 use frontdesk_proto::protobuf_time;
-use frontdesk_rpc::{ApiError, Clock, Desk as _, QueueDayCounts, Sessions, SiteConfig, Statistics};
+use frontdesk_rpc::{ApiError, Clock, QueueDayCounts, Sessions, Statistics};
+use frontdesk_store::desk::FeatureTables;
+use frontdesk_store::schema;
 use std::collections::HashMap;
 use std::sync::Arc;
 
+pub(crate) const FEATURE: Feature<StatisticsService> = Feature {
+    tables: FeatureTables { schema: Some(schema!("statistics")), personal_data: &[] },
+    handlers: &[report::add_handlers],
+    jobs: &[],
+};
+
 pub struct StatisticsService {
-    desk: Arc<DeskService>,
+    desk: Arc<DeskState>,
+    documents: Arc<SiteDocuments>,
     sessions: Arc<dyn Sessions>,
     clock: Arc<dyn Clock>,
 }
 
 impl StatisticsService {
     /// `sessions` owns the conversations of the sites in `desk`.
-    pub fn new(desk: Arc<DeskService>, sessions: Arc<dyn Sessions>, clock: Arc<dyn Clock>) -> Self {
-        Self { desk, sessions, clock }
-    }
-
-    pub(crate) async fn load_site_config(
-        &self,
-        site: &SiteId,
-    ) -> Result<Arc<SiteConfig>, ApiError> {
-        self.desk.find_site_config(site).await?.ok_or_else(|| ApiError::NotFound("site".into()))
+    pub(crate) fn new(
+        desk: Arc<DeskState>,
+        documents: Arc<SiteDocuments>,
+        sessions: Arc<dyn Sessions>,
+        clock: Arc<dyn Clock>,
+    ) -> Self {
+        Self { desk, documents, sessions, clock }
     }
 
     /// The period of a request. Without an end it ends now.

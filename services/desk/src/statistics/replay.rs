@@ -1,7 +1,8 @@
 //! Reads the live chats of a period, and compares them with a simulation. It changes nothing.
 
+use super::StatisticsService;
 use super::report::saturate_to_u32;
-use crate::api::Call;
+use crate::api::CallTo;
 use crate::configuration::api::invalid_document_error;
 use crate::error::DeskError;
 use crate::{ConfigPreview, preview_config};
@@ -24,17 +25,17 @@ const MAX_NEW_AGENTS: usize = 500;
 const MAX_SIMULATED_CAPACITY: u32 = 100;
 
 pub(super) async fn replay_chats(
-    call: Call,
+    call: CallTo<StatisticsService>,
     request: v1::ReplayChatsRequest,
 ) -> Result<v1::ReplayChatsResponse, DeskError> {
     let (from, to) =
-        call.statistics.parse_statistics_period(request.from.as_ref(), request.to.as_ref())?;
+        call.feature.parse_statistics_period(request.from.as_ref(), request.to.as_ref())?;
     // Open chats count as ended at the end of the period.
-    let to = to.min(call.statistics.clock.now());
+    let to = to.min(call.feature.clock.now());
     if to.since(from) > MAX_REPLAYED_TIME {
         return Err(ApiError::invalid_field("from", "is more than 366 days before the end").into());
     }
-    let site = call.statistics.load_site_config(call.site()).await?;
+    let site = call.desk.load_site_config(call.site()).await?;
     let accounts = call.desk.list_accounts(call.site()).await?;
     let scenario = build_scenario(&request, (from, to), &site, &accounts)?;
     let mut episodes = RoutedEpisodes::new();

@@ -2,7 +2,7 @@
 
 use super::StatisticsService;
 use super::group_names::name_and_sort_groups;
-use crate::api::{Call, Handlers};
+use crate::api::{CallTo, Handlers};
 use crate::error::DeskError;
 use frontdesk_core::ids::{AgentId, QueueId, SiteId};
 use frontdesk_core::site::opening_hours::day_bounds;
@@ -22,7 +22,7 @@ const MAX_BREAKDOWNS: usize = 8;
 /// For each grouping. A row has about 600 bytes.
 pub(super) const MAX_REPORT_ROWS: usize = 20_000;
 
-pub(crate) fn add_handlers(handlers: &mut Handlers) {
+pub(crate) fn add_handlers(handlers: &mut Handlers<StatisticsService>) {
     handlers.add(get_statistics);
     handlers.add(super::goals::get_goal_results);
     handlers.add(super::counted_conversations::list_counted_conversations);
@@ -31,14 +31,13 @@ pub(crate) fn add_handlers(handlers: &mut Handlers) {
 }
 
 pub(super) async fn get_statistics(
-    call: Call,
+    call: CallTo<StatisticsService>,
     request: v1::GetStatisticsRequest,
 ) -> Result<v1::GetStatisticsResponse, DeskError> {
-    let range =
-        call.statistics.parse_statistics_period(request.from.as_ref(), request.to.as_ref())?;
+    let range = call.feature.parse_statistics_period(request.from.as_ref(), request.to.as_ref())?;
     let mut tables = create_tables(&request)?;
     call.desk.store.fill_report_tables(call.site(), range, &mut tables, MAX_REPORT_ROWS).await?;
-    if !call.statistics.load_site_config(call.site()).await?.scorecards.is_empty() {
+    if !call.desk.load_site_config(call.site()).await?.scorecards.is_empty() {
         call.desk.store.add_reviews_to_report(call.site(), range, &mut tables).await?;
     }
     if tables.iter().any(|table| table.row_count() > MAX_REPORT_ROWS) {
@@ -60,7 +59,7 @@ impl StatisticsService {
         &self,
         site: &SiteId,
     ) -> Result<HashMap<QueueId, QueueDayCounts>, DeskError> {
-        let (config, now) = (self.load_site_config(site).await?, self.clock.now());
+        let (config, now) = (self.desk.load_site_config(site).await?, self.clock.now());
         let today = day_bounds(now, config.time_zone_of_today()).unwrap_or((now, now));
         let mut tables = [StatisticsTable::new(vec![Dimension::Queue])];
         self.desk.store.fill_report_tables(site, today, &mut tables, MAX_REPORT_ROWS).await?;

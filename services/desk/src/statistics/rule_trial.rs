@@ -71,7 +71,7 @@ impl StatisticsService {
             None => self.clock.now() - DEFAULT_PERIOD,
         };
         let options = ApplyOptions { prune: request.prune, ..Default::default() };
-        let draft = self.desk.check_draft_site(site, &request.document, options).await?;
+        let draft = self.documents.check_draft_site(site, &request.document, options).await?;
         let draft = draft.map_err(invalid_document_error)?;
         let deadline = Instant::now() + MAX_READING_TIME;
         // A delayed rule fires within the period for conversations that ended before it.

@@ -1,7 +1,8 @@
 //! Turns the figures of reports into loads, for which `core` plans the agents.
 
+use super::StatisticsService;
 use super::report::get_statistics;
-use crate::api::Call;
+use crate::api::CallTo;
 use crate::error::DeskError;
 use frontdesk_core::planning::simulator::ConcurrencySlowdown;
 use frontdesk_core::planning::staffing::{ChatLoad, StaffingGoal, StaffingPlan};
@@ -15,7 +16,7 @@ const WEEK_SECONDS: f64 = 7.0 * 24.0 * HOUR_SECONDS;
 const MIN_CHATS_PER_LEVEL: u32 = 10;
 
 pub(super) async fn plan_staffing(
-    call: Call,
+    call: CallTo<StatisticsService>,
     request: PlanStaffingRequest,
 ) -> Result<v1::PlanStaffingResponse, DeskError> {
     if let Some(row) = plan_expected_load(&request)? {
@@ -24,7 +25,7 @@ pub(super) async fn plan_staffing(
     let (goal, mut factor) = parse_goal(&request)?;
     let PlanStaffingRequest { from, to, time_zone, filters, typical_week, .. } = request;
     if typical_week {
-        let (from, to) = call.statistics.parse_statistics_period(from.as_ref(), to.as_ref())?;
+        let (from, to) = call.feature.parse_statistics_period(from.as_ref(), to.as_ref())?;
         factor /= (to.since(from).to_duration().as_secs_f64() / WEEK_SECONDS).max(1.0);
     }
     let group_by = if typical_week { ["weekday", "hour_of_day"] } else { ["hour", "queue"] };

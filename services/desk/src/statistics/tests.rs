@@ -15,7 +15,16 @@ use uuid::Uuid;
 async fn start_statistics() -> (StatisticsService, TestChats, tempfile::TempDir) {
     let ((desk, folder), sessions) = (start_demo_desk().await, TestChats::new());
     let desk = Arc::new(desk);
-    (StatisticsService::new(desk, sessions.role.clone(), sessions.clock.clone()), sessions, folder)
+    (
+        StatisticsService::new(
+            desk.state.clone(),
+            desk.documents.clone(),
+            sessions.role.clone(),
+            sessions.clock.clone(),
+        ),
+        sessions,
+        folder,
+    )
 }
 
 #[tokio::test]

@@ -1,31 +1,29 @@
-//! Erases a customer on request, and deletes files.
+//! Erases a customer on request.
 
-use super::{MAX_FAILURES, VisitorDataService};
-use crate::api::{Call, Handlers};
+use super::VisitorDataService;
+use crate::api::{CallTo, Handlers};
+use crate::attachments::list_conversation_files;
 use crate::audit;
-use crate::blocks::store::VisitorBlockRemoval;
 use crate::error::DeskError;
-use crate::mail_server::store::KeptOutSelection;
 use frontdesk_core::audit::AuditAuthor;
 use frontdesk_core::conversation::ErasedReason;
 use frontdesk_core::customers::CustomerRecord;
-use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId};
+use frontdesk_core::ids::SiteId;
 use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, AttachmentFilter, Desk as _};
-use frontdesk_store::attachments::measure_file_operation;
-use frontdesk_store::desk::ChangeAttempts;
+use frontdesk_rpc::ApiError;
+use frontdesk_store::desk::{ChangeAttempts, ErasureTarget};
 
-pub(crate) fn add_handlers(handlers: &mut Handlers) {
+pub(crate) fn add_handlers(handlers: &mut Handlers<VisitorDataService>) {
     handlers.add(erase_customer);
 }
 
 async fn erase_customer(
-    call: Call,
+    call: CallTo<VisitorDataService>,
     request: v1::EraseCustomerRequest,
 ) -> Result<v1::EraseCustomerResponse, DeskError> {
     let author = (!request.dry_run).then(|| call.author.clone());
-    call.visitor_data.erase_or_count_customer(call.site(), &request.customer_id, author).await
+    call.feature.erase_or_count_customer(call.site(), &request.customer_id, author).await
 }
 
 impl VisitorDataService {
@@ -43,7 +41,7 @@ impl VisitorDataService {
         for summary in conversations.values() {
             response.conversation_count += u32::from(!summary.erased);
             response.attachment_count +=
-                self.list_conversation_files(site, summary.id).await?.len() as u32;
+                list_conversation_files(&self.desk.store, site, summary.id).await?.len() as u32;
         }
         let Some(author) = author else { return Ok(response) };
         let entry = audit::customer_erasure_audit_entry(site, old.id, author, conversations.len());
@@ -96,8 +94,7 @@ impl VisitorDataService {
         self.remember_erasures(&erasures).await?;
         store.forbid_learning_from(site, &Vec::from_iter(found.all.keys().copied())).await?;
         for &visitor in &record.visitors {
-            self.desk.remove_blocks(site, VisitorBlockRemoval::OfVisitor(visitor)).await?;
-            store.erase_kept_out_mails(site, KeptOutSelection::OfVisitor(visitor)).await?;
+            self.erase_in_features(site, ErasureTarget::Visitor(visitor)).await?;
         }
         let remnants = self.run_erasures(&erasures).await;
         // Another record goes too, if all that it knows comes from these conversations.
@@ -106,61 +103,10 @@ impl VisitorDataService {
             let its_own = self.list_own_conversations(site, &other).await?;
             let is_emptied = its_own.values().all(|s| s.erased || found.all.contains_key(&s.id));
             if is_emptied && other.edits.is_empty() && other.attributes.is_empty() {
-                self.erase_record(site, &other).await?;
+                self.erase_in_features(site, ErasureTarget::Record(&other)).await?;
             }
         }
-        self.erase_record(site, record).await?;
+        self.erase_in_features(site, ErasureTarget::Record(record)).await?;
         Ok(remnants?)
-    }
-
-    /// The visitors include the record's id, and those of the records that were merged into it.
-    pub(super) async fn erase_record(
-        &self,
-        site: &SiteId,
-        record: &CustomerRecord,
-    ) -> Result<(), DeskError> {
-        for visitor in &record.visitors {
-            self.desk.store.erase_room_links(site, visitor.as_uuid()).await?;
-        }
-        Ok(self.desk.store.erase_customer(site, record).await?)
-    }
-
-    pub(super) async fn list_conversation_files(
-        &self,
-        site: &SiteId,
-        conversation: ConversationId,
-    ) -> Result<Vec<AttachmentId>, ApiError> {
-        let filter = AttachmentFilter::InConversation(conversation);
-        let files = self.desk.list_attachment_records(site, filter).await?;
-        Ok(files.into_iter().map(|file| file.id).collect())
-    }
-
-    /// Deletes the contents of files before their records, so that no content is left without a
-    /// record. A file that cannot be deleted does not prevent the deletion of the others.
-    pub(super) async fn delete_files_and_records(
-        &self,
-        site: &SiteId,
-        files: Vec<AttachmentId>,
-    ) -> Result<u32, ApiError> {
-        let (mut deleted, mut failures) = (Vec::new(), 0);
-        for id in files {
-            let deletion =
-                measure_file_operation("delete", id, self.attachment_store.remove_file(site, id));
-            match deletion.await {
-                Ok(()) => deleted.push(id),
-                Err(_) => failures += 1,
-            }
-            if failures == MAX_FAILURES {
-                break;
-            }
-        }
-        let count = deleted.len() as u32;
-        if count > 0 {
-            self.desk.remove_attachment_records(site, deleted).await?;
-        }
-        if failures > 0 {
-            return Err(ApiError::unavailable("the attachment store cannot delete all files"));
-        }
-        Ok(count)
     }
 }

@@ -1,18 +1,18 @@
 //! Finds the stored data of visitors. Erases it when a supervisor requests it, or when the site's
 //! retention time is over. Logs must never contain such data. The audit log may contain only ids.
 
-pub(crate) mod erasure;
+mod erasure;
 mod pending_erasures;
-pub(crate) mod removal;
+mod removal;
 mod retention;
-#[cfg(test)]
-mod room_tests;
 mod selection;
 #[cfg(test)]
 mod tests;
 
+use crate::api::DeskContext;
 use crate::error::DeskError;
-use crate::service::DeskService;
+use crate::feature::Feature;
+use crate::state::DeskState;
 use async_trait::async_trait;
 use frontdesk_core::customers::{CustomerFacts, CustomerRecord};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
@@ -20,47 +20,55 @@ use frontdesk_proto::convert::customer_record_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, Clock, Sessions, VisitorData};
 use frontdesk_store::attachments::AttachmentStore;
+use frontdesk_store::desk::{
+    DataErasure, ErasureTarget, ExportedCustomer, FeatureTables, PersonalData, PersonalDataCatalog,
+};
+use frontdesk_store::schema;
 use std::sync::Arc;
 
-/// Failures after which a list of deletions ends early, because the store may be unavailable.
-const MAX_FAILURES: u32 = 10;
+pub(crate) const FEATURE: Feature<VisitorDataService> = Feature {
+    tables: FeatureTables { schema: Some(schema!("visitor_data")), personal_data: PERSONAL_DATA },
+    handlers: &[erasure::add_handlers, removal::add_handlers],
+    jobs: &[retention::retention_job, pending_erasures::pending_erasures_job],
+};
+
+const PERSONAL_DATA: &[PersonalData] = &[PersonalData::Kept {
+    tables: &["pending_removals"],
+    reason: "a row lets a removal outlast a crash, and goes at its end",
+}];
 
 pub struct VisitorDataService {
-    desk: Arc<DeskService>,
+    desk: Arc<DeskState>,
     sessions: Arc<dyn Sessions>,
-    attachment_store: Arc<dyn AttachmentStore>,
+    files: Arc<dyn AttachmentStore>,
+    catalog: PersonalDataCatalog,
     clock: Arc<dyn Clock>,
 }
 
 impl VisitorDataService {
-    /// `sessions` owns the conversations of the sites in `desk`. `attachment_store` stores the
-    /// contents of attachments.
-    pub fn new(
-        desk: Arc<DeskService>,
-        sessions: Arc<dyn Sessions>,
-        attachment_store: Arc<dyn AttachmentStore>,
-        clock: Arc<dyn Clock>,
-    ) -> Self {
-        Self { desk, sessions, attachment_store, clock }
+    /// Export and erasure cover `tables` and the shared ones.
+    pub(crate) fn new(context: DeskContext, tables: &[FeatureTables]) -> Self {
+        let DeskContext { desk, sessions, files, clock } = context;
+        let catalog = PersonalDataCatalog::new((*desk.store).clone(), tables);
+        Self { desk, sessions, files, catalog, clock }
     }
 
-    /// Erases expired data and continues unfinished erasures. Never returns. The task may be
-    /// aborted at any time.
-    pub async fn run_background_erasures(self: Arc<Self>) {
-        tokio::join!(self.run_retention_checks(), self.resume_erasures_periodically());
-    }
-
-    async fn list_staff_comments(
+    async fn erase_in_features(
         &self,
         site: &SiteId,
-        record: &CustomerRecord,
-        conversations: &[ConversationId],
-    ) -> Result<Vec<v1::StaffComment>, DeskError> {
-        let visitors = record.visitors.iter().map(|id| id.as_uuid());
-        let targets = visitors.chain(conversations.iter().map(|id| id.as_uuid())).collect();
-        let mut comments = self.desk.store.export_review_comments(site, conversations).await?;
-        comments.extend(self.desk.store.export_room_links(site, &targets).await?);
-        Ok(comments)
+        target: ErasureTarget<'_>,
+    ) -> Result<(), ApiError> {
+        let erasure = DataErasure { site, target, files: &*self.files };
+        Ok(self.catalog.erase_personal_data(erasure).await.map_err(DeskError::from)?)
+    }
+
+    async fn export_from_features(
+        &self,
+        customer: ExportedCustomer<'_>,
+    ) -> Result<v1::ExportCustomerPage, DeskError> {
+        let page = self.catalog.export_personal_data(customer).await?;
+        prost::Message::decode(page.as_slice())
+            .map_err(|error| DeskError::Internal(error.to_string()))
     }
 }
 
@@ -74,19 +82,14 @@ impl VisitorData for VisitorDataService {
         let mut record = self.load_complete_customer(site, customer_id).await?;
         record.note.clear();
         let found = self.select_conversations(site, &record).await?;
-        let mut kept_out_mails = Vec::new();
-        for &visitor in &record.visitors {
-            let mails = self.desk.store.list_kept_out_mails_of(site, visitor).await;
-            kept_out_mails.extend(mails.map_err(DeskError::from)?);
-        }
         let readable: Vec<_> =
             found.all.into_keys().filter(|id| !found.unreadable.contains(id)).collect();
+
+        let customer = ExportedCustomer { site, record: &record, conversations: &readable };
         let first_page = v1::ExportCustomerPage {
-            kept_out_mails,
-            staff_comments: self.list_staff_comments(site, &record, &readable).await?,
             customer: Some(customer_record_to_proto(&record)),
             withheld_conversation_ids: found.unreadable.iter().map(ToString::to_string).collect(),
-            ..Default::default()
+            ..self.export_from_features(customer).await?
         };
         Ok((first_page, readable))
     }

@@ -3,18 +3,20 @@
 //!
 //! 1. The conversation accepts `Command::Erase`. Readers now get its events without content.
 //! 2. The journal replaces the stored events, a few at a time.
-//! 3. The conversation's files and its rows in the courier's tables are deleted.
+//! 3. Each feature erases its files and rows of the conversation.
 //! 4. The journal removes the old bytes from its own files, once for a batch of conversations.
 
 use super::VisitorDataService;
-use crate::calls::CallKeeper;
+use crate::api::DeskContext;
 use crate::error::DeskError;
-use crate::mail_server::store::KeptOutSelection;
 use crate::metrics;
 use frontdesk_core::conversation::{Command, ErasedReason};
 use frontdesk_core::principal::Origin;
 use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_rpc::{ApiError, CommandEnvelope};
+use frontdesk_runtime::Job;
+use frontdesk_store::desk::ErasureTarget;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::sleep;
 
@@ -24,22 +26,18 @@ const PAUSE_AFTER_ERASURE: Duration = Duration::from_millis(5);
 /// Time between two searches for erasures that a failure or a crash has left unfinished.
 const RESUME_INTERVAL: Duration = Duration::from_secs(60);
 
+pub(super) fn pending_erasures_job(_: DeskContext, service: Arc<VisitorDataService>) -> Job {
+    let resume = move || service.clone().resume_unfinished_work();
+    Job::every("desk.pending_erasures", RESUME_INTERVAL, resume).starting_after(RESUME_INTERVAL)
+}
+
 impl VisitorDataService {
-    /// Never returns.
-    pub(super) async fn resume_erasures_periodically(&self) {
-        loop {
-            sleep(RESUME_INTERVAL).await;
-            let calls =
-                CallKeeper { desk: &self.desk, sessions: &*self.sessions, now: self.clock.now() };
-            if let Err(error) = calls.sweep_calls().await {
-                tracing::debug!(%error, "failed to end abandoned calls, retrying in a minute");
-            }
-            if let Err(error) = self.resume_pending_removals().await {
-                tracing::debug!(%error, "failed to list pending removals, retrying in a minute");
-            }
-            if let Err(error) = self.resume_pending_erasures().await {
-                tracing::debug!(%error, "failed to list pending erasures, retrying in a minute");
-            }
+    async fn resume_unfinished_work(self: Arc<Self>) {
+        if let Err(error) = self.resume_pending_removals().await {
+            tracing::debug!(%error, "failed to list pending removals, retrying in a minute");
+        }
+        if let Err(error) = self.resume_pending_erasures().await {
+            tracing::debug!(%error, "failed to list pending erasures, retrying in a minute");
         }
     }
 
@@ -119,20 +117,8 @@ impl VisitorDataService {
         // The files come after the command, because nothing can be uploaded from then on. They are
         // also deleted if the events cannot be erased.
         let erased_events = self.erase_remaining_events(erasure).await;
-        let erased_rows = self.desk.store.erase_courier_data(site, conversation).await;
-        let erased_rows = erased_rows.and(self.desk.store.erase_call(site, conversation).await);
-        let erased_rows =
-            erased_rows.and(self.desk.store.erase_sorted_question(site, conversation).await);
-        let erased_rows =
-            erased_rows.and(self.desk.store.erase_review_comments(site, conversation, None).await);
-        let replies = KeptOutSelection::OfConversation(conversation);
-        let erased_rows =
-            erased_rows.and(self.desk.store.erase_kept_out_mails(site, replies).await);
-        let erased_rows =
-            erased_rows.and(self.desk.store.erase_room_links(site, conversation.as_uuid()).await);
-        let erased_rows = erased_rows.map_err(|error| ApiError::from(DeskError::from(error)));
-        let files = self.list_conversation_files(site, conversation).await?;
-        self.delete_files_and_records(site, files).await.and(erased_events).and(erased_rows)
+        let erased_rows = self.erase_in_features(site, ErasureTarget::Conversation(conversation));
+        erased_rows.await.and(erased_events)
     }
 
     async fn erase_remaining_events(&self, erasure: &PendingErasure) -> Result<(), ApiError> {

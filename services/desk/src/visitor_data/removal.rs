@@ -2,9 +2,8 @@
 //! message is stored first, with the ids of its files, which its marker no longer has.
 
 use super::VisitorDataService;
-use crate::api::{Call, Handlers};
+use crate::api::{Call, CallTo, Handlers};
 use crate::error::DeskError;
-use crate::mail_server::store::KeptOutSelection;
 use frontdesk_core::conversation::{Command, ConversationSummary, ErasedReason, EventBody};
 use frontdesk_core::ids::{AttachmentId, ConversationId, Seq, SiteId};
 use frontdesk_core::mail::facts::ORIGINAL;
@@ -13,7 +12,7 @@ use frontdesk_core::site::privacy::PendingErasure;
 use frontdesk_proto::convert::event_from_proto;
 use frontdesk_proto::v1::{self, event::Body};
 use frontdesk_rpc::{ApiError, CommandEnvelope};
-use frontdesk_store::desk::{Row, as_json};
+use frontdesk_store::desk::{ErasureTarget, Row, as_json};
 use frontdesk_store::sql;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -29,7 +28,7 @@ struct PendingRemoval {
     files: Vec<AttachmentId>,
 }
 
-pub(crate) fn add_handlers(handlers: &mut Handlers) {
+pub(crate) fn add_handlers(handlers: &mut Handlers<VisitorDataService>) {
     handlers.add(remove_message);
     handlers.add(remove_conversation);
 }
@@ -39,25 +38,25 @@ async fn find_conversation(call: &Call, id: &str) -> Result<ConversationSummary,
 }
 
 async fn remove_message(
-    call: Call,
+    call: CallTo<VisitorDataService>,
     request: v1::RemoveMessageRequest,
 ) -> Result<v1::RemoveMessageResponse, DeskError> {
     let id = find_conversation(&call, &request.conversation_id).await?.id;
     call.audit(id, json!({ "seq": request.seq })).await?;
     let seq = Seq::new(request.seq);
-    call.visitor_data.remove_message(call.site(), id, seq).await?;
+    call.feature.remove_message(call.site(), id, seq).await?;
     Ok(v1::RemoveMessageResponse {})
 }
 
 async fn remove_conversation(
-    call: Call,
+    call: CallTo<VisitorDataService>,
     request: v1::RemoveConversationRequest,
 ) -> Result<v1::RemoveConversationResponse, DeskError> {
     let summary = find_conversation(&call, &request.conversation_id).await?;
     call.audit(summary.id, json!({})).await?;
     let erasures = [PendingErasure::of_conversation(&summary, ErasedReason::Request)];
-    call.visitor_data.remember_erasures(&erasures).await?;
-    call.visitor_data.run_erasures(&erasures).await?;
+    call.feature.remember_erasures(&erasures).await?;
+    call.feature.run_erasures(&erasures).await?;
     Ok(v1::RemoveConversationResponse {})
 }
 
@@ -158,16 +157,11 @@ impl VisitorDataService {
             self.erase_event(conversation, seq, audience).await?;
         }
         self.erase_later_copies(conversation, removal.seq).await?;
-        let erased = self.desk.store.erase_sorted_question(&removal.site, conversation).await;
-        let (site, seq) = (&removal.site, Some(removal.seq));
-        let erased =
-            erased.and(self.desk.store.erase_review_comments(site, conversation, seq).await);
-        // A bounce or an automatic reply may quote the message.
-        let replies = KeptOutSelection::OfConversation(conversation);
-        let erased = erased.and(self.desk.store.erase_kept_out_mails(&removal.site, replies).await);
-        erased.map_err(DeskError::from)?;
-        let deleted = self.delete_files_and_records(&removal.site, removal.files.clone()).await;
-        self.sessions.finish_erasures(Vec::new()).await.and(deleted).map(drop)
+
+        let message =
+            ErasureTarget::Message { conversation, seq: removal.seq, attachments: &removal.files };
+        let erased = self.erase_in_features(&removal.site, message).await;
+        self.sessions.finish_erasures(Vec::new()).await.and(erased).map(drop)
     }
 }
 

@@ -2,19 +2,20 @@
 //! an erasure is harmless.
 
 use super::VisitorDataService;
-use crate::blocks::store::VisitorBlockRemoval;
+use crate::api::DeskContext;
 use crate::error::DeskError;
-use crate::metrics;
-use crate::rooms::store::select_old_room_messages;
 use frontdesk_core::conversation::ErasedReason;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::site::privacy::{PendingErasure, RetentionPeriods};
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_rpc::{ApiError, AttachmentFilter, ConversationPageStart, Desk as _, SiteConfig};
+use frontdesk_rpc::{ApiError, ConversationPageStart, SiteConfig};
+use frontdesk_runtime::Job;
+use frontdesk_store::desk::ErasureTarget;
+use parking_lot::Mutex;
 use rand::RngExt as _;
 use std::collections::{BTreeSet, HashMap};
+use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::sleep;
 
 /// Time between two checks.
 const CHECK_INTERVAL: Duration = Duration::from_secs(60 * 60);
@@ -25,8 +26,6 @@ const FIRST_CHECK_DELAY_SECS: std::ops::Range<u64> = 300..900;
 const CONVERSATIONS_PER_PAGE: u32 = 200;
 /// The check of a site ends after this many conversations, so that the other sites get their turn.
 const MAX_ERASED_PER_CHECK: usize = 2_000;
-/// Maximum number of attachment lists processed in one check.
-const MAX_FILE_LISTS_PER_CHECK: usize = 10;
 /// An import, a note or a removal adds an event at any time after a conversation's end. The pass
 /// with this delay reads up to the present, and begins again once a day.
 const ANY_DELAY: Millis = Millis::from_mins(200 * 365 * 24 * 60);
@@ -35,47 +34,52 @@ const ANY_DELAY: Millis = Millis::from_mins(200 * 365 * 24 * 60);
 /// event. Conversations whose last event is earlier need no check.
 pub(super) type RetentionProgress = HashMap<(SiteId, Millis), ConversationPageStart>;
 
+/// Passes from one check to the next.
+#[derive(Default)]
+struct RetentionMemory {
+    hour: u8,
+    progress: RetentionProgress,
+}
+
+pub(super) fn retention_job(_: DeskContext, service: Arc<VisitorDataService>) -> Job {
+    let first_delay = Duration::from_secs(rand::rng().random_range(FIRST_CHECK_DELAY_SECS));
+    let memory = Arc::default();
+    let check = move || service.clone().run_retention_check(Arc::clone(&memory));
+    Job::every("desk.retention", CHECK_INTERVAL, check).starting_after(first_delay)
+}
+
 impl VisitorDataService {
-    /// Checks all sites once an hour. Never returns.
-    pub(super) async fn run_retention_checks(&self) {
-        let mut progress = RetentionProgress::new();
-        let first_delay = rand::rng().random_range(FIRST_CHECK_DELAY_SECS);
-        sleep(Duration::from_secs(first_delay)).await;
-        for hour in (0..24).cycle() {
-            progress.retain(|(_, delay), _| hour != 0 || *delay != ANY_DELAY);
-            if let Err(error) = self.erase_expired_data(&mut progress).await {
-                tracing::warn!(
-                    event = "desk.retention_failed",
-                    %error,
-                    "failed to erase expired visitor data, retrying in an hour"
-                );
-            }
-            sleep(CHECK_INTERVAL).await;
+    async fn run_retention_check(self: Arc<Self>, memory: Arc<Mutex<RetentionMemory>>) {
+        // After a panic, the next check begins from the start.
+        let RetentionMemory { hour, mut progress } = std::mem::take(&mut *memory.lock());
+        progress.retain(|(_, delay), _| hour != 0 || *delay != ANY_DELAY);
+
+        if let Err(error) = self.erase_expired_data(&mut progress).await {
+            tracing::warn!(
+                event = "desk.retention_failed",
+                %error,
+                "failed to erase expired visitor data, retrying in an hour"
+            );
         }
+        *memory.lock() = RetentionMemory { hour: (hour + 1) % 24, progress };
     }
 
     /// Checks every site once, also after a failure. Returns the first error.
-    pub(super) async fn erase_expired_data(
+    pub(crate) async fn erase_expired_data(
         &self,
         progress: &mut RetentionProgress,
     ) -> Result<(), ApiError> {
-        let signals = self.desk.store.remove_old_help_signals(self.clock.now()).await;
-        let mut result = signals.map_err(|error| ApiError::from(DeskError::from(error)));
+        let mut result = Ok(());
         for site in self.desk.list_site_configs().await? {
-            let (retention, now) = (site.privacy.retention, self.clock.now());
+            let retention = site.privacy.retention;
+            let now = self.clock.now();
+            let cutoff = retention.conversation_retention_cutoff(now);
+
             let conversations = self.erase_expired_conversations(&site, now, progress).await;
-            let files = self.delete_expired_files(&site.id, retention, now).await;
-            let created_until = retention.conversation_retention_cutoff(now);
-            let expired = VisitorBlockRemoval::Expired { now, created_until };
-            let blocks = self.desk.remove_blocks(&site.id, expired).await.map_err(ApiError::from);
-            let customers = self.erase_idle_customers(&site.id, created_until).await;
-            result = result.and(conversations).and(files).and(blocks);
-            let mails =
-                self.desk.store.erase_old_kept_out_mails(&site.id, now, created_until).await;
-            let old = select_old_room_messages(&site.id, created_until);
-            let rooms = self.desk.store.erase_room_messages(&site.id, old).await;
-            let rows = mails.and(rooms).map_err(DeskError::from);
-            result = result.and(customers.and(rows).map_err(ApiError::from));
+            let rows =
+                self.erase_in_features(&site.id, ErasureTarget::Expired { now, retention }).await;
+            let customers = self.erase_idle_customers(&site.id, cutoff).await;
+            result = result.and(conversations).and(rows).and(customers.map_err(ApiError::from));
         }
         result
     }
@@ -155,30 +159,8 @@ impl VisitorDataService {
             let last_event = own.values().filter(|s| !s.erased).map(|s| s.last_event_at).max();
             match last_event {
                 Some(at) => store.mark_customer_active(site, record.id, at).await?,
-                None => self.erase_record(site, &record).await?,
+                None => self.erase_in_features(site, ErasureTarget::Record(&record)).await?,
             }
-        }
-        Ok(())
-    }
-
-    async fn delete_expired_files(
-        &self,
-        site: &SiteId,
-        retention: RetentionPeriods,
-        now: Timestamp,
-    ) -> Result<(), ApiError> {
-        let Some(cutoff) = retention.attachment_retention_cutoff(now) else { return Ok(()) };
-        for _ in 0..MAX_FILE_LISTS_PER_CHECK {
-            let list = self
-                .desk
-                .list_attachment_records(site, AttachmentFilter::UploadedBefore(cutoff))
-                .await?;
-            if list.is_empty() {
-                break;
-            }
-            let files = list.into_iter().map(|file| file.id).collect();
-            let removed = self.delete_files_and_records(site, files).await?;
-            metrics::count_erased_expired_data("attachments", removed);
         }
         Ok(())
     }

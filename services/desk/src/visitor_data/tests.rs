@@ -2,11 +2,11 @@
 
 use super::VisitorDataService;
 use super::retention::RetentionProgress;
+use crate::DeskService;
 use crate::attachments::store_tests::sample_attachment_record;
 use crate::blocks::store_tests::sample_block;
 use crate::configuration::tests::apply_document;
 use crate::questions::FirstQuestion;
-use crate::service::DeskService;
 use crate::test_chats::TestChats;
 use crate::tests::{demo_site_id, operator_author, read_audit_log, start_demo_desk};
 use async_trait::async_trait;
@@ -47,12 +47,13 @@ impl VisitorDataFixture {
         let sessions = TestChats::new();
         let files = LocalAttachments::open(folder.path().join("files")).unwrap();
         let files = Arc::new(AttachmentsWithLock { files, locked_file: Mutex::default() });
-        let service = VisitorDataService::new(
-            desk.clone(),
-            sessions.role.clone(),
-            files.clone(),
-            sessions.clock.clone(),
-        );
+        let context = crate::api::DeskContext {
+            desk: desk.state.clone(),
+            sessions: sessions.role.clone(),
+            files: files.clone(),
+            clock: sessions.clock.clone(),
+        };
+        let service = VisitorDataService::new(context, crate::DESK_TABLES);
         Self { _folder: folder, desk, sessions, files, service }
     }
 

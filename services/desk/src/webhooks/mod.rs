@@ -1,4 +1,10 @@
 //! A site's webhooks. The role `courier` calls them.
 
-pub(crate) mod api;
-mod recovery;
+mod api;
+pub(crate) mod recovery;
+
+use crate::feature::Feature;
+use frontdesk_store::desk::FeatureTables;
+
+pub(crate) const FEATURE: Feature =
+    Feature { tables: FeatureTables::NONE, handlers: &[api::add_handlers], jobs: &[] };

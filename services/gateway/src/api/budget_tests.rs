@@ -12,7 +12,7 @@ async fn used_budget_refuses_only_its_person_and_its_methods() {
     let text = r#"{"text": "Hello"}"#;
     for (limit, route, body) in [
         ("person_api_write_bytes_per_hour", "POST /v1/conversations", text),
-        ("person_room_changes_per_minute", "POST /v1/rooms/1/messages", text),
+        ("person_broadcasts_per_minute", "POST /v1/rooms/1/messages", text),
         ("person_outbound_calls_per_minute", "GET /v1/customers/1/cards/orders", ""),
     ] {
         let fixture = GatewayFixture::start_with_limit(limit, 1).await;

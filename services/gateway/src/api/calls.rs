@@ -15,9 +15,10 @@ use crate::identity::page_origins::{CallingPage, check_page_origin, page_refused
 use crate::identity::sign_in::ClientDevice;
 use crate::identity::tokens::VerifiedToken;
 use crate::live::open_connections::revoked_sessions::close_revoked_connections_now;
+use crate::live::requests::conversation_editor::ConversationEditor;
 use axum::http::{HeaderMap, Method};
 use derive_more::Deref;
-use frontdesk_core::audit::AuditAuthor;
+use frontdesk_core::audit::{AuditAction, AuditAuthor};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::limits::Resource;
 use frontdesk_core::principal::{Principal, UserRole};
@@ -169,7 +170,7 @@ impl Call {
                 Some(limiter.hold(Resource::ExpensiveQueries, &requester, 1)?)
             }
             Budget::ProfileChanges => spend_one(Resource::ProfileChanges)?,
-            Budget::RoomChanges => spend_one(Resource::RoomChanges)?,
+            Budget::Broadcasts => spend_one(Resource::Broadcasts)?,
             Budget::OutboundCalls => spend_one(Resource::OutboundCalls)?,
         };
         let device = ClientDevice::new(peer, headers);
@@ -194,11 +195,18 @@ impl Call {
         &self.token.principal.site
     }
 
+    pub(super) fn as_editor(&self) -> ConversationEditor<'_> {
+        ConversationEditor { gateway: self, caller: self.caller(), peer: self.peer }
+    }
+
+    pub(super) fn audit_action(&self) -> Result<AuditAction, ApiError> {
+        let action = self.method.audit_action.clone();
+        action.ok_or_else(|| ApiError::Internal("the method has no audit rule".into()))
+    }
+
     /// Writes the entry of the method's audit rule. An action that cannot be recorded is refused.
     pub(super) async fn audit(&self, subject: String, details: Value) -> Result<(), ApiError> {
-        let action = self.method.audit_action.clone();
-        let action =
-            action.ok_or_else(|| ApiError::Internal("the method has no audit rule".into()))?;
+        let action = self.audit_action()?;
         audit::record_action(self, self.site(), self.author.clone(), action, subject, details).await
     }
 

@@ -5,6 +5,8 @@
 mod budget_tests;
 mod calls;
 mod channel_hooks;
+#[cfg(test)]
+mod frame_parity_tests;
 mod handlers;
 mod incoming_mail;
 pub(crate) mod json_requests;

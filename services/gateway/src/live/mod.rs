@@ -42,7 +42,7 @@ pub(crate) struct LiveState {
     pub(crate) connection_table: ConnectionTable,
     registry: ReaderRegistry,
     inbox_watchers: BoardWatchers,
-    /// They do not learn when the rooms change.
+    /// They get no `feature_revisions`.
     bot_inbox_watchers: BoardWatchers,
     supervisor_boards: BoardWatchers,
     pollers: PollerTable,

@@ -32,10 +32,9 @@ impl AuditAction {
     pub const MAIL_TRANSCRIPT: Self = Self::new("mail_transcript");
     pub const JOIN: Self = Self::new("join");
     pub const DISMISS_GUEST: Self = Self::new("dismiss_guest");
-    pub const TAKE_OVER: Self = Self::new("take_over");
-    /// Returned a conversation to its queue.
-    pub const FORCE_RELEASE: Self = Self::new("force_release");
-    pub const SET_PRIORITY: Self = Self::new("set_priority");
+    pub const ASSIGN: Self = Self::new("assign");
+    pub const UNASSIGN: Self = Self::new("unassign");
+    pub const UPDATE_CONVERSATION: Self = Self::new("update_conversation");
     pub const SET_UP_SITE: Self = Self::new("set_up_site");
     pub const ERASE_CUSTOMER: Self = Self::new("erase_customer");
     /// Created an account for a person verified by an OpenID provider.
@@ -58,10 +57,8 @@ impl AuditAction {
     pub const REFUSED_SIGN_IN: Self = Self::new("refused_sign_in");
     pub const RESOLVE: Self = Self::new("resolve");
     pub const ADD_NOTE: Self = Self::new("add_note");
-    pub const SET_TAGS: Self = Self::new("set_tags");
-    pub const SET_FIELDS: Self = Self::new("set_fields");
     pub const SNOOZE: Self = Self::new("snooze");
-    pub const WAKE: Self = Self::new("wake");
+    pub const REOPEN: Self = Self::new("reopen");
     pub const INVITE: Self = Self::new("invite");
     /// Put a configuration into force.
     pub const APPLY_CONFIGURATION: Self = Self::new("apply_configuration");
@@ -208,7 +205,7 @@ mod tests {
 
     #[test]
     fn unknown_actions_are_kept_and_malformed_refused() {
-        assert_eq!("take_over".parse(), Ok(AuditAction::TAKE_OVER));
+        assert_eq!("add_note".parse(), Ok(AuditAction::ADD_NOTE));
         assert_eq!(
             "levitate".parse::<AuditAction>().map(|action| action.to_string()),
             Ok("levitate".into())

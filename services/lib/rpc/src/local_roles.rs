@@ -8,7 +8,7 @@ use crate::remote::{conversation_observer_service, stream_queue_changes};
 use crate::{
     ApiError, Assistant, Channels, ClusterUpdate, ConversationObserver, Courier, CourierCalls,
     Desk, DeskApi, IncomingMail, OutgoingMail, ProcessCalls, Queueing, Routing, Search, Sessions,
-    Statistics, VisitorData, Voter, Webhooks,
+    StaffPushes, Statistics, VisitorData, Voter, Webhooks,
 };
 use bytes::Bytes;
 use frontdesk_core::ids::NodeId;
@@ -79,6 +79,7 @@ impl LocalRoles {
     pub fn add_courier(self, calls: CourierCalls) -> Self {
         self.add_service(role_service!(calls.notices, Courier))
             .add_service(role_service!(calls.webhooks, Webhooks))
+            .add_service(role_service!(calls.pushes, StaffPushes))
             .add_service(role_service!(calls.search, Search))
             .add_service(role_service!(calls.outgoing_mail, OutgoingMail))
             .add_service(role_service!(calls.incoming_mail, IncomingMail))

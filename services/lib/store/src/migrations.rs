@@ -35,18 +35,18 @@ pub struct Migration {
     pub oldest_format: DataFormat,
 }
 
-/// The `Schema` in a folder beside the calling file: `schema.sql`, and then each later migration
+/// The `Schema` in the folder of the calling file: `schema.sql`, and then each later migration
 /// with its oldest format, as in `schema!("blocks", "2-add-note.sql" => DataFormat::FIRST)`.
 #[macro_export]
 macro_rules! schema {
-    ($folder:literal $(, $file:literal => $oldest_format:expr)* $(,)?) => {
+    ($name:literal $(, $file:literal => $oldest_format:expr)* $(,)?) => {
         $crate::desk::Schema::new(
-            concat!(env!("CARGO_PKG_NAME"), "/", $folder),
-            include_str!(concat!($folder, "/schema.sql")),
+            concat!(env!("CARGO_PKG_NAME"), "/", $name),
+            include_str!("schema.sql"),
         )
         .with_migrations(const {
             &[$($crate::desk::Migration {
-                sql: include_str!(concat!($folder, "/", $file)),
+                sql: include_str!($file),
                 oldest_format: $oldest_format,
             }),*]
         })

@@ -45,7 +45,7 @@ pub(super) async fn create_demo_site(
 ) -> Result<(DemoSite, Vec<DemoAccount>), LocalClusterError> {
     let settings = DeskSettings { password_cost: spec.password_cost, ..DeskSettings::default() };
     let desk = DeskService::new(store, &settings).await?;
-    let site = desk.ensure_example_site(spec.site, spec.origins).await?;
+    let site = desk.setup.ensure_example_site(spec.site, spec.origins).await?;
     let (id, key) = (site.site.id.to_string(), site.site.widget_key.clone());
     let DemoSiteSpec { reset_passwords, extra_agents, .. } = spec;
     let accounts =

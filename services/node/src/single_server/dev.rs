@@ -23,10 +23,10 @@ pub(crate) async fn run_dev(
     settings.gateway.loopback_origins = true;
     let server = SingleServer::start("dev", &settings).await?;
     let (desk, data) = (&server.roles.desk, server.storage.folder.path());
-    if desk.is_set_up().await? {
+    if desk.setup.is_set_up().await? {
         return Err(SingleServerError::FolderOfOtherCommand(data.into(), "serve"));
     }
-    let site = desk.ensure_dev_site().await?;
+    let site = desk.setup.ensure_dev_site().await?;
     let is_first_start = site.accounts.iter().all(|account| account.password.is_some());
     let is_new_sample = is_first_start && !args.empty;
     if is_new_sample {

@@ -29,8 +29,7 @@ use frontdesk_core::ids::{InvalidId, NodeId};
 use frontdesk_core::presence::{NodeRole, build_node_id};
 use frontdesk_courier::{CourierDeps, CourierStartError, RunningCourier, start_courier};
 use frontdesk_desk::{
-    AttachmentSweep, DeskApiDeps, DeskApiService, DeskError, DeskService, StatisticsService,
-    VisitorDataService,
+    DeskDeps, DeskError, DeskService, RunningDesk, VisitorDataService, start_desk,
 };
 use frontdesk_gateway::{
     Gateway, GatewayDeps, GatewayStartError, ReadinessCheck, TokenAlgorithm, TokenKey,
@@ -39,7 +38,6 @@ use frontdesk_presence::{LocalRouter, PresenceService, PresenceSettings, Presenc
 use frontdesk_queueing::QueueingService;
 use frontdesk_rpc::{ApiError, ConversationObserver, Routing, ShardOwnership, SteadyClock};
 use frontdesk_runtime::Supervisor;
-use frontdesk_runtime::tasks;
 use frontdesk_sessions::{SessionsDeps, SessionsService, SessionsStartError};
 use frontdesk_store::attachments::{AttachmentStore, LocalAttachments};
 use frontdesk_store::desk::DeskDatabase;
@@ -51,7 +49,6 @@ use observer_relay::ObserverRelay;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::sync::Arc;
-use tokio::task::JoinHandle;
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum SingleServerError {
@@ -108,10 +105,8 @@ struct RunningRoles {
     desk: Arc<DeskService>,
     sessions: Arc<SessionsService>,
     relay: Arc<ObserverRelay>,
-    statistics: Arc<StatisticsService>,
-    visitor_data: Arc<VisitorDataService>,
-    retention: JoinHandle<()>,
-    file_sweep: JoinHandle<()>,
+    running_desk: RunningDesk,
+    desk_jobs: Supervisor,
     backups: Supervisor,
     queueing: Arc<QueueingService>,
     queueing_tasks: Supervisor,
@@ -212,8 +207,7 @@ async fn stop_roles_and_storage(
 ) {
     gateway.stop().await;
     // Unfinished work is safe to repeat.
-    roles.retention.abort();
-    roles.file_sweep.abort();
+    roles.desk_jobs.stop().await;
     roles.backups.stop().await;
     roles.courier.stop().await;
     roles.relay.expect_observers_to_stop();
@@ -284,15 +278,15 @@ async fn start_roles(
     };
     let sessions = Arc::new(SessionsService::start(settings.sessions.clone(), &owned, deps).await?);
     sessions.follow_site_rules(desk.clone());
-    let clock = storage.clock.clone();
-    let statistics = StatisticsService::new(desk.clone(), sessions.clone(), clock.clone());
-    let files = storage.files.clone();
-    let visitor_data = VisitorDataService::new(desk.clone(), sessions.clone(), files, clock);
-    let (statistics, visitor_data) = (Arc::new(statistics), Arc::new(visitor_data));
-    // Aborted in `stop_roles_and_storage`.
-    let retention = tasks::spawn("desk.retention", visitor_data.clone().run_background_erasures());
-    let sweep = AttachmentSweep::new(desk.clone(), storage.files.clone(), storage.clock.clone());
-    let file_sweep = tasks::spawn("desk.file_sweep", sweep.run_sweeps());
+    let deps = DeskDeps {
+        service: desk.clone(),
+        sessions: sessions.clone(),
+        files: storage.files.clone(),
+        clock: storage.clock.clone(),
+        courier_tables: frontdesk_courier::COURIER_TABLES,
+    };
+    let desk_jobs = Supervisor::new();
+    let running_desk = start_desk(deps, &desk_jobs);
     let (queueing, queueing_tasks) = frontdesk_queueing::start_queueing(
         frontdesk_queueing::QueueingDeps {
             sessions: sessions.clone(),
@@ -326,7 +320,7 @@ async fn start_roles(
         &desk,
         presence.clone(),
         &assistant,
-        &visitor_data,
+        &running_desk.visitor_data,
     )?;
     let schedule = BackupSchedule {
         target: backup_target,
@@ -343,10 +337,8 @@ async fn start_roles(
         desk,
         sessions,
         relay,
-        statistics,
-        visitor_data,
-        retention,
-        file_sweep,
+        running_desk,
+        desk_jobs,
         backups,
         queueing,
         queueing_tasks,
@@ -393,16 +385,9 @@ fn build_gateway_deps(
         queueing: roles.queueing.clone(),
         routing: roles.routing.clone(),
         desk: roles.desk.clone(),
-        desk_api: Arc::new(DeskApiService::new(DeskApiDeps {
-            desk: roles.desk.clone(),
-            statistics: roles.statistics.clone(),
-            visitor_data: roles.visitor_data.clone(),
-            sessions: roles.sessions.clone(),
-            courier: roles.courier.calls(),
-            assistant: roles.assistant.clone(),
-        })),
-        statistics: roles.statistics.clone(),
-        visitor_data: roles.visitor_data.clone(),
+        desk_api: roles.running_desk.public_api(roles.courier.calls(), roles.assistant.clone()),
+        statistics: roles.running_desk.statistics.clone(),
+        visitor_data: roles.running_desk.visitor_data.clone(),
         courier: roles.courier.calls(),
         bus: storage.bus.clone(),
         blobs: Arc::new(GatewayAttachments(storage.files.clone())),

@@ -88,10 +88,10 @@ pub(crate) async fn run_serve(
     refuse_root_in_foreign_folder(&settings.data)?;
     let server = SingleServer::start("serve", &settings).await?;
     let (desk, data) = (&server.roles.desk, server.storage.folder.path());
-    if !desk.is_set_up().await? && !desk.list_site_configs().await?.is_empty() {
+    if !desk.setup.is_set_up().await? && !desk.list_site_configs().await?.is_empty() {
         return Err(SingleServerError::FolderOfOtherCommand(data.into(), "dev"));
     }
-    desk.set_up_from_settings(current_operator()).await?;
+    desk.setup.set_up_from_settings(current_operator()).await?;
     // The link is absent at the first start, and wrong if the settings have changed.
     let _ = std::fs::remove_file(data.join(CERTIFICATE_LINK));
     let mut acme = None;
@@ -101,7 +101,8 @@ pub(crate) async fn run_serve(
     }
     let listeners = server.listen(&settings, args.health_listen).await?;
     let url = settings.courier.public_url.trim_end_matches('/');
-    let token = if desk.is_set_up().await? { None } else { settings.desk.setup.token.as_ref() };
+    let token =
+        if desk.setup.is_set_up().await? { None } else { settings.desk.setup.token.as_ref() };
     let announcement = ServeAnnouncement {
         event: "ready",
         setup: token.map(|token| format!("{url}/#setup={token}")),

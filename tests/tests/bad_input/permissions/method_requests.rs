@@ -103,7 +103,7 @@ pub(super) fn request_about(method: &ApiMethod, subjects: &[(FieldDescriptor, Va
     let new_password = "another long password";
     let mut request = match method.descriptor.name() {
         "ApplyConfiguration" => json!({ "document": "title: Changed" }),
-        "BatchUpdateConversations" => json!({ "resolve": {} }),
+        "BatchUpdateConversations" => json!({ "update": { "addTags": ["billing"] } }),
         "BlockVisitor" => json!({ "reason": "rude", "duration": "60s" }),
         "ChangeOwnPassword" => {
             json!({ "oldPassword": STAFF_PASSWORD, "newPassword": new_password })

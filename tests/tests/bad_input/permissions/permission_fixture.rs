@@ -204,7 +204,7 @@ async fn create_sites_with_accounts(data: &Path) -> [(String, String); 2] {
     for name in ["first", "second"] {
         let id: SiteId = name.parse().expect("invalid name");
         let created_site =
-            desk.ensure_example_site(&id, &[]).await.expect("cannot create the site");
+            desk.setup.ensure_example_site(&id, &[]).await.expect("cannot create the site");
         site_keys.push((name.to_owned(), created_site.site.widget_key.clone()));
         let mut site = store
             .find_site(&id)
@@ -223,7 +223,8 @@ async fn create_sites_with_accounts(data: &Path) -> [(String, String); 2] {
             ("admin@x.example", UserRole::Administrator, "sales"),
             ("auditor@x.example", UserRole::Administrator, "sales"),
         ] {
-            let account = desk.create_agent(new_agent_account(&id, email, role, queue)).await;
+            let account =
+                desk.accounts.create_agent(new_agent_account(&id, email, role, queue)).await;
             let account = account.expect("cannot create the account");
             // Without an identity, `UnlinkProvider` would have no effect.
             let identity =

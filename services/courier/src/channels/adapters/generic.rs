@@ -7,7 +7,7 @@ use crate::channels::{
     PlatformAnswer, PlatformError, PlatformRequest, PlatformResult, ReceiptState, ReceiptTarget,
     TextLimit, is_same_secret, json_text, unsupported_text,
 };
-use crate::webhooks::sign_request;
+use crate::signed_requests::sign_request;
 use async_trait::async_trait;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;

@@ -3,7 +3,7 @@
 mod fixture;
 
 use super::{BatchOutcome, NextCall, Pace, SubscriberStart};
-use crate::follow::records::{RaisedHead, SkipExtent};
+use crate::cursors::records::{RaisedHead, SkipExtent};
 use fixture::{Fixture, MAX_CONCURRENCY, RARE_CHECK_SECS, Recorder, send_notice};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{Command, ErasedReason};

@@ -2,11 +2,12 @@
 
 use super::automatic_mail::MailAuthor;
 use super::parsed_mail::ParsedMail;
-use super::quoted_text::clean_mail_line;
 use super::receiver::{CALL_DEADLINE, MailReceiver};
-use crate::mail::outgoing::{MailKey, read_events_before};
+use crate::event_pages::read_events_before;
+use crate::mail::outgoing::MailKey;
 use crate::mail::record_activity;
 use crate::mail::status::{MailKind, MailProblem, MailState, MailStatus, finished_mail};
+use crate::quoted_text::clean_mail_line;
 use frontdesk_core::conversation::{ConversationSummary, MAX_EMAIL_BYTES};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::messages::mask_card_numbers;

@@ -20,10 +20,9 @@ mod parsed_mail;
 #[cfg(test)]
 mod parsing_tests;
 mod postponed_mails;
-pub(crate) mod quoted_text;
 mod receiver;
 mod sender_check;
-mod store;
+pub(crate) mod store;
 #[cfg(test)]
 mod store_tests;
 mod thread_search;
@@ -32,8 +31,8 @@ mod threads;
 pub use parsed_mail::fuzz_incoming_mail;
 
 use crate::channels::files::FileNeed;
-use crate::context::store_error_to_api_error;
 use crate::follow::Subject;
+use crate::store::store_error_to_api_error;
 use crate::{CourierContext, CourierSettings, CourierStartError};
 use async_trait::async_trait;
 use frontdesk_core::ids::SiteId;

@@ -2,7 +2,7 @@
 //! our mail, because their reader could write as the customer.
 
 use super::mime_parts::{LeafParts, MimePart};
-use super::quoted_text::replace_link_secrets;
+use crate::quoted_text::replace_link_secrets;
 use lettre::message::Body;
 use lettre::message::header::ContentTransferEncoding;
 

@@ -5,9 +5,9 @@ use super::automatic_mail::{MailAuthor, classify_mail_author, find_permanent_fai
 use super::mail_headers::MailHeaders;
 use super::mime_parts::{LeafParts, MAX_READ_TEXT_BYTES, MimePart};
 use super::original_mail::{blank_signed_names, source_without_secrets};
-use super::quoted_text::{clean_mail_line, clean_mail_text, split_quoted_history};
 use crate::channels::files::NewFile;
 use crate::mail::{is_reply_marker_line, is_usable_message_id};
+use crate::quoted_text::{clean_mail_line, clean_mail_text, split_quoted_history};
 use bytes::Bytes;
 use frontdesk_core::conversation::{MAX_ATTACHMENTS, MAX_NAME_CHARS};
 use frontdesk_core::mail::MailAddress;

@@ -7,9 +7,17 @@ use crate::store::CourierStore;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId};
 use frontdesk_core::mail::incoming::{MAIL_MEMORY, MailboxCursor};
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::desk::{Row, StoreResult};
+use frontdesk_store::desk::{FeatureTables, PersonalData, Row, StoreResult};
 use frontdesk_store::sql;
 use std::ops::RangeInclusive;
+
+pub(crate) const TABLES: FeatureTables = FeatureTables {
+    schema: Some(frontdesk_store::schema!("mail/incoming")),
+    personal_data: &[PersonalData::Kept {
+        tables: &["incoming_mails"],
+        reason: "the hashes keep an email that is read again from bringing erased words back",
+    }],
+};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct IncomingMailRecord {

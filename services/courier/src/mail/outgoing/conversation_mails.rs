@@ -1,14 +1,15 @@
 //! Writes the mails of a conversation: unread answers, transcripts and templates of rules. It reads
 //! only messages, which the visitor may see, and never notes.
 
+use super::CALL_DEADLINE;
 use super::layout::{MailLink, ShownMessage};
 use super::mail_key::{MailRecipient, MailReference};
 use super::mailer::{MailDraft, MailFailure, Mailer, sender_address};
 use super::mime::{MailAuthor, reply_subject};
 use super::plan::{PlannedContent, PlannedMail, is_reply_to_mail};
 use super::texts::{MailTexts, fill_in_site, texts_for_language};
-use super::{CALL_DEADLINE, read_events_before};
 use crate::channels::files::read_file;
+use crate::event_pages::read_events_before;
 use crate::mail::MAIL_CHANNEL;
 use crate::mail::status::{MailKind, MailProblem};
 use frontdesk_core::conversation::{

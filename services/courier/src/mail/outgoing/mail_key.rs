@@ -1,9 +1,8 @@
 //! Makes and verifies the secrets in mails: Message-IDs, reply addresses and links to unsubscribe.
 //! All are in lower case, because mail servers may change the case of an address.
 
-use crate::context::store_error_to_api_error;
 use crate::mail::status::MailKind;
-use crate::store::CourierStore;
+use crate::store::{CourierStore, store_error_to_api_error};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::mail::{MailAddress, MailAddressHash};
 use frontdesk_rpc::ApiError;

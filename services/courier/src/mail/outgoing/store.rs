@@ -4,8 +4,16 @@
 use crate::store::CourierStore;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::mail::MailAddressHash;
-use frontdesk_store::desk::{Row, StoreResult};
+use frontdesk_store::desk::{FeatureTables, PersonalData, Row, StoreResult};
 use frontdesk_store::sql;
+
+pub(crate) const TABLES: FeatureTables = FeatureTables {
+    schema: Some(frontdesk_store::schema!("mail/outgoing")),
+    personal_data: &[PersonalData::Kept {
+        tables: &["mail_suppressions"],
+        reason: "an address that has unsubscribed must get no email after an erasure either",
+    }],
+};
 
 impl CourierStore {
     /// The secret of this database for hashes of addresses. Stores `new_key` if there is none.

@@ -1,10 +1,11 @@
 //! Follows conversations and sends their mails. Nothing waits outside the journal: the cursor stays
 //! before the first event whose mail is not finished, and each result is recorded as an event.
 
+use super::CALL_DEADLINE;
 use super::conversation_mails::ConversationMails;
 use super::mailer::{MailFailure, MailTransport, Mailer, count_mail};
 use super::plan::{MAIL_PATIENCE, PlannedMail, mail_retry_delay, plan_mails};
-use super::{CALL_DEADLINE, read_events_before};
+use crate::event_pages::read_events_before;
 use crate::follow::{
     BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
 };

@@ -53,7 +53,7 @@ agents:
 #[tokio::test]
 async fn export_has_no_defaults_and_changes_nothing() {
     let (desk, _temp) = start_demo_desk().await;
-    let export = async || desk.export_site_document(&demo_site_id(), 0).await.unwrap();
+    let export = async || desk.documents.export_site_document(&demo_site_id(), 0).await.unwrap();
     assert_eq!(apply_document(&desk, TIDY_DOCUMENT, false).await.problems, []);
     assert_eq!(export().await.yaml, TIDY_DOCUMENT);
 

@@ -6,7 +6,6 @@ use crate::DeskService;
 use crate::configuration::outcome::{ApplyOptions, ApplySiteConfigResult};
 use crate::tests::{demo_site_id, start_demo_desk};
 use frontdesk_proto::v1;
-use frontdesk_rpc::Desk;
 
 async fn apply_without_prune(
     desk: &DeskService,
@@ -14,11 +13,13 @@ async fn apply_without_prune(
     expected_version: Option<u32>,
 ) -> Result<ApplySiteConfigResult, DeskError> {
     let options = ApplyOptions { expected_version, ..Default::default() };
-    desk.apply_site_config(&demo_site_id(), text, options, Some(supervisor_author())).await
+    desk.documents
+        .apply_site_config(&demo_site_id(), text, options, Some(supervisor_author()))
+        .await
 }
 
 async fn export(desk: &DeskService, known_version: u32) -> v1::Configuration {
-    desk.export_site_document(&demo_site_id(), known_version).await.unwrap()
+    desk.documents.export_site_document(&demo_site_id(), known_version).await.unwrap()
 }
 
 #[tokio::test]
@@ -64,7 +65,7 @@ async fn account_change_without_a_document_is_a_version() {
     let first = export(&desk, 0).await;
     alex.profile.name = "Alexa".into();
     desk.store.change_account(alex.clone()).await.unwrap();
-    desk.record_config_version(&demo_site_id(), (&alex).into()).await;
+    desk.documents.record_config_version(&demo_site_id(), (&alex).into()).await;
     let change = export(&desk, first.version).await.change.unwrap();
     assert_eq!(change.author_name, "Alexa");
     assert_eq!(change.changes, ["~ agent agent@demo.example: name Alex -> Alexa"]);
@@ -86,10 +87,10 @@ async fn earlier_version_is_restored() {
         ["~ queues: order general, sales -> sales, general"]
     );
     apply_without_prune(&desk, "widget: { theme: dark }\norigins: ['*']", None).await.unwrap();
-    let first = desk.export_config_version(&demo_site_id(), 1).await.unwrap();
+    let first = desk.documents.export_config_version(&demo_site_id(), 1).await.unwrap();
     assert_eq!(apply_document(&desk, &first.yaml, false).await.version, 4);
     assert_eq!(export(&desk, 0).await.json, first.json);
-    let history = desk.list_config_history(&demo_site_id(), 5, 1).await.unwrap();
+    let history = desk.documents.list_config_history(&demo_site_id(), 5, 1).await.unwrap();
     assert_eq!(
         history[0].changes,
         [

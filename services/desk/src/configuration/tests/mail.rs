@@ -37,12 +37,12 @@ fn mail_section_round_trips_and_has_change_lines() {
 async fn address_of_another_site_is_refused_until_it_is_released() {
     let (desk, _temp) = start_demo_desk().await;
     let (owner, other) = (demo_site_id(), "other".parse::<SiteId>().unwrap());
-    desk.ensure_example_site(&other, &[]).await.unwrap();
+    desk.setup.ensure_example_site(&other, &[]).await.unwrap();
     let apply_mail = async |site: &SiteId, mail: &str| {
         let text = format!("queues: [{{ name: general }}]\nmail: {mail}");
         let options = ApplyOptions { prune: true, ..Default::default() };
         let author = Some(operator_author());
-        desk.apply_site_config(site, &text, options, author).await.unwrap().problems
+        desk.documents.apply_site_config(site, &text, options, author).await.unwrap().problems
     };
     let owned = "{ sender_address: out@a.example, addresses: [{ address: in@a.example }] }";
     for _ in 0..2 {

@@ -21,7 +21,7 @@ use frontdesk_core::matching::SelectionPolicy;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::rules::{PriorityChange, RuleAction};
 use frontdesk_core::time::Millis;
-use frontdesk_rpc::{Desk, SiteConfig};
+use frontdesk_rpc::SiteConfig;
 
 const VALID_DOCUMENT: &str = "
 title: Möbel
@@ -98,7 +98,7 @@ pub(crate) async fn apply_document(
 ) -> ApplySiteConfigResult {
     let options = ApplyOptions { prune: true, ..Default::default() };
     let author = (!dry_run).then(supervisor_author);
-    desk.apply_site_config(&demo_site_id(), text, options, author).await.unwrap()
+    desk.documents.apply_site_config(&demo_site_id(), text, options, author).await.unwrap()
 }
 
 #[tokio::test]
@@ -387,7 +387,7 @@ async fn bots_are_identified_by_email() {
 #[tokio::test]
 async fn document_is_previewed_without_store() {
     let (desk, _temp) = start_demo_desk().await;
-    let alex = desk.ensure_dev_site().await.unwrap().accounts.remove(0).account;
+    let alex = desk.setup.ensure_dev_site().await.unwrap().accounts.remove(0).account;
     let preview =
         crate::preview_config(VALID_DOCUMENT, &demo_site_id(), std::slice::from_ref(&alex))
             .unwrap();

@@ -70,7 +70,8 @@ async fn paths_of_problems_do_not_count_kept_items() {
     let (desk, _temp) = start_demo_desk().await;
     let (site, text) = (demo_site_id(), "queues: [{ name: new, hours: night }]");
     let options = ApplyOptions::default();
-    let applied = desk.apply_site_config(&site, text, options, Some(supervisor_author())).await;
+    let applied =
+        desk.documents.apply_site_config(&site, text, options, Some(supervisor_author())).await;
     let problems = applied.unwrap().problems;
     assert_eq!(places(&problems), [(1, "queues[0].hours")]);
     assert_eq!(problems[0].reason, "queue new: there is no calendar night");

@@ -22,7 +22,7 @@ async fn ticket_settings_are_exported_and_their_changes_described() {
         assert!(applied.change_lines.iter().any(|l| l == line), "{:?}", applied.change_lines);
     }
 
-    let exported = desk.export_site_document(&demo_site_id(), 0).await.unwrap();
+    let exported = desk.documents.export_site_document(&demo_site_id(), 0).await.unwrap();
     for text in [exported.yaml, exported.json] {
         let again = apply_document(&desk, &text, false).await;
         assert_eq!((again.problems, again.change_lines), (vec![], vec![]), "{text}");

@@ -5,13 +5,14 @@ mod store;
 #[cfg(test)]
 mod tests;
 
-use crate::accounts::store::revoke_tokens_statement;
-use crate::api::{Call, Handlers};
-use crate::audit::{SignInMethod, account_as_author, account_change_audit_entry};
+use crate::account_store::revoke_tokens_statement;
+use crate::api::{CallTo, Handlers};
+use crate::audit::{
+    SignInMethod, SignInRefusalReason, account_as_author, account_change_audit_entry,
+};
 use crate::error::DeskError;
 use crate::metrics::{self, SignInOutcome};
-use crate::service::DeskService;
-use crate::sign_in::refusals::SignInRefusalReason;
+use crate::sign_in::SignIns;
 use crate::sign_in::with_password::RETRY_AFTER_OVERLOAD;
 use frontdesk_core::audit::{AuditAction, AuditAuthor};
 use frontdesk_core::identity::second_factor::CodeAttempt;
@@ -34,34 +35,35 @@ const RECOVERY_CODE_BYTES: usize = 10;
 /// On success, the recovery codes if the call has set up the second factor.
 type SecondFactorVerdict = Result<Vec<String>, SecondFactorRefusal>;
 
-pub(crate) fn add_handlers(handlers: &mut Handlers) {
+pub(crate) fn add_handlers(handlers: &mut Handlers<SignIns>) {
     handlers.add(get_own_second_factor);
     handlers.add(reset_second_factor_of_colleague);
 }
 
 async fn get_own_second_factor(
-    call: Call,
+    call: CallTo<SignIns>,
     _: v1::GetOwnSecondFactorRequest,
 ) -> Result<v1::SecondFactor, DeskError> {
-    let account = call.desk.load_own_account(call.site(), &call.author).await?;
+    let account = call.feature.accounts.load_own_account(call.site(), &call.author).await?;
     let factor = call.desk.store.load_second_factor(&account).await?;
     let unused_recovery_codes = factor.state.recovery_hashes.len() as u32;
     Ok(v1::SecondFactor { enabled: factor.enabled, unused_recovery_codes })
 }
 
 async fn reset_second_factor_of_colleague(
-    call: Call,
+    call: CallTo<SignIns>,
     request: v1::ResetSecondFactorRequest,
 ) -> Result<v1::SecondFactor, DeskError> {
-    let account = call.desk.find_account_by_id_or_email(call.site(), &request.account).await?;
+    let account =
+        call.feature.accounts.find_account_by_id_or_email(call.site(), &request.account).await?;
     if account.id == call.author.id {
         return Err(DeskError::Invalid("remove your own second factor in your profile".into()));
     }
-    call.desk.reset_second_factor(call.site(), &account.email, call.author.clone()).await?;
+    call.feature.reset_second_factor(call.site(), &account.email, call.author.clone()).await?;
     Ok(v1::SecondFactor::default())
 }
 
-impl DeskService {
+impl SignIns {
     /// Removes an account's second factor and ends its tokens. Writes to the audit log first.
     pub async fn reset_second_factor(
         &self,
@@ -69,7 +71,7 @@ impl DeskService {
         email: &str,
         author: AuditAuthor,
     ) -> Result<(), DeskError> {
-        let account = self.find_account_by_id_or_email(site, email).await?;
+        let account = self.accounts.find_account_by_id_or_email(site, email).await?;
         self.audit_second_factor(&account, AuditAction::RESET_SECOND_FACTOR, author).await?;
         let delete = delete_second_factor_statement(&account);
         self.store.transaction(vec![revoke_tokens_statement(site, account.id), delete]).await?;

@@ -1,6 +1,6 @@
 //! The table of second factors.
 
-use crate::accounts::store::{SELECT_ACCOUNTS, read_account};
+use crate::account_store::{SELECT_ACCOUNTS, read_account};
 use crate::store::DeskStore;
 use frontdesk_core::identity::second_factor::SecondFactorState;
 use frontdesk_core::site::AgentAccount;

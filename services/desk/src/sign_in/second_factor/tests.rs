@@ -49,10 +49,11 @@ async fn sign_in(desk: &DeskService, code: impl ToString, second: u64) -> Second
 /// The site requires a second factor, and Kim sets it up in second 60.
 async fn set_up(store: &TestStore) -> (DeskService, Totp, Vec<String>) {
     let desk = start_desk(store, "key").await;
-    desk.ensure_dev_site().await.unwrap();
-    desk.create_agent(sample_new_agent(EMAIL)).await.unwrap();
+    desk.setup.ensure_dev_site().await.unwrap();
+    desk.accounts.create_agent(sample_new_agent(EMAIL)).await.unwrap();
     let (site, author) = (demo_site_id(), Some(operator_author()));
-    desk.apply_site_config(&site, "require_second_factor: true", Default::default(), author)
+    desk.documents
+        .apply_site_config(&site, "require_second_factor: true", Default::default(), author)
         .await
         .unwrap();
     let (first, second) = (sign_in(&desk, "123456", 60).await, sign_in(&desk, "", 60).await);
@@ -122,11 +123,14 @@ async fn password_link_needs_the_second_factor(store: &mut TestStore) {
 
 async fn unreadable_secret_fails_closed_until_reset(store: &mut TestStore) {
     let (desk, app, codes) = set_up(store).await;
-    assert_eq!(desk.reset_unreadable_second_factors(operator_author()).await, Ok(vec![]));
+    assert_eq!(desk.sign_ins.reset_unreadable_second_factors(operator_author()).await, Ok(vec![]));
     let desk = start_desk(store, "another key").await;
     assert_eq!(sign_in(&desk, "", 90).await, Err(Missing));
     assert_eq!(sign_in(&desk, app.generate(90), 90).await, Err(Unreadable));
     assert_eq!(sign_in(&desk, &codes[0], 90).await, Ok(vec![]));
-    assert_eq!(desk.reset_unreadable_second_factors(operator_author()).await.unwrap().len(), 1);
+    assert_eq!(
+        desk.sign_ins.reset_unreadable_second_factors(operator_author()).await.unwrap().len(),
+        1
+    );
     assert!(matches!(sign_in(&desk, &codes[1], 90).await, Err(Setup { .. })));
 }

@@ -4,13 +4,14 @@
 //! provider. From then on, only the identity decides. Another identity of the same provider must
 //! not get access, even with the same address. An existing password stays valid.
 
+use crate::account_store::change_accounts_statement;
 use crate::accounts::NewAgent;
-use crate::accounts::store::change_accounts_statement;
-use crate::audit::{SignInMethod, origin_of_provider_sign_in, provider_change_audit_entry};
+use crate::audit::{
+    SignInMethod, SignInRefusalReason, origin_of_provider_sign_in, provider_change_audit_entry,
+};
 use crate::error::DeskError;
 use crate::metrics::{self, SignInOutcome};
-use crate::service::DeskService;
-use crate::sign_in::refusals::SignInRefusalReason;
+use crate::sign_in::SignIns;
 use crate::validate;
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::identity::oidc_identity::{
@@ -28,7 +29,7 @@ const NEW_ACCOUNT_CAPACITY: u32 = 4;
 /// others allow for concurrent sign-ins.
 const MAX_ACCOUNT_LOOKUPS: u32 = 4;
 
-impl DeskService {
+impl SignIns {
     /// See `Desk::sign_in_with_provider`.
     pub(crate) async fn resolve_account_and_sign_in(
         &self,
@@ -159,7 +160,7 @@ impl DeskService {
         let entry =
             provider_change_audit_entry(sign_in, AuditAction::CREATE_ACCOUNT, email, details);
         self.write_audit_entry(entry).await?;
-        let creation = self.create_agent(NewAgent {
+        let creation = self.accounts.create_agent(NewAgent {
             site: sign_in.site.clone(),
             email: email.to_owned(),
             role,
@@ -173,7 +174,9 @@ impl DeskService {
         });
         match creation.await {
             Ok(created) => {
-                self.record_config_version(&sign_in.site, (&created.account).into()).await;
+                self.documents
+                    .record_config_version(&sign_in.site, (&created.account).into())
+                    .await;
                 Ok(())
             }
             // A concurrent sign-in has created the account.
@@ -219,7 +222,7 @@ impl DeskService {
         let change = change_accounts_statement(&sign_in.site, std::slice::from_ref(&account));
         self.store.put_site_together_with(&site.value, site.version, vec![change]).await?;
         self.clear_caches();
-        self.record_config_version(&sign_in.site, (&account).into()).await;
+        self.documents.record_config_version(&sign_in.site, (&account).into()).await;
         // The new role has begun a new generation of tokens.
         self.store.find_account(&sign_in.site, id).await?.ok_or(DeskError::NotFound("account"))
     }

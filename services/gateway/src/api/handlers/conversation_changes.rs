@@ -1,22 +1,19 @@
-//! Changes conversations for the staff and for keys. Each change must first pass the limit to the
-//! agent's own queues, which the owner of a conversation does not know.
+//! Changes conversations for the staff and for keys. Each change must pass `ConversationEditor`,
+//! which the live frames use too.
 
 use super::Handlers;
 use super::conversations::state_with_customer_name;
 use crate::api::calls::Call;
-use crate::deps::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
-use crate::identity::audit::is_own_conversation;
+use crate::deps::{COMMAND_DEADLINE, with_deadline};
 use crate::identity::queue_limit::load_readable_summary;
 use crate::live::requests::common::parse_reply_id;
-use crate::live::requests::guests::{load_mentioned_agents, notify_mentioned_agents};
+use crate::live::requests::conversation_editor::ConversationChange;
+use crate::live::requests::guests::notify_mentioned_agents;
 use crate::live::requests::message_files::MessageFiles;
-use frontdesk_core::conversation::{
-    Command, CommandError, CommandOutcome, ConversationSummary, MAX_TEXT_BYTES,
-};
-use frontdesk_core::ids::{AgentId, ClientMsgId, ConversationId, Seq};
+use frontdesk_core::conversation::{Command, CommandError, CommandOutcome, MAX_TEXT_BYTES};
+use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq};
 use frontdesk_core::mail::copies::mail_copies_activity;
-use frontdesk_core::principal::{Origin, Participant};
-use frontdesk_core::site::queue_limit::ReadableQueues;
+use frontdesk_core::principal::Origin;
 use frontdesk_proto::client_errors::error_to_client_error;
 use frontdesk_proto::convert::{
     field_values_from_proto, snooze_request_from_proto, timestamp_to_proto,
@@ -94,23 +91,29 @@ async fn change_several(
 
 async fn apply_change(call: &Call, id: &str, change: Change) -> Result<(), ApiError> {
     let id = id.parse()?;
-    let commands = match change {
-        Change::Pick(_) => return assign(call, id, None).await,
-        Change::Assign(to) => return assign(call, id, Some(to.agent_id.parse()?)).await,
-        Change::Update(update) => commands_of_update(call, update).await?,
-        Change::Unassign(_) => vec![Command::Unassign { agent: None }],
+    let editor = call.as_editor();
+    let change = match change {
+        Change::Pick(_) => return editor.assign_conversation(id, None).await,
+        Change::Assign(to) => {
+            return editor.assign_conversation(id, Some(to.agent_id.parse()?)).await;
+        }
+        Change::Update(update) => {
+            ConversationChange::update(commands_of_update(call, update).await?)
+        }
+        Change::Unassign(_) => ConversationChange::unassign(None, ""),
         Change::Snooze(v1::SnoozeConversationRequest { conversation_id, until, seen_seq }) => {
             let wakes_on =
                 if until.is_some() { v1::WakesOn::Time } else { v1::WakesOn::Reply }.into();
             let snooze = v1::SnoozeConversation { conversation_id, wakes_on, until, seen_seq };
             let snooze = snooze_request_from_proto(&snooze);
-            vec![Command::Snooze(snooze.map_err(|error| ApiError::invalid_field("until", error))?)]
+            let snooze = snooze.map_err(|error| ApiError::invalid_field("until", error))?;
+            ConversationChange::snooze(snooze)
         }
-        Change::Resolve(_) => vec![Command::Resolve],
-        Change::Reopen(_) => vec![Command::Reopen],
+        Change::Resolve(_) => ConversationChange::resolve(),
+        Change::Reopen(_) => ConversationChange::reopen(),
     };
-    admit_change(call, id).await?;
-    for command in commands {
+
+    for command in editor.admit_commands(id, change).await? {
         submit_command(call, id, command).await?;
     }
     Ok(())
@@ -137,44 +140,15 @@ async fn commands_of_update(
     Ok(commands)
 }
 
-/// Without an agent, the caller picks the conversation.
-async fn assign(call: &Call, id: ConversationId, agent: Option<AgentId>) -> Result<(), ApiError> {
-    let (deps, caller) = (&call.deps, call.caller());
-    // An agent may pick a waiting visitor, whose conversation the agent cannot read yet.
-    let summary = load_summary_of_site(call, id).await?;
-    if !caller.role.may_supervise() {
-        let site = deps.load_site(call.site()).await?;
-        let own = deps.find_account(call.site(), call.author.id).await?;
-        let queues = own.map(|account| ReadableQueues::of_account(&site, &account));
-        if !queues.is_some_and(|queues| queues.allow_assigning(caller, &summary)) {
-            return Err(CommandError::NotFound.into());
-        }
-    }
-    let account = deps.find_account(call.site(), agent.unwrap_or(call.author.id)).await?;
-    let account = account.ok_or_else(|| ApiError::NotFound("agent".into()))?;
-    if account.disabled {
-        return Err(ApiError::InvalidState("the agent's account is disabled".into()));
-    }
-    if account.profile.bot
-        && deps.load_site(call.site()).await?.sign_in.is_integration_account(account.id)
-    {
-        return Err(ApiError::InvalidState("an integration cannot be an assignee".into()));
-    }
-    audit_change(call, &summary).await?;
-    let assignee = Participant::from_agent_profile(account.id, &account.profile);
-    let assigned = deps.routing.assign_conversation(caller, id, &assignee, agent.is_none());
-    with_deadline(COMMAND_DEADLINE, "routing", assigned).await
-}
-
 pub(super) async fn create_message(
     call: &Call,
     request: v1::CreateMessageRequest,
 ) -> Result<v1::Sent, ApiError> {
     let (id, client_msg_id) = (request.conversation_id.parse()?, message_id(&request.request_id)?);
-    let summary = load_summary_of_site(call, id).await?;
+    let summary = call.as_editor().load_summary_of_site(id).await?;
     // The owner lets a reply pick only a conversation that takes no capacity.
     if summary.phase.is_live() && summary.assignee.is_none() && !call.caller().is_bot {
-        assign(call, id, None).await?;
+        call.as_editor().assign_conversation(id, None).await?;
     }
     admit_change(call, id).await?;
     let mut files = MessageFiles::default();
@@ -196,8 +170,7 @@ pub(super) async fn create_message(
 
 async fn create_note(call: Call, request: v1::CreateNoteRequest) -> Result<v1::Sent, ApiError> {
     let (id, client_msg_id) = (request.conversation_id.parse()?, message_id(&request.request_id)?);
-    admit_change(&call, id).await?;
-    let mentions = load_mentioned_agents(&call, call.site(), &request.mention_agent_ids).await?;
+    let mentions = call.as_editor().admit_note(id, &request.mention_agent_ids).await?;
     let text = request.text.as_str().into();
     let note = Command::Note { client_msg_id, text, mentions: mentions.clone() };
     let sent = submit_for_sent(&call, id, note).await?;
@@ -221,25 +194,9 @@ fn message_id(request_id: &str) -> Result<ClientMsgId, ApiError> {
     parse_reply_id("request_id", &id)
 }
 
+/// For a change whose audit entry only the method's rule names.
 pub(super) async fn admit_change(call: &Call, id: ConversationId) -> Result<(), ApiError> {
-    audit_change(call, &load_readable_summary(&call.deps, call.caller(), id).await?).await
-}
-
-async fn audit_change(call: &Call, summary: &ConversationSummary) -> Result<(), ApiError> {
-    if call.caller().role.may_supervise() && !is_own_conversation(call.caller(), summary) {
-        call.audit(summary.id.to_string(), json!({})).await?;
-    }
-    Ok(())
-}
-
-/// Checks only the site, and not whether the caller may read the conversation.
-async fn load_summary_of_site(
-    call: &Call,
-    id: ConversationId,
-) -> Result<ConversationSummary, ApiError> {
-    let summary = call.deps.sessions.read_conversation_summary(id, None);
-    let summary = with_deadline(CALL_DEADLINE, "sessions", summary).await?;
-    if summary.site == *call.site() { Ok(summary) } else { Err(CommandError::NotFound.into()) }
+    call.as_editor().admit_change(id, call.audit_action()?, json!({})).await
 }
 
 pub(super) async fn submit_command(

@@ -1,9 +1,9 @@
 //! Requests that only agents and supervisors may send.
 
-use super::{RequestExecution, RequestResult, agent_lookup, common, supervisor};
+use super::conversation_editor::ConversationChange;
+use super::{RequestExecution, RequestResult, agent_lookup, common, submit_change};
 use crate::deps::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
 use crate::live::connection::ConnectedClient;
-use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::{Command, MAX_REASON_BYTES};
 use frontdesk_core::ids::{ConversationId, OfferId};
 use frontdesk_core::limits::start_throttle::TimedRequest;
@@ -74,8 +74,7 @@ pub(super) fn set_conversation_tags(
     client.require_agent_or_supervisor()?;
     let tags = r.tags.into_iter().map(Into::into).collect();
     let command = Command::SetTags { tags };
-    let id = &r.conversation_id;
-    supervisor::submit_with_audit_unless_own(client, id, AuditAction::SET_TAGS, command)
+    submit_change(client, &r.conversation_id, ConversationChange::update(vec![command]))
 }
 
 /// The agents, skills and queues to which a conversation can be transferred.

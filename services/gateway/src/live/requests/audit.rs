@@ -1,7 +1,7 @@
 //! Records in the audit log what the staff does over a live connection.
 
 use crate::identity::audit::{
-    is_own_conversation, record_every_access_unless_own, record_principal_action_if_supervisor,
+    record_every_access_unless_own, record_principal_action_if_supervisor,
 };
 use crate::live::connection::ConnectedClient;
 use frontdesk_core::audit::AuditAction;
@@ -49,23 +49,4 @@ pub(crate) async fn record_access_once_unless_own(
         recorded.insert((act, summary.id));
     }
     Ok(())
-}
-
-/// Records that a supervisor is about to change a conversation of somebody else.
-///
-/// Returns `NotFound` when the caller may not know that the conversation exists.
-pub(crate) async fn record_action_unless_own(
-    client: &ConnectedClient,
-    act: AuditAction,
-    id: ConversationId,
-    details: Value,
-) -> Result<(), ApiError> {
-    if !client.principal().role.may_supervise() {
-        return Ok(());
-    }
-    let summary = client.load_conversation_summary(id).await?;
-    if is_own_conversation(client.principal(), &summary) {
-        return Ok(());
-    }
-    record_action_if_supervisor(client, act, id, details).await
 }

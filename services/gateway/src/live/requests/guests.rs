@@ -1,6 +1,7 @@
 //! Guests: agents who take part in a conversation that is assigned to somebody else. Handles
 //! invitations, mentions, joining and leaving.
 
+use super::conversation_editor::ConversationEditor;
 use super::{
     RequestAnswer, RequestExecution, RequestResult, agent_lookup, common, submit_and_answer_done,
     submit_command, submit_for_sent, supervisor,
@@ -8,12 +9,11 @@ use super::{
 use crate::deps::with_deadline;
 use crate::live::LiveState;
 use crate::live::connection::ConnectedClient;
-use crate::live::requests::audit;
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::{
-    AttentionRequestKind, Command, ConversationSummary, MAX_INVITATION_NOTE_BYTES, MAX_MENTIONS,
+    AttentionRequestKind, Command, ConversationSummary, MAX_INVITATION_NOTE_BYTES,
 };
-use frontdesk_core::ids::{AgentId, ClientMsgId, ConversationId, Seq, SiteId};
+use frontdesk_core::ids::{AgentId, ClientMsgId, ConversationId, Seq};
 use frontdesk_core::principal::{Participant, Principal};
 use frontdesk_proto::convert::{build_invitation_push, build_mention_push};
 use frontdesk_proto::v1::{self, server_frame::Frame};
@@ -43,7 +43,8 @@ pub(super) fn invite_agent(client: &Arc<ConnectedClient>, r: v1::InviteAgent) ->
         let summary = client.load_conversation_summary(id).await?;
         let invited_agent = agent_lookup::load_connected_agent(&client, agent).await?;
         let details = json!({ "agent": agent.to_string() });
-        audit::record_action_unless_own(&client, AuditAction::INVITE, id, details).await?;
+        let editor = ConversationEditor::of_client(&client);
+        editor.audit_change(&summary, AuditAction::INVITE, details).await?;
         let command = Command::Invite { agent: invited_agent, note: r.note.as_str().into() };
         submit_command(&client, id, command).await?;
         // The sequence number lets the agent's pages recognize the invitation. It may be missing.
@@ -140,10 +141,8 @@ pub(super) fn add_private_note(client: &Arc<ConnectedClient>, r: v1::AddNote) ->
     let client = client.clone();
     // Colleagues are looked up first, and later requests of the client must not overtake the note.
     Ok(RequestExecution::ordered_start(async move {
-        // A caller without access to the conversation must learn nothing about colleagues.
-        let site = client.load_conversation_summary(id).await?.site;
-        let mentions = load_mentioned_agents(&client.shared, &site, &r.mention_agent_ids).await?;
-        audit::record_action_unless_own(&client, AuditAction::ADD_NOTE, id, json!({})).await?;
+        let editor = ConversationEditor::of_client(&client);
+        let mentions = editor.admit_note(id, &r.mention_agent_ids).await?;
         let note = Command::Note {
             client_msg_id: client_msg_id.clone(),
             text: text.clone(),
@@ -157,21 +156,6 @@ pub(super) fn add_private_note(client: &Arc<ConnectedClient>, r: v1::AddNote) ->
         };
         Ok(answer.inspect(notify).boxed())
     }))
-}
-
-pub(crate) async fn load_mentioned_agents(
-    shared: &LiveState,
-    site: &SiteId,
-    agent_ids: &[String],
-) -> Result<Vec<Participant>, ApiError> {
-    if agent_ids.len() > MAX_MENTIONS {
-        return Err(ApiError::InvalidArgument("a note mentions at most 16 agents".into()));
-    }
-    let mut mentions = Vec::with_capacity(agent_ids.len());
-    for id in agent_ids {
-        mentions.push(agent_lookup::load_agent_participant(shared, site, id.parse()?).await?);
-    }
-    Ok(mentions)
 }
 
 pub(crate) fn notify_mentioned_agents(

@@ -1,11 +1,11 @@
 //! The request to mail a conversation's transcript. The courier sends the mail, and limits how
 //! many an address gets.
 
+use super::conversation_editor::ConversationEditor;
 use super::{RequestAnswer, RequestExecution, RequestResult, submit_command_envelope};
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::visitor_blocks::check_visitor_not_blocked;
 use crate::live::connection::ConnectedClient;
-use crate::live::requests::audit::record_action_unless_own;
 use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::{Command, CommandEnvelope, Event};
 use frontdesk_core::ids::{ConversationId, Seq};
@@ -39,8 +39,10 @@ async fn submit_transcript_request(
     }
     // A caller who may not read the conversation gets the same answer as for every other request.
     let summary = client.load_conversation_summary(id).await?;
-    record_action_unless_own(client, AuditAction::MAIL_TRANSCRIPT, id, serde_json::json!({}))
-        .await?;
+    if client.principal().role.may_supervise() {
+        let editor = ConversationEditor::of_client(client);
+        editor.admit_change(id, AuditAction::MAIL_TRANSCRIPT, serde_json::json!({})).await?;
+    }
     let site = shared.deps.find_site(&principal.site).await?;
     if !site.is_some_and(|site| site.mail.sends_mail()) {
         return Err(ApiError::InvalidState("the site sends no mail".into()));

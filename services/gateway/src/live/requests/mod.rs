@@ -8,6 +8,7 @@ mod agent_lookup;
 pub(crate) mod audit;
 mod board;
 pub(crate) mod common;
+pub(crate) mod conversation_editor;
 mod conversation_opening;
 mod conversation_start;
 pub(crate) mod guests;
@@ -32,7 +33,7 @@ pub(crate) use request_tracing::trace_request;
 
 use crate::deps::{COMMAND_DEADLINE, with_deadline};
 use crate::live::connection::ConnectedClient;
-use frontdesk_core::audit::AuditAction;
+use conversation_editor::{ConversationChange, ConversationEditor};
 use frontdesk_core::conversation::{Command, CommandOutcome};
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq};
 use frontdesk_core::principal::Origin;
@@ -102,8 +103,7 @@ fn execute_request(client: &Arc<ConnectedClient>, request: Request) -> RequestEx
             submit_and_answer_done(client, &r.conversation_id, command)
         }
         Request::Resolve(r) => {
-            let (id, action) = (&r.conversation_id, AuditAction::RESOLVE);
-            supervisor::submit_with_audit_unless_own(client, id, action, Command::Resolve)
+            submit_change(client, &r.conversation_id, ConversationChange::resolve())
         }
         Request::Subscribe(r) => common::subscribe_to_conversation(client, r),
         Request::Unsubscribe(r) => {
@@ -186,6 +186,31 @@ fn submit_for_done(
 
 fn submit_and_answer_done(client: &ConnectedClient, id: &str, command: Command) -> RequestResult {
     Ok(RequestExecution::Concurrent(submit_for_done(client, id.parse()?, command)))
+}
+
+/// The answer is Done.
+fn submit_change(
+    client: &Arc<ConnectedClient>,
+    id: &str,
+    change: ConversationChange,
+) -> RequestResult {
+    let id = id.parse()?;
+    let submit = move |client: &ConnectedClient, commands: Vec<Command>| -> PendingAnswer {
+        let calls = commands.into_iter().map(|command| submit_command(client, id, command));
+        let calls = futures::future::try_join_all(calls);
+        Box::pin(async move { calls.await.map(|_| Some(Frame::Done(v1::Done {}))) })
+    };
+
+    // This saves reading the summary: `queue_guard` has checked the access, and no entry is due.
+    if !client.principal().role.may_supervise() {
+        return Ok(RequestExecution::Concurrent(submit(client, change.commands)));
+    }
+
+    let client = client.clone();
+    Ok(RequestExecution::ordered_start(async move {
+        let commands = ConversationEditor::of_client(&client).admit_commands(id, change).await?;
+        Ok(submit(&client, commands))
+    }))
 }
 
 /// Submits a command whose answer is Sent.

@@ -1,9 +1,8 @@
 //! Snoozing, waking and fields.
 
-use super::RequestResult;
-use super::supervisor::submit_with_audit_unless_own;
+use super::conversation_editor::ConversationChange;
+use super::{RequestResult, submit_change};
 use crate::live::connection::ConnectedClient;
-use frontdesk_core::audit::AuditAction;
 use frontdesk_core::conversation::Command;
 use frontdesk_proto::convert::{ConvertError, field_values_from_proto, snooze_request_from_proto};
 use frontdesk_proto::v1;
@@ -15,20 +14,20 @@ pub(super) fn snooze_conversation(
     r: &v1::SnoozeConversation,
 ) -> RequestResult {
     client.require_agent_or_supervisor()?;
-    let command = Command::Snooze(snooze_request_from_proto(r).map_err(invalid_argument)?);
-    submit_with_audit_unless_own(client, &r.conversation_id, AuditAction::SNOOZE, command)
+    let request = snooze_request_from_proto(r).map_err(invalid_argument)?;
+    submit_change(client, &r.conversation_id, ConversationChange::snooze(request))
 }
 
 pub(super) fn wake_conversation(client: &Arc<ConnectedClient>, id: &str) -> RequestResult {
     client.require_agent_or_supervisor()?;
-    submit_with_audit_unless_own(client, id, AuditAction::WAKE, Command::Wake)
+    submit_change(client, id, ConversationChange::wake())
 }
 
 pub(super) fn set_fields(client: &Arc<ConnectedClient>, r: v1::SetFields) -> RequestResult {
     client.require_agent_or_supervisor()?;
     let values = field_values_from_proto(r.values).map_err(invalid_argument)?;
     let command = Command::SetFields { values };
-    submit_with_audit_unless_own(client, &r.conversation_id, AuditAction::SET_FIELDS, command)
+    submit_change(client, &r.conversation_id, ConversationChange::update(vec![command]))
 }
 
 fn invalid_argument(error: ConvertError) -> ApiError {

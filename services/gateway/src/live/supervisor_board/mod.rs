@@ -67,7 +67,9 @@ pub(crate) fn start_watching_inbox(shared: &Arc<LiveState>, reader: &Arc<ReaderC
 async fn load_inbox_push(live: &LiveState, site: &SiteId, is_bot: bool) -> Result<Frame, ApiError> {
     let change = live.deps.desk.read_last_inbox_change(site);
     let mut push = with_deadline(CALL_DEADLINE, "desk", change).await?;
-    push.rooms_revision = if is_bot { 0 } else { push.rooms_revision };
+    if is_bot {
+        push.feature_revisions.clear();
+    }
     let site = live.deps.load_site(site).await?;
     let titles: Vec<_> = site.queues.iter().map(|queue| (&queue.id, &queue.title)).collect();
     let cards: Vec<_> = site.active_cards().map(|card| (&card.id, &card.title)).collect();

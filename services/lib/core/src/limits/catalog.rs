@@ -110,8 +110,8 @@ pub enum Resource {
     ProfileChanges,
     /// Requests of calls with a token, except imports and the methods with the verb GET.
     ApiWriteBytes,
-    /// Opened team rooms, and messages in them. Each makes all workspaces load their rooms.
-    RoomChanges,
+    /// Changes that all workspaces of the site must load, such as messages to colleagues.
+    Broadcasts,
     /// Calls that make Frontdesk ask another server, such as for a card or a translation.
     OutboundCalls,
 }
@@ -174,7 +174,7 @@ impl Resource {
             Self::ExpensiveQueries => Counting::Held,
             Self::ProfileChanges => rate(86_400, 1),
             Self::ApiWriteBytes => rate(3_600, 1),
-            Self::RoomChanges | Self::OutboundCalls => rate(60, 1),
+            Self::Broadcasts | Self::OutboundCalls => rate(60, 1),
         }
     }
 }
@@ -290,7 +290,7 @@ pub const LIMITS: &[Limit] = &[
     limit("person_profile_changes_per_day", Resource::ProfileChanges, Person, 20),
     limit("person_api_write_bytes_per_hour", Resource::ApiWriteBytes, Person, 256 * MIB),
     limit("site_api_write_bytes_per_hour", Resource::ApiWriteBytes, Site, 4_096 * MIB),
-    limit("person_room_changes_per_minute", Resource::RoomChanges, Person, 60),
+    limit("person_broadcasts_per_minute", Resource::Broadcasts, Person, 60),
     limit("person_outbound_calls_per_minute", Resource::OutboundCalls, Person, 300),
 ];
 

@@ -1,6 +1,6 @@
 //! The role `courier`: it follows conversations and runs everything that talks to the outside.
 
-use super::{Channels, IncomingMail, OutgoingMail, Search, Webhooks};
+use super::{Channels, IncomingMail, OutgoingMail, Search, StaffPushes, Webhooks};
 use crate::calls::{CallRoute, CallTarget, role_calls};
 use crate::cluster::ClusterClient;
 use frontdesk_core::cluster::shard::ShardId;
@@ -73,6 +73,7 @@ role_calls! {
 pub struct CourierCalls {
     pub notices: Arc<dyn Courier>,
     pub webhooks: Arc<dyn Webhooks>,
+    pub pushes: Arc<dyn StaffPushes>,
     pub channels: Arc<dyn Channels>,
     pub search: Arc<dyn Search>,
     pub outgoing_mail: Arc<dyn OutgoingMail>,
@@ -83,11 +84,12 @@ impl CourierCalls {
     /// Sends all calls to one object.
     pub fn answered_by<T>(courier: Arc<T>) -> Self
     where
-        T: Courier + Channels + Webhooks + Search + OutgoingMail + IncomingMail,
+        T: Courier + Channels + Webhooks + StaffPushes + Search + OutgoingMail + IncomingMail,
     {
         Self {
             notices: courier.clone(),
             webhooks: courier.clone(),
+            pushes: courier.clone(),
             channels: courier.clone(),
             search: courier.clone(),
             outgoing_mail: courier.clone(),
@@ -105,6 +107,7 @@ struct AbsentCourier;
 
 impl Courier for AbsentCourier {}
 impl Webhooks for AbsentCourier {}
+impl StaffPushes for AbsentCourier {}
 impl Channels for AbsentCourier {}
 impl Search for AbsentCourier {}
 impl OutgoingMail for AbsentCourier {}

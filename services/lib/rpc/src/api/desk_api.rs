@@ -103,13 +103,16 @@ impl<Call, Error> Default for ApiHandlers<Call, Error> {
 
 impl<Call: Send + 'static, Error: From<ApiError> + 'static> ApiHandlers<Call, Error> {
     /// The type of the handler's request selects the method.
-    pub fn add<R, F, E>(&mut self, handler: fn(Call, R) -> F)
-    where
+    pub fn add<R, F, E>(
+        &mut self,
+        handler: impl FnOnce(Call, R) -> F + Clone + Send + Sync + 'static,
+    ) where
         R: UnaryRequest,
         F: Future<Output = Result<R::Answer, E>> + Send + 'static,
         E: Into<Error>,
     {
         let answer = move |call, request: Vec<u8>| {
+            let handler = handler.clone();
             let answer = async move {
                 let request = decode_api_request(&request)?;
                 Ok(handler(call, request).await.map_err(Into::into)?.encode_to_vec())

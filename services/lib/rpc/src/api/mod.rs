@@ -26,6 +26,7 @@ mod routing;
 mod search;
 mod sessions;
 mod sign_in;
+mod staff_pushes;
 mod statistics;
 mod visitor_data;
 mod voter;
@@ -76,6 +77,7 @@ pub use sign_in::{
     NewSignIn, PasswordSignIn, ProviderSignIn, SecondFactorProof, SecondFactorRefusal,
     SecondFactorStep, SignInTimeAndAddress, TokenRevocations,
 };
+pub use staff_pushes::{StaffAlert, StaffPushes};
 pub use statistics::{QueueDayCounts, Statistics};
 pub use visitor_data::VisitorData;
 pub use voter::{

@@ -5,7 +5,7 @@ use super::courier::{any_courier_route, courier_owner_route};
 use crate::calls::role_calls;
 use crate::cluster::ClusterClient;
 use frontdesk_core::cards::CardCustomer;
-use frontdesk_core::ids::{AgentId, SiteId, WebhookId};
+use frontdesk_core::ids::{SiteId, WebhookId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::webhooks::WebhookConfig;
 use frontdesk_proto::v1;
@@ -46,10 +46,6 @@ role_calls! {
         /// Returns the number of conversations that were failing or stuck.
         async fn retry_webhook(&site: SiteId, webhook: WebhookId) -> u64
             => courier_owner_route(site).with_deadline(WEBHOOK_CALL_DEADLINE);
-
-        /// Pushes share the webhooks' sender. `room` is as the agent sees it.
-        async fn push_room_alert(&site: SiteId, agent: AgentId, room: v1::Room) -> ()
-            => any_courier_route().with_deadline(WEBHOOK_CALL_DEADLINE);
 
         async fn replay_webhook(&site: SiteId, webhook: WebhookId, from: Timestamp) -> ()
             => courier_owner_route(site).with_deadline(WEBHOOK_CALL_DEADLINE);

@@ -9,6 +9,7 @@ mod change_attempts;
 mod customers;
 mod dialect;
 mod encryption;
+mod feature_tables;
 mod inbox;
 mod reports;
 mod sent_mails;
@@ -23,6 +24,10 @@ pub use change_attempts::ChangeAttempts;
 pub use customers::empty_customer_record;
 pub use dialect::SqlText;
 pub use encryption::UnreadableSecret;
+pub use feature_tables::{
+    CustomerExport, DataErasure, ErasureTarget, ExportedCustomer, FeatureTables, PersonalData,
+    PersonalDataCatalog,
+};
 pub use inbox::inbox_row_statements;
 pub use reports::{ReportShare, StalePeriod, damaged_report_error, report_share_statements};
 pub use sent_mails::SentMailRecord;
@@ -42,14 +47,15 @@ use frontdesk_core::ids::{ConversationId, SiteId};
 use std::sync::Arc;
 
 /// The tables that both roles use. All other schemas come after them.
-pub(crate) const SHARED_SCHEMAS: &[Schema] = &[
-    crate::schema!("encryption"),
-    crate::schema!("sites"),
-    crate::schema!("customers"),
-    crate::schema!("inbox"),
-    crate::schema!("reports"),
-    crate::schema!("sent_mails"),
+pub(crate) const SHARED_TABLES: &[FeatureTables] = &[
+    encryption::TABLES,
+    sites::TABLES,
+    customers::TABLES,
+    inbox::TABLES,
+    reports::TABLES,
+    sent_mails::TABLES,
 ];
+pub(crate) const SHARED_SCHEMAS: &[Schema] = crate::schemas_of!(SHARED_TABLES);
 
 /// Why a call failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

@@ -359,7 +359,7 @@ export class StaffStore extends ObservableStore {
       if (inbox.definitionsTag !== this.#definitionsTag) void this.reloadTeam();
       this.#definitionsTag = inbox.definitionsTag;
       this.inboxChangedAt = inbox.changedAt;
-      this.rooms.followRevision(inbox.roomsRevision);
+      this.rooms.followRevision(inbox.featureRevisions?.rooms);
       this.#refreshIfVisible();
     }
     this.#receiveStaffRequest(frame);

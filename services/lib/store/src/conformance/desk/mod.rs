@@ -1,9 +1,11 @@
 //! Runs the tests of a feature's tables on a real SQLite and a real PostgreSQL.
 
+mod erasure_check;
 mod lossy_proxy;
 #[cfg(test)]
 mod search_index;
 
+pub use erasure_check::assert_erasure_covers;
 pub use lossy_proxy::LossyProxy;
 
 use crate::desk::{DeskDatabase, Schema};

@@ -4,7 +4,8 @@
 mod lists;
 
 use super::{
-    ChangeAttempts, DeskDatabase, DeskStoreError, Statement, StoreResult, as_json, as_list,
+    ChangeAttempts, CustomerExport, DataErasure, DeskDatabase, DeskStoreError, ErasureTarget,
+    FeatureTables, PersonalData, Statement, StoreResult, as_json, as_list,
 };
 use crate::sql;
 use frontdesk_core::conversation::{ConversationSummary, Event};
@@ -13,6 +14,21 @@ use frontdesk_core::ids::{ConversationId, CustomerId, SiteId, VisitorId};
 use frontdesk_core::search::terms_of_customer;
 use frontdesk_core::time::Timestamp;
 use std::collections::BTreeMap;
+
+pub(super) const TABLES: FeatureTables = FeatureTables {
+    schema: Some(crate::schema!("customers")),
+    personal_data: &[
+        PersonalData::Erased {
+            tables: &["customers", "customer_visitors", "customer_terms"],
+            export: CustomerExport::Omitted { reason: "every export begins with the record" },
+            erase: |database, erasure| Box::pin(erase_record(database, erasure)),
+        },
+        PersonalData::Kept {
+            tables: &["conversations_of_erased_customers"],
+            reason: "the ids keep a late courier from bringing an erased customer back",
+        },
+    ],
+};
 
 const CUSTOMER: &str = "customer";
 const UNERASED_CONVERSATION: &str = "conversation";
@@ -262,4 +278,9 @@ fn insert_records(site: &SiteId, records: &mut [CustomerRecord]) -> [Statement; 
             as_list(terms.iter().map(|(_, customer)| customer)),
         ),
     ]
+}
+
+async fn erase_record(database: DeskDatabase, erasure: DataErasure<'_>) -> StoreResult<()> {
+    let ErasureTarget::Record(record) = erasure.target else { return Ok(()) };
+    database.erase_customer(erasure.site, record).await
 }

@@ -1,11 +1,14 @@
 //! Encrypts the secrets that the database holds. The key must never reach the database, a backup or
 //! a log.
 
-use super::{DeskDatabase, Row, StoreResult};
+use super::{DeskDatabase, FeatureTables, Row, StoreResult};
 use crate::sql;
 use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use ring::hkdf::{HKDF_SHA256, Prk, Salt};
 use std::sync::LazyLock;
+
+pub(super) const TABLES: FeatureTables =
+    FeatureTables { schema: Some(crate::schema!("encryption")), personal_data: &[] };
 
 /// A database that was given no key uses this one, so nothing is ever encrypted with a known key.
 static SECRET_OF_THIS_PROCESS: LazyLock<[u8; 32]> = LazyLock::new(rand::random);

@@ -1,10 +1,18 @@
 //! Writes the rows of the lists. The courier runs these statements, and the desk reads the rows.
 
-use super::{Statement, as_json, as_list, as_name};
+use super::{FeatureTables, PersonalData, Statement, as_json, as_list, as_name};
 use crate::sql;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::inbox::{InboxRow, ListedPhase};
 use frontdesk_core::time::Timestamp;
+
+pub(super) const TABLES: FeatureTables = FeatureTables {
+    schema: Some(crate::schema!("inbox")),
+    personal_data: &[PersonalData::Kept {
+        tables: &["inbox", "resolved_by_term"],
+        reason: "the courier rewrites the rows after the event `Erased`, so that lists report it",
+    }],
+};
 
 const RESOLVED_TERMS: &str = "FROM inbox CROSS JOIN
     /*sqlite json_each*/ /*postgres json_array_elements_text*/ (terms::json)

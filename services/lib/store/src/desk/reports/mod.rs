@@ -6,7 +6,9 @@
 #[cfg(test)]
 mod tests;
 
-use super::{DeskDatabase, DeskStoreError, Row, Statement, StoreResult, as_list};
+use super::{
+    DeskDatabase, DeskStoreError, FeatureTables, PersonalData, Row, Statement, StoreResult, as_list,
+};
 use crate::sql;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::statistics::{
@@ -16,6 +18,14 @@ use frontdesk_core::statistics::{
 use frontdesk_core::time::{Millis, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
+
+pub(super) const TABLES: FeatureTables = FeatureTables {
+    schema: Some(crate::schema!("reports")),
+    personal_data: &[PersonalData::Kept {
+        tables: &["report_shares"],
+        reason: "the figures keep reports correct",
+    }],
+};
 
 const SHARES_PER_READ: usize = 1_000;
 const RENEW_TOKEN: &str =

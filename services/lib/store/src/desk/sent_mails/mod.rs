@@ -3,11 +3,23 @@
 #[cfg(test)]
 mod tests;
 
-use super::{DeskDatabase, Row, StoreResult};
+use super::{
+    CustomerExport, DataErasure, DeskDatabase, ErasureTarget, FeatureTables, PersonalData, Row,
+    StoreResult,
+};
 use crate::sql;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::mail::{MailAddressHash, MailClass, SENT_MAIL_RETENTION, SentMailCounts};
 use frontdesk_core::time::Timestamp;
+
+pub(super) const TABLES: FeatureTables = FeatureTables {
+    schema: Some(crate::schema!("sent_mails")),
+    personal_data: &[PersonalData::Erased {
+        tables: &["sent_mails"],
+        export: CustomerExport::Omitted { reason: "the rows only count emails for rate limits" },
+        erase: |database, erasure| Box::pin(erase_sent_mails(database, erasure)),
+    }],
+};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SentMailRecord {
@@ -72,4 +84,9 @@ fn read_counts(row: &mut Row) -> StoreResult<SentMailCounts> {
         in_conversation: row.read()?,
         of_site: row.read()?,
     })
+}
+
+async fn erase_sent_mails(database: DeskDatabase, erasure: DataErasure<'_>) -> StoreResult<()> {
+    let ErasureTarget::Conversation(id) = erasure.target else { return Ok(()) };
+    database.remove_sent_mails(id).await
 }

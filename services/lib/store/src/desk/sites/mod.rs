@@ -4,12 +4,16 @@
 mod tests;
 
 use super::{
-    DeskDatabase, DeskStoreError, Row, Statement, StoreResult, as_json, confirm_if_unanswered,
+    DeskDatabase, DeskStoreError, FeatureTables, Row, Statement, StoreResult, as_json,
+    confirm_if_unanswered,
 };
 use crate::sql;
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::site::SiteConfig;
+
+pub(super) const TABLES: FeatureTables =
+    FeatureTables { schema: Some(crate::schema!("sites")), personal_data: &[] };
 
 /// A value and its version.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -1,14 +1,19 @@
 //! Sends one signed request, through the guard against private addresses.
 
-use super::request::{WebhookRequest, sign_request};
-use crate::cards::shopify::ShopifyTokens;
+mod request;
+
+pub(crate) use request::{WebhookRequest, sign_request};
+
+use frontdesk_core::ids::{SiteId, WebhookId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::webhooks::{WebhookConfig, WebhookUrlError, parse_webhook_url};
+use frontdesk_core::webhooks::{WebhookConfig, WebhookSecrets, WebhookUrlError, parse_webhook_url};
 use frontdesk_rpc::Clock;
 use frontdesk_runtime::outbound::{OutboundClient, OutboundError, read_answer};
 use frontdesk_store::desk::{DeskDatabase, UnreadableSecret};
+use parking_lot::Mutex;
 use reqwest::{Method, RequestBuilder, Response};
 use serde_json::Value;
+use std::collections::HashMap;
 use std::sync::Arc;
 use url::Url;
 
@@ -35,15 +40,18 @@ pub(crate) enum DeliveryError {
     Secret(#[from] UnreadableSecret),
 }
 
+/// Each token with the secret that has obtained it. It is used until Shopify refuses it.
+type ShopifyTokens = Mutex<HashMap<(SiteId, WebhookId), (WebhookSecrets, String)>>;
+
 pub(crate) struct WebhookSender {
     pub(crate) client: OutboundClient,
-    pub(super) database: DeskDatabase,
+    pub(crate) database: DeskDatabase,
     pub(crate) shopify_tokens: ShopifyTokens,
     clock: Arc<dyn Clock>,
 }
 
 impl WebhookSender {
-    pub(super) fn new(
+    pub(crate) fn new(
         client: OutboundClient,
         database: DeskDatabase,
         clock: Arc<dyn Clock>,
@@ -60,7 +68,7 @@ impl WebhookSender {
         String::from_utf8(secret).or(Err(UnreadableSecret))
     }
 
-    pub(super) fn now(&self) -> Timestamp {
+    pub(crate) fn now(&self) -> Timestamp {
         self.clock.now()
     }
 
@@ -68,7 +76,7 @@ impl WebhookSender {
         Ok(self.client.start_request(Method::POST, url)?)
     }
 
-    pub(super) async fn send(
+    pub(crate) async fn send(
         &self,
         webhook: &WebhookConfig,
         WebhookRequest { id, payload }: WebhookRequest,

@@ -1,12 +1,16 @@
-//! Lets subjects inspect and move the cursors of their subscribers.
+//! Stores the cursors of subscribers, and lets subjects inspect and move them.
 
-use super::records::{CursorCounts, SkipExtent, SubscriberCursor};
-use crate::context::store_error_to_api_error;
-use crate::store::CourierStore;
+pub(crate) mod records;
+pub(crate) mod store;
+#[cfg(test)]
+mod store_tests;
+
+use crate::store::{CourierStore, store_error_to_api_error};
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{ApiError, Clock};
 use parking_lot::Mutex;
+use records::{CursorCounts, SkipExtent, SubscriberCursor};
 use std::collections::HashMap;
 use std::sync::{Arc, Weak};
 use tokio::sync::watch;
@@ -93,7 +97,7 @@ impl Cursors {
     }
 
     /// Creates the signal that fires after each change of the site's cursors.
-    pub(super) fn create_change_signal(&self, site: &SiteId) -> Arc<watch::Sender<()>> {
+    pub(crate) fn create_change_signal(&self, site: &SiteId) -> Arc<watch::Sender<()>> {
         let signal = Arc::new(watch::Sender::new(()));
         self.change_signals.lock().insert(site.clone(), Arc::downgrade(&signal));
         signal

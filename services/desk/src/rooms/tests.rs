@@ -1,10 +1,9 @@
 //! Tests which messages of rooms go with retention, and with a customer's export and erasure.
 
-use super::retention::RetentionProgress;
 use crate::test_api::TestApi;
 use frontdesk_core::time::Millis;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{Clock as _, SystemClock, VisitorData as _};
+use frontdesk_rpc::{Clock as _, Desk as _, SystemClock, VisitorData as _};
 
 async fn ensure_room(api: &TestApi) -> String {
     let room = v1::EnsureRoomRequest { name: "All".into(), ..Default::default() };
@@ -31,7 +30,7 @@ async fn retention_erases_only_old_messages() {
     for (text, kept) in [("title: Shop", &[2, 1][..]), ("retention: { resolved: 10d }", &[2])] {
         let change = v1::ApplyConfigurationRequest { document: text.into(), ..Default::default() };
         api.call(change).await.unwrap();
-        api.visitor_data.erase_expired_data(&mut RetentionProgress::new()).await.unwrap();
+        api.visitor_data.erase_expired_data(&mut Default::default()).await.unwrap();
         assert_eq!(list_seqs(&api).await, kept);
     }
 }
@@ -55,4 +54,16 @@ async fn export_and_erasure_find_links_to_both_of_two_merged_customers() {
     assert_eq!(export.staff_comments.len(), 2);
     api.call(v1::EraseCustomerRequest { customer_id, dry_run: false }).await.unwrap();
     assert_eq!(list_seqs(&api).await, [3]);
+}
+
+#[tokio::test]
+async fn each_change_raises_the_revision_for_workspaces() {
+    let api = TestApi::start().await;
+    let site = "demo".parse().unwrap();
+    let read = async || api.desk.read_last_inbox_change(&site).await.unwrap().feature_revisions;
+    assert!(read().await.is_empty());
+
+    post(&api, "Hello", 0).await;
+
+    assert_eq!(read().await["rooms"], 2, "one for the room, and one for the message");
 }

@@ -285,3 +285,12 @@ fn read_link(row: &mut Row) -> StoreResult<PasswordLinkRecord> {
         expires_at: row.read()?,
     })
 }
+
+/// Setting up a second factor ends all earlier sign-ins, so the remaining ones have used it.
+pub(crate) fn end_password_only_sign_ins_statement(site: &SiteId) -> Statement {
+    sql!(
+        "DELETE FROM sign_ins WHERE site = $1 AND NOT with_provider
+            AND account NOT IN (SELECT account FROM second_factors WHERE site = $1 AND enabled)",
+        site
+    )
+}

@@ -2,11 +2,11 @@
 //!
 //! Every step is safe to repeat, so that the next start completes an interrupted one.
 
-use super::new_site::new_site_config;
+use super::SiteSetup;
 use crate::accounts::NewAgent;
-use crate::accounts::password::Password;
+use crate::configuration::new_site::new_site_config;
 use crate::error::DeskError;
-use crate::service::DeskService;
+use crate::passwords::Password;
 use frontdesk_core::identity::page_origins::OriginRule;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::mail::{IncomingAddress, MailSettings};
@@ -40,7 +40,7 @@ pub struct DevAccount {
     pub password: Option<Password>,
 }
 
-impl DeskService {
+impl SiteSetup {
     /// Creates the site and its accounts if they are missing.
     ///
     /// # Errors
@@ -99,6 +99,7 @@ impl DeskService {
             return Ok(DevAccount { account: stored, password: None });
         }
         let created = self
+            .accounts
             .create_agent(NewAgent {
                 site: site.clone(),
                 email: email.into(),

@@ -1,15 +1,15 @@
 //! Changes API keys and secrets, which are stored with the site's configuration. Each
 //! change is written to the audit log first.
 
+use super::DeskState;
 use crate::error::DeskError;
-use crate::service::DeskService;
 use frontdesk_core::audit::AuditEntry;
 use frontdesk_core::identity::sign_in_settings::SignInSettings;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_store::desk::{ChangeAttempts, DeskStoreError};
 
-impl DeskService {
+impl DeskState {
     /// Reads the settings from the store, not from a cache.
     pub(crate) async fn load_sign_in_settings(
         &self,

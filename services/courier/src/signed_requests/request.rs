@@ -9,14 +9,14 @@ use frontdesk_proto::v1;
 use ring::hmac;
 use uuid::Uuid;
 
-pub(super) struct WebhookRequest {
+pub(crate) struct WebhookRequest {
     /// The same for each repeat of an event. It must not contain a dot.
-    pub(super) id: String,
-    pub(super) payload: v1::WebhookPayload,
+    pub(crate) id: String,
+    pub(crate) payload: v1::WebhookPayload,
 }
 
 impl WebhookRequest {
-    pub(super) fn of_event(site: &SiteId, event: v1::Event) -> Self {
+    pub(crate) fn of_event(site: &SiteId, event: v1::Event) -> Self {
         let payload = v1::WebhookPayload {
             r#type: event.body.as_ref().map_or("", v1::event::Body::type_name).into(),
             timestamp: event.at,
@@ -28,7 +28,7 @@ impl WebhookRequest {
         Self { id, payload: v1::WebhookPayload { data: Some(event), ..payload } }
     }
 
-    pub(super) fn test(site: &SiteId, now: Timestamp) -> Self {
+    pub(crate) fn test(site: &SiteId, now: Timestamp) -> Self {
         let payload = v1::WebhookPayload {
             r#type: "test".into(),
             timestamp: Some(timestamp_to_proto(now)),

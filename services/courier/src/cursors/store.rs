@@ -11,10 +11,20 @@ use super::records::{
 use crate::store::CourierStore;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::desk::{Row, Statement, StoreResult, as_json, as_list};
+use frontdesk_store::desk::{
+    FeatureTables, PersonalData, Row, Statement, StoreResult, as_json, as_list,
+};
 use frontdesk_store::sql;
 use std::cmp::Reverse;
 use uuid::Uuid;
+
+pub(crate) const TABLES: FeatureTables = FeatureTables {
+    schema: Some(frontdesk_store::schema!("follow")),
+    personal_data: &[PersonalData::Kept {
+        tables: &["subscribers"],
+        reason: "subscribers must still get the event `Erased`; the cursors go afterwards",
+    }],
+};
 
 /// Rows that one statement changes, so that other calls wait only for milliseconds.
 const ROWS_PER_STEP: usize = 2_000;

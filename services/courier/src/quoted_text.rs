@@ -64,13 +64,13 @@ const SECRET_LINK_PATHS: [&str; 5] =
     ["/#link=", "%2F%23link%3D", "/portal/#", "%2Fportal%2F%23", "%2fportal%2f%23"];
 
 /// Removes control characters, and the secrets of quoted links, which the staff must not get.
-pub(super) fn clean_mail_text(text: &str) -> String {
+pub(crate) fn clean_mail_text(text: &str) -> String {
     let is_kept = |c: &char| !c.is_control() || matches!(c, '\n' | '\t');
     let text: String = text.chars().filter(is_kept).collect();
     replace_link_secrets(text, "…").trim().to_owned()
 }
 
-pub(super) fn replace_link_secrets(text: String, mark: &str) -> String {
+pub(crate) fn replace_link_secrets(text: String, mark: &str) -> String {
     SECRET_LINK_PATHS.into_iter().fold(text, |text, path| replace_secrets_after(&text, path, mark))
 }
 
@@ -85,7 +85,7 @@ fn replace_secrets_after(text: &str, path: &str, mark: &str) -> String {
 }
 
 /// One line of at most `max_bytes`, for a name or a subject.
-pub(super) fn clean_mail_line(text: &str, max_bytes: usize) -> String {
+pub(crate) fn clean_mail_line(text: &str, max_bytes: usize) -> String {
     let words = text.split(|c: char| c.is_control() || c.is_whitespace());
     let mut line = words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ");
     line.retain(|c| !changes_text_direction(c));
@@ -94,7 +94,7 @@ pub(super) fn clean_mail_line(text: &str, max_bytes: usize) -> String {
 
 /// The new words of a reply and the rest, which is empty if no words would remain. `is_marker`
 /// recognises the first line of our own mails.
-pub(super) fn split_quoted_history(text: &str, is_marker: fn(&str) -> bool) -> (String, String) {
+pub(crate) fn split_quoted_history(text: &str, is_marker: fn(&str) -> bool) -> (String, String) {
     let lines: Vec<&str> = text.lines().collect();
     let own_lines = &lines[..find_unprefixed_history(&lines, is_marker).unwrap_or(lines.len())];
     // Thunderbird puts the signature below the quotation, the others above it.

@@ -1,0 +1,34 @@
+//! Reads events of a conversation that are not in a subscriber's batch.
+
+use crate::CourierContext;
+use frontdesk_core::conversation::Event;
+use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_proto::convert::decode_event;
+use frontdesk_rpc::{ApiError, EventPageQuery, with_deadline};
+use std::time::Duration;
+
+const READ_DEADLINE: Duration = Duration::from_secs(10);
+
+/// One page, and whether more events follow in the query's direction.
+pub(crate) async fn read_events(
+    context: &CourierContext,
+    query: EventPageQuery,
+) -> Result<(Vec<Event>, bool), ApiError> {
+    let page =
+        with_deadline(READ_DEADLINE, "sessions", context.sessions.read_event_page(query)).await?;
+    let events =
+        page.events.iter().map(|entry| decode_event(&entry.encoded_event, entry.previous_seq));
+    let events = events.collect::<Result<Vec<_>, _>>();
+    Ok((events.map_err(|error| ApiError::Internal(error.to_string()))?, page.has_more))
+}
+
+/// One page, and whether there are earlier events. The `end` 0 gives the newest events.
+pub(crate) async fn read_events_before(
+    context: &CourierContext,
+    conversation: ConversationId,
+    end: Seq,
+) -> Result<(Vec<Event>, bool), ApiError> {
+    let (exclusive_start, principal, limit) = (end, None, 200);
+    let query = EventPageQuery { conversation, principal, exclusive_start, limit, backwards: true };
+    read_events(context, query).await
+}

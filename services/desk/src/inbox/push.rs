@@ -1,0 +1,39 @@
+//! Tells the workspaces of a site that its lists, or the data of a feature, have changed.
+
+use super::micros_to_proto;
+use crate::error::DeskError;
+use crate::state::DeskState;
+use frontdesk_core::ids::SiteId;
+use frontdesk_proto::v1;
+use frontdesk_store::desk::Statement;
+use frontdesk_store::sql;
+
+/// A method that does this often needs `BUDGET_BROADCASTS`.
+pub(crate) fn raise_feature_revision(site: &SiteId, feature: &str) -> Statement {
+    sql!(
+        "INSERT INTO feature_revisions (site, feature, revision) VALUES ($1, $2, 1)
+        ON CONFLICT (site, feature) DO UPDATE SET revision = feature_revisions.revision + 1",
+        site,
+        feature
+    )
+}
+
+pub(crate) async fn build_inbox_push(
+    desk: &DeskState,
+    site: &SiteId,
+) -> Result<v1::InboxPush, DeskError> {
+    let select = sql!(
+        "SELECT (SELECT changed_at FROM inbox_clocks WHERE site = $1), feature, revision
+        FROM sites LEFT JOIN feature_revisions ON site = id WHERE id = $1",
+        site
+    );
+
+    let mut push = v1::InboxPush::default();
+    for mut row in desk.store.transaction(vec![select]).await? {
+        push.changed_at = row.read::<Option<i64>>()?.map(micros_to_proto);
+        if let Some(feature) = row.read()? {
+            push.feature_revisions.insert(feature, row.read()?);
+        }
+    }
+    Ok(push)
+}

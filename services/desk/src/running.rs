@@ -1,0 +1,99 @@
+//! A desk that has started, and its answers to the RPCs that gateways forward.
+
+use crate::api::{Call, DeskContext, HandlerDeps};
+use crate::calls::CallKeeper;
+use crate::error::DeskError;
+use crate::service_parts::DeskService;
+use crate::settings::RelaySettings;
+use crate::statistics::StatisticsService;
+use crate::visitor_data::VisitorDataService;
+use async_trait::async_trait;
+use frontdesk_core::calls::CallState;
+use frontdesk_core::identity::open_sign_ins::TokenOrigin;
+use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
+use frontdesk_core::time::Timestamp;
+use frontdesk_proto::v1;
+use frontdesk_rpc::{
+    ApiError, ApiHandlers, Assistant, CourierCalls, DeskApi, ForwardedAnswer, ForwardedCall,
+};
+use std::sync::Arc;
+
+pub struct RunningDesk {
+    pub service: Arc<DeskService>,
+    pub statistics: Arc<StatisticsService>,
+    pub visitor_data: Arc<VisitorDataService>,
+    pub(crate) context: DeskContext,
+    pub(crate) handlers: Arc<ApiHandlers<Call>>,
+}
+
+impl RunningDesk {
+    /// The courier and the assistant use the desk, so in one process they start after it.
+    pub fn public_api(
+        &self,
+        courier: CourierCalls,
+        assistant: Arc<dyn Assistant>,
+    ) -> Arc<dyn DeskApi> {
+        Arc::new(DeskApiService {
+            deps: Arc::new(HandlerDeps { context: self.context.clone(), courier, assistant }),
+            handlers: self.handlers.clone(),
+            relay: self.service.relay.clone(),
+        })
+    }
+}
+
+struct DeskApiService {
+    deps: Arc<HandlerDeps>,
+    handlers: Arc<ApiHandlers<Call>>,
+    relay: Arc<RelaySettings>,
+}
+
+impl DeskApiService {
+    fn calls_at(&self, now: Timestamp) -> CallKeeper<'_> {
+        CallKeeper { desk: &self.deps.desk, sessions: &*self.deps.sessions, now }
+    }
+}
+
+#[async_trait]
+impl DeskApi for DeskApiService {
+    async fn answer_forwarded_call(
+        &self,
+        forwarded: ForwardedCall,
+    ) -> Result<ForwardedAnswer, ApiError> {
+        let unknown = || ApiError::Unimplemented(forwarded.method.clone());
+        let handler = self.handlers.find_handler(&forwarded.method).ok_or_else(unknown)?;
+
+        let (call, request) = Call::from_forwarded(self.deps.clone(), forwarded);
+        match handler(call, request).await {
+            Err(ApiError::InvalidFields(problems)) => Ok(ForwardedAnswer::InvalidFields(problems)),
+            answer => answer.map(ForwardedAnswer::Message),
+        }
+    }
+
+    async fn open_call(
+        &self,
+        site: &SiteId,
+        conversation: ConversationId,
+        new_agent: Option<(AgentId, TokenOrigin)>,
+        now: Timestamp,
+    ) -> Result<CallState, ApiError> {
+        Ok(self.calls_at(now).open_call(site, conversation, new_agent).await?)
+    }
+
+    async fn withdraw_call(&self, agent_secret: &str) -> Result<(), ApiError> {
+        Ok(self
+            .deps
+            .desk
+            .store
+            .delete_unopened_call(agent_secret)
+            .await
+            .map_err(DeskError::from)?)
+    }
+
+    async fn sync_call(
+        &self,
+        request: v1::SyncCallRequest,
+        now: Timestamp,
+    ) -> Result<v1::SyncCallResponse, ApiError> {
+        Ok(self.calls_at(now).sync_call(&request, &self.relay).await?)
+    }
+}

@@ -1,0 +1,64 @@
+//! Builds the features that need only the database, each after those that it uses.
+
+use crate::accounts::Accounts;
+use crate::api_keys::ApiKeys;
+use crate::articles::ArticleCache;
+use crate::configuration::SiteDocuments;
+use crate::error::DeskError;
+use crate::help::HelpLibraries;
+use crate::passwords::PasswordChecker;
+use crate::settings::{DeskSettings, RelaySettings};
+use crate::setup::SiteSetup;
+use crate::sign_in::SignIns;
+use crate::state::DeskState;
+use derive_more::Deref;
+use frontdesk_store::desk::DeskDatabase;
+use std::sync::Arc;
+
+/// The desk without the other roles and without jobs. Commands of operators need no more.
+#[derive(Deref)]
+pub struct DeskService {
+    #[deref(forward)]
+    pub(crate) state: Arc<DeskState>,
+    pub(crate) documents: Arc<SiteDocuments>,
+    pub accounts: Arc<Accounts>,
+    pub sign_ins: Arc<SignIns>,
+    pub setup: SiteSetup,
+    pub(crate) api_keys: Arc<ApiKeys>,
+    pub(crate) articles: Arc<ArticleCache>,
+    pub(crate) help: Arc<HelpLibraries>,
+    pub(crate) relay: Arc<RelaySettings>,
+}
+
+impl DeskService {
+    /// Needs a database with `DESK_SCHEMAS`. This takes as long as hashing one password.
+    ///
+    /// # Errors
+    /// `Invalid` if the settings are out of range.
+    pub async fn new(database: DeskDatabase, settings: &DeskSettings) -> Result<Self, DeskError> {
+        let relay = Arc::new(settings.relay.to_checked().map_err(DeskError::Invalid)?);
+        let passwords = Arc::new(PasswordChecker::new(settings).await?);
+        let state = Arc::new(DeskState::new(database, settings));
+
+        let documents = Arc::new(SiteDocuments::new(state.clone(), passwords.clone()));
+        let accounts = Arc::new(Accounts::new(state.clone(), passwords.clone(), documents.clone()));
+        let sign_ins = Arc::new(SignIns::new(
+            state.clone(),
+            passwords.clone(),
+            documents.clone(),
+            accounts.clone(),
+        ));
+        let api_keys = Arc::new(ApiKeys::new(
+            state.clone(),
+            documents.clone(),
+            accounts.clone(),
+            sign_ins.clone(),
+        ));
+        let setup =
+            SiteSetup::new(state.clone(), passwords, accounts.clone(), settings.setup.clone());
+
+        let articles = Arc::new(ArticleCache::new(state.clone()));
+        let help = Arc::new(HelpLibraries::new(state.clone(), articles.clone()));
+        Ok(Self { state, documents, accounts, sign_ins, setup, api_keys, articles, help, relay })
+    }
+}

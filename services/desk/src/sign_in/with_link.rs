@@ -1,0 +1,39 @@
+//! Signs in a person who chooses a password through a link.
+
+use super::SignIns;
+use crate::audit::{SignInMethod, account_as_author};
+use crate::error::DeskError;
+use crate::validate;
+use frontdesk_rpc::{PasswordLinkUse, PasswordOutcome, VerifiedAccount};
+
+impl SignIns {
+    /// The link stays usable if the name, the password or the code is refused.
+    pub(crate) async fn set_password_by_link(
+        &self,
+        PasswordLinkUse { token_hash, password, name, second_factor, origin }: PasswordLinkUse,
+    ) -> Result<PasswordOutcome, DeskError> {
+        let mut account =
+            self.accounts.load_usable_password_link(token_hash, origin.at).await?.account;
+        let name = name.as_deref().map(validate::normalize_name).transpose()?;
+        let password = validate::check_new_password(&password, &account.email).await?;
+
+        let checked = self.check_second_factor(&account, &second_factor, &origin).await?;
+        let recovery_codes = match checked {
+            Ok(codes) => codes,
+            Err(refusal) => return Ok(PasswordOutcome::SecondFactorNeeded(refusal)),
+        };
+
+        let author = account_as_author(&account, &origin);
+        let hash =
+            self.accounts.audit_and_hash_new_password(&account, &password, author.clone()).await?;
+        if let Some(name) = name.filter(|name| **name != *account.profile.name) {
+            account.profile.name = name.into();
+            self.accounts.audit_and_store_own_profile(&account, author).await?;
+        }
+        account.token_generation = self.store.use_password_link(token_hash, hash).await?;
+        self.clear_caches();
+
+        self.record_successful_sign_in(&account, &SignInMethod::Password, &origin).await?;
+        Ok(PasswordOutcome::SignedIn(VerifiedAccount { account, recovery_codes }.into()))
+    }
+}

@@ -1,0 +1,40 @@
+//! Writes to the audit log, which every feature does. The feature `audit` reads it.
+
+use super::DeskState;
+use crate::error::DeskError;
+use frontdesk_core::audit::{
+    AuditAction, AuditAuthor, AuditEntry, MAX_DETAILS_BYTES, MAX_NETWORK_ADDRESS_BYTES,
+    MAX_SUBJECT_BYTES,
+};
+use frontdesk_core::ids::{AuditId, SiteId};
+use serde_json::Value;
+use uuid::Uuid;
+
+impl DeskState {
+    pub(crate) async fn write_audit_entry(&self, entry: AuditEntry) -> Result<(), DeskError> {
+        let is_within_limits = entry.details.len() <= MAX_DETAILS_BYTES
+            && entry.subject.len() <= MAX_SUBJECT_BYTES
+            && entry.author.network_address.len() <= MAX_NETWORK_ADDRESS_BYTES;
+        if !is_within_limits {
+            return Err(DeskError::Invalid("the audit entry is too long".into()));
+        }
+        Ok(self.store.add_audit_entry(entry).await?)
+    }
+}
+
+/// The entry for a change that concerns the whole site.
+pub(crate) fn site_change_audit_entry(
+    site: &SiteId,
+    action: AuditAction,
+    author: AuditAuthor,
+    details: &Value,
+) -> AuditEntry {
+    AuditEntry {
+        id: AuditId::from_uuid(Uuid::now_v7()),
+        site: site.clone(),
+        author,
+        action,
+        subject: site.to_string(),
+        details: details.to_string(),
+    }
+}

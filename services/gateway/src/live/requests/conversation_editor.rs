@@ -1,0 +1,193 @@
+//! The changes of a conversation that exist both as a live frame and as an RPC. Each has its
+//! commands, its access rule and its audit entry here. The owner of the conversation checks the
+//! rest, but it knows neither accounts nor the limit to an agent's own queues.
+
+use super::agent_lookup::load_agent_participant;
+use crate::admission::peer_address::PeerAddress;
+use crate::deps::{CALL_DEADLINE, COMMAND_DEADLINE, with_deadline};
+use crate::identity::audit::{is_own_conversation, record_principal_action_if_supervisor};
+use crate::identity::queue_limit::load_readable_summary;
+use crate::live::LiveState;
+use crate::live::connection::ConnectedClient;
+use frontdesk_core::audit::AuditAction;
+use frontdesk_core::conversation::{
+    Command, CommandError, ConversationSummary, MAX_MENTIONS, SnoozeRequest,
+};
+use frontdesk_core::ids::{AgentId, ConversationId};
+use frontdesk_core::principal::{Participant, Principal};
+use frontdesk_core::site::queue_limit::ReadableQueues;
+use frontdesk_rpc::ApiError;
+use serde_json::{Value, json};
+
+pub(crate) struct ConversationChange {
+    pub(super) commands: Vec<Command>,
+    action: AuditAction,
+    details: Value,
+}
+
+impl ConversationChange {
+    fn new(command: Command, action: AuditAction) -> Self {
+        Self { commands: vec![command], action, details: json!({}) }
+    }
+
+    pub(crate) fn resolve() -> Self {
+        Self::new(Command::Resolve, AuditAction::RESOLVE)
+    }
+
+    pub(crate) fn snooze(request: SnoozeRequest) -> Self {
+        Self::new(Command::Snooze(request), AuditAction::SNOOZE)
+    }
+
+    pub(crate) fn reopen() -> Self {
+        Self::new(Command::Reopen, AuditAction::REOPEN)
+    }
+
+    /// Reopens only a snoozed conversation.
+    pub(super) fn wake() -> Self {
+        Self::new(Command::Wake, AuditAction::REOPEN)
+    }
+
+    pub(crate) fn unassign(agent: Option<AgentId>, reason: &str) -> Self {
+        let details = json!({ "reason": reason });
+        Self { details, ..Self::new(Command::Unassign { agent }, AuditAction::UNASSIGN) }
+    }
+
+    /// Tags and fields may be personal data, so the audit log gets only the fact of their change.
+    pub(crate) fn update(commands: Vec<Command>) -> Self {
+        let describe = |command: &Command| match command {
+            Command::ChangeTags { add, remove } if add.is_empty() && remove.is_empty() => None,
+            Command::ChangeTags { .. } | Command::SetTags { .. } => Some(("tags", json!(true))),
+            Command::SetFields { values } if !values.is_empty() => Some(("fields", json!(true))),
+            Command::SetPriority { extra_priority_minutes } => {
+                Some(("extra_priority_minutes", json!(extra_priority_minutes)))
+            }
+            Command::MoveToQueue { queue } => Some(("queue", json!(queue))),
+            _ => None,
+        };
+        let details = commands.iter().filter_map(describe).collect();
+        Self { commands, action: AuditAction::UPDATE_CONVERSATION, details }
+    }
+}
+
+/// The caller of a change, on any transport.
+#[derive(Clone, Copy)]
+pub(crate) struct ConversationEditor<'a> {
+    pub(crate) gateway: &'a LiveState,
+    pub(crate) caller: &'a Principal,
+    pub(crate) peer: PeerAddress,
+}
+
+impl<'a> ConversationEditor<'a> {
+    pub(super) fn of_client(client: &'a ConnectedClient) -> Self {
+        Self { gateway: &client.shared, caller: client.principal(), peer: client.peer }
+    }
+
+    /// `NotFound` if the caller may not know of the conversation.
+    pub(crate) async fn admit_change(
+        self,
+        id: ConversationId,
+        action: AuditAction,
+        details: Value,
+    ) -> Result<(), ApiError> {
+        let summary = load_readable_summary(&self.gateway.deps, self.caller, id).await?;
+        self.audit_change(&summary, action, details).await
+    }
+
+    /// The transport submits the commands, because a connection must keep the order of its requests.
+    pub(crate) async fn admit_commands(
+        self,
+        id: ConversationId,
+        change: ConversationChange,
+    ) -> Result<Vec<Command>, ApiError> {
+        self.admit_change(id, change.action, change.details).await?;
+        Ok(change.commands)
+    }
+
+    /// Returns the mentioned agents.
+    pub(crate) async fn admit_note(
+        self,
+        id: ConversationId,
+        mentioned_ids: &[String],
+    ) -> Result<Vec<Participant>, ApiError> {
+        // A caller without access to the conversation must learn nothing about colleagues.
+        let summary = load_readable_summary(&self.gateway.deps, self.caller, id).await?;
+        if mentioned_ids.len() > MAX_MENTIONS {
+            return Err(ApiError::InvalidArgument("a note mentions at most 16 agents".into()));
+        }
+
+        let mut mentions = Vec::with_capacity(mentioned_ids.len());
+        for id in mentioned_ids {
+            mentions.push(load_agent_participant(self.gateway, &summary.site, id.parse()?).await?);
+        }
+
+        self.audit_change(&summary, AuditAction::ADD_NOTE, json!({})).await?;
+        Ok(mentions)
+    }
+
+    /// Without an agent, the caller picks the conversation.
+    pub(crate) async fn assign_conversation(
+        self,
+        id: ConversationId,
+        agent: Option<AgentId>,
+    ) -> Result<(), ApiError> {
+        let deps = &self.gateway.deps;
+        let caller = self.caller;
+        let own_id = AgentId::from_uuid(caller.id);
+
+        // An agent may pick a waiting visitor, whose conversation the agent cannot read yet.
+        let summary = self.load_summary_of_site(id).await?;
+        if !caller.role.may_supervise() {
+            let site = deps.load_site(&caller.site).await?;
+            let own = deps.find_account(&caller.site, own_id).await?;
+            let queues = own.map(|account| ReadableQueues::of_account(&site, &account));
+            if !queues.is_some_and(|queues| queues.allow_assigning(caller, &summary)) {
+                return Err(CommandError::NotFound.into());
+            }
+        }
+
+        let account = deps.find_account(&caller.site, agent.unwrap_or(own_id)).await?;
+        let account = account.ok_or_else(|| ApiError::NotFound("agent".into()))?;
+        if account.disabled {
+            return Err(ApiError::InvalidState("the agent's account is disabled".into()));
+        }
+        if account.profile.bot
+            && deps.load_site(&caller.site).await?.sign_in.is_integration_account(account.id)
+        {
+            return Err(ApiError::InvalidState("an integration cannot be an assignee".into()));
+        }
+
+        self.audit_change(&summary, AuditAction::ASSIGN, json!({ "agent": account.id })).await?;
+        let assignee = Participant::from_agent_profile(account.id, &account.profile);
+        let assigned = deps.routing.assign_conversation(caller, id, &assignee, agent.is_none());
+        with_deadline(COMMAND_DEADLINE, "routing", assigned).await
+    }
+
+    /// Checks only the site, and not whether the caller may read the conversation.
+    pub(crate) async fn load_summary_of_site(
+        self,
+        id: ConversationId,
+    ) -> Result<ConversationSummary, ApiError> {
+        let summary = self.gateway.deps.sessions.read_conversation_summary(id, None);
+        let summary = with_deadline(CALL_DEADLINE, "sessions", summary).await?;
+        if summary.site == self.caller.site {
+            Ok(summary)
+        } else {
+            Err(CommandError::NotFound.into())
+        }
+    }
+
+    /// In their own conversations supervisors act as agents, so nothing is recorded.
+    pub(super) async fn audit_change(
+        self,
+        summary: &ConversationSummary,
+        action: AuditAction,
+        details: Value,
+    ) -> Result<(), ApiError> {
+        let Self { gateway, caller, peer } = self;
+        if is_own_conversation(caller, summary) {
+            return Ok(());
+        }
+        record_principal_action_if_supervisor(gateway, caller, peer, action, summary.id, details)
+            .await
+    }
+}
