@@ -36,9 +36,6 @@ test("Sam writes an article and clicks once, and the assistant offers it to Ada"
   await sam.page.getByRole("textbox", { name: "Text", exact: true }).fill(`${ANSWER}\n\nThe paper is blue.`);
   await click(sam, "Publish");
   await sam.page.waitForURL(/articles\/edit/);
-  // New settings take up to 2 s to reach chats.
-  sam.recordsNetworkErrors = false;
-  await frontdesk.killAndRestart();
 
   await openWidget(ada, frontdesk.demo);
   await ada.page.getByText("Our assistant answers common questions").waitFor();
@@ -106,7 +103,7 @@ test("out of hours the assistant still replies, and the hand-over follows the op
   await chooseInAccountMenu(sam, "Away");
   await sam.page.locator(".status-button", { hasText: "Away" }).waitFor();
   const day = ["wed", "thu", "fri", "sat", "sun", "mon", "tue"][new Date().getUTCDay()];
-  await frontdesk.applyAndRestart(`
+  await frontdesk.apply(`
 assistant: { enabled: true }
 calendars: [{ name: office, zone: UTC, week: { ${day}: ["12:00-13:00"] } }]
 queues: [{ name: general, hours: office }]

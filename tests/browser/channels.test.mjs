@@ -44,7 +44,7 @@ let lastId = 0;
 setUpFixture(
   async (openUsers) => {
     [sam, ada] = await openUsers(2, { reducedMotion: "reduce" });
-    await frontdesk.applyAndRestart(DESK);
+    await frontdesk.apply(DESK);
     call = await frontdesk.createCaller("supervisor");
     const texts = [{ language: "en", title: "Gift wrapping", body: "We wrap every gift for 3 EUR." }];
     await call("CreateArticle", { article: { texts } });

@@ -25,7 +25,7 @@ let reader;
 setUpFixture(async (openUsers) => {
   [[visitor, reader]] = await Promise.all([
     openUsers(2, { reducedMotion: "reduce" }),
-    frontdesk.applyAndRestart(DESK),
+    frontdesk.apply(DESK),
   ]);
 });
 

@@ -33,7 +33,7 @@ let owner;
 setUpFixture(async (openUsers) => {
   [visitor, reader, agent, owner] = await openUsers(4, { reducedMotion: "reduce" });
   const day = WEEKDAYS[new Date(Date.now() + 2 * DAY_MS).getUTCDay()];
-  await frontdesk.applyAndRestart(`
+  await frontdesk.apply(`
 calendars: [{ name: office, zone: UTC, week: { ${day}: ["12:00-13:00"] } }]
 queues: [{ name: general, hours: office }]
 mail:

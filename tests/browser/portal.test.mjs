@@ -24,7 +24,7 @@ after(() => shop?.stop());
 
 setUpFixture(async (openUsers) => {
   [visitor, customer, agent] = await openUsers(3, { reducedMotion: "reduce" });
-  await frontdesk.applyAndRestart(`
+  await frontdesk.apply(`
 queues: [{ name: general }]
 questions: [{ name: address, kind: email, text: { en: "What is your address?" } }]
 rules: [{ name: ask first, on: started, do: [{ ask: address }] }]

@@ -17,7 +17,7 @@ before(async () => {
   frontdesk = await startFrontdesk({
     settings: 'courier.webhook_allowed_networks = ["127.0.0.1/32"]',
   });
-  await frontdesk.applyAndRestart("queues: [{ name: general }]");
+  await frontdesk.apply("queues: [{ name: general }]");
   service = await startPushService();
   firefox = await launchFirefox(service);
   phone = await firefox.newPage();

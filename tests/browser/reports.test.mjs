@@ -47,7 +47,7 @@ const LABELS = {
 let supervisor;
 
 setUpFixture(async (openUsers) => {
-  await frontdesk.applyAndRestart(DOCUMENT);
+  await frontdesk.apply(DOCUMENT);
   await recordChats();
   await retryUntilPassing(async () => {
     const { rows } = JSON.parse(await frontdesk.ctl("statistics", "--output", "json"));

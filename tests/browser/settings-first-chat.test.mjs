@@ -9,7 +9,6 @@ import {
   openQueueSettings,
   saveDraft,
   signInToAdmin,
-  waitForNewRules,
 } from "./support/admin.mjs";
 import { expectEventually, expectMessages, saveScreenshot } from "./support/browser.mjs";
 import { frontdesk, setUpFixture } from "./support/fixture.mjs";
@@ -135,7 +134,6 @@ test("the owner writes a greeting and a canned reply", async () => {
   await text.fill(REPLY);
   await saveDraft(owner);
   await expectStepsDone(4);
-  await waitForNewRules();
 });
 
 test("a visitor is greeted after 15 seconds, and gets the canned reply", async () => {

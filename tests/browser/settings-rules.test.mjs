@@ -10,7 +10,6 @@ import {
   saveBar,
   saveDraft,
   signInToAdmin,
-  waitForNewRules,
 } from "./support/admin.mjs";
 import {
   expectEventually,
@@ -225,7 +224,6 @@ test("a changed quick reply answers a visitor, and its translation is marked as 
   await saveDraft(owner);
   assert.doesNotMatch(await frontdesk.ctl("config", "get"), /outdated/);
 
-  await waitForNewRules();
   await visitor.page.evaluate(() => [localStorage.clear(), sessionStorage.clear()]);
   await openWidget(visitor, frontdesk.demo);
   await visitor.page.getByRole("button", { name: "Shipping", exact: true }).click();

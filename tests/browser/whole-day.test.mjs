@@ -48,9 +48,6 @@ test("Sam switches every template on, and Alex comes to work", async () => {
   await signIn(sam, frontdesk, "supervisor", "#/settings");
   await switchOnEveryTemplate(sam);
   assert.match(await frontdesk.ctl("config", "get"), /Five common questions.*\(NPS\).*Discount.*Escalate/s);
-  // New rules take up to 2 s to reach chats.
-  sam.recordsNetworkErrors = false;
-  await frontdesk.killAndRestart();
   await signInAndGoOnline(alex, frontdesk, "agent");
 });
 

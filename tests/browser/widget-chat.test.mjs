@@ -242,14 +242,12 @@ test("a cut upload can be repeated, and a refusal names the accepted kinds", asy
   assert.deepEqual(await readFile(await download.path()), table);
 
   await frontdesk.apply(`${DESK}file_extensions: [pdf, png]\n`);
-  // The gateway learns of the setting a little later, and a page when it connects.
-  await retryUntilPassing(async () => {
-    await page.reload();
-    await page.getByText("Here are my files").waitFor();
-    await attachFile(page, "order.csv", table);
-    await page.locator(".upload-item:not([data-state=uploading])").waitFor();
-    assert.match(await page.locator(".upload-item").innerText(), /accepted: PDF and PNG/);
-  }, 60_000);
+  // A page learns of the setting when it connects.
+  await page.reload();
+  await page.getByText("Here are my files").waitFor();
+  await attachFile(page, "order.csv", table);
+  await page.locator(".upload-item:not([data-state=uploading])").waitFor();
+  assert.match(await page.locator(".upload-item").innerText(), /accepted: PDF and PNG/);
   await saveScreenshot(page, "widget-file-refused");
 });
 

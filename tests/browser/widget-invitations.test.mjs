@@ -56,7 +56,7 @@ async function applyDesk() {
   const { imageId } = await frontdesk.callAs("supervisor", "UploadImage", {
     content: PIXEL,
   });
-  await frontdesk.applyAndRestart(describeDesk(imageId));
+  await frontdesk.apply(describeDesk(imageId));
 }
 
 /** A page with the content security policy that the handbook recommends. */

@@ -97,8 +97,6 @@ class Frontdesk:
         def apply(document):
             request = {"document": json.dumps(document), "prune": True}
             self.call("POST", "/v1/configuration:apply", request)
-            # A change takes up to 2 s to reach chats, and so does its undoing for the next test.
-            time.sleep(0 if changes.keys() == {"webhooks"} else 3)
 
         before = json.loads(self.call("GET", "/v1/configuration")["json"])
         apply(before | changes)

@@ -332,7 +332,6 @@ ALL_SETTINGS = {
     "desk": {
         "max_concurrent_sign_ins": 3,
         "max_waiting_sign_ins": 32,
-        "cache_for_ms": 4000,
         "relay": {"urls": ["turn:relay.example:3478?transport=tcp"]},
         "password_cost": {"memory_kib": 32768, "passes": 3},
     },

@@ -225,7 +225,7 @@ class Pods(unittest.TestCase):
             pods = [chart.workloads_by_component(objects)[role]["spec"]["template"] for objects in (before, after)]
             self.assertNotEqual(*pods, role)
         # A setting of one role replaces only the pods of this role.
-        for section, setting in [("gateway", {"hello_timeout_seconds": 7}), ("sessions", {"append_attempts": 5}), ("desk", {"cache_for_ms": 1})]:
+        for section, setting in [("gateway", {"hello_timeout_seconds": 7}), ("sessions", {"append_attempts": 5}), ("desk", {"max_waiting_sign_ins": 1})]:
             other = chart.render_objects(chart.minimal_values(settings={section: setting}))
             changed = {r for r in chart.ROLES if chart.workloads_by_component(before)[r] != chart.workloads_by_component(other)[r]}
             self.assertEqual(changed, {section})

@@ -32,7 +32,8 @@ const WARNINGS_DURING_RESTARTS: &[AllowedWarning] = &[
     ("gateway.drain_timed_out", "the clients of a test may stay connected until the end"),
     ("routing.stop_timed_out", "chats continue meanwhile; the next start finishes the steps"),
     ("due to statement timeout", "on a busy machine a commit may take over 3 s; clients retry"),
-    ("sessions.rules_not_loaded", "desk starts later or restarts; the last known rules apply"),
+    ("changes.not_applied", "desk starts later or restarts; the last known settings apply"),
+    ("changes.poll_failed", "desk starts later or restarts; the last known settings apply"),
     ("placement.acquire_failed", "the presence group has no leader for a moment"),
     (
         "event=\"cluster.handshake_failed\" error=timed out",

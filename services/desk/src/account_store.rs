@@ -7,6 +7,7 @@ use frontdesk_core::identity::password_link::{LinkTokenHash, PasswordLinkRecord}
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::site::AgentAccount;
 use frontdesk_rpc::TokenRevocations;
+use frontdesk_runtime::changes::ChangeTopic;
 use frontdesk_store::desk::{
     DeskStoreError, Row, Statement, StoreResult, as_json, as_list, as_name, confirm_if_unanswered,
 };
@@ -95,7 +96,8 @@ impl DeskStore {
             account.token_generation,
             account.profile.name,
         );
-        self.execute(update.or_missing("account")).await
+        self.execute(update.or_missing("account").changing(&account.site, ChangeTopic::Accounts))
+            .await
     }
 
     pub(crate) async fn set_password_hash(
@@ -112,7 +114,7 @@ impl DeskStore {
             id,
             password_hash,
         );
-        self.execute(update.or_missing("account")).await
+        self.execute(update.or_missing("account").changing(site, ChangeTopic::Accounts)).await
     }
 
     /// Returns the new token generation.
@@ -185,6 +187,7 @@ impl DeskStore {
     /// now. Returns the new generation.
     pub(crate) async fn use_password_link(
         &self,
+        site: &SiteId,
         token_hash: LinkTokenHash,
         password_hash: String,
     ) -> StoreResult<u32> {
@@ -201,12 +204,14 @@ impl DeskStore {
             WHERE account = (SELECT account FROM password_links WHERE token_hash = $1)",
             token_hash
         );
+        let update = update.changing(site, ChangeTopic::Accounts);
         let mut updated = self.transaction(vec![update, delete]).await?;
         updated.pop().ok_or(DeskStoreError::Missing("link"))?.read()
     }
 }
 
-/// Each account comes with the hash of its password. The token generation begins at 0.
+/// The accounts belong to one site. Each comes with the hash of its password. The token generation
+/// begins at 0.
 pub(crate) fn add_accounts_statement(accounts: &[(AgentAccount, String)]) -> Statement {
     let insert = sql!(
         "INSERT INTO accounts (id, site, email, role, profile, disabled, password_hash)
@@ -220,12 +225,14 @@ pub(crate) fn add_accounts_statement(accounts: &[(AgentAccount, String)]) -> Sta
         as_list(accounts.iter().map(|(account, _)| account.disabled)),
         as_list(accounts.iter().map(|(_, password_hash)| password_hash)),
     );
-    insert.or_taken("account")
+    let insert = insert.or_taken("account");
+    let Some((first, _)) = accounts.first() else { return insert };
+    insert.changing(&first.site, ChangeTopic::Accounts)
 }
 
 /// The token generation rises if an account is disabled or gets another role.
 pub(crate) fn change_accounts_statement(site: &SiteId, accounts: &[AgentAccount]) -> Statement {
-    sql!(
+    let update = sql!(
         "UPDATE accounts AS a SET role = u.role, profile = u.profile, disabled = u.disabled,
             generation = a.generation
                 + CASE WHEN a.role <> u.role OR (u.disabled AND NOT a.disabled) THEN 1 ELSE 0 END
@@ -237,7 +244,8 @@ pub(crate) fn change_accounts_statement(site: &SiteId, accounts: &[AgentAccount]
         as_list(accounts.iter().map(|account| as_name(&account.role))),
         as_list(accounts.iter().map(|account| as_json(&account.profile))),
         as_list(accounts.iter().map(|account| account.disabled)),
-    )
+    );
+    if accounts.is_empty() { update } else { update.changing(site, ChangeTopic::Accounts) }
 }
 
 pub(crate) fn revoke_tokens_statement(site: &SiteId, id: AgentId) -> Statement {
@@ -247,7 +255,7 @@ pub(crate) fn revoke_tokens_statement(site: &SiteId, id: AgentId) -> Statement {
         site,
         id,
     );
-    update.or_missing("account")
+    update.or_missing("account").changing(site, ChangeTopic::Accounts)
 }
 
 pub(crate) fn read_account(row: &mut Row) -> StoreResult<AgentAccount> {
@@ -293,4 +301,5 @@ pub(crate) fn end_password_only_sign_ins_statement(site: &SiteId) -> Statement {
             AND account NOT IN (SELECT account FROM second_factors WHERE site = $1 AND enabled)",
         site
     )
+    .changing(site, ChangeTopic::Accounts)
 }

@@ -24,7 +24,6 @@ mod conversations;
 mod copilot;
 mod customers;
 mod error;
-mod expiring_cache;
 mod feature;
 mod help;
 mod identity_secrets;

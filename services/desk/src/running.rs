@@ -63,10 +63,7 @@ impl DeskApi for DeskApiService {
         let handler = self.handlers.find_handler(&forwarded.method).ok_or_else(unknown)?;
 
         let (call, request) = Call::from_forwarded(self.deps.clone(), forwarded);
-        match handler(call, request).await {
-            Err(ApiError::InvalidFields(problems)) => Ok(ForwardedAnswer::InvalidFields(problems)),
-            answer => answer.map(ForwardedAnswer::Message),
-        }
+        ForwardedAnswer::of_handler(handler(call, request)).await
     }
 
     async fn open_call(

@@ -4,7 +4,6 @@ use crate::api_keys::unknown_key_error;
 use crate::attachments::MAX_LISTED_ATTACHMENTS;
 use crate::attachments::store::AttachmentListQuery;
 use crate::audit::unknown_author;
-use crate::configuration::site_rules::find_changed_site_rules;
 use crate::conversation_links::{load_conversation_link, store_conversation_link};
 use crate::error::DeskError;
 use crate::identity_secrets::{delete_identity_secret, store_identity_secret};
@@ -21,9 +20,8 @@ use frontdesk_core::help::{HelpContent, HelpQuery};
 use frontdesk_core::identity::conversation_link::ConversationLink;
 use frontdesk_core::identity::open_sign_ins::SignInId;
 use frontdesk_core::identity::password_link::{LinkPurpose, LinkTokenHash};
-use frontdesk_core::identity::sign_in_settings::{ApiKeyRevocations, IdentitySecretRecord};
-use frontdesk_core::ids::VisitorId;
-use frontdesk_core::ids::{AgentId, ArticleId, AttachmentId, ConversationId, SiteId};
+use frontdesk_core::identity::sign_in_settings::IdentitySecretRecord;
+use frontdesk_core::ids::{AgentId, ArticleId, AttachmentId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::matcher::MatcherExamples;
 use frontdesk_core::models::{ModelAccess, ModelCaller, ModelJob};
 use frontdesk_core::push::{PushRecipients, PushSubscription};
@@ -32,11 +30,11 @@ use frontdesk_core::time::Timestamp;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{
     AgentAccount, ApiError, ApiKeyWithAccount, AttachmentFilter, AttachmentRecord, AttachmentState,
-    Desk, PasswordSignIn, ProviderSignIn, SentApiKey, SignInTimeAndAddress, SiteConfig,
-    SiteRulesUpdate,
+    Desk, NewSignIn, PasswordLinkUse, PasswordLinkWithAccount, PasswordOutcome, PasswordSignIn,
+    ProviderSignIn, SentApiKey, SignInTimeAndAddress, SiteConfig, TokenRevocations,
 };
-use frontdesk_rpc::{
-    NewSignIn, PasswordLinkUse, PasswordLinkWithAccount, PasswordOutcome, TokenRevocations,
+use frontdesk_runtime::changes::{
+    ChangeFeed, ChangeLogTail, ChangeVersion, ChangedSites, HasChangeFeed,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -46,13 +44,19 @@ const MAX_CONVERSATION_ATTACHMENTS: usize = 1_000;
 /// Origins that are remembered for each site.
 const MAX_SEEN_ORIGINS: u32 = 32;
 
+impl HasChangeFeed for DeskService {
+    fn change_feed(&self) -> &ChangeFeed {
+        self.store.change_feed()
+    }
+}
+
 #[async_trait]
 impl Desk for DeskService {
     async fn find_site_by_widget_key(
         &self,
         key: &str,
     ) -> Result<Option<Arc<SiteConfig>>, ApiError> {
-        self.state.find_site_by_widget_key(key).await
+        Ok(self.cached.find_site_by_widget_key(key).await?)
     }
 
     async fn find_site_config(&self, site: &SiteId) -> Result<Option<Arc<SiteConfig>>, ApiError> {
@@ -76,11 +80,19 @@ impl Desk for DeskService {
         Ok(self.setup.set_up_by_link(request, administrator, origin).await?)
     }
 
-    async fn list_site_rules(
+    async fn load_changed_sites(
         &self,
-        known_version: Option<u64>,
-    ) -> Result<Option<SiteRulesUpdate>, ApiError> {
-        Ok(find_changed_site_rules(self, known_version).await?)
+        changed: &ChangedSites,
+    ) -> Result<Vec<Arc<SiteConfig>>, ApiError> {
+        let stored = self.store.list_changed_sites(changed).await.map_err(DeskError::from)?;
+        Ok(stored.into_iter().map(|site| Arc::new(site.value)).collect())
+    }
+
+    async fn read_change_log(
+        &self,
+        after: Option<ChangeVersion>,
+    ) -> Result<ChangeLogTail, ApiError> {
+        Ok(self.store.read_change_log(after).await.map_err(DeskError::from)?)
     }
 
     async fn sign_in_with_password(
@@ -258,7 +270,7 @@ impl Desk for DeskService {
         &self,
         site: &SiteId,
     ) -> Result<Arc<BTreeMap<AgentId, TokenRevocations>>, ApiError> {
-        self.state.list_token_revocations(site).await
+        Ok(self.cached.list_token_revocations(site).await?)
     }
 
     async fn sign_in_with_api_key(
@@ -271,13 +283,6 @@ impl Desk for DeskService {
 
     async fn find_api_key(&self, key: SentApiKey) -> Result<ApiKeyWithAccount, ApiError> {
         self.api_keys.find_usable_api_key(&key).await?.ok_or_else(unknown_key_error)
-    }
-
-    async fn list_api_key_revocations(
-        &self,
-        site: &SiteId,
-    ) -> Result<Arc<ApiKeyRevocations>, ApiError> {
-        self.state.list_api_key_revocations(site).await
     }
 
     async fn add_identity_secret(

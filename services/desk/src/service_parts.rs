@@ -38,7 +38,7 @@ impl DeskService {
     pub async fn new(database: DeskDatabase, settings: &DeskSettings) -> Result<Self, DeskError> {
         let relay = Arc::new(settings.relay.to_checked().map_err(DeskError::Invalid)?);
         let passwords = Arc::new(PasswordChecker::new(settings).await?);
-        let state = Arc::new(DeskState::new(database, settings));
+        let state = Arc::new(DeskState::new(database));
 
         let documents = Arc::new(SiteDocuments::new(state.clone(), passwords.clone()));
         let accounts = Arc::new(Accounts::new(state.clone(), passwords.clone(), documents.clone()));

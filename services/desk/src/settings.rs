@@ -1,7 +1,6 @@
 //! The settings of the desk.
 
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::time::Millis;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
@@ -15,10 +14,6 @@ pub struct DeskSettings {
     /// Maximum number of sign-ins that wait for a password check. More are refused and may retry.
     /// With 2 checks at once and 20 ms each, 64 wait at most 0.64 s.
     pub max_waiting_sign_ins: usize,
-    /// How long sites and accounts are cached, in milliseconds. Changes by other processes are seen
-    /// after this time at the latest.
-    #[schemars(with = "u64")]
-    pub cache_for_ms: Millis,
     /// The cost of a password hash (argon2id), for new passwords.
     pub password_cost: PasswordCost,
     /// The first site and its administrator. These settings have no effect once they exist.
@@ -32,7 +27,6 @@ impl Default for DeskSettings {
         Self {
             max_concurrent_sign_ins: 2,
             max_waiting_sign_ins: 64,
-            cache_for_ms: Millis::from_secs(5),
             password_cost: PasswordCost::default(),
             setup: SetupSettings::default(),
             relay: RelaySettings::default(),

@@ -15,6 +15,7 @@ use frontdesk_core::presence::AgentView;
 use frontdesk_core::queue::SNOOZED_TIMER_HORIZON;
 use frontdesk_core::tickets::TicketFilter;
 use frontdesk_rpc::{ApiError, OpenConversationPager, PresenceChange};
+use frontdesk_runtime::changes::{ChangeTopic, ChangeWatch};
 use frontdesk_telemetry::metric_catalog;
 use std::collections::{HashSet, VecDeque};
 use std::sync::Arc;
@@ -84,6 +85,33 @@ impl QueueingReconciler {
 
     /// May be cancelled at any await, so it must not hold anything that has to be kept.
     pub(crate) async fn reconcile_and_follow_agents(mut self) {
+        tokio::select! {
+            biased;
+            () = self.follow_site_configs() => {}
+            () = self.run_comparisons() => {}
+        }
+    }
+
+    /// Runs beside the comparisons, because a saved setting must not wait for them. Never returns.
+    fn follow_site_configs(&self) -> impl Future<Output = ()> + use<> {
+        let feed = self.deps.desk.change_feed();
+        let mut watch = ChangeWatch::new(feed, &[ChangeTopic::Settings]).with_first_load();
+        let site_configs = self.site_configs.clone();
+        let groups = self.groups.clone();
+        async move {
+            loop {
+                let reloaded = site_configs.reload_configs(&watch.changed_sites().await).await;
+                for site in reloaded.as_deref().unwrap_or_default() {
+                    let mailbox = &groups.mailboxes[groups.group_index(&site.id)];
+                    // Fails only when the role stops.
+                    let _ = mailbox.send(SiteGroupMessage::UpdateSiteConfig(site.clone())).await;
+                }
+                watch.confirm_or_retry(reloaded.map(drop));
+            }
+        }
+    }
+
+    async fn run_comparisons(&mut self) {
         let mut agent_changes = self.deps.presence.subscribe_presence_changes();
         let mut next_reconcile = Instant::now();
         loop {
@@ -268,10 +296,7 @@ impl QueueingReconciler {
     }
 
     async fn sync_queues_with_conversations(&mut self) -> Result<(), ApiError> {
-        for site in self.site_configs.refresh_all_configs().await? {
-            let index = self.groups.group_index(&site.id);
-            self.send_to_group(index, SiteGroupMessage::UpdateSiteConfig(site)).await;
-        }
+        self.site_configs.wait_for_first_load().await?;
         let is_owned = |site: &SiteId| self.deps.owned_shards.owns_shard(ShardId::of_site(site));
         if !self.site_configs.cached_sites().iter().any(is_owned) {
             return Ok(());

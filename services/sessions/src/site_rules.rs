@@ -1,24 +1,20 @@
-//! Keeps the rules of all sites in memory, and refreshes them from `desk` in the background. A
+//! Keeps the rules of all sites in memory, and loads them from `desk` when they change. A
 //! message must never wait for `desk`: while it is away, the last known rules apply.
 
 use crate::courier_notifier::CourierNotifier;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::rules::RuleEngine;
-use frontdesk_rpc::{Desk, RulesOfSite, with_deadline};
+use frontdesk_core::tickets::TicketPolicy;
+use frontdesk_rpc::{Desk, SiteConfig, with_deadline};
+use frontdesk_runtime::changes::{ChangeTopic, ChangeWatch, ChangedSites};
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
-use tracing::{info, warn};
 
-const REFRESH_INTERVAL: Duration = Duration::from_secs(2);
-/// The interval until the rules have been loaded once.
-const FIRST_LOAD_INTERVAL: Duration = Duration::from_millis(250);
 const DESK_DEADLINE: Duration = Duration::from_secs(5);
 /// How long a conversation waits for the first rules of this process before it goes on without.
 const FIRST_LOAD_WAIT: Duration = Duration::from_secs(1);
-/// The roles of a cluster start in any order, so the first failures are no news.
-const FAILURES_BEFORE_WARNING: u32 = 40;
 
 /// Contains only sites with rules, questions or settings for tickets.
 type EnginesBySite = Arc<HashMap<SiteId, Arc<RuleEngine>>>;
@@ -70,49 +66,53 @@ pub(crate) async fn refresh_site_rules(
     sender: SiteRulesSender,
     courier_notifier: Arc<CourierNotifier>,
 ) {
-    let (mut known_version, mut failures) = (None, 0_u32);
+    let mut watch =
+        ChangeWatch::new(desk.change_feed(), &[ChangeTopic::Settings]).with_first_load();
+    let mut prompt_sites = Vec::new();
     loop {
-        match with_deadline(DESK_DEADLINE, "desk", desk.list_site_rules(known_version)).await {
-            Ok(update) => {
-                if std::mem::take(&mut failures) >= FAILURES_BEFORE_WARNING {
-                    info!("the rules of the sites can be loaded again");
-                }
-                if let Some(update) = update {
-                    known_version = Some(update.version);
-                    courier_notifier.set_prompt_sites(update.sites_with_prompt_subscribers);
-                    let previous = sender.borrow().clone().unwrap_or_default();
-                    sender.send_replace(Some(build_engines(update.sites, &previous)));
-                }
-            }
-            Err(error) => {
-                if !frontdesk_telemetry::is_in_start_period() {
-                    failures = failures.saturating_add(1);
-                }
-                if failures == FAILURES_BEFORE_WARNING {
-                    warn!(
-                        event = "sessions.rules_not_loaded",
-                        %error,
-                        "failed to load the rules from desk, chats go on with the last known ones"
-                    );
-                }
-            }
-        }
-        let interval = if known_version.is_some() { REFRESH_INTERVAL } else { FIRST_LOAD_INTERVAL };
-        tokio::time::sleep(interval).await;
+        let changed = watch.changed_sites().await;
+        let loaded = with_deadline(DESK_DEADLINE, "desk", desk.load_changed_sites(&changed)).await;
+
+        watch.confirm_or_retry(loaded.map(|sites| {
+            let prompt = sites.iter().filter(|site| site.has_prompt_subscribers());
+            prompt_sites.retain(|site| !changed.contains(site));
+            prompt_sites.extend(prompt.map(|site| site.id.clone()));
+            courier_notifier.set_prompt_sites(prompt_sites.clone());
+
+            let previous = sender.borrow().clone().unwrap_or_default();
+            sender.send_replace(Some(replace_engines(previous, &changed, &sites)));
+        }));
     }
 }
 
-/// Keeps the engines of sites whose rules have not changed.
-fn build_engines(sites: Vec<RulesOfSite>, previous: &EnginesBySite) -> EnginesBySite {
-    let to_engine = |RulesOfSite { site, rules, tickets, calendars }: RulesOfSite| {
-        let is_current = |engine: &&Arc<RuleEngine>| {
-            *engine.site_rules() == *rules
-                && *engine.calendars() == calendars
-                && *engine.ticket_policy() == tickets
-        };
-        let unchanged = previous.get(&site).filter(is_current).cloned();
-        let build = || Arc::new(RuleEngine::new(rules, calendars).with_ticket_policy(tickets));
-        (site, unchanged.unwrap_or_else(build))
-    };
-    Arc::new(sites.into_iter().map(to_engine).collect())
+fn replace_engines(
+    previous: EnginesBySite,
+    changed: &ChangedSites,
+    sites: &[Arc<SiteConfig>],
+) -> EnginesBySite {
+    let mut engines = HashMap::clone(&previous);
+    engines.retain(|site, _| !changed.contains(site));
+    for site in sites {
+        let engine = build_engine(site, previous.get(&site.id));
+        engines.extend(engine.map(|engine| (site.id.clone(), engine)));
+    }
+    Arc::new(engines)
+}
+
+/// Keeps the previous engine if only other settings have changed.
+fn build_engine(site: &SiteConfig, previous: Option<&Arc<RuleEngine>>) -> Option<Arc<RuleEngine>> {
+    let tickets = TicketPolicy::of_site(site);
+    if site.rules.is_empty() && tickets.is_empty() {
+        return None;
+    }
+
+    let unchanged = previous.filter(|engine| {
+        *engine.site_rules() == *site.rules
+            && *engine.calendars() == site.calendars
+            && *engine.ticket_policy() == tickets
+    });
+    Some(unchanged.cloned().unwrap_or_else(|| {
+        let engine = RuleEngine::new(site.rules.clone(), site.calendars.clone());
+        Arc::new(engine.with_ticket_policy(tickets))
+    }))
 }

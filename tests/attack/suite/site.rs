@@ -1,10 +1,8 @@
 //! The site that attackers and bystanders share: its queues, rules and accounts.
 
-use crate::clients::{NetworkClient, new_chat_request};
-use frontdesk_client::Transport;
+use crate::clients::NetworkClient;
 use frontdesk_core::queue::routes::MAX_ROUTES;
-use frontdesk_proto::v1::{ApplyConfigurationRequest, SignInRequest, StartConversation};
-use frontdesk_tests::deadline::wait_until;
+use frontdesk_proto::v1::{ApplyConfigurationRequest, SignInRequest};
 use frontdesk_tests::gateway::TestGateway;
 use serde_json::json;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -36,7 +34,6 @@ pub(crate) struct AttackedSite {
 impl AttackedSite {
     pub(super) async fn set_up(target: &TestGateway) -> Self {
         let (gateway, name, key) = (target.listen_address(), &target.site, &target.site_key);
-        let operator = NetworkClient::new(gateway, Ipv4Addr::LOCALHOST);
         let credentials = |email: &str, password: &str| SignInRequest {
             site: name.to_owned(),
             email: email.to_owned(),
@@ -49,7 +46,6 @@ impl AttackedSite {
             let accounts = applied.created_accounts.iter().filter(|a| a.email.starts_with(prefix));
             accounts.map(|account| credentials(&account.email, &account.password)).collect()
         };
-        wait_for_attacker_queue(&operator, key).await;
         Self {
             gateway,
             name: name.to_owned(),
@@ -92,20 +88,4 @@ fn site_document() -> String {
     let assistant = json!({ "enabled": true, "queues": [ASSISTANT_QUEUE] });
     json!({ "queues": queues, "routes": routes, "agents": accounts, "assistant": assistant })
         .to_string()
-}
-
-/// The gateway of a cluster learns a new configuration some seconds later.
-async fn wait_for_attacker_queue(operator: &NetworkClient, site_key: &str) {
-    let token = operator.fetch_visitor_token(site_key).await.expect("no visitor token");
-    wait_until("the new configuration is in force", || async {
-        let mut visitor = operator.connect(Transport::Grpc, &token, Vec::new()).await.ok()?;
-        let start = StartConversation { queue: ATTACKER_QUEUE.into(), ..new_chat_request("Hello") };
-        let started = visitor.request(start).await;
-        if started.is_err() {
-            // Keeps the attempts within the visitor's limits.
-            tokio::time::sleep(std::time::Duration::from_secs(1)).await;
-        }
-        started.ok()
-    })
-    .await;
 }

@@ -1,6 +1,5 @@
 // Actions of an administrator on the settings pages.
 
-import { setTimeout as sleep } from "node:timers/promises";
 import { signIn } from "./user-actions.mjs";
 
 export async function signInToAdmin(user, frontdesk) {
@@ -39,9 +38,6 @@ export async function saveDraft(user) {
   await clickSave(user);
   await saveBar(user).waitFor({ state: "detached" });
 }
-
-/** New rules take up to 2 s to reach chats. */
-export const waitForNewRules = () => sleep(2_500);
 
 /** Opens a row that hides its content, such as a step, and returns it. */
 export async function openEntry({ page }, title) {

@@ -79,11 +79,6 @@ export async function startFrontdesk({ settings, listen = "127.0.0.1:0", extraAg
       await writeFile(file, document);
       await ctl("apply", "--prune", "-f", file);
     },
-    /** Like `apply`, and restarts the program, because new rules take up to 2 s to reach chats. */
-    async applyAndRestart(document) {
-      await this.apply(document);
-      await this.killAndRestart();
-    },
     async stop() {
       await stopProcess(running);
       await rm(data, { recursive: true, force: true });

@@ -48,7 +48,7 @@ export function setUpWidgetFixture(desk, prepare, { hasAgent = true } = {}) {
   };
   setUpFixture(async (openUsers) => {
     Object.assign(fixture, { frontdesk, browser, shop: await startShop(frontdesk) });
-    [[fixture.agent]] = await Promise.all([openUsers(hasAgent ? 1 : 0), frontdesk.applyAndRestart(desk)]);
+    [[fixture.agent]] = await Promise.all([openUsers(hasAgent ? 1 : 0), frontdesk.apply(desk)]);
     if (hasAgent) {
       await signInAndGoOnline(fixture.agent, frontdesk, "agent");
     }

@@ -62,7 +62,7 @@ export function setUpWorkspaceFixture(desk) {
   setUpFixture(async (openUsers) => {
     const [[agent]] = await Promise.all([
       openUsers(1, { reducedMotion: "reduce", timezoneId: "Europe/Berlin" }),
-      frontdesk.applyAndRestart(desk),
+      frontdesk.apply(desk),
     ]);
     Object.assign(fixture, { frontdesk, browser, agent });
     await agent.context.addInitScript(instrumentPage, 0);

@@ -4,7 +4,6 @@ use crate::{Calls, PASSWORD, TestSite};
 use async_trait::async_trait;
 use frontdesk_core::audit::AuditEntry;
 use frontdesk_core::identity::open_sign_ins::SignInId;
-use frontdesk_core::identity::sign_in_settings::ApiKeyRevocations;
 use frontdesk_core::ids::{AgentId, AttachmentId, ConversationId, SiteId};
 use frontdesk_core::matcher::MatcherExamples;
 use frontdesk_core::models::{ModelAccess, ModelCaller, ModelJob};
@@ -15,6 +14,9 @@ use frontdesk_rpc::{
     ProviderSignIn, SentApiKey, SiteConfig, Statistics, TokenRevocations, VerifiedAccount,
     VisitorData,
 };
+use frontdesk_runtime::changes::{
+    Change, ChangeFeed, ChangeLogTail, ChangeTopic, ChangeVersion, ChangedSites, HasChangeFeed,
+};
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -22,7 +24,7 @@ use std::sync::Arc;
 #[derive(Default)]
 pub struct FakeDesk {
     calls: Arc<Calls>,
-    /// A test may change it at any time.
+    /// A test may change it at any time. Roles that keep a copy notice it after `announce`.
     pub site: Mutex<TestSite>,
     /// The attempts to sign in that a provider has verified.
     pub provider_sign_ins: Mutex<Vec<ProviderSignIn>>,
@@ -33,6 +35,7 @@ pub struct FakeDesk {
     pub forwarded_calls: Mutex<Vec<ForwardedCall>>,
     pub matcher_examples: Mutex<MatcherExamples>,
     audit_log: Mutex<Vec<AuditEntry>>,
+    feed: ChangeFeed,
 }
 
 impl FakeDesk {
@@ -52,6 +55,12 @@ impl FakeDesk {
         self.site.lock().accounts.iter_mut().for_each(change);
     }
 
+    /// Returns when the roles have applied the test's changes.
+    pub async fn announce(&self, topic: ChangeTopic) {
+        let site = self.site.lock().config.id.clone();
+        self.feed.announce(&[Change { site, topic, version: ChangeVersion(0) }]).await;
+    }
+
     pub fn audit_entries(&self) -> Vec<AuditEntry> {
         self.audit_log.lock().clone()
     }
@@ -66,6 +75,12 @@ impl FakeDesk {
         effect: impl FnOnce() -> T,
     ) -> Result<T, ApiError> {
         self.calls.answer("desk", call, || Ok(effect())).await
+    }
+}
+
+impl HasChangeFeed for FakeDesk {
+    fn change_feed(&self) -> &ChangeFeed {
+        &self.feed
     }
 }
 
@@ -105,6 +120,14 @@ impl Desk for FakeDesk {
 
     async fn list_site_configs(&self) -> Result<Vec<Arc<SiteConfig>>, ApiError> {
         self.answer("list_site_configs", || vec![self.site_config()]).await
+    }
+
+    async fn load_changed_sites(&self, _: &ChangedSites) -> Result<Vec<Arc<SiteConfig>>, ApiError> {
+        self.answer("load_changed_sites", || vec![self.site_config()]).await
+    }
+
+    async fn read_change_log(&self, _: Option<ChangeVersion>) -> Result<ChangeLogTail, ApiError> {
+        Ok(ChangeLogTail::Changes(Vec::new()))
     }
 
     async fn sign_in_with_password(
@@ -167,14 +190,6 @@ impl Desk for FakeDesk {
             Some(ApiKeyWithAccount { account: self.find_account(|a| a.id == key.bot)?, key })
         });
         found.ok_or_else(|| ApiError::Unauthenticated("wrong".into()))
-    }
-
-    async fn list_api_key_revocations(
-        &self,
-        _: &SiteId,
-    ) -> Result<Arc<ApiKeyRevocations>, ApiError> {
-        let list = || Arc::new(self.site_config().sign_in.api_key_revocations());
-        self.answer("list_api_key_revocations", list).await
     }
 
     async fn record_audit_entry(&self, entry: AuditEntry) -> Result<(), ApiError> {

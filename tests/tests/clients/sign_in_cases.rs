@@ -77,14 +77,9 @@ async fn site_requires_proof_of_work() {
     let site = ConformanceSite::start().await;
     let document = "proof_of_work_bits: 8\nqueues: [{ name: general }]\n";
     site.server.replace_document(document);
-    // The gateway may still have the previous configuration.
-    frontdesk_tests::deadline::wait_until("the gateway asks for a proof", || async {
-        let request = serde_json::json!({ "siteKey": site.site_key() });
-        let answer =
-            site.server.http_client().post_json("/v1/auth:issueVisitorToken", &request).await;
-        (answer.status == http::StatusCode::CONFLICT).then_some(())
-    })
-    .await;
+    let request = serde_json::json!({ "siteKey": site.site_key() });
+    let answer = site.server.http_client().post_json("/v1/auth:issueVisitorToken", &request).await;
+    assert_eq!(answer.status, http::StatusCode::CONFLICT);
     assert_only_packages_pass(async |client| Trial::start(&site, client).await?.finish().await)
         .await;
 }

@@ -2,7 +2,6 @@
 
 use frontdesk_client::Transport;
 use frontdesk_tests::cluster::TestCluster;
-use frontdesk_tests::deadline::wait_until;
 use serde_json::json;
 use std::time::Duration;
 
@@ -18,15 +17,10 @@ async fn assistant_offers_an_article_and_a_person_is_called_without_a_courier() 
     let staff = gateway.supervisor().await;
     let article = staff.call_json("CreateArticle", json!({ "article": article })).await;
     gateway.apply_document("assistant: { enabled: true }");
-    let (mut visitor, id) = wait_until("sessions knows of the assistant", || async {
-        let mut visitor = gateway.connect_visitor(Transport::Grpc).await;
-        let chat = visitor.start_conversation("Are there refunds?").await;
-        if !chat.with_assistant {
-            visitor.resolve_conversation(&chat.conversation_id).await;
-        }
-        chat.with_assistant.then_some((visitor, chat.conversation_id))
-    })
-    .await;
+    let mut visitor = gateway.connect_visitor(Transport::Grpc).await;
+    let chat = visitor.start_conversation("Are there refunds?").await;
+    assert!(chat.with_assistant);
+    let id = chat.conversation_id;
     visitor
         .wait_for_message("This may answer your question:\n1. Refunds\n2. Talk to a person")
         .await;

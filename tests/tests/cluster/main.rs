@@ -20,6 +20,7 @@ mod reviews;
 mod rolling_restart;
 mod rooms;
 mod rules;
+mod saved_settings;
 mod search;
 mod shift_change;
 mod task_panics;

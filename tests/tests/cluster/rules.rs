@@ -1,8 +1,8 @@
 //! Tests that a change of the rules reaches the running owners of conversations.
 
 use frontdesk_client::{Transport, TypedRequest};
+use frontdesk_proto::v1::StartConversation;
 use frontdesk_proto::v1::server_frame::Frame;
-use frontdesk_proto::v1::{ResolveConversation, StartConversation};
 use frontdesk_tests::cluster::TestCluster;
 use frontdesk_tests::test_connection::{TestConnection, new_message, new_uuid};
 use std::time::Duration;
@@ -40,19 +40,11 @@ async fn applied_rules_reach_the_owners() {
     let cluster = cluster.expect_log_event("desk.file_sweep_failed");
     cluster.gateway(0).apply_document(RULES);
     let mut visitor = cluster.gateway(1).connect_visitor(Transport::WebSocketJson).await;
-    let mut attempts = 0;
-    let id = loop {
-        let start = StartConversation { conversation_id: new_uuid(), ..Default::default() };
-        let state = request_with_retries(&mut visitor, start).await;
-        if state.in_quick_replies {
-            break state.conversation_id;
-        }
-        attempts += 1;
-        assert!(attempts < 100, "the rules have not arrived");
-        let resolve = ResolveConversation { conversation_id: state.conversation_id };
-        request_with_retries(&mut visitor, resolve).await;
-        visitor.read_frames_until(tokio::time::sleep(RETRY_DELAY)).await;
-    };
+    let start = StartConversation { conversation_id: new_uuid(), ..Default::default() };
+    let state = request_with_retries(&mut visitor, start).await;
+    assert!(state.in_quick_replies, "the rules have not arrived");
+
+    let id = state.conversation_id;
     request_with_retries(&mut visitor, new_message(&id, "1")).await;
     visitor.wait_for_message("9 to 5").await;
     request_with_retries(&mut visitor, new_message(&id, "2")).await;

@@ -31,8 +31,7 @@ agents:
   - { email: agent@demo.example, name: Alex, queues: [general] }
 ";
 
-/// Roles notice a new configuration within ten seconds. An absence may be detected some seconds
-/// late.
+/// An absence may be detected some seconds late.
 const ALARM_TIMEOUT: Duration = Duration::from_secs(40);
 
 async fn start_server_with_alarms() -> TestServer {

@@ -7,7 +7,6 @@ use frontdesk_proto::v1::{
     AddNote, AgentStatus, Cursor, ErrorCode, ListConversations, ProvideContact, RefreshToken,
     ReopenConversation, StartConversation, Subscribe, Typing,
 };
-use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::{TestConnection, new_note};
 use serde_json::json;
@@ -53,11 +52,8 @@ async fn anonymous_visitor_cannot_reopen_or_refresh_on_a_site_for_customers() {
     let id = start_unserved_chat(&mut visitor).await;
     server.replace_document(&format!("{QUEUES}identity: {{ allow_anonymous: false }}"));
     let body = json!({ "siteKey": server.ready_message().site_key });
-    wait_until("the gateway refuses anonymous visitors", || async {
-        let response = server.http_client().post_json("/v1/auth:issueVisitorToken", &body).await;
-        (!response.status.is_success()).then_some(())
-    })
-    .await;
+    let response = server.http_client().post_json("/v1/auth:issueVisitorToken", &body).await;
+    assert!(!response.status.is_success(), "the gateway accepts anonymous visitors");
     assert_eq!(visitor.request_refusal(contact_details(&id)).await, ErrorCode::PermissionDenied);
     let reopen = ReopenConversation { conversation_id: id };
     assert_eq!(visitor.request_refusal(reopen).await, ErrorCode::PermissionDenied);

@@ -118,11 +118,9 @@ async fn wait_for_agent_load(connection: &mut TestConnection, load: u32) -> Agen
     wait_for_agent_state(connection, &description, |state| state.used_slots == load).await
 }
 
-/// Restarts the server, so that every role has the document from the first request on.
 async fn start_configured_server(options: ServerOptions, document: &str) -> TestServer {
-    let mut server = options.start_server().await;
+    let server = options.start_server().await;
     server.apply_document(document);
-    server.kill_and_restart().await;
     server
 }
 

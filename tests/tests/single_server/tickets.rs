@@ -30,11 +30,9 @@ agents:
 /// Timers are read from the store every ten seconds. An absence may be detected some seconds late.
 const TIMER_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The restart makes every role use the document from the first request on.
 pub(crate) async fn start_server_with(document: &str) -> TestServer {
-    let mut server = TestServer::start().await;
+    let server = TestServer::start().await;
     server.replace_document(document);
-    server.kill_and_restart().await;
     server
 }
 

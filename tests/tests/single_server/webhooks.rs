@@ -91,14 +91,11 @@ async fn each_webhook_gets_the_events_that_it_selects() {
     site.server.apply_document(rule);
     let is_fired =
         |event: &Event| event.body.as_ref().is_some_and(|b| b.type_name() == "rule_fired");
-    let site_ref = &site;
-    let (id, journal) = wait_until("the rule fires", || async move {
-        let chat = site_ref.start_chat(&["Größe 42?", "Hello?"]).await;
-        chat.resolve().await.expect("cannot resolve the chat");
-        let journal = site_ref.supervisor.read_journal(chat.id()).await;
-        journal.iter().any(is_fired).then(|| (chat.id().to_owned(), journal))
-    })
-    .await;
+    let chat = site.start_chat(&["Größe 42?", "Hello?"]).await;
+    chat.resolve().await.expect("cannot resolve the chat");
+    let id = chat.id().to_owned();
+    let journal = site.supervisor.read_journal(&id).await;
+    assert!(journal.iter().any(is_fired), "the rule has not fired");
 
     let select = |is_selected: &dyn Fn(&Event) -> bool| -> Vec<Event> {
         journal.iter().filter(|event| is_selected(event)).cloned().collect()

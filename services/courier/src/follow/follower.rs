@@ -14,16 +14,17 @@ use frontdesk_core::site::SiteConfig;
 use frontdesk_rpc::{
     AcquireError, ApiError, COURIER_SINGLETON_SHARD, Courier, HeadNotice, ShardHost, ShardOwnership,
 };
+use frontdesk_runtime::changes::{ChangeTopic, ChangeWatch, ChangedSites, MAX_SPREAD_WAIT};
 use frontdesk_runtime::{Supervisor, with_clone};
 use frontdesk_store::desk::Versioned;
 use parking_lot::Mutex;
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Notify, Semaphore, watch};
+use tokio::time::{sleep, timeout};
 
-/// Time between two looks at the versions of the sites.
-const SITE_POLL_INTERVAL: Duration = Duration::from_secs(1);
+const GAUGE_INTERVAL: Duration = Duration::from_secs(1);
 /// Pages of events that all sites read at once.
 const MAX_CONCURRENT_READS: usize = 128;
 
@@ -32,7 +33,7 @@ pub(crate) struct Follower {
     subjects: Arc<[Arc<dyn Subject>]>,
     /// Changed only while `running` is locked, so that no task starts for a released shard.
     owned_shards: ShardOwnership,
-    site_poll: Supervisor,
+    site_watch: Supervisor,
     running: Mutex<RunningTasks>,
     new_shards: Notify,
     read_permits: Arc<Semaphore>,
@@ -49,6 +50,7 @@ struct RunningSite {
     version: u64,
     config: watch::Sender<Arc<SiteConfig>>,
     task: Supervisor,
+    applied_config: watch::Receiver<Option<Arc<SiteConfig>>>,
 }
 
 impl Follower {
@@ -61,20 +63,21 @@ impl Follower {
             context: context.clone(),
             subjects: subjects.into(),
             owned_shards,
-            site_poll: Supervisor::new(),
+            site_watch: Supervisor::new(),
             running: Mutex::default(),
             new_shards: Notify::new(),
             read_permits: Arc::new(Semaphore::new(MAX_CONCURRENT_READS)),
         });
 
-        let polling = with_clone(&follower, |follower| async move { follower.poll_sites().await });
-        follower.site_poll.spawn_restarting("courier.sites", polling);
+        let following =
+            with_clone(&follower, |follower| async move { follower.follow_sites().await });
+        follower.site_watch.spawn_restarting("courier.sites", following);
         follower.add_shards(&[]);
         follower
     }
 
     pub(crate) async fn stop_following(&self) {
-        self.site_poll.stop().await;
+        self.site_watch.stop().await;
         self.release_shards(&ShardId::all().collect::<Vec<_>>()).await;
     }
 
@@ -100,20 +103,43 @@ impl Follower {
     }
 
     /// Never returns.
-    async fn poll_sites(&self) {
-        let mut failures = FailureStreak::default();
+    async fn follow_sites(&self) {
+        tokio::join!(self.follow_changed_sites(), self.publish_gauges());
+    }
+
+    async fn publish_gauges(&self) {
         loop {
-            let mut pause = SITE_POLL_INTERVAL;
-            match self.refresh_sites().await {
-                Ok(()) => failures.reset(),
-                Err(error) => pause = failures.record_failure("sites", &error),
-            }
             let sites: Vec<_> =
                 self.running.lock().sites.values().map(|s| s.site.clone()).collect();
             publish_backlog_gauges(&sites, self.context.clock.now());
             drop(sites);
-            // The pause may end early.
-            let _ = tokio::time::timeout(pause, self.new_shards.notified()).await;
+            sleep(GAUGE_INTERVAL).await;
+        }
+    }
+
+    async fn follow_changed_sites(&self) {
+        let feed = self.context.desk.change_feed();
+        let mut watch = ChangeWatch::new(feed, &[ChangeTopic::Settings]).with_first_load();
+        let mut failures = FailureStreak::default();
+        loop {
+            let changed = tokio::select! {
+                biased;
+                changed = watch.changed_sites() => changed,
+                () = self.new_shards.notified() => ChangedSites::All,
+            };
+
+            while let Err(error) = self.refresh_sites().await {
+                let pause = failures.record_failure("sites", &error);
+                // The pause may end early.
+                let _ = timeout(pause, self.new_shards.notified()).await;
+            }
+            failures.reset();
+
+            if let ChangedSites::Only(sites) = &changed {
+                // After this time the writer has stopped waiting.
+                let _ = timeout(MAX_SPREAD_WAIT, self.wait_for_lanes(sites)).await;
+            }
+            watch.confirm();
         }
     }
 
@@ -123,6 +149,7 @@ impl Follower {
         let versions = store.list_site_versions().await.map_err(store_error_to_api_error)?;
         let versions: HashMap<SiteId, u64> = versions.into_iter().collect();
         self.running.lock().sites.retain(|id, _| versions.contains_key(id));
+
         let mut result = Ok(());
         for (id, version) in versions {
             let running_version = self.running.lock().sites.get(&id).map(|site| site.version);
@@ -136,6 +163,19 @@ impl Follower {
         result
     }
 
+    /// Waits until the lanes of these sites run with their newest configuration.
+    async fn wait_for_lanes(&self, sites: &BTreeSet<SiteId>) {
+        for id in sites {
+            let of_site =
+                |site: &RunningSite| (site.config.borrow().clone(), site.applied_config.clone());
+            let running = self.running.lock().sites.get(id).map(of_site);
+            if let Some((newest, mut applied)) = running {
+                // An error means that the site's task has ended.
+                let _ = applied.wait_for(|applied| applied.as_ref() == Some(&newest)).await;
+            }
+        }
+    }
+
     fn start_or_update_site(&self, Versioned { version, value }: Versioned<SiteConfig>) {
         let (id, config) = (value.id.clone(), Arc::new(value));
         let mut running = self.running.lock();
@@ -145,13 +185,15 @@ impl Follower {
         } else if self.owns_site(&id) {
             let site = Arc::new(FollowedSite::new(&id, &self.context, self.read_permits.clone()));
             let (config, config_updates) = watch::channel(config);
+            let (applied, applied_config) = watch::channel(None);
             let task = Supervisor::with_grace(STOP_GRACE);
-            let state = (site.clone(), self.subjects.clone(), config_updates, task.stop_token());
-            let run = with_clone(&state, |(site, subjects, config_updates, stop)| {
-                follow_site(site, subjects, config_updates, stop)
+            let state =
+                (site.clone(), self.subjects.clone(), config_updates, applied, task.stop_token());
+            let run = with_clone(&state, |(site, subjects, config_updates, applied, stop)| {
+                follow_site(site, subjects, config_updates, applied, stop)
             });
             task.spawn_isolated("courier.site", run);
-            running.sites.insert(id, RunningSite { site, version, config, task });
+            running.sites.insert(id, RunningSite { site, version, config, applied_config, task });
         }
     }
 

@@ -4,7 +4,7 @@
 use super::checks::{run_checks, run_live_checks};
 use super::followed_site::FollowedSite;
 use super::lane::{LaneHandle, run_lane};
-use super::pauses::{FailureStreak};
+use super::pauses::FailureStreak;
 use super::{Subject, Subscriber, SubscriberStart};
 use crate::cursors::records::Subscription;
 use crate::store::store_error_to_api_error;
@@ -25,17 +25,22 @@ const CONFIG_DELAY: Millis = Millis::from_secs(3);
 /// Time that a task gets to stop by itself. A shard must be released within some seconds.
 pub(super) const STOP_GRACE: Duration = Duration::from_secs(4);
 
+/// The configuration with which the lanes run.
+type AppliedConfigSender = watch::Sender<Option<Arc<SiteConfig>>>;
+
 struct SiteLanes {
     site: Arc<FollowedSite>,
     subjects: Arc<[Arc<dyn Subject>]>,
     config: watch::Receiver<Arc<SiteConfig>>,
     running: BTreeMap<String, (Arc<LaneHandle>, Supervisor)>,
+    applied_config: AppliedConfigSender,
 }
 
 pub(super) async fn follow_site(
     site: Arc<FollowedSite>,
     subjects: Arc<[Arc<dyn Subject>]>,
     config: watch::Receiver<Arc<SiteConfig>>,
+    applied_config: AppliedConfigSender,
     stop: CancellationToken,
 ) {
     let jobs = join_all(subjects.iter().map(|job| job.run_for_site(&site.id)));
@@ -43,6 +48,7 @@ pub(super) async fn follow_site(
         site: site.clone(),
         subjects: subjects.clone(),
         config,
+        applied_config,
         running: BTreeMap::new(),
     };
     let following = async {
@@ -94,6 +100,7 @@ impl SiteLanes {
             }
         }
         self.start_or_update_lanes(wanted, config);
+        self.applied_config.send_replace(Some(config.clone()));
         for subscription in &stored {
             if !self.running.contains_key(&subscription.name) {
                 for subject in self.subjects.iter() {

@@ -73,7 +73,6 @@ async fn sign_out_account(
     let account = call.feature.find_account_by_id_or_email(call.site(), &request.account).await?;
     call.audit(account.id, json!({ "email": account.email })).await?;
     call.desk.store.revoke_account_tokens(call.site(), account.id).await?;
-    call.desk.clear_caches();
     Ok(v1::SignOutAccountResponse { agent_id: account.id.to_string(), email: account.email })
 }
 
@@ -88,7 +87,6 @@ async fn unlink_provider(
         let details = json!({ "email": account.email, "removed_identities": identities });
         call.audit(account.id, details).await?;
         desk.store.unbind_identities_and_revoke_tokens(site, account.id).await?;
-        desk.clear_caches();
     }
     let to_proto = |OidcIdentity { issuer, subject }| v1::ProviderIdentity { issuer, subject };
     Ok(v1::UnlinkProviderResponse {

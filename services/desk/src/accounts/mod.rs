@@ -107,7 +107,6 @@ impl Accounts {
         };
         let hash = self.password_checker.hash_password(&password).await?;
         self.store.add_account(account.clone(), hash).await?;
-        self.clear_caches();
         Ok(CreatedAgentWithPassword { account, password })
     }
 
@@ -128,7 +127,6 @@ impl Accounts {
         let password = Password::random();
         let hash = self.audit_and_hash_new_password(&account, &password, author).await?;
         self.store.set_password_hash(site, account.id, hash).await?;
-        self.clear_caches();
         Ok(password)
     }
 

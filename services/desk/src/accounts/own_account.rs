@@ -21,7 +21,6 @@ impl Accounts {
         let password = validate::check_new_password(password, &account.email).await?;
         let hash = self.audit_and_hash_new_password(&account, &password, author.clone()).await?;
         self.store.set_password_hash(site, account.id, hash).await?;
-        self.clear_caches();
         self.load_own_account(site, &author).await
     }
 
@@ -47,7 +46,6 @@ impl Accounts {
         self.write_audit_entry(account_change_audit_entry(account, action, author, details))
             .await?;
         self.store.change_account_name(account.clone()).await?;
-        self.clear_caches();
         self.documents.record_config_version(&account.site, account.into()).await;
         Ok(())
     }

@@ -309,9 +309,12 @@ async fn password_link_works_once(desk: &mut TestStore) {
     }
     assert_eq!(desk.list_password_links(&one).await, Ok(vec![second]));
     assert_eq!(desk.list_password_links(&site_id("two")).await, Ok(Vec::new()));
-    assert_eq!(desk.use_password_link([1; 32], "replaced".into()).await, Err(Missing("link")));
+    assert_eq!(
+        desk.use_password_link(&one, [1; 32], "replaced".into()).await,
+        Err(Missing("link"))
+    );
 
-    let use_link = || desk.use_password_link([2; 32], "new".into());
+    let use_link = || desk.use_password_link(&one, [2; 32], "new".into());
     let results: [_; 2] = tokio::join!(use_link(), use_link()).into();
     assert!(results.contains(&Ok(1)) && results.contains(&Err(Missing("link"))), "{results:?}");
     let stored = desk.find_account_and_password_hash(&one, EMAIL).await;
@@ -324,7 +327,10 @@ async fn password_link_ends_with_its_generation(desk: &mut TestStore) {
     assert_eq!(add_account(desk, &sample_account("one", 1, EMAIL)).await, Ok(()));
     assert_eq!(desk.put_password_link(sample_link(1, LinkPurpose::Reset)).await, Ok(()));
     assert_eq!(desk.revoke_account_tokens(&site_id("one"), agent_id(1)).await, Ok(1));
-    assert_eq!(desk.use_password_link([1; 32], "new".into()).await, Err(Missing("link")));
+    assert_eq!(
+        desk.use_password_link(&site_id("one"), [1; 32], "new".into()).await,
+        Err(Missing("link"))
+    );
 }
 
 #[tokio::test]

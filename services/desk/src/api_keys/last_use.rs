@@ -12,6 +12,8 @@ use std::time::Duration;
 
 /// Each desk stores a key's use at most once in this time.
 pub(crate) const KEY_USE_INTERVAL: Duration = Duration::from_secs(60);
+/// At about 100 bytes each, 1 MB.
+pub(super) const MAX_RECENTLY_USED_KEYS: u64 = 10_000;
 
 impl ApiKeys {
     pub(super) async fn record_key_use(&self, site: &SiteId, id: ApiKeyId, now: Timestamp) {

@@ -7,7 +7,6 @@ use crate::accounts::Accounts;
 use crate::audit::SignInMethod;
 use crate::configuration::SiteDocuments;
 use crate::error::DeskError;
-use crate::expiring_cache::ExpiringCache;
 use crate::feature::Feature;
 use crate::metrics::{self, SignInOutcome};
 use crate::sign_in::SignIns;
@@ -18,6 +17,7 @@ use frontdesk_core::ids::SiteId;
 use frontdesk_rpc::{
     ApiError, ApiKeyWithAccount, Clock as _, SentApiKey, SignInTimeAndAddress, SystemClock,
 };
+use frontdesk_runtime::ExpiringCache;
 use frontdesk_store::desk::FeatureTables;
 use frontdesk_store::schema;
 use std::sync::Arc;
@@ -51,7 +51,10 @@ impl ApiKeys {
             documents,
             accounts,
             sign_ins,
-            recently_used_keys: ExpiringCache::new(last_use::KEY_USE_INTERVAL),
+            recently_used_keys: ExpiringCache::new(
+                last_use::MAX_RECENTLY_USED_KEYS,
+                last_use::KEY_USE_INTERVAL,
+            ),
         }
     }
 

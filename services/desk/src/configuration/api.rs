@@ -6,6 +6,7 @@ use crate::configuration::outcome::{ApplyOptions, SiteConfigProblem};
 use crate::error::DeskError;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, resolve_page_limit};
+use frontdesk_runtime::changes::Spread;
 
 const DEFAULT_HISTORY_PAGE: u32 = 20;
 const MAX_HISTORY_PAGE: u32 = 50;
@@ -48,6 +49,7 @@ async fn apply_configuration(
         kept: applied.kept_parts,
         changes: applied.change_lines,
         created_accounts: accounts.collect(),
+        still_spreading: Spread::so_far() == Spread::StillSpreading,
     })
 }
 

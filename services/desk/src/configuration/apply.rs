@@ -143,9 +143,8 @@ impl SiteDocuments {
             new_accounts,
             history_entry: StoredConfigVersion { version, document: plan.document },
         };
-        let is_stored = self.commit_unless_outdated(change).await;
-        self.clear_caches();
-        Ok(is_stored?.then_some(passwords))
+        let is_stored = self.commit_unless_outdated(change).await?;
+        Ok(is_stored.then_some(passwords))
     }
 }
 

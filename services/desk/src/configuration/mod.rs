@@ -19,7 +19,6 @@ mod preview_config;
 mod problems;
 mod read_document;
 mod schema_check;
-pub(crate) mod site_rules;
 #[cfg(test)]
 pub(crate) mod tests;
 

@@ -4,7 +4,8 @@ use crate::store::DeskStore;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::site::images::{ImageId, ImageKey};
 use frontdesk_core::time::Timestamp;
-use frontdesk_store::desk::{Row, StoreResult};
+use frontdesk_runtime::changes::ChangeTopic;
+use frontdesk_store::desk::{Row, Statement, StoreResult};
 use frontdesk_store::sql;
 
 impl DeskStore {
@@ -23,7 +24,7 @@ impl DeskStore {
             used_at,
             content,
         );
-        self.execute(insert).await
+        self.execute(announce_if_picture(insert, site, key)).await
     }
 
     /// Searches all sites, because images are public and a key determines its content.
@@ -64,7 +65,15 @@ impl DeskStore {
 
     pub(crate) async fn remove_image(&self, site: &SiteId, key: ImageKey) -> StoreResult<()> {
         let name = key.to_string();
-        self.execute(sql!("DELETE FROM site_images WHERE site = $1 AND name = $2", site, name))
-            .await
+        let delete = sql!("DELETE FROM site_images WHERE site = $1 AND name = $2", site, name);
+        self.execute(announce_if_picture(delete, site, key)).await
+    }
+}
+
+/// Only the picture of an agent changes under the same key.
+fn announce_if_picture(statement: Statement, site: &SiteId, key: ImageKey) -> Statement {
+    match key {
+        ImageKey::AgentPicture(_) => statement.changing(site, ChangeTopic::Accounts),
+        ImageKey::Uploaded(_) => statement,
     }
 }

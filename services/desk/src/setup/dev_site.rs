@@ -84,7 +84,6 @@ impl SiteSetup {
         }
         site.origins.extend(missing);
         self.store.put_site_if_unchanged(site.clone(), version).await?;
-        self.clear_caches();
         Ok(site)
     }
 

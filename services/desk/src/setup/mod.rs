@@ -162,7 +162,6 @@ impl SiteSetup {
         accounts.extend(colleagues.into_iter().map(|account| (account, unknown.clone())));
         let changes = vec![mark.or_taken("link"), add_accounts_statement(&accounts)];
         self.store.put_site_together_with(&site, 0, changes).await?;
-        self.clear_caches();
         let action = AuditAction::SET_UP_SITE;
         self.write_audit_entry(site_change_audit_entry(&site.id, action, author, &details)).await
     }

@@ -10,6 +10,7 @@ use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::NewSignIn;
+use frontdesk_runtime::changes::ChangeTopic;
 use frontdesk_store::desk::{DeskStoreError, StoreResult};
 use frontdesk_store::sql;
 use serde_json::json;
@@ -49,8 +50,7 @@ async fn end_own_sign_in(
         account,
         id.0
     );
-    call.desk.store.execute(delete).await?;
-    call.desk.clear_account_caches();
+    call.desk.store.execute(delete.changing(call.site(), ChangeTopic::Accounts)).await?;
     Ok(v1::EndOwnSignInResponse {})
 }
 
@@ -79,13 +79,26 @@ impl DeskStore {
             origin.client_address,
             new.user_agent,
         );
+        let mut counted = self.transaction(vec![count.or_missing("account"), insert]).await?;
+        let id = counted.pop().ok_or(DeskStoreError::Missing("account"))?.read()?;
+
+        if id > MAX_OPEN_SIGN_INS {
+            self.end_surplus_sign_ins(site, *account).await?;
+        }
+        Ok(SignInId(id))
+    }
+
+    /// A transaction of its own, so that only a sign-in that ends another one announces a change.
+    async fn end_surplus_sign_ins(&self, site: &SiteId, account: AgentId) -> StoreResult<()> {
         let trim = sql!(
             "DELETE FROM sign_ins WHERE account = $1 AND id <= (SELECT id FROM sign_ins
                 WHERE account = $1 ORDER BY id DESC LIMIT 1 OFFSET {MAX_OPEN_SIGN_INS})",
             account,
         );
-        let mut counted = self.transaction(vec![count.or_missing("account"), insert, trim]).await?;
-        counted.pop().ok_or(DeskStoreError::Missing("account"))?.read().map(SignInId)
+        match self.execute(trim.or_missing("sign-in").changing(site, ChangeTopic::Accounts)).await {
+            Err(DeskStoreError::Missing(_)) => Ok(()),
+            ended => ended,
+        }
     }
 
     pub(super) async fn list_sign_ins(

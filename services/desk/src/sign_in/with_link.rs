@@ -30,8 +30,8 @@ impl SignIns {
             account.profile.name = name.into();
             self.accounts.audit_and_store_own_profile(&account, author).await?;
         }
-        account.token_generation = self.store.use_password_link(token_hash, hash).await?;
-        self.clear_caches();
+        account.token_generation =
+            self.store.use_password_link(&account.site, token_hash, hash).await?;
 
         self.record_successful_sign_in(&account, &SignInMethod::Password, &origin).await?;
         Ok(PasswordOutcome::SignedIn(VerifiedAccount { account, recovery_codes }.into()))

@@ -88,7 +88,6 @@ impl SignIns {
             self.store.revoke_account_tokens(&account.site, account.id).await?;
             // Not the stored generation, so that a parallel sign-out also ends this sign-in.
             account.token_generation += 1;
-            self.clear_caches();
         }
         self.record_successful_sign_in(&account, &SignInMethod::Password, origin).await?;
         Ok(PasswordOutcome::SignedIn(VerifiedAccount { account, recovery_codes }.into()))

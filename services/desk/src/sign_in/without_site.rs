@@ -21,7 +21,7 @@ impl SignIns {
         &self,
         attempt: PasswordSignIn,
     ) -> Result<PasswordOutcome, ApiError> {
-        let sites = self.load_site_titles().await?;
+        let sites = self.cached.list_site_titles().await?;
         if sites.len() <= 1 {
             let site = sites.keys().next().map(ToString::to_string).unwrap_or_default();
             return self.check_password_and_sign_in(PasswordSignIn { site, ..attempt }).await;

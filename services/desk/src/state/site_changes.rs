@@ -45,10 +45,7 @@ impl DeskState {
             frontdesk_rpc::check_format_is_active(config.needed_format())?;
             self.write_audit_entry(entry).await?;
             match self.store.put_site_if_unchanged(config, stored.version).await {
-                Ok(_) => {
-                    self.clear_caches();
-                    return Ok(result);
-                }
+                Ok(_) => return Ok(result),
                 Err(DeskStoreError::VersionConflict { .. }) => {}
                 Err(error) => return Err(error.into()),
             }

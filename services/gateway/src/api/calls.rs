@@ -14,31 +14,31 @@ use crate::identity::http_callers::{apply_key_scope, authenticate_request};
 use crate::identity::page_origins::{CallingPage, check_page_origin, page_refused_error};
 use crate::identity::sign_in::ClientDevice;
 use crate::identity::tokens::VerifiedToken;
-use crate::live::open_connections::revoked_sessions::close_revoked_connections_now;
 use crate::live::requests::conversation_editor::ConversationEditor;
-use axum::http::{HeaderMap, Method};
+use axum::http::{HeaderMap, HeaderValue, Method};
 use derive_more::Deref;
 use frontdesk_core::audit::{AuditAction, AuditAuthor};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::limits::Resource;
 use frontdesk_core::principal::{Principal, UserRole};
-use frontdesk_core::site::images::ImageKey;
 use frontdesk_proto::api_methods::ApiMethod;
 use frontdesk_proto::v1::{ApiKeyScope, Budget, CallRules, Callers};
 use frontdesk_rpc::convert::scope_from_proto;
-use frontdesk_rpc::{ApiError, ForwardedCall, SiteConfig};
+use frontdesk_rpc::{ApiError, ForwardedCall, SAVING_DEADLINE, SiteConfig};
+use frontdesk_runtime::changes::Spread;
 use prost_reflect::{DynamicMessage, SerializeOptions};
 use serde_json::{Value, json};
 use std::sync::Arc;
 use std::time::Duration;
 
-const DEFAULT_TIMEOUT: Duration = Duration::from_secs(4);
+/// Marks the answer to a saved change that a process has not confirmed in time.
+const STILL_SPREADING_HEADER: &str = "frontdesk-still-spreading";
 /// Lets the error of a remote desk arrive before the gateway gives up.
 const TIMEOUT_MARGIN: Duration = Duration::from_secs(1);
 
 /// The messages are Protobuf.
 pub(super) enum Answer {
-    Message(Vec<u8>),
+    Message(Vec<u8>, HeaderMap),
     Stream(AnswerStream),
 }
 
@@ -104,7 +104,7 @@ pub(super) async fn answer_call(
         AdmittedCall::Public(call) => {
             let handler = handlers.public.find_handler(path);
             let handler = handler.ok_or_else(|| ApiError::Unimplemented(path.into()))?;
-            return Ok(Answer::Message(handler(call, request).await?));
+            return Ok(Answer::Message(handler(call, request).await?, HeaderMap::new()));
         }
     };
     if let Some(handler) = handlers.streams.get(path) {
@@ -114,10 +114,10 @@ pub(super) async fn answer_call(
     }
     call.audit_by_rule(&fields).await?;
     drop(fields);
-    Ok(Answer::Message(match handlers.signed_in.find_handler(path) {
-        Some(handler) => handler(call, request).await?,
+    Ok(match handlers.signed_in.find_handler(path) {
+        Some(handler) => Answer::Message(handler(call, request).await?, HeaderMap::new()),
         None => call.forward_to_desk(request).await?,
-    }))
+    })
 }
 
 impl PublicCall {
@@ -221,9 +221,9 @@ impl Call {
         self.audit(self.site().to_string(), Value::Object(details.collect())).await
     }
 
-    async fn forward_to_desk(&self, request: Vec<u8>) -> Result<Vec<u8>, ApiError> {
+    async fn forward_to_desk(&self, request: Vec<u8>) -> Result<Answer, ApiError> {
         let timeout = match self.method.rules.timeout_seconds {
-            0 => DEFAULT_TIMEOUT,
+            0 => SAVING_DEADLINE,
             seconds => Duration::from_secs(seconds.into()),
         };
         let call = self.deps.desk_api.answer_forwarded_call(ForwardedCall {
@@ -236,17 +236,13 @@ impl Call {
             random_bytes: rand::random(),
             timeout,
         });
-        let answer = with_deadline(timeout + TIMEOUT_MARGIN, "desk", call).await?.into_result()?;
-        // An audited call may have changed what this gateway remembers. Others notice in seconds.
-        let may_change_access = matches!(
-            self.method.rules.scope(),
-            ApiKeyScope::Unspecified | ApiKeyScope::Configure | ApiKeyScope::Send
-        );
-        if self.method.audit_action.is_some() && may_change_access {
-            self.images.remove_image(ImageKey::AgentPicture(self.author.id));
-            close_revoked_connections_now(self, self.site()).await;
+        let answer = with_deadline(timeout + TIMEOUT_MARGIN, "desk", call).await?;
+
+        let mut headers = HeaderMap::new();
+        if answer.spread() == Spread::StillSpreading {
+            headers.insert(STILL_SPREADING_HEADER, HeaderValue::from_static("true"));
         }
-        Ok(answer)
+        Ok(Answer::Message(answer.into_result()?, headers))
     }
 }
 

@@ -20,6 +20,7 @@ use frontdesk_rpc::ApiError;
 use futures::stream::{self, BoxStream};
 use futures::{StreamExt as _, TryStreamExt as _};
 use std::sync::Arc;
+use tonic::metadata::MetadataMap;
 use tonic::server::Grpc;
 use tonic::{Status, Streaming};
 use tower::service_fn;
@@ -60,8 +61,10 @@ async fn answer_message(
     let missing = || CallRefusal::from(ApiError::InvalidArgument("the request is missing".into()));
     let request = requests.message().await?.ok_or_else(missing)?;
     match answer_call(&gateway, method, call, request.into()).await? {
-        Answer::Message(answer) => {
-            Ok(tonic::Response::new(stream::iter([Ok(answer.into())]).boxed()))
+        Answer::Message(answer, headers) => {
+            let mut response = tonic::Response::new(stream::iter([Ok(answer.into())]).boxed());
+            *response.metadata_mut() = MetadataMap::from_headers(headers);
+            Ok(response)
         }
         Answer::Stream(stream) => {
             let messages = stream.messages.map_ok(Bytes::from);

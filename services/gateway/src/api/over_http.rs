@@ -76,7 +76,10 @@ async fn serve_method(
     let request = encode_http_request(method, &head.uri, &body)?;
     drop(body);
     Ok(match answer_call(&gateway, method, call, request).await? {
-        Answer::Message(answer) => json_response(StatusCode::OK, &decode_answer(method, &answer)?),
+        Answer::Message(answer, headers) => {
+            (headers, json_response(StatusCode::OK, &decode_answer(method, &answer)?))
+                .into_response()
+        }
         Answer::Stream(stream) => stream_json_lines(method, stream),
     })
 }

@@ -81,15 +81,7 @@ pub(crate) async fn is_api_key_revoked(
     basis: &SessionBasis,
 ) -> Result<bool, ApiError> {
     let Some(id) = basis.api_key_id() else { return Ok(false) };
-    let desk = &shared.deps.desk;
-    match with_deadline(CALL_DEADLINE, "desk", desk.list_api_key_revocations(site)).await {
-        Ok(revocations) => Ok(revocations.is_revoked(id, shared.now())),
-        Err(error) if error.is_retryable() => {
-            let config = shared.deps.find_site(site).await?;
-            Ok(config.is_none_or(|config| {
-                config.sign_in.api_key_revocations().is_revoked(id, shared.now())
-            }))
-        }
-        Err(error) => Err(error),
-    }
+    let config = shared.deps.find_site(site).await?;
+    Ok(config
+        .is_none_or(|config| config.sign_in.api_key_revocations().is_revoked(id, shared.now())))
 }

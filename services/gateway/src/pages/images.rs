@@ -10,44 +10,28 @@ use bytes::Bytes;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::site::images::{ImageId, ImageKey, image_media_type};
 use frontdesk_rpc::ApiError;
-use parking_lot::Mutex;
-use std::collections::VecDeque;
+use frontdesk_runtime::ExpiringCache;
+use frontdesk_runtime::changes::{ChangeCache, ChangeFeed, ChangeTopic};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::Instant;
 
-/// At most 16 MiB.
-const MAX_CACHED_IMAGES: usize = 64;
+/// At most 16 MiB for each of the two kinds.
+const MAX_CACHED_IMAGES: u64 = 64;
 /// A removed image is served for at most this time.
 const MAX_CACHED_IMAGE_AGE: Duration = Duration::from_secs(600);
-/// Other gateways serve an agent's previous picture for at most this time.
-const MAX_CACHED_PICTURE_AGE: Duration = Duration::from_secs(10);
 
-/// Keeps the requests of visitors away from the desk. The oldest entry comes first.
-#[derive(Default)]
-pub(crate) struct ImageCache(Mutex<VecDeque<(ImageKey, Instant, Bytes)>>);
+/// Keeps the requests of visitors away from the desk.
+pub(crate) struct ImageCache {
+    uploads: ExpiringCache<ImageId, Bytes>,
+    agent_pictures: ChangeCache<AgentId, Option<Bytes>>,
+}
 
 impl ImageCache {
-    fn find_image(&self, id: ImageKey) -> Option<Bytes> {
-        let mut images = self.0.lock();
-        images.retain(|(key, loaded_at, _)| match key {
-            ImageKey::Uploaded(_) => loaded_at.elapsed() < MAX_CACHED_IMAGE_AGE,
-            ImageKey::AgentPicture(_) => loaded_at.elapsed() < MAX_CACHED_PICTURE_AGE,
-        });
-        images.iter().find(|(known, ..)| *known == id).map(|(.., content)| content.clone())
-    }
-
-    pub(crate) fn remove_image(&self, id: ImageKey) {
-        self.0.lock().retain(|(known, ..)| *known != id);
-    }
-
-    fn add_image(&self, id: ImageKey, content: Bytes) {
-        let mut images = self.0.lock();
-        images.retain(|(known, ..)| *known != id);
-        if images.len() >= MAX_CACHED_IMAGES {
-            images.pop_front();
+    pub(super) fn new(feed: &ChangeFeed) -> Self {
+        Self {
+            uploads: ExpiringCache::new(MAX_CACHED_IMAGES, MAX_CACHED_IMAGE_AGE),
+            agent_pictures: ChangeCache::new(feed, &[ChangeTopic::Accounts], MAX_CACHED_IMAGES),
         }
-        images.push_back((id, Instant::now(), content));
     }
 }
 
@@ -57,7 +41,15 @@ pub(crate) async fn serve_image(
 ) -> Result<Response, HttpError> {
     let not_found = || ApiError::NotFound("image".into());
     let id: ImageId = id.parse().map_err(|_| not_found())?;
-    let content = load_image(&shared, ImageKey::Uploaded(id)).await?;
+    let uploads = &shared.images.uploads;
+    let content = match uploads.get(&id) {
+        None => {
+            let stored = load_image(&shared, ImageKey::Uploaded(id)).await?;
+            stored.inspect(|content| uploads.put(id, content.clone()))
+        }
+        cached => cached,
+    };
+
     let cache_control = "public, max-age=31536000, immutable";
     Ok(image_response(content.ok_or_else(not_found)?, cache_control))
 }
@@ -70,7 +62,8 @@ pub(crate) async fn serve_agent_picture(
     let (site, agent): (SiteId, AgentId) = (site.parse()?, agent.parse()?);
     let content = match shared.deps.find_account(&site, agent).await? {
         Some(account) if !account.disabled => {
-            load_image(&shared, ImageKey::AgentPicture(agent)).await?
+            let load = load_image(&shared, ImageKey::AgentPicture(agent));
+            shared.images.agent_pictures.get_or_load(agent, |_| Some(site), load).await?
         }
         _ => None,
     };
@@ -78,11 +71,8 @@ pub(crate) async fn serve_agent_picture(
 }
 
 async fn load_image(shared: &PagesState, key: ImageKey) -> Result<Option<Bytes>, ApiError> {
-    if let Some(content) = shared.images.find_image(key) {
-        return Ok(Some(content));
-    }
     let stored = with_deadline(CALL_DEADLINE, "desk", shared.deps.desk.find_image(key)).await?;
-    Ok(stored.map(Bytes::from).inspect(|content| shared.images.add_image(key, content.clone())))
+    Ok(stored.map(Bytes::from))
 }
 
 fn image_response(content: Bytes, cache_control: &'static str) -> Response {

@@ -25,14 +25,14 @@ use widget_document::WidgetDocumentCache;
 pub(crate) struct PagesState {
     #[deref(forward)]
     pub(crate) live: Arc<LiveState>,
-    pub(crate) images: ImageCache,
+    images: ImageCache,
     widget_documents: WidgetDocumentCache,
 }
 
 impl PagesState {
     pub(crate) fn new(live: Arc<LiveState>) -> Arc<Self> {
-        let (images, widget_documents) = Default::default();
-        Arc::new(Self { live, images, widget_documents })
+        let images = ImageCache::new(live.deps.desk.change_feed());
+        Arc::new(Self { live, images, widget_documents: WidgetDocumentCache::default() })
     }
 }
 

@@ -7,12 +7,20 @@ use crate::{
     ForwardedAnswer, QueuePosition, QueueView, RoutingExplanation, SiteConfig,
     StatisticsRecordPage,
 };
+use frontdesk_runtime::changes::{ChangeFeed, HasChangeFeed};
 use futures::FutureExt as _;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 /// A desk that implements no calls.
-struct UnimplementedDesk;
+struct UnimplementedDesk(ChangeFeed);
+
+impl HasChangeFeed for UnimplementedDesk {
+    fn change_feed(&self) -> &ChangeFeed {
+        &self.0
+    }
+}
+
 impl Desk for UnimplementedDesk {}
 
 /// Returns whether the bytes are a valid `T`. Panics if encoding and decoding it again changes it.
@@ -28,7 +36,7 @@ fn check_json_round_trip<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> bool 
 pub fn fuzz_desk_call(bytes: &[u8]) -> bool {
     let Some(end) = bytes.iter().position(|byte| *byte == b' ') else { return false };
     let Ok(call) = std::str::from_utf8(&bytes[..end]) else { return false };
-    let desk: &dyn Desk = &UnimplementedDesk;
+    let desk: &dyn Desk = &UnimplementedDesk(ChangeFeed::default());
     let answer = desk.answer_call(call, &bytes[end + 1..]).now_or_never();
     let is_known = <dyn Desk>::CALLS.contains(&call);
     is_known && matches!(answer, Some(Err(ApiError::Unimplemented(_))))

@@ -8,6 +8,7 @@
 
 mod api;
 mod calls;
+mod change_feed;
 mod clock;
 mod cluster;
 mod commands;
@@ -27,6 +28,7 @@ pub mod tls;
 
 pub use api::*;
 pub use calls::{CallTraceLabels, MAX_MESSAGE_BYTES, answer_traced_call, send_traced_call};
+pub use change_feed::{ChangeListener, poll_change_log};
 pub use clock::{Clock, SteadyClock, SystemClock};
 pub use cluster::{
     ChannelPool, ClusterClient, ClusterSettings, ClusterView, ProcessClient, VoterClient,

@@ -1,10 +1,11 @@
 //! Serves the roles of this process to other processes.
 
 use crate::calls::RoleService;
+use crate::change_feed::ChangeListener;
 use crate::cluster::WITH_AGENTS;
 use crate::commands::{command_service, sessions_service};
 use crate::direct_deliveries::direct_delivery_service;
-use crate::remote::{conversation_observer_service, stream_queue_changes};
+use crate::remote::{answer_desk_call, conversation_observer_service, stream_queue_changes};
 use crate::{
     ApiError, Assistant, Channels, ClusterUpdate, ConversationObserver, Courier, CourierCalls,
     Desk, DeskApi, IncomingMail, OutgoingMail, ProcessCalls, Queueing, Routing, Search, Sessions,
@@ -12,6 +13,7 @@ use crate::{
 };
 use bytes::Bytes;
 use frontdesk_core::ids::NodeId;
+use frontdesk_runtime::changes::ChangeFeed;
 use std::sync::Arc;
 use tokio::sync::mpsc;
 use tonic::service::Routes;
@@ -70,10 +72,16 @@ impl LocalRoles {
         statistics: Arc<dyn Statistics>,
         visitor_data: Arc<dyn VisitorData>,
     ) -> Self {
-        self.add_service(role_service!(desk, Desk))
+        let answer = move |call, request| answer_desk_call(desk.clone(), call, request);
+        self.add_service(RoleService::new(<dyn Desk>::SERVICE, answer))
             .add_service(role_service!(api, DeskApi))
             .add_service(role_service!(statistics, Statistics))
             .add_service(role_service!(visitor_data, VisitorData))
+    }
+
+    /// Every member of a cluster needs it, because a desk waits for all of them after a change.
+    pub fn add_change_feed(self, feed: &ChangeFeed) -> Self {
+        self.add_service(role_service!(Arc::new(feed.clone()), ChangeListener))
     }
 
     pub fn add_courier(self, calls: CourierCalls) -> Self {

@@ -1,10 +1,13 @@
-//! What every role runs on: supervised tasks, jobs, and the way to other servers. This crate knows
-//! no role and no business rule.
+//! What every role runs on: supervised tasks, jobs, the change feed, and the way to other servers.
+//! This crate knows no role and no business rule.
 
+pub mod changes;
+mod expiring_cache;
 pub mod outbound;
 mod pacing;
 pub mod supervision;
 pub mod tasks;
 
+pub use expiring_cache::ExpiringCache;
 pub use pacing::{CallGatherer, Pacer};
 pub use supervision::{Blame, Job, Quarantine, Restartable, Supervisor, with_clone};

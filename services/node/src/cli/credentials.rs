@@ -31,7 +31,7 @@ pub(crate) enum BotsCommand {
     },
     /// List the API keys, with their expiry and last use.
     Keys,
-    /// Revoke an API key. Its connections end within seconds, and its tokens are refused.
+    /// Revoke an API key. Its connections end, and its tokens are refused.
     Revoke {
         /// Id of the key, as `bots keys` lists it.
         key_id: String,

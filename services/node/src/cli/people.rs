@@ -17,7 +17,7 @@ pub(crate) enum AgentsCommand {
         #[arg(value_name = "EMAIL|ID")]
         account: String,
     },
-    /// Sign an account out on all devices within seconds. Its tokens are refused afterwards.
+    /// Sign an account out on all devices. Its tokens are refused afterwards.
     SignOut {
         /// E-mail address or id of the account.
         #[arg(value_name = "EMAIL|ID")]

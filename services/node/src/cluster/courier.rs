@@ -7,7 +7,7 @@ use super::role_process::RoleProcess;
 use crate::health_listener::DebugPages;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_courier::{CourierDeps, start_courier};
-use frontdesk_rpc::{LocalRoles, RemoteDesk, RemotePresence, RemoteSessions, ShardOwnership};
+use frontdesk_rpc::{LocalRoles, RemotePresence, RemoteSessions, ShardOwnership};
 use std::sync::Arc;
 
 pub(super) async fn run_courier(mut process: RoleProcess) -> Result<(), ClusterRoleError> {
@@ -16,11 +16,12 @@ pub(super) async fn run_courier(mut process: RoleProcess) -> Result<(), ClusterR
     let Some(files) = open_attachment_store(&mut process).await? else { return Ok(()) };
     let (cluster, tasks) = process.join_cluster(&listener, vec![NodeRole::Courier])?;
     let (sessions, sessions_tasks) = RemoteSessions::start_client(cluster.clone());
+    let desk = process.connect_desk(&cluster);
     let deps = CourierDeps {
         sessions,
         presence: Arc::new(RemotePresence::new(cluster.clone())),
-        desk: Arc::new(RemoteDesk::new(cluster.clone())),
-        visitor_data: Arc::new(RemoteDesk::new(cluster.clone())),
+        desk: desk.clone(),
+        visitor_data: desk,
         assistant: cluster.clone(),
         store,
         files,

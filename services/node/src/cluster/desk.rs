@@ -9,6 +9,7 @@ use frontdesk_core::presence::NodeRole;
 use frontdesk_desk::{DeskDeps, DeskService, start_desk};
 use frontdesk_rpc::{CourierCalls, LocalRoles, RemoteSessions};
 use frontdesk_runtime::Supervisor;
+use frontdesk_runtime::changes::HasChangeFeed as _;
 use std::sync::Arc;
 
 pub(super) async fn run_desk(mut process: RoleProcess) -> Result<(), ClusterRoleError> {
@@ -18,6 +19,8 @@ pub(super) async fn run_desk(mut process: RoleProcess) -> Result<(), ClusterRole
     let desk = Arc::new(DeskService::new(store, &process.settings.desk).await?);
     desk.setup.set_up_from_settings(current_operator()).await?;
     let (cluster, tasks) = process.join_cluster(&listener, vec![NodeRole::Desk])?;
+    desk.change_feed().announce_to(cluster.clone());
+    process.follow_changes(desk.clone());
     let (sessions, sessions_tasks) = RemoteSessions::start_client(cluster.clone());
     let clock = cluster.cluster_clock();
     let courier_tables = frontdesk_courier::COURIER_TABLES;

@@ -14,8 +14,8 @@ use frontdesk_gateway::{
     DirectDeliveryFallbackBus, Gateway, GatewayDeps, RunningGateway, count_presence_rejoins,
 };
 use frontdesk_rpc::{
-    ClusterClient, ClusterView, CourierCalls, LocalRoles, RemoteDesk, RemotePresence,
-    RemoteQueueing, RemoteSessions,
+    ClusterClient, ClusterView, CourierCalls, LocalRoles, RemotePresence, RemoteQueueing,
+    RemoteSessions,
 };
 use frontdesk_runtime::tasks;
 use futures::FutureExt as _;
@@ -41,7 +41,7 @@ pub(super) async fn run_gateway(mut process: RoleProcess) -> Result<(), ClusterR
     );
     let draining = Arc::new(AtomicBool::new(false));
     let readiness = gateway_readiness_check(&cluster, draining.clone());
-    let desk = Arc::new(RemoteDesk::new(cluster.clone()));
+    let desk = process.connect_desk(&cluster);
     let deps = GatewayDeps {
         sessions,
         presence: Arc::new(RemotePresence::new(cluster.clone())),

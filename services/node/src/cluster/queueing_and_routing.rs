@@ -6,8 +6,8 @@ use super::role_process::{RoleProcess, hand_over_shards, leave_cluster};
 use crate::health_listener::DebugPages;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_rpc::{
-    ClusterClient, LocalRoles, RemoteDesk, RemotePresence, RemoteQueueing, RemoteSessions,
-    ShardHost, ShardOwnership, follow_placement,
+    ClusterClient, LocalRoles, RemotePresence, RemoteQueueing, RemoteSessions, ShardHost,
+    ShardOwnership, follow_placement,
 };
 use frontdesk_runtime::Supervisor;
 use frontdesk_runtime::tasks;
@@ -48,7 +48,7 @@ pub(super) async fn run_queueing(mut process: RoleProcess) -> Result<(), Cluster
     let deps = frontdesk_queueing::QueueingDeps {
         sessions,
         presence: Arc::new(RemotePresence::new(cluster.clone())),
-        desk: Arc::new(RemoteDesk::new(cluster.clone())),
+        desk: process.connect_desk(&cluster),
         owned_shards: ShardOwnership::owning_no_shards(),
         clock: cluster.cluster_clock(),
     };
@@ -77,7 +77,7 @@ pub(super) async fn run_routing(mut process: RoleProcess) -> Result<(), ClusterR
         sessions,
         presence: Arc::new(RemotePresence::new(cluster.clone())),
         queueing,
-        desk: Arc::new(RemoteDesk::new(cluster.clone())),
+        desk: process.connect_desk(&cluster),
         bus: bus.clone(),
         owned_shards: ShardOwnership::owning_no_shards(),
         clock: cluster.cluster_clock(),

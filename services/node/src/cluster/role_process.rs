@@ -16,7 +16,9 @@ use frontdesk_core::presence::{NodeRole, build_node_id};
 use frontdesk_gateway::ReadinessCheck;
 use frontdesk_rpc::tls::{TlsError, TlsIdentity};
 use frontdesk_rpc::{ChannelPool, ClusterClient, ClusterSettings, LocalRoles};
+use frontdesk_rpc::{Desk, RemoteDesk, poll_change_log};
 use frontdesk_runtime::Supervisor;
+use frontdesk_runtime::changes::ChangeFeed;
 use frontdesk_telemetry::traces::ProcessIdentity;
 use std::sync::Arc;
 use std::time::Duration;
@@ -33,6 +35,9 @@ pub(super) struct RoleProcess {
     pub(super) gateway_inspector: GatewayInspectorCell,
     /// Set on processes that publish to gateways.
     pub(super) publishing_bus: Option<Arc<FallbackBus>>,
+    /// Set on all members of the cluster.
+    change_feed: Option<ChangeFeed>,
+    change_poll: Supervisor,
     admin_token: AdminToken,
     pub(super) channels: Arc<ChannelPool>,
     tls: Option<TlsIdentity>,
@@ -75,6 +80,8 @@ impl RoleProcess {
             server,
             gateway_inspector: GatewayInspectorCell::default(),
             publishing_bus: None,
+            change_feed: None,
+            change_poll: Supervisor::new(),
             admin_token,
             channels,
             tls,
@@ -108,6 +115,19 @@ impl RoleProcess {
         Ok((cluster, tasks))
     }
 
+    /// Call it once, before the listener serves.
+    pub(super) fn connect_desk(&mut self, cluster: &Arc<ClusterClient>) -> Arc<RemoteDesk> {
+        let desk = Arc::new(RemoteDesk::new(cluster.clone()));
+        self.follow_changes(desk.clone());
+        desk
+    }
+
+    /// Supplies the desk's change feed with announcements and with the change log.
+    pub(super) fn follow_changes(&mut self, desk: Arc<dyn Desk>) {
+        self.change_feed = Some(desk.change_feed().clone());
+        self.change_poll.spawn_restarting("changes.poll", move || poll_change_log(desk.clone()));
+    }
+
     pub(super) fn build_process_info_service(&self) -> ProcessInfoService {
         ProcessInfoService {
             role: self.role,
@@ -139,6 +159,7 @@ impl RoleProcess {
             serving.map_err(|source| ClusterRoleError::Listen { address, source })?;
         }
 
+        let roles = self.change_feed.iter().fold(roles, LocalRoles::add_change_feed);
         listener.serve_grpc_routes(roles.into_routes(), self.tls.clone(), &tasks);
         Ok(tasks)
     }

@@ -6,9 +6,7 @@ use super::role_process::{RoleProcess, hand_over_shards, leave_cluster};
 use crate::health_listener::{DebugPages, check_journal_is_readable};
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::NodeRole;
-use frontdesk_rpc::{
-    ClusterClient, LocalRoles, RemoteConversationObserver, RemoteDesk, follow_placement,
-};
+use frontdesk_rpc::{ClusterClient, LocalRoles, RemoteConversationObserver, follow_placement};
 use frontdesk_runtime::tasks;
 use frontdesk_sessions::{SessionsDeps, SessionsService};
 use frontdesk_store::postgres::PostgresJournal;
@@ -44,7 +42,7 @@ pub(super) async fn run_sessions(mut process: RoleProcess) -> Result<(), Cluster
     let mut settings = process.settings.sessions.clone();
     settings.announce_event_numbers = true;
     let sessions = Arc::new(SessionsService::start(settings, &[], deps).await?);
-    sessions.follow_site_rules(Arc::new(RemoteDesk::new(cluster.clone())));
+    sessions.follow_site_rules(process.connect_desk(&cluster));
     sessions.notify_courier(cluster.clone());
     let local = process.build_process_info_service();
     let roles = LocalRoles::default().add_process(Arc::new(local)).add_sessions(sessions.clone());

@@ -47,6 +47,9 @@ fn print_applied_changes(answer: &v1::ApplyConfigurationResponse, dry_run: bool)
     };
     match dry_run {
         true => println!("dry run: {changes} to version {version}, not applied"),
+        false if answer.still_spreading => {
+            println!("{changes} applied; version {version} is saved and still spreading");
+        }
         false => println!("{changes} applied; version {version} is in force"),
     }
 }

@@ -4,6 +4,7 @@
 use super::LocalClusterError;
 use frontdesk_core::ids::SiteId;
 use frontdesk_desk::DeskError;
+use frontdesk_runtime::changes::ChangeTopic;
 use frontdesk_store::desk::DeskDatabase;
 use frontdesk_store::sql;
 use rustix::process::{Pid, Signal, kill_process};
@@ -68,6 +69,8 @@ pub(super) async fn remove_temporary_site(
             ) USING removed;
         END $$"
     );
+    let remove_rows = remove_rows.changing(site, ChangeTopic::Settings);
+    let name_site = name_site.changing(site, ChangeTopic::Accounts);
     store.transaction(vec![name_site, remove_rows]).await.map_err(DeskError::from)?;
     Ok(())
 }

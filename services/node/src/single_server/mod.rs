@@ -107,6 +107,7 @@ struct RunningRoles {
     relay: Arc<ObserverRelay>,
     running_desk: RunningDesk,
     desk_jobs: Supervisor,
+    change_poll: Supervisor,
     backups: Supervisor,
     queueing: Arc<QueueingService>,
     queueing_tasks: Supervisor,
@@ -207,6 +208,7 @@ async fn stop_roles_and_storage(
 ) {
     gateway.stop().await;
     // Unfinished work is safe to repeat.
+    roles.change_poll.stop().await;
     roles.desk_jobs.stop().await;
     roles.backups.stop().await;
     roles.courier.stop().await;
@@ -266,6 +268,11 @@ async fn start_roles(
     presence.activate_newest_format().await?;
     let owned = presence.assign_all_conversation_shards(node.clone()).await?;
     let desk = Arc::new(DeskService::new(storage.desk_store.clone(), &settings.desk).await?);
+    // `frontdesk recover` changes the database from another process.
+    let change_poll = Supervisor::new();
+    let polled = desk.clone();
+    change_poll
+        .spawn_restarting("changes.poll", move || frontdesk_rpc::poll_change_log(polled.clone()));
 
     // Sessions notifies queueing and routing, and they call sessions. The relay breaks this cycle:
     // it gets its observers later.
@@ -339,6 +346,7 @@ async fn start_roles(
         relay,
         running_desk,
         desk_jobs,
+        change_poll,
         backups,
         queueing,
         queueing_tasks,

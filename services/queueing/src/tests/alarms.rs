@@ -7,6 +7,7 @@ use frontdesk_core::conversation::{
 use frontdesk_core::queue::AlarmRule;
 use frontdesk_core::rules::{PriorityChange, RuleAction};
 use frontdesk_core::time::Millis;
+use frontdesk_runtime::changes::ChangeTopic;
 
 fn alarm_rule(kind: AlarmKind, after_secs: u64, actions: &[RuleAction]) -> AlarmRule {
     AlarmRule { kind, after: Some(Millis::from_secs(after_secs)), actions: actions.to_vec() }
@@ -190,7 +191,8 @@ async fn new_alarm_rules_apply_to_waiting_conversations() {
     let (_queueing, _running) = fixture.start_queueing();
     sleep_secs(100).await;
     fixture.set_alarm_rules([alarm_rule(AlarmKind::LongWait, 60, &[RuleAction::Notify])]);
-    sleep_secs(11).await;
+    fixture.roles.desk.announce(ChangeTopic::Settings).await;
+    sleep_secs(1).await;
     assert_eq!(raised_alarms(&fixture, 1), [AlarmKind::LongWait]);
 }
 

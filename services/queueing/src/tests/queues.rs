@@ -14,6 +14,7 @@ use frontdesk_rpc::{
     ShardOwnership,
 };
 use frontdesk_runtime::Supervisor;
+use frontdesk_runtime::changes::ChangeTopic;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::oneshot;
@@ -200,7 +201,7 @@ async fn new_priority_applies_to_waiting_conversations() {
     fixture.open_conversation(1, 10);
     let (queueing, _running) = start_and_wait(&fixture).await;
     fixture.roles.desk.site.lock().queue("sales").priority_minutes = 7;
-    sleep_secs(11).await;
+    fixture.roles.desk.announce(ChangeTopic::Settings).await;
     let waiting = waiting_in(&queueing, "sales").await;
     assert_eq!(waiting[0].priority_minutes, 7);
 }

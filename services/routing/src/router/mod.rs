@@ -23,6 +23,7 @@ use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{FairReceiver, OpenConversationPager, PresenceChange};
 use frontdesk_runtime::Pacer;
 use frontdesk_runtime::Quarantine;
+use frontdesk_runtime::changes::{ChangeTopic, ChangeWatch, ChangedSites};
 use frontdesk_telemetry::metric_catalog;
 use std::sync::Arc;
 use std::time::Duration;
@@ -106,6 +107,8 @@ impl Router {
     ) {
         let mut agent_changes = self.saga.deps().presence.subscribe_presence_changes();
         let mut queue_changes = self.saga.deps().queueing.subscribe_queue_changes();
+        let feed = self.saga.deps().desk.change_feed();
+        let mut settings = ChangeWatch::new(feed, &[ChangeTopic::Settings]);
         let mut rounds = Pacer::with_free_turns(BUSY_ROUND_INTERVAL, ROUNDS_WITHOUT_PAUSE);
         loop {
             self.end_waits_if_clock_was_set_back();
@@ -120,6 +123,10 @@ impl Router {
                 Some(message) = shard_changes.recv() => self.handle_router_message(message),
                 change = agent_changes.recv() => if !self.handle_agent_change(change) { break },
                 change = queue_changes.recv() => if !self.handle_queue_change(change) { break },
+                changed = settings.changed_sites() => {
+                    self.match_changed_sites(changed);
+                    settings.confirm();
+                }
                 Some(result) = self.operations.next_result() => self.handle_task_result(result),
                 () = sleep_until(wake_time) => self.run_due_work(),
                 () = rounds.wait_for_turn(), if needs_round => self.start_matching_rounds(),
@@ -157,6 +164,16 @@ impl Router {
                 agent_notices::publish_frame_to_agent(bus, views, &site, agent, frame, Vec::new());
             }
             RouterMessage::Query(answer) => answer(self),
+        }
+    }
+
+    /// New rules may allow an offer. Each round reads the settings itself.
+    fn match_changed_sites(&mut self, changed: ChangedSites) {
+        match changed {
+            ChangedSites::All => self.list_queues_at = Some(self.saga.now()),
+            ChangedSites::Only(sites) => {
+                sites.iter().for_each(|site| self.matcher.mark_site_dirty(site))
+            }
         }
     }
 

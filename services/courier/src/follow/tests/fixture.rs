@@ -14,6 +14,7 @@ use frontdesk_core::site::SiteConfig;
 use frontdesk_core::time::Timestamp;
 use frontdesk_fakes::*;
 use frontdesk_rpc::{Courier as _, HeadNotice, ShardOwnership};
+use frontdesk_runtime::changes::ChangeTopic;
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -147,6 +148,7 @@ impl Fixture {
         let store = &self.context.store;
         let version = store.find_site(&demo_site()).await.unwrap().map_or(0, |s| s.version);
         store.put_site_if_unchanged(TestSite::default().config, version).await.unwrap();
+        self.context.desk.change_feed().mark_changed(&demo_site(), ChangeTopic::Settings);
     }
 
     pub(super) fn now(&self) -> Timestamp {

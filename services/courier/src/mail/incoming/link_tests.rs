@@ -12,6 +12,7 @@ use frontdesk_fakes::*;
 use frontdesk_rpc::{
     ApiError, Desk, IncomingMail as _, MailReceipt, RawMail, ShardOwnership, SiteConfig,
 };
+use frontdesk_runtime::changes::{ChangeFeed, HasChangeFeed};
 use frontdesk_store::attachments::LocalAttachments;
 use frontdesk_store::desk::DeskDatabase;
 use frontdesk_store::sqlite::DataFolder;
@@ -20,7 +21,13 @@ use uuid::Uuid;
 
 const ADA: &str = "ada@customer.test";
 
-struct DeskWithoutBlocks;
+struct DeskWithoutBlocks(ChangeFeed);
+
+impl HasChangeFeed for DeskWithoutBlocks {
+    fn change_feed(&self) -> &ChangeFeed {
+        &self.0
+    }
+}
 
 #[async_trait::async_trait]
 impl Desk for DeskWithoutBlocks {
@@ -47,7 +54,7 @@ pub(crate) fn build_context(
         assistant: Arc::new(frontdesk_rpc::AbsentAssistant),
         presence: roles.presence.clone(),
         sessions: roles.sessions.clone(),
-        desk: Arc::new(DeskWithoutBlocks),
+        desk: Arc::new(DeskWithoutBlocks(ChangeFeed::default())),
         store: DeskDatabase::open_sqlite(&folder, COURIER_SCHEMAS).unwrap(),
         files: Arc::new(LocalAttachments::open(temp.path().join("files")).unwrap()),
         clock,

@@ -75,7 +75,6 @@ impl SignIns {
         self.audit_second_factor(&account, AuditAction::RESET_SECOND_FACTOR, author).await?;
         let delete = delete_second_factor_statement(&account);
         self.store.transaction(vec![revoke_tokens_statement(site, account.id), delete]).await?;
-        self.clear_caches();
         Ok(())
     }
 

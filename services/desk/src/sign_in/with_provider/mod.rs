@@ -221,7 +221,6 @@ impl SignIns {
         (account.role, account.profile.supervisor) = (role, role.may_supervise());
         let change = change_accounts_statement(&sign_in.site, std::slice::from_ref(&account));
         self.store.put_site_together_with(&site.value, site.version, vec![change]).await?;
-        self.clear_caches();
         self.documents.record_config_version(&sign_in.site, (&account).into()).await;
         // The new role has begun a new generation of tokens.
         self.store.find_account(&sign_in.site, id).await?.ok_or(DeskError::NotFound("account"))

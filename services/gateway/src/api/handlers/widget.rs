@@ -17,6 +17,7 @@ use frontdesk_core::time::Millis;
 use frontdesk_proto::convert::{millis_to_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
 use frontdesk_rpc::{AgentAccount, ApiError, ConversationFilter};
+use frontdesk_runtime::changes::{ChangeTopic, FeedRevision};
 use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -45,6 +46,7 @@ pub(in crate::api) struct SiteTeam {
     people: CachedAnswer<Vec<AgentAccount>>,
     reply_times: CachedAnswer<HashMap<QueueId, Millis>>,
     help: CachedAnswer<HelpContent>,
+    last_change: FeedRevision,
 }
 
 #[derive(Default)]
@@ -77,7 +79,14 @@ impl<T> CachedAnswer<T> {
 
 impl SiteTeam {
     async fn refresh_team(&mut self, deps: &GatewayDeps, site: &SiteId) {
-        let Self { agents, people, reply_times, help } = self;
+        let Self { agents, people, reply_times, help, last_change } = self;
+        let topics = [ChangeTopic::Settings, ChangeTopic::Accounts];
+        let newest_change = deps.desk.change_feed().last_change(Some(site), &topics);
+        if std::mem::replace(last_change, newest_change) != newest_change {
+            people.asked_at = None;
+            help.asked_at = None;
+        }
+
         agents.refresh_after(MAX_TEAM_AGE, deps.presence.list_agents(Some(site))).await;
         let ranked = async {
             deps.desk.list_site_accounts(site).await.map(|all| rank_team(all, &agents.value))

@@ -7,28 +7,55 @@ use crate::live::delivery::registry::{AgentConnection, ReaderConnection};
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::presence::{AgentProfile, AgentView};
 use frontdesk_rpc::{ApiError, NewAgentConnection};
+use frontdesk_runtime::changes::{ChangeTopic, ChangeWatch, ChangedSites};
+use futures::future::join_all;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep, sleep_until};
 
-/// How often `desk` is asked. It caches accounts for some seconds itself.
+/// Keeps a change of a large team within the time that its writer waits.
+const MAX_CONCURRENT_UPDATES: usize = 16;
+/// A check repeats failed registrations, and finds agents who connected during a change.
 const CHECK_INTERVAL: Duration = Duration::from_secs(10);
 /// Pause before a closed connection is reported to presence again.
 const REMOVAL_RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 /// Runs until the gateway stops.
 pub(crate) async fn sync_profiles_to_presence(shared: Arc<LiveState>) {
-    while shared.stopping.run_until_cancelled(sleep(CHECK_INTERVAL)).await.is_some() {
-        for connection in shared.registry.agent_connections.list_agent_connections() {
-            if shared.stopping.is_cancelled() {
-                return;
+    let mut watch = ChangeWatch::new(shared.deps.desk.change_feed(), &[ChangeTopic::Accounts]);
+    let mut next_check = Instant::now() + CHECK_INTERVAL;
+    loop {
+        tokio::select! {
+            biased;
+            () = shared.stopping.cancelled() => return,
+            () = sleep_until(next_check) => {
+                if let Err(error) = update_profiles(&shared, &ChangedSites::All).await {
+                    // The failing role logs the problem itself.
+                    tracing::debug!(%error, "failed to update agent's profile, retrying");
+                }
+                next_check = Instant::now() + CHECK_INTERVAL;
             }
-            if let Err(error) = update_changed_profile_in_presence(&shared, &connection).await {
-                // The next round tries again. The failing role logs the problem itself.
-                tracing::debug!(%error, "failed to update agent's profile, retrying");
+            changed = watch.changed_sites() => {
+                watch.confirm_or_retry(update_profiles(&shared, &changed).await);
             }
         }
     }
+}
+
+/// Tries all connections of these sites, and returns the first error.
+async fn update_profiles(shared: &LiveState, sites: &ChangedSites) -> Result<(), ApiError> {
+    let mut connections = shared.registry.agent_connections.list_agent_connections();
+    connections.retain(|connection| sites.contains(&connection.reader.principal.site));
+
+    let mut result = Ok(());
+    for batch in connections.chunks(MAX_CONCURRENT_UPDATES) {
+        if shared.stopping.is_cancelled() {
+            break;
+        }
+        let updates = batch.iter().map(|agent| update_changed_profile_in_presence(shared, agent));
+        result = join_all(updates).await.into_iter().fold(result, Result::and);
+    }
+    result
 }
 
 async fn update_changed_profile_in_presence(

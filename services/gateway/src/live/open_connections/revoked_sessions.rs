@@ -1,5 +1,4 @@
-//! Ends connections of ended sign-ins, of signed-out accounts and of revoked API keys. It asks
-//! `desk` every few seconds, once for each site, however many connections it has.
+//! Ends connections of ended sign-ins, of signed-out accounts and of revoked API keys.
 
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use crate::identity::conversation_links::check_link_not_ended;
@@ -9,58 +8,65 @@ use crate::live::frames::outbox::Outbox;
 use frontdesk_core::ids::SiteId;
 use frontdesk_proto::client_errors::CloseCode;
 use frontdesk_rpc::ApiError;
+use frontdesk_runtime::changes::{ChangeTopic, ChangeWatch, ChangedSites};
+use futures::future::join;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::sleep;
 
-/// How often `desk` is asked. A connection survives its sign-out at most for this time, plus one
-/// second for which `desk` caches its answer.
+/// The change feed reports neither a key that expires, nor a connection that opens during its
+/// revocation. A check of the cached sites and accounts finds these.
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Runs until the gateway stops.
 pub(crate) async fn watch_revoked_sessions(shared: Arc<LiveState>) {
-    while shared.stopping.run_until_cancelled(sleep(CHECK_INTERVAL)).await.is_some() {
-        close_revoked_sessions(&shared).await;
-    }
+    let feed = shared.deps.desk.change_feed();
+    let mut watch = ChangeWatch::new(feed, &[ChangeTopic::Settings, ChangeTopic::Accounts]);
+    let after_changes = async {
+        loop {
+            let closed = close_revoked_sessions(&shared, &watch.changed_sites().await).await;
+            watch.confirm_or_retry(closed);
+        }
+    };
+    let regularly = async {
+        loop {
+            sleep(CHECK_INTERVAL).await;
+            if let Err(error) = close_revoked_sessions(&shared, &ChangedSites::All).await {
+                tracing::debug!(%error, "failed to load revoked sessions, retrying");
+            }
+        }
+    };
+    shared.stopping.run_until_cancelled(join(after_changes, regularly)).await;
 }
 
-async fn close_revoked_sessions(shared: &LiveState) {
+/// A site that cannot be read does not hold up the others. Returns the first error.
+async fn close_revoked_sessions(shared: &LiveState, sites: &ChangedSites) -> Result<(), ApiError> {
+    let mut result = Ok(());
     for site in shared.connection_table.sites_with_staff() {
-        if shared.stopping.is_cancelled() {
-            return;
+        if sites.contains(&site) {
+            result = result.and(close_signed_out_accounts(shared, &site).await);
         }
-        close_signed_out_accounts(shared, &site).await;
     }
     for site in shared.connection_table.sites_with_api_keys() {
-        if shared.stopping.is_cancelled() {
-            return;
+        if sites.contains(&site) {
+            result = result.and(close_revoked_keys(shared, &site).await);
         }
-        close_revoked_keys(shared, &site).await;
     }
+    result
 }
 
-/// Does not wait for the next round, because a call to this gateway may have revoked something.
-pub(crate) async fn close_revoked_connections_now(shared: &LiveState, site: &SiteId) {
-    tokio::join!(close_signed_out_accounts(shared, site), close_revoked_keys(shared, site));
-}
-
-async fn close_signed_out_accounts(shared: &LiveState, site: &SiteId) {
+async fn close_signed_out_accounts(shared: &LiveState, site: &SiteId) -> Result<(), ApiError> {
     let call = shared.deps.desk.list_token_revocations(site);
-    match with_deadline(CALL_DEADLINE, "desk", call).await {
-        Ok(revocations) => shared.connection_table.close_signed_out_accounts(site, &revocations),
-        // The next round asks again.
-        Err(error) => tracing::debug!(%error, "failed to load revoked sessions, retrying"),
-    }
+    let revocations = with_deadline(CALL_DEADLINE, "desk", call).await?;
+    shared.connection_table.close_signed_out_accounts(site, &revocations);
+    Ok(())
 }
 
-async fn close_revoked_keys(shared: &LiveState, site: &SiteId) {
-    let call = shared.deps.desk.list_api_key_revocations(site);
-    match with_deadline(CALL_DEADLINE, "desk", call).await {
-        Ok(keys) => shared
-            .connection_table
-            .close_revoked_api_keys(site, |id| keys.is_revoked(id, shared.now())),
-        Err(error) => tracing::debug!(%error, "failed to load revoked API keys, retrying"),
-    }
+async fn close_revoked_keys(shared: &LiveState, site: &SiteId) -> Result<(), ApiError> {
+    let keys = shared.deps.find_site(site).await?.map(|site| site.sign_in.api_key_revocations());
+    let is_revoked = |id| keys.as_ref().is_none_or(|keys| keys.is_revoked(id, shared.now()));
+    shared.connection_table.close_revoked_api_keys(site, is_revoked);
+    Ok(())
 }
 
 /// The connection of a mail's link asks `sessions` instead, in a task that ends soon after it.
@@ -102,10 +108,9 @@ mod tests {
     #[tokio::test]
     async fn signed_out_account_is_disconnected_and_its_tokens_refused() {
         let fixture = GatewayFixture::start().await;
-        let shared = &fixture.gateway.shared.live;
         let mut visitor = fixture.connect_with_json(fixture.new_visitor_token()).await;
         let mut agent = fixture.connect(fixture.agent_token()).await;
-        close_revoked_sessions(shared).await;
+        fixture.desk.announce(ChangeTopic::Accounts).await;
         assert_eq!(request_transcript_status(&fixture, &fixture.agent_token()).await, 404);
         fixture.desk.change_accounts(|account| account.token_generation = 1);
         // A token that is renewed just before the sign-out keeps the generation of the connection.
@@ -113,7 +118,7 @@ mod tests {
         let Frame::TokenRefreshed(fresh) = agent.send_and_wait(refresh.clone()).await else {
             panic!("not refreshed")
         };
-        close_revoked_sessions(shared).await;
+        fixture.desk.announce(ChangeTopic::Accounts).await;
         assert_eq!(agent.wait_for_close_code().await, SIGNED_OUT);
         assert!(matches!(visitor.send_and_wait(refresh).await, Frame::TokenRefreshed(_)));
         for token in [fixture.agent_token(), fixture.supervisor_token(), fresh.token] {
@@ -122,7 +127,7 @@ mod tests {
         }
         let mut fresh_client =
             fixture.connect_with_json(fixture.agent_token_of_generation(1)).await;
-        close_revoked_sessions(shared).await;
+        fixture.desk.announce(ChangeTopic::Accounts).await;
         let answer = fresh_client.send_and_wait(Request::ListTeam(Default::default())).await;
         assert!(matches!(answer, Frame::Team(_)), "{answer:?}");
     }
@@ -141,7 +146,7 @@ mod tests {
         let renewed = agent.send_and_wait(Request::RefreshToken(RefreshToken::default())).await;
         let Frame::TokenRefreshed(renewed) = renewed else { panic!("not refreshed") };
         fixture.desk.change_accounts(|account| account.sign_ins.last_id = SignInId(1));
-        close_revoked_sessions(shared).await;
+        fixture.desk.announce(ChangeTopic::Accounts).await;
         assert_eq!(agent.wait_for_close_code().await, SIGNED_OUT);
         assert_eq!(fixture.close_code_after_hello(renewed.token).await, TOKEN_REFUSED);
     }
@@ -161,7 +166,7 @@ mod tests {
         let mut revoked = fixture.connect_with_json(revoked_token.clone()).await;
         let mut other = fixture.connect_with_json(other_token).await;
         fixture.desk.change_config(|site| site.sign_in.last_api_key_id = ApiKeyId(1));
-        close_revoked_sessions(shared).await;
+        fixture.desk.announce(ChangeTopic::Settings).await;
         assert_eq!(revoked.wait_for_close_code().await, SIGNED_OUT);
         assert_eq!(request_transcript_status(&fixture, &revoked_token).await, 401);
         let answer = other.send_and_wait(Request::ListTeam(Default::default())).await;
@@ -195,7 +200,7 @@ mod tests {
         let refreshed = agent.send_and_wait(Request::RefreshToken(RefreshToken { token })).await;
         assert!(matches!(refreshed, Frame::TokenRefreshed(_)), "{refreshed:?}");
         fixture.desk.change_accounts(|account| account.token_generation = 1);
-        close_revoked_sessions(&fixture.gateway.shared.live).await;
+        fixture.desk.announce(ChangeTopic::Accounts).await;
         let answer = agent.send_and_wait(Request::ListTeam(Default::default())).await;
         assert!(matches!(answer, Frame::Team(_)), "{answer:?}");
     }

@@ -12,42 +12,25 @@ use frontdesk_core::help::{HelpContent, HelpQuery};
 use frontdesk_core::identity::conversation_link::ConversationLink;
 use frontdesk_core::identity::open_sign_ins::SignInId;
 use frontdesk_core::identity::password_link::LinkTokenHash;
-use frontdesk_core::identity::sign_in_settings::{ApiKeyRevocations, IdentitySecretRecord};
-use frontdesk_core::ids::{
-    AgentId, ArticleId, AttachmentId, CalendarId, ConversationId, SiteId, VisitorId,
-};
+use frontdesk_core::identity::sign_in_settings::IdentitySecretRecord;
+use frontdesk_core::ids::{AgentId, ArticleId, AttachmentId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::matcher::MatcherExamples;
 use frontdesk_core::models::{ModelAccess, ModelCaller, ModelJob};
 use frontdesk_core::presence::NodeRole;
 use frontdesk_core::push::{PushRecipients, PushSubscription};
-use frontdesk_core::rules::SiteRules;
 use frontdesk_core::site::images::ImageKey;
-use frontdesk_core::site::opening_hours::OpeningHours;
 use frontdesk_core::site::{AgentAccount, AttachmentRecord, AttachmentState, SiteConfig};
-use frontdesk_core::tickets::TicketPolicy;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::v1;
+use frontdesk_runtime::changes::{ChangeLogTail, ChangeVersion, ChangedSites, HasChangeFeed};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Duration;
 
-/// The rules of all sites that have rules, questions, priorities, fields or targets.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SiteRulesUpdate {
-    /// Changes with the configuration of any site.
-    pub version: u64,
-    pub sites: Vec<RulesOfSite>,
-    /// The sites for which the courier is notified of every event.
-    pub sites_with_prompt_subscribers: Vec<SiteId>,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RulesOfSite {
-    pub site: SiteId,
-    pub rules: Arc<SiteRules>,
-    pub tickets: TicketPolicy,
-    pub calendars: BTreeMap<CalendarId, Arc<OpeningHours>>,
-}
+/// For an RPC that may save a change. Its first attempt gets 3 s: one for the work, and
+/// `MAX_SPREAD_WAIT`.
+pub const SAVING_DEADLINE: Duration = Duration::from_secs(5);
 
 /// Selects files of a site.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -63,9 +46,13 @@ pub(super) fn any_desk_route() -> CallRoute {
     CallRoute::from_target(CallTarget::AnyNode(NodeRole::Desk))
 }
 
+fn saving_route() -> CallRoute {
+    any_desk_route().with_deadline(SAVING_DEADLINE)
+}
+
 role_calls! {
     "frontdesk.internal.v1.Desk", RemoteDesk;
-    pub trait Desk {
+    pub trait Desk: HasChangeFeed {
         /// Finds a site by the public key of its widget.
         async fn find_site_by_widget_key(&key: str) -> Option<Arc<SiteConfig>> => any_desk_route();
 
@@ -94,22 +81,24 @@ role_calls! {
             request: v1::SetUpSiteRequest,
             administrator: AgentId,
             origin: SignInTimeAndAddress,
-        ) -> v1::SetUpSiteResponse => any_desk_route();
+        ) -> v1::SetUpSiteResponse => saving_route();
 
-        /// `None` if the rules still have `known_version`.
-        async fn list_site_rules(known_version: Option<u64>) -> Option<SiteRulesUpdate>
+        /// For the holder of a `ChangeWatch`, so it is never cached. Leaves out deleted sites.
+        async fn load_changed_sites(&changed: ChangedSites) -> Vec<Arc<SiteConfig>>
             => any_desk_route();
+
+        async fn read_change_log(after: Option<ChangeVersion>) -> ChangeLogTail => any_desk_route();
 
         /// Checks a password. `Unauthenticated` does not reveal whether the site, the address or
         /// the password was wrong, and takes equally long for each. A success is written to the
         /// audit log before the answer. A series of failures is written once, if the account
         /// exists.
         async fn sign_in_with_password(attempt: PasswordSignIn) -> PasswordOutcome
-            => any_desk_route();
+            => saving_route();
 
         /// Adds a verified sign-in to its account's list. A repetition leaves an entry for which
         /// nobody has a token.
-        async fn add_sign_in(sign_in: NewSignIn) -> SignInId => any_desk_route();
+        async fn add_sign_in(sign_in: NewSignIn) -> SignInId => saving_route();
 
         /// Returns the account of a person verified by an identity provider. This is the account
         /// bound to that identity; otherwise the account with the same address, which is then bound
@@ -119,7 +108,7 @@ role_calls! {
         /// the address belongs to another identity of the same provider, `Unauthenticated` when the
         /// account is disabled.
         async fn sign_in_with_provider(sign_in: ProviderSignIn) -> AgentAccount
-            => any_desk_route().changing_site(&sign_in.site);
+            => saving_route();
 
         async fn find_agent_account(&site: SiteId, agent: AgentId) -> Option<Arc<AgentAccount>>
             => any_desk_route();
@@ -161,7 +150,7 @@ role_calls! {
 
         /// Like `sign_in_with_password`, but finds the site. `attempt.site` must be empty.
         async fn sign_in_without_site(attempt: PasswordSignIn) -> PasswordOutcome
-            => any_desk_route();
+            => saving_route();
 
         /// Replaces the link that anybody may ask for, after writing to the audit log.
         async fn create_requested_password_link(
@@ -196,13 +185,13 @@ role_calls! {
 
         /// Sets the password and signs the person in, after writing both to the audit log.
         async fn use_password_link(link_use: PasswordLinkUse) -> PasswordOutcome
-            => any_desk_route().changing_site_of_answer();
+            => saving_route();
 
         /// Sets the password of `by`, after writing it to the audit log. The caller must have
         /// checked the old password.
         async fn change_own_password(&site: SiteId, &password: str, by: AuditAuthor)
             -> AgentAccount
-            => any_desk_route().changing_site(site);
+            => saving_route();
 
         /// Not cached. Gateways ask when a conversation is opened, never for a message.
         async fn are_visitors_blocked(visitors: Vec<(SiteId, VisitorId)>, now: Timestamp)
@@ -215,8 +204,7 @@ role_calls! {
         /// Empty if the agent has none.
         async fn read_mail_signature(&site: SiteId, agent: AgentId) -> String => any_desk_route();
 
-        /// Only for accounts of which a token has ended. Each gateway with signed-in staff of the
-        /// site asks every few seconds.
+        /// Only for accounts of which a token has ended.
         async fn list_token_revocations(&site: SiteId) -> Arc<BTreeMap<AgentId, TokenRevocations>>
             => any_desk_route();
 
@@ -229,11 +217,6 @@ role_calls! {
         /// bearer token is a key.
         async fn find_api_key(key: SentApiKey) -> ApiKeyWithAccount => any_desk_route();
 
-        /// At most a second old. Each gateway with connected bots of the site asks every few
-        /// seconds.
-        async fn list_api_key_revocations(&site: SiteId) -> Arc<ApiKeyRevocations>
-            => any_desk_route();
-
         /// Adds a secret after writing `by` to the audit log. The site's other secrets expire at
         /// `others_expire_at` at the latest. Repeating it is harmless.
         async fn add_identity_secret(
@@ -242,12 +225,12 @@ role_calls! {
             others_expire_at: Option<Timestamp>,
             by: AuditAuthor,
         ) -> ()
-            => any_desk_route().changing_site(site);
+            => saving_route();
 
         /// Removes a secret after writing `by` to the audit log.
         async fn remove_identity_secret(&site: SiteId, &id: str, by: AuditAuthor)
             -> IdentitySecretRecord
-            => any_desk_route().changing_site(site);
+            => saving_route();
 
         /// Adds an entry to the audit log. Must be called before the recorded action is carried
         /// out. Repeating an entry is harmless.

@@ -4,7 +4,7 @@
 use super::desk::any_desk_route;
 use super::incoming_mail::{decode_base64, encode_base64};
 use crate::ApiError;
-use crate::calls::{CallRoute, role_calls};
+use crate::calls::role_calls;
 use crate::remote::RemoteDesk;
 use frontdesk_core::audit::{AuditAction, AuditAuthor};
 use frontdesk_core::calls::CallState;
@@ -14,6 +14,7 @@ use frontdesk_core::principal::Principal;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::method::UnaryRequest;
 use frontdesk_proto::v1;
+use frontdesk_runtime::changes::Spread;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use prost::Message as _;
@@ -46,29 +47,43 @@ pub enum ForwardedAnswer {
     /// The answer as Protobuf.
     #[serde(serialize_with = "encode_base64", deserialize_with = "decode_base64")]
     Message(Vec<u8>),
+    /// Like `Message`, but a process has not confirmed the call's changes in time.
+    #[serde(serialize_with = "encode_base64", deserialize_with = "decode_base64")]
+    StillSpreading(Vec<u8>),
     /// Errors between roles travel in headers, where these would not fit.
     InvalidFields(Vec<v1::FieldProblem>),
 }
 
 impl ForwardedAnswer {
+    /// Runs the handler of a method.
+    pub async fn of_handler(handler: EncodedAnswer<ApiError>) -> Result<Self, ApiError> {
+        match Spread::track(handler).await {
+            (Err(ApiError::InvalidFields(problems)), _) => Ok(Self::InvalidFields(problems)),
+            (answer, Spread::Complete) => answer.map(Self::Message),
+            (answer, Spread::StillSpreading) => answer.map(Self::StillSpreading),
+        }
+    }
+
+    pub fn spread(&self) -> Spread {
+        match self {
+            Self::StillSpreading(_) => Spread::StillSpreading,
+            Self::Message(_) | Self::InvalidFields(_) => Spread::Complete,
+        }
+    }
+
     pub fn into_result(self) -> Result<Vec<u8>, ApiError> {
         match self {
-            Self::Message(answer) => Ok(answer),
+            Self::Message(answer) | Self::StillSpreading(answer) => Ok(answer),
             Self::InvalidFields(problems) => Err(ApiError::InvalidFields(problems)),
         }
     }
-}
-
-fn forwarding_route(call: &ForwardedCall) -> CallRoute {
-    let route = any_desk_route().with_deadline(call.timeout);
-    if call.audit_action.is_some() { route.changing_site(&call.caller.site) } else { route }
 }
 
 role_calls! {
     "frontdesk.internal.v1.DeskApi", RemoteDesk;
     pub trait DeskApi {
         async fn answer_forwarded_call(call: ForwardedCall) -> ForwardedAnswer
-            => forwarding_route(&call);
+            => any_desk_route().with_deadline(call.timeout);
 
         /// The conversation's open call, of any agent. If there is none, `new_agent` gets a new one.
         async fn open_call(

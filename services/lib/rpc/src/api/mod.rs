@@ -38,7 +38,7 @@ pub use channels::{
     CHANNEL_DEADLINE, ChannelProblem, ChannelValues, Channels, HookAnswer, HookRequest,
 };
 pub use courier::{COURIER_SINGLETON_SHARD, Courier, CourierCalls, HeadNotice};
-pub use desk::{AttachmentFilter, Desk, RulesOfSite, SiteRulesUpdate};
+pub use desk::{AttachmentFilter, Desk, SAVING_DEADLINE};
 pub use desk_api::{
     ApiHandlers, DeskApi, ForwardedAnswer, ForwardedCall, decode_api_request, resolve_page_limit,
 };

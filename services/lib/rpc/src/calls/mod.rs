@@ -17,7 +17,7 @@ mod trace;
 pub(crate) use client::{RpcMethod, call_once};
 pub(crate) use codec::{decode_json, encode_json};
 pub(crate) use declare::role_calls;
-pub(crate) use route::{CallRoute, CallTarget, ChangedSite};
+pub(crate) use route::{CallRoute, CallTarget};
 pub(crate) use service::{RoleService, receive_updates};
 pub(crate) use shared_stream::SharedStreams;
 pub use trace::{CallTraceLabels, answer_traced_call, send_traced_call};

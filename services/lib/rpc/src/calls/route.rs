@@ -24,19 +24,11 @@ pub(crate) enum CallTarget {
 pub(crate) struct CallRoute {
     pub(crate) target: CallTarget,
     pub(crate) deadline: Duration,
-    pub(crate) changed_site: Option<ChangedSite>,
-}
-
-/// The site whose settings or accounts a call may change. The caller must see that at once.
-#[derive(Debug, Clone)]
-pub(crate) enum ChangedSite {
-    Named(SiteId),
-    OfAnswer,
 }
 
 impl CallRoute {
     pub(crate) fn from_target(target: CallTarget) -> Self {
-        Self { target, deadline: DEFAULT_CALL_DEADLINE, changed_site: None }
+        Self { target, deadline: DEFAULT_CALL_DEADLINE }
     }
 
     pub(crate) fn to_connected_process() -> Self {
@@ -56,13 +48,5 @@ impl CallRoute {
 
     pub(crate) fn with_deadline(self, deadline: Duration) -> Self {
         Self { deadline, ..self }
-    }
-
-    pub(crate) fn changing_site(self, site: &SiteId) -> Self {
-        Self { changed_site: Some(ChangedSite::Named(site.clone())), ..self }
-    }
-
-    pub(crate) fn changing_site_of_answer(self) -> Self {
-        Self { changed_site: Some(ChangedSite::OfAnswer), ..self }
     }
 }

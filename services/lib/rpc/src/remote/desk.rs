@@ -1,247 +1,187 @@
 //! A client for the desk, which any node of the role can answer.
 //!
-//! Sites and accounts are cached for a few seconds, because chats need them all the time. While no
-//! desk answers, the cache is used for much longer, so that chats continue.
+//! Sites and accounts are cached until they change, because chats need them all the time. While no
+//! desk answers, outdated ones are used, so that chats continue.
 
-use crate::calls::{CallRoute, ChangedSite, RpcMethod};
-use crate::{
-    AgentAccount, ApiError, ApiKeyWithAccount, ClusterClient, ForwardedAnswer, PasswordOutcome,
-    SiteConfig,
-};
+use crate::calls::{CallRoute, RpcMethod, decode_json};
+use crate::{ApiError, ApiKeyWithAccount, ClusterClient, Desk, SiteConfig};
 use bytes::Bytes;
 use frontdesk_core::ids::SiteId;
-use parking_lot::Mutex;
+use frontdesk_runtime::changes::ChangeTopic::{Accounts, Settings};
+use frontdesk_runtime::changes::{ChangeCache, ChangeFeed, HasChangeFeed, Spread};
+use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use std::any::Any;
-use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::Instant;
 
-/// Calls whose answers are cached.
-const CACHED_CALLS: [&str; 5] = [
-    "find_api_key",
-    "find_agent_account",
-    "find_site_config",
-    "find_site_by_widget_key",
-    "list_site_configs",
-];
-/// A cached answer younger than this is used without asking the desk.
-const MAX_FRESH_AGE: Duration = Duration::from_secs(5);
+const SITE_CALLS: [&str; 3] = ["find_site_config", "find_site_by_widget_key", "list_site_configs"];
+const ACCOUNT_CALLS: [&str; 2] = ["find_agent_account", "list_token_revocations"];
+const API_KEY_CALL: &str = "find_api_key";
+/// The desk also checks a key's expiry, and records its use.
+const MAX_API_KEY_AGE: Duration = Duration::from_secs(5);
 /// While no desk answers, cached answers up to this age are used.
 const MAX_STALE_AGE: Duration = Duration::from_secs(15 * 60);
 /// At about 600 bytes each, 50,000 answers take 30 MB.
-const MAX_CACHED: usize = 50_000;
+const MAX_CACHED: u64 = 50_000;
 
+/// The name of a call and its encoded request.
+type DeskCallKey = (&'static str, Bytes);
+type DecodedAnswer = Arc<dyn Any + Send + Sync>;
+type DeskAnswerCache = ChangeCache<DeskCallKey, DecodedAnswer>;
+
+/// A process has one. Its feed needs `LocalRoles::add_change_feed` and `poll_change_log`.
 pub struct RemoteDesk {
     cluster: Arc<ClusterClient>,
-    cache: DeskAnswerCache,
+    feed: ChangeFeed,
+    sites: DeskAnswerCache,
+    accounts: DeskAnswerCache,
+    api_keys: DeskAnswerCache,
+}
+
+impl HasChangeFeed for RemoteDesk {
+    fn change_feed(&self) -> &ChangeFeed {
+        &self.feed
+    }
 }
 
 impl RemoteDesk {
     pub fn new(cluster: Arc<ClusterClient>) -> Self {
-        Self { cluster, cache: DeskAnswerCache::default() }
+        let feed = ChangeFeed::default();
+        let sites = ChangeCache::new(&feed, &[Settings], MAX_CACHED);
+        let accounts = ChangeCache::new(&feed, &[Accounts], MAX_CACHED);
+        let api_keys =
+            ChangeCache::with_max_age(&feed, &[Settings, Accounts], MAX_CACHED, MAX_API_KEY_AGE);
+        Self { cluster, feed, sites, accounts, api_keys }
     }
 
     pub(crate) async fn send_call<T>(
         &self,
-        mut route: CallRoute,
+        route: CallRoute,
         method: RpcMethod,
         request: Bytes,
     ) -> Result<T, ApiError>
     where
         T: DeserializeOwned + Clone + Send + Sync + 'static,
     {
-        let (key, changed_site) = ((method.name, request.clone()), route.changed_site.take());
-        let call = self.cluster.send_call(route, method, request);
-        if CACHED_CALLS.contains(&method.name) {
-            return self.cache.get_or_fetch_answer(key, call).await;
-        }
-        let answer: T = call.await?;
-        if let Some(site) = changed_site {
-            self.cache.expire_answers_after_change(site, &answer);
-        }
-        Ok(answer)
-    }
-}
-
-/// `None` for an answer about all sites, or about something that does not exist.
-fn site_of_answer(answer: &dyn Any) -> Option<SiteId> {
-    if let Some(config) = answer.downcast_ref::<Option<Arc<SiteConfig>>>() {
-        return Some(config.as_ref()?.id.clone());
-    }
-    if let Some(PasswordOutcome::SignedIn(verified)) = answer.downcast_ref() {
-        return Some(verified.account.site.clone());
-    }
-    let account = (answer.downcast_ref::<AgentAccount>())
-        .or_else(|| answer.downcast_ref::<Option<Arc<AgentAccount>>>()?.as_deref())
-        .or_else(|| Some(&answer.downcast_ref::<ApiKeyWithAccount>()?.account));
-    Some(account?.site.clone())
-}
-
-/// The name of a call and its encoded request.
-type DeskCallKey = (&'static str, Bytes);
-
-struct CachedDeskAnswer {
-    cached_at: Instant,
-    site: Option<SiteId>,
-    /// After another change of `site`, this answer is used only if no desk replies.
-    known_changes: u64,
-    value: Arc<dyn Any + Send + Sync>,
-}
-
-/// Decoded answers by call.
-#[derive(Default)]
-struct DeskAnswerCache {
-    answers: Mutex<HashMap<DeskCallKey, CachedDeskAnswer>>,
-    /// How often this process has changed each site. `None` counts the changes of all sites.
-    changes: Mutex<HashMap<Option<SiteId>, u64>>,
-}
-
-impl DeskAnswerCache {
-    /// Returns the cached answer if it is fresh, otherwise a new one. If no desk answers, returns
-    /// the outdated one.
-    async fn get_or_fetch_answer<T: Clone + Send + Sync + 'static>(
-        &self,
-        key: DeskCallKey,
-        call: impl Future<Output = Result<T, ApiError>>,
-    ) -> Result<T, ApiError> {
-        let is_fresh = |cached: &CachedDeskAnswer| {
-            is_younger_than(cached, MAX_FRESH_AGE)
-                && cached.known_changes == self.count_changes(&cached.site)
+        let call = std::pin::pin!(self.cluster.send_call(route, method, request.clone()));
+        let cache = match method.name {
+            name if SITE_CALLS.contains(&name) => &self.sites,
+            name if ACCOUNT_CALLS.contains(&name) => &self.accounts,
+            API_KEY_CALL => &self.api_keys,
+            _ => return call.await,
         };
-        if let Some(value) = self.find_answer(&key, is_fresh) {
-            return Ok(value);
-        }
-        match call.await {
-            Ok(value) => {
-                self.insert_answer(key, value.clone());
-                Ok(value)
-            }
-            Err(error @ (ApiError::Unavailable { .. } | ApiError::OwnedByOtherNode)) => {
-                let stale = self.find_answer(&key, |cached| is_younger_than(cached, MAX_STALE_AGE));
-                stale.ok_or(error)
-            }
-            Err(error) => {
-                // Otherwise a refused key would work again while no desk answers.
-                if !error.is_retryable() {
-                    self.answers.lock().remove(&key);
-                }
-                Err(error)
-            }
-        }
-    }
-
-    fn find_answer<T: Clone + 'static>(
-        &self,
-        key: &DeskCallKey,
-        is_usable: impl Fn(&CachedDeskAnswer) -> bool,
-    ) -> Option<T> {
-        let cached = self.answers.lock();
-        cached.get(key).filter(|cached| is_usable(cached))?.value.downcast_ref().cloned()
-    }
-
-    fn insert_answer<T: Send + Sync + 'static>(&self, key: DeskCallKey, value: T) {
-        let mut cached = self.answers.lock();
-        if cached.len() >= MAX_CACHED && !cached.contains_key(&key) {
-            cached.retain(|_, cached| is_younger_than(cached, MAX_FRESH_AGE));
-            if cached.len() >= MAX_CACHED {
-                cached.clear();
-            }
-        }
-        let (cached_at, site) = (Instant::now(), site_of_answer(&value));
-        let known_changes = self.count_changes(&site);
-        cached.insert(
-            key,
-            CachedDeskAnswer { cached_at, site, known_changes, value: Arc::new(value) },
-        );
-    }
-
-    fn count_changes(&self, site: &Option<SiteId>) -> u64 {
-        self.changes.lock().get(site).copied().unwrap_or_default()
-    }
-
-    fn expire_answers_after_change(&self, site: ChangedSite, answer: &dyn Any) {
-        let site = match (site, answer.downcast_ref()) {
-            (_, Some(ForwardedAnswer::InvalidFields(_))) => return,
-            (ChangedSite::Named(site), _) => Some(site),
-            (ChangedSite::OfAnswer, _) => site_of_answer(answer),
-        };
-        for changed in [site, None] {
-            *self.changes.lock().entry(changed).or_default() += 1;
-        }
+        get_or_fetch_answer(cache, (method.name, request), call).await
     }
 }
 
-fn is_younger_than(cached: &CachedDeskAnswer, max_age: Duration) -> bool {
-    cached.cached_at.elapsed() < max_age
+/// The desk's side of `RemoteDesk::send_call`.
+pub(crate) async fn answer_desk_call(
+    desk: Arc<dyn Desk>,
+    call: String,
+    request: Bytes,
+) -> Result<Bytes, ApiError> {
+    // The caller may know of a change before this desk does. It would then keep an outdated answer.
+    if SITE_CALLS.contains(&&*call) || ACCOUNT_CALLS.contains(&&*call) {
+        desk.change_feed().catch_up(|after| desk.read_change_log(after)).await?;
+    }
+    Spread::track(desk.answer_call(&call, &request)).await.0
+}
+
+/// If no desk answers, returns the outdated answer.
+async fn get_or_fetch_answer<T: Clone + Send + Sync + 'static>(
+    cache: &DeskAnswerCache,
+    key: DeskCallKey,
+    call: impl Future<Output = Result<T, ApiError>>,
+) -> Result<T, ApiError> {
+    let fetch = async { Ok(Arc::new(call.await?) as DecodedAnswer) };
+    let site_of = |answer: &DecodedAnswer| site_of_call(&key.1, &**answer);
+    let answer = match cache.get_or_load(key.clone(), site_of, fetch).await {
+        Ok(answer) => answer,
+        Err(error @ (ApiError::Unavailable { .. } | ApiError::OwnedByOtherNode)) => {
+            cache.get_stale(&key, MAX_STALE_AGE).ok_or(error)?
+        }
+        Err(error) => {
+            // Otherwise a rejected key would work again while no desk answers.
+            if !error.is_retryable() {
+                cache.remove(&key);
+            }
+            return Err(error);
+        }
+    };
+
+    let answer = answer.downcast_ref().cloned();
+    answer.ok_or_else(|| ApiError::Internal(format!("two RPCs are named {}", key.0)))
+}
+
+/// `None` for a call about all sites, or about a widget key that no site has.
+fn site_of_call(request: &[u8], answer: &dyn Any) -> Option<SiteId> {
+    #[derive(Deserialize)]
+    struct RequestWithSite {
+        site: SiteId,
+    }
+
+    if let Some(Some(config)) = answer.downcast_ref::<Option<Arc<SiteConfig>>>() {
+        return Some(config.id.clone());
+    }
+    if let Some(ApiKeyWithAccount { account, .. }) = answer.downcast_ref() {
+        return Some(account.site.clone());
+    }
+    decode_json(request).ok().map(|RequestWithSite { site }| site)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use frontdesk_runtime::changes::MAX_CACHED_AGE;
 
-    async fn unavailable_desk() -> Result<u32, ApiError> {
+    async fn ask(cache: &DeskAnswerCache, answer: Result<u32, ApiError>) -> Result<u32, ApiError> {
+        let key = ("find_site_config", Bytes::from_static(br#"{"site":"shop"}"#));
+        get_or_fetch_answer(cache, key, async { answer }).await
+    }
+
+    fn unavailable() -> Result<u32, ApiError> {
         Err(ApiError::unavailable("no desk answers"))
     }
 
     #[tokio::test(start_paused = true)]
     async fn stale_answers_are_used_while_desk_is_unavailable() {
-        let (cache, key) = (DeskAnswerCache::default(), ("site", Bytes::from_static(b"a")));
-        assert!(cache.get_or_fetch_answer(key.clone(), unavailable_desk()).await.is_err());
-        assert_eq!(cache.get_or_fetch_answer(key.clone(), async { Ok(1_u32) }).await, Ok(1));
-        assert_eq!(
-            cache.get_or_fetch_answer(key.clone(), async { Ok(2_u32) }).await,
-            Ok(1),
-            "the cached answer is fresh"
-        );
-        tokio::time::advance(MAX_FRESH_AGE).await;
-        assert_eq!(cache.get_or_fetch_answer(key.clone(), unavailable_desk()).await, Ok(1));
-        assert_eq!(cache.get_or_fetch_answer(key.clone(), async { Ok(2_u32) }).await, Ok(2));
+        let cache = ChangeCache::new(&ChangeFeed::default(), &[Settings], MAX_CACHED);
+        assert!(ask(&cache, unavailable()).await.is_err());
+        assert_eq!(ask(&cache, Ok(1)).await, Ok(1));
+        assert_eq!(ask(&cache, Ok(2)).await, Ok(1), "the cached answer is fresh");
+
+        tokio::time::advance(MAX_CACHED_AGE).await;
+        assert_eq!(ask(&cache, unavailable()).await, Ok(1));
+        assert_eq!(ask(&cache, Ok(2)).await, Ok(2));
+
         tokio::time::advance(MAX_STALE_AGE).await;
-        assert!(cache.get_or_fetch_answer(key, unavailable_desk()).await.is_err());
+        assert!(ask(&cache, unavailable()).await.is_err());
     }
 
     #[tokio::test(start_paused = true)]
-    async fn refused_answer_does_not_return_while_desk_is_unavailable() {
-        let (cache, key) = (DeskAnswerCache::default(), ("key", Bytes::new()));
-        cache.insert_answer(key.clone(), 1_u32);
-        tokio::time::advance(MAX_FRESH_AGE).await;
-        let deleted_site = async { Err::<u32, _>(ApiError::NotFound("site".into())) };
-        assert_eq!(
-            cache.get_or_fetch_answer(key.clone(), deleted_site).await,
-            Err(ApiError::NotFound("site".into()))
-        );
-        assert!(cache.get_or_fetch_answer(key, unavailable_desk()).await.is_err());
+    async fn rejected_answer_does_not_return_while_desk_is_unavailable() {
+        let cache = ChangeCache::new(&ChangeFeed::default(), &[Settings], MAX_CACHED);
+        ask(&cache, Ok(1)).await.unwrap();
+        tokio::time::advance(MAX_CACHED_AGE).await;
+
+        let deleted = || Err(ApiError::NotFound("site".into()));
+        assert_eq!(ask(&cache, deleted()).await, deleted());
+
+        assert!(ask(&cache, unavailable()).await.is_err());
     }
 
     #[tokio::test(start_paused = true)]
-    async fn only_an_accepted_change_of_its_site_expires_an_answer() {
-        let (cache, key) = (DeskAnswerCache::default(), ("site", Bytes::new()));
-        let shop = SiteConfig { id: "shop".parse().unwrap(), ..SiteConfig::default() };
-        cache.insert_answer(key.clone(), Some(Arc::new(shop)));
-        for (site, answer, is_kept) in [
-            ("other", ForwardedAnswer::Message(Vec::new()), true),
-            ("shop", ForwardedAnswer::InvalidFields(Vec::new()), true),
-            ("shop", ForwardedAnswer::Message(Vec::new()), false),
-        ] {
-            cache.expire_answers_after_change(ChangedSite::Named(site.parse().unwrap()), &answer);
-            let found =
-                cache.get_or_fetch_answer(key.clone(), async { Ok(None::<Arc<SiteConfig>>) });
-            assert_eq!(found.await.unwrap().is_some(), is_kept, "{site}");
-        }
-    }
+    async fn only_a_change_of_its_site_outdates_an_answer() {
+        let feed = ChangeFeed::default();
+        let cache = ChangeCache::new(&feed, &[Settings], MAX_CACHED);
+        ask(&cache, Ok(1)).await.unwrap();
 
-    #[tokio::test(start_paused = true)]
-    async fn expired_answer_is_fetched_again() {
-        let (cache, key) = (DeskAnswerCache::default(), ("agent", Bytes::from_static(b"a")));
-        assert_eq!(cache.get_or_fetch_answer(key.clone(), async { Ok(1_u32) }).await, Ok(1));
-        cache.expire_answers_after_change(ChangedSite::Named("shop".parse().unwrap()), &());
-        assert_eq!(
-            cache.get_or_fetch_answer(key.clone(), unavailable_desk()).await,
-            Ok(1),
-            "no desk answers, so the expired answer is used"
-        );
-        assert_eq!(cache.get_or_fetch_answer(key, async { Ok(2_u32) }).await, Ok(2));
+        feed.mark_changed(&"other".parse().unwrap(), Settings);
+        assert_eq!(ask(&cache, Ok(2)).await, Ok(1));
+
+        feed.mark_changed(&"shop".parse().unwrap(), Settings);
+        assert_eq!(ask(&cache, unavailable()).await, Ok(1), "no desk answers");
+        assert_eq!(ask(&cache, Ok(2)).await, Ok(2));
     }
 }

@@ -8,6 +8,7 @@ mod presence;
 mod queueing;
 
 pub use desk::RemoteDesk;
+pub(crate) use desk::answer_desk_call;
 pub use observer::RemoteConversationObserver;
 pub(crate) use observer::conversation_observer_service;
 pub use presence::RemotePresence;

@@ -6,6 +6,7 @@
 //! refuses it. A search for such text finds nothing.
 
 mod change_attempts;
+mod changes;
 mod customers;
 mod dialect;
 mod encryption;
@@ -44,12 +45,14 @@ use crate::sqlite::desk::SqliteDesk;
 use crate::sqlite::{DataFolder, SqliteOpenError};
 use async_trait::async_trait;
 use frontdesk_core::ids::{ConversationId, SiteId};
+use frontdesk_runtime::changes::ChangeFeed;
 use std::sync::Arc;
 
 /// The tables that both roles use. All other schemas come after them.
 pub(crate) const SHARED_TABLES: &[FeatureTables] = &[
     encryption::TABLES,
     sites::TABLES,
+    changes::TABLES,
     customers::TABLES,
     inbox::TABLES,
     reports::TABLES,
@@ -103,12 +106,17 @@ pub(crate) trait DeskDriver: SearchIndexStore + 'static {
 pub struct DeskDatabase {
     driver: Arc<dyn DeskDriver>,
     key: Arc<encryption::EncryptionKey>,
+    change_feed: ChangeFeed,
 }
 
 impl DeskDatabase {
     /// Opens `desk.db` and runs the missing migrations. This function blocks.
     pub fn open_sqlite(folder: &DataFolder, schemas: &[Schema]) -> Result<Self, SqliteOpenError> {
-        Ok(Self { driver: Arc::new(SqliteDesk::open(folder, schemas)?), key: Arc::default() })
+        Ok(Self {
+            driver: Arc::new(SqliteDesk::open(folder, schemas)?),
+            key: Arc::default(),
+            change_feed: ChangeFeed::default(),
+        })
     }
 
     /// Runs the missing migrations.
@@ -119,6 +127,7 @@ impl DeskDatabase {
         Ok(Self {
             driver: Arc::new(PostgresDesk::open(settings, schemas).await?),
             key: Arc::default(),
+            change_feed: ChangeFeed::default(),
         })
     }
 
@@ -132,7 +141,7 @@ impl DeskDatabase {
     }
 
     pub async fn count_changed_rows(&self, statement: Statement) -> StoreResult<u64> {
-        Ok(self.driver.run_statements(vec![statement]).await?.row_count)
+        Ok(self.run_statements(vec![statement]).await?.row_count)
     }
 
     pub async fn fetch_all<T>(
@@ -164,7 +173,7 @@ impl DeskDatabase {
     /// Runs the statements in order, all or none, and returns the rows of the first. On PostgreSQL,
     /// each statement is a round trip, and a process runs one such transaction at a time.
     pub async fn transaction(&self, statements: Vec<Statement>) -> StoreResult<Vec<Row>> {
-        Ok(self.driver.run_statements(statements).await?.rows)
+        Ok(self.run_statements(statements).await?.rows)
     }
 
     /// Removes personal data, also from SQLite's log. `clear` overwrites it, and `delete` removes

@@ -1,6 +1,8 @@
 //! A statement with its parameters, and the refusals that it may end with.
 
 use super::{DeskStoreError, Row, SqlText, StoreResult, Value};
+use frontdesk_core::ids::SiteId;
+use frontdesk_runtime::changes::ChangeTopic;
 
 /// Makes a `Statement` from its text and the values of `$1`, `$2` and so on. `dialect.rs` describes
 /// the SQL. `{NAME}` inserts a constant; a variable cannot become part of the text.
@@ -23,6 +25,7 @@ pub struct Statement {
     pub(crate) taken_object: &'static str,
     missing_object: Option<&'static str>,
     pub(crate) is_long_read: bool,
+    pub(super) changed_topic: Option<(SiteId, ChangeTopic)>,
 }
 
 #[derive(Default)]
@@ -34,7 +37,14 @@ pub(crate) struct StatementOutcome {
 
 impl Statement {
     pub fn new(text: &'static SqlText, parameters: Vec<Value>) -> Self {
-        Self { text, parameters, taken_object: "key", missing_object: None, is_long_read: false }
+        Self {
+            text,
+            parameters,
+            taken_object: "key",
+            missing_object: None,
+            is_long_read: false,
+            changed_topic: None,
+        }
     }
 
     /// Fails with `Taken(object)` if it violates a unique key.
@@ -45,6 +55,12 @@ impl Statement {
     /// Fails with `Missing(object)` if it finds or changes no row. This also undoes its transaction.
     pub fn or_missing(self, object: &'static str) -> Self {
         Self { missing_object: Some(object), ..self }
+    }
+
+    /// Makes its transaction log and announce a change. The call then waits until all processes
+    /// have it, at most for `MAX_SPREAD_WAIT`.
+    pub fn changing(self, site: &SiteId, topic: ChangeTopic) -> Self {
+        Self { changed_topic: Some((site.clone(), topic)), ..self }
     }
 
     /// Runs a query that may read many rows on a separate connection, so it delays no other call.

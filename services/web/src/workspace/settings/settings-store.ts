@@ -91,7 +91,8 @@ export class SettingsStore extends ObservableStore {
   async saveDraft(): Promise<boolean> {
     this.#changeNotice = "";
     const isSaved = await this.document.save();
-    if (isSaved) this.staff.showToast(`${t("saved")} ${this.#changeNotice}`);
+    const outcome = this.document.isStillSpreading ? t("stillSpreading") : t("saved");
+    if (isSaved) this.staff.showToast(`${outcome} ${this.#changeNotice}`);
     return isSaved;
   }
 

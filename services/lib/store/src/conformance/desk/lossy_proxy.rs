@@ -9,6 +9,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 
+/// `ReadyForQuery` after a successful statement in an open transaction.
+const IN_TRANSACTION: &[u8] = b"Z\0\0\0\x05T";
+
 /// It ends with the test's runtime.
 pub struct LossyProxy {
     drops_next_answer: Arc<AtomicBool>,
@@ -34,6 +37,7 @@ impl LossyProxy {
 
     /// Makes the calls 1, 2 and 3, loses the first answer to the last one, and returns its result.
     /// The first two prepare the statement on both connections, so the server executes the third.
+    /// A transaction loses the answer that decides it: its error or its commit.
     pub async fn lose_third_answer<T>(&self, call: impl AsyncFn(u64) -> T) -> T {
         call(1).await;
         call(2).await;
@@ -64,7 +68,9 @@ async fn forward_traffic(
                 }
             },
             read = server.read(&mut answer_buffer) => match read? {
-                count @ 1.. if !drops_answer => client.write_all(&answer_buffer[..count]).await?,
+                count @ 1.. if !drops_answer || answer_buffer[..count].ends_with(IN_TRANSACTION) => {
+                    client.write_all(&answer_buffer[..count]).await?;
+                }
                 _ => return Ok(()),
             },
         }

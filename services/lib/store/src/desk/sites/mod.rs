@@ -4,13 +4,14 @@
 mod tests;
 
 use super::{
-    DeskDatabase, DeskStoreError, FeatureTables, Row, Statement, StoreResult, as_json,
+    DeskDatabase, DeskStoreError, FeatureTables, Row, Statement, StoreResult, as_json, as_list,
     confirm_if_unanswered,
 };
 use crate::sql;
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::site::SiteConfig;
+use frontdesk_runtime::changes::{ChangeTopic, ChangedSites};
 
 pub(super) const TABLES: FeatureTables =
     FeatureTables { schema: Some(crate::schema!("sites")), personal_data: &[] };
@@ -26,6 +27,16 @@ pub struct Versioned<T> {
 impl DeskDatabase {
     pub async fn list_sites(&self) -> StoreResult<Vec<Versioned<SiteConfig>>> {
         self.fetch_all(sql!("SELECT version, settings FROM sites ORDER BY id"), read_site).await
+    }
+
+    /// Leaves out deleted sites.
+    pub async fn list_changed_sites(
+        &self,
+        changed: &ChangedSites,
+    ) -> StoreResult<Vec<Versioned<SiteConfig>>> {
+        let ChangedSites::Only(ids) = changed else { return self.list_sites().await };
+        let select = sql!("SELECT version, settings FROM sites WHERE id = ANY($1)", as_list(ids));
+        self.fetch_all(select, read_site).await
     }
 
     pub async fn list_site_versions(&self) -> StoreResult<Vec<(SiteId, u64)>> {
@@ -73,7 +84,8 @@ impl DeskDatabase {
         expected_version: u64,
         mut other_changes: Vec<Statement>,
     ) -> StoreResult<()> {
-        let put = put_site_statement(site, expected_version);
+        let put =
+            put_site_statement(site, expected_version).changing(&site.id, ChangeTopic::Settings);
         other_changes.insert(0, put.or_taken("site key").or_missing("site"));
         let refusal = match self.transaction(other_changes).await {
             Err(refusal @ (DeskStoreError::Missing("site") | DeskStoreError::Taken(_))) => refusal,

@@ -55,6 +55,7 @@ interface ServerVersion {
 
 interface ApplyOutcome {
   version?: number;
+  stillSpreading?: boolean;
   problems: DocumentProblem[];
 }
 
@@ -73,6 +74,8 @@ export class DocumentStore {
   problems: readonly DocumentProblem[] = [];
   isLoaded = false;
   isSaving = false;
+  /** A process of the cluster did not confirm the last save in time. */
+  isStillSpreading = false;
 
   constructor(host: DocumentStoreHost, state: DraftState = { version: 0, saved: {}, draft: {} }) {
     this.#host = host;
@@ -222,6 +225,7 @@ export class DocumentStore {
     if (this.problems.length > 0) return false;
     this.#state = { version: response.version ?? version, saved: draft, draft: this.draft };
     this.#needsSavedForm = true;
+    this.isStillSpreading = response.stillSpreading ?? false;
     // The draft is saved even if this fails, and the next refresh tries again.
     await this.#fetchVersion().catch(() => undefined);
     return true;
