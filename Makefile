@@ -14,7 +14,7 @@ PAGE_SOURCES := $(shell find $(WEB)/src $(WEB)/public $(WEB)/scripts $(CLIENT)/s
 	services/docs proto/frontdesk/v1 -name generated -prune -o -type f -print 2>/dev/null) \
 	$(wildcard $(WEB)/*.json $(CLIENT)/*.json $(CLIENT)/*.yaml)
 
-.PHONY: help run build pages pictures samples deny lint verify fix test test-all upgrade-test kube-test fuzz soak shift attack bad-day bench microbench click-bench assistant-bench rivals rivals-needs clean
+.PHONY: help run build pages pictures samples json-calls deny lint verify fix test test-all upgrade-test kube-test fuzz soak shift attack bad-day bench microbench click-bench assistant-bench rivals rivals-needs clean
 .PHONY: dist dist-test dist-lint publish
 
 help: ## List the targets.
@@ -64,6 +64,9 @@ samples: pages ## Record the stored formats of the next release: make samples FO
 	tests/setup.sh unit python
 	tests/build.sh
 	tests/stored/record.sh $(FOR)
+
+json-calls: pages ## Record the schema of the JSON between processes, after a compatible change.
+	RECORD_JSON_CALLS=1 RUSTC_WORKSPACE_WRAPPER=clippy-driver cargo test --locked -q --test tidy json_calls
 
 deny: ## Check the licences, sources and duplicates of dependencies, and security advisories.
 	tests/deny.sh

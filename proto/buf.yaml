@@ -8,7 +8,12 @@ lint:
   except: [RPC_REQUEST_RESPONSE_UNIQUE, RPC_RESPONSE_STANDARD_NAME]
   ignore_only:
     # ClientBatch is also the message of the transports that have no methods.
-    RPC_REQUEST_STANDARD_NAME: [frontdesk/v1/chat.proto]
+    # The batches of the internal services are named after their roles.
+    RPC_REQUEST_STANDARD_NAME:
+      - frontdesk/v1/chat.proto
+      - frontdesk/internal/v1/queueing.proto
+      - frontdesk/internal/v1/routing.proto
+      - frontdesk/internal/v1/sessions.proto
   ignore: [google]
 breaking:
   # Names count too, because JSON is sent and stored. A message may move to another file.

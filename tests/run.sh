@@ -7,7 +7,7 @@ cd "$(dirname "$0")/.."
 
 usual_suites=(unit server simulation cluster pages python browser)
 ci_suites=("${usual_suites[@]}" chart channels harness features)
-slow_suites=(seeds faults upgrade channel-kills mail-servers partitions full-disk attacks api on-call relay models recipes examples packages kube benchmarks)
+slow_suites=(seeds faults upgrade channel-kills mail-servers partitions full-disk attacks api on-call relay models recipes examples grpcurl packages kube benchmarks)
 case "$*" in
   "") suites=("${usual_suites[@]}") ;;
   ci) suites=("${ci_suites[@]}") ;;
@@ -43,6 +43,7 @@ declare -A filters=(
   [upgrade]='binary(cluster) & test(/^upgrade::/)'
   [mail-servers]='binary(single_server) & test(/::(answers_by_mail|over_imap|portal|to_staff|to_visitors)::/)'
   [partitions]='binary(cluster) & test(/^network_partitions::/)'
+  [grpcurl]='binary(cluster) & test(/^grpcurl::/)'
   [full-disk]='binary(bad_input) & test(/^full_disk::/)'
   [attacks]='binary(attack)'
   [harness]='binary(load_test)'
@@ -115,6 +116,7 @@ run_suite() {
       tests/upgrade-builds.sh &&
         FRONTDESK_TEST_BINARY=$PWD/target/upgrade-test/frontdesk nextest "$report" -E "${filters[upgrade]}"
       ;;
+    grpcurl) PATH=$PATH:$PWD/target/tools/grpcurl nextest "$report" -E "${filters[grpcurl]}" ;;
     rust) nextest "$report" -E "$(join_filters "${rust_suites[@]}")" ;;
     *) nextest "$report" -E "${filters[$1]}" ;;
   esac

@@ -13,6 +13,7 @@ for suite in "$@"; do
       needs+=("$postgres" redis-server=redis-server /usr/sbin/pgbouncer=pgbouncer faketime=faketime)
       ;;
     partitions) needs+=("$postgres" redis-server=redis-server ip=iproute2) ;;
+    grpcurl) needs+=("$postgres" redis-server=redis-server jq=jq go=golang-go) ;;
     # The handbook has an example in PHP.
     server) needs+=(faketime=faketime php=php-cli) ;;
     python) needs+=(faketime=faketime xz=xz-utils) ;;
@@ -32,6 +33,9 @@ for suite in "$@"; do
 done
 tests/need.sh "${needs[@]}"
 
+if [[ $* == *grpcurl* ]] && ! command -v grpcurl >/dev/null; then
+  GOBIN=$PWD/target/tools/grpcurl go install github.com/fullstorydev/grpcurl/cmd/grpcurl@v1.9.3
+fi
 tests/install.sh cargo
 # pip uses one core, so two of them work side by side.
 (tests/install.sh corpus s3 && tests/python/build.sh) &

@@ -2,7 +2,7 @@
 //! statuses, HTTP statuses and close codes.
 
 use crate::ApiError;
-use crate::convert::duration_to_proto;
+use crate::times::duration_to_proto;
 use crate::v1::{self, ErrorCode};
 use frontdesk_core::conversation::UNSEEN_MESSAGE;
 use frontdesk_schema::grpc_error::status_with_error;

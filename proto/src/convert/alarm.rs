@@ -8,7 +8,7 @@ use frontdesk_core::conversation::RaisedAlarm;
 use frontdesk_core::time::Millis;
 
 /// To the wire.
-pub(super) fn raised_alarm_to_proto(raised: &RaisedAlarm) -> v1::AlarmRaised {
+pub fn raised_alarm_to_proto(raised: &RaisedAlarm) -> v1::AlarmRaised {
     v1::AlarmRaised {
         kind: raised.kind.to_proto().into(),
         actions: raised.actions.iter().map(|action| action.as_str().to_owned()).collect(),
@@ -19,9 +19,7 @@ pub(super) fn raised_alarm_to_proto(raised: &RaisedAlarm) -> v1::AlarmRaised {
 }
 
 /// From the wire.
-pub(super) fn raised_alarm_from_proto(
-    raised: v1::AlarmRaised,
-) -> Result<RaisedAlarm, ConvertError> {
+pub fn raised_alarm_from_proto(raised: v1::AlarmRaised) -> Result<RaisedAlarm, ConvertError> {
     Ok(RaisedAlarm {
         kind: required_enum(raised.kind(), "alarm_raised.kind")?,
         queue: parse_field(&raised.queue, "alarm_raised.queue")?,
@@ -35,7 +33,8 @@ pub(super) fn raised_alarm_from_proto(
     })
 }
 
-pub(super) fn millis_from_proto(duration: &protobuf_time::ProtoDuration) -> Option<Millis> {
+/// From the wire; `None` if it is negative.
+pub fn millis_from_proto(duration: &protobuf_time::ProtoDuration) -> Option<Millis> {
     let seconds = u64::try_from(duration.seconds).ok()?;
     let nanos = u64::try_from(duration.nanos).ok()?;
     Some(Millis::new(seconds.checked_mul(1_000)?.checked_add(nanos / 1_000_000)?))

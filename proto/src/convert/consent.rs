@@ -6,7 +6,7 @@ use frontdesk_core::conversation::Consent;
 use frontdesk_core::site::privacy::ConsentText;
 
 /// To the wire.
-pub(crate) fn consent_to_proto(consent: &Consent) -> v1::Consent {
+pub fn consent_to_proto(consent: &Consent) -> v1::Consent {
     v1::Consent {
         version: consent.version.to_string(),
         accepted_at: Some(timestamp_to_proto(consent.at)),
@@ -14,7 +14,7 @@ pub(crate) fn consent_to_proto(consent: &Consent) -> v1::Consent {
 }
 
 /// From the wire.
-pub(crate) fn consent_from_proto(consent: &v1::Consent) -> Result<Consent, ConvertError> {
+pub fn consent_from_proto(consent: &v1::Consent) -> Result<Consent, ConvertError> {
     let at = consent.accepted_at.as_ref().and_then(timestamp_from_proto);
     let at = at.ok_or(ConvertError::InvalidField("consent.accepted_at"))?;
     Ok(Consent { version: consent.version.as_str().into(), at })

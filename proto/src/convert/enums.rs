@@ -13,9 +13,12 @@ use frontdesk_core::principal::{Audience, ParticipantKind};
 use frontdesk_core::rules::QuestionKind;
 use frontdesk_core::tickets::{FieldKind, Target};
 
-pub(super) trait WireEnum: Copy {
+/// An enum of `core` that the public schema has too.
+pub trait WireEnum: Copy {
+    /// The enum of the schema.
     type Proto;
 
+    /// To the wire.
     fn to_proto(self) -> Self::Proto;
 
     /// `None` when unspecified.

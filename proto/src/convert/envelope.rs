@@ -48,7 +48,8 @@ fn encode_message_envelope(
     let principal_len = bytes_field_len(1, site.len())
         + number_field_len(2, role)
         + bytes_field_len(3, id.len())
-        + bytes_field_len(4, name.len());
+        + bytes_field_len(4, name.len())
+        + number_field_len(5, principal.is_bot.into());
     let fields = || (1..).zip(message_fields.map(str::as_bytes));
     let fields_len = fields().map(|(tag, field)| bytes_field_len(tag, field.len())).sum::<usize>()
         + number_field_len(4, seen_seq);
@@ -62,6 +63,7 @@ fn encode_message_envelope(
     write_number_field(&mut out, 2, role);
     write_bytes_field(&mut out, 3, id);
     write_bytes_field(&mut out, 4, name);
+    write_number_field(&mut out, 5, principal.is_bot.into());
     write_message_header(&mut out, 4, fields_len);
     fields().for_each(|(tag, field)| write_bytes_field(&mut out, tag, field));
     write_number_field(&mut out, 4, seen_seq);
@@ -137,6 +139,7 @@ pub fn principal_to_proto(principal: &Principal) -> internal::Principal {
         role: role_to_proto(principal).into(),
         id: id_to_proto(principal.id.as_bytes()),
         name: utf8_to_bytes(&principal.name),
+        is_bot: principal.is_bot,
     }
 }
 
@@ -146,10 +149,8 @@ pub fn principal_from_proto(principal: &internal::Principal) -> Result<Principal
         site: parse_field(parse_utf8(&principal.site, "principal.site")?, "principal.site")?,
         role: match principal.role() {
             internal::UserRole::Visitor => UserRole::Visitor,
-            internal::UserRole::Agent | internal::UserRole::Bot => UserRole::Agent,
-            internal::UserRole::Supervisor | internal::UserRole::SiteWideKey => {
-                UserRole::Supervisor
-            }
+            internal::UserRole::Agent => UserRole::Agent,
+            internal::UserRole::Supervisor => UserRole::Supervisor,
             internal::UserRole::Administrator => UserRole::Administrator,
             internal::UserRole::Unspecified => {
                 return Err(ConvertError::InvalidField("principal.role"));
@@ -157,17 +158,12 @@ pub fn principal_from_proto(principal: &internal::Principal) -> Result<Principal
         },
         id: id_from_proto(&principal.id, |id| id, "principal.id")?,
         name: parse_utf8(&principal.name, "principal.name")?.into(),
-        is_bot: matches!(
-            principal.role(),
-            internal::UserRole::Bot | internal::UserRole::SiteWideKey
-        ),
+        is_bot: principal.is_bot,
     })
 }
 
 fn role_to_proto(principal: &Principal) -> internal::UserRole {
     match principal.role {
-        UserRole::Agent if principal.is_bot => internal::UserRole::Bot,
-        UserRole::Supervisor if principal.is_bot => internal::UserRole::SiteWideKey,
         UserRole::Visitor => internal::UserRole::Visitor,
         UserRole::Agent => internal::UserRole::Agent,
         UserRole::Supervisor => internal::UserRole::Supervisor,
@@ -176,12 +172,12 @@ fn role_to_proto(principal: &Principal) -> internal::UserRole {
 }
 
 /// The 16 bytes of an id, to the wire.
-pub fn id_to_proto(id: &[u8; 16]) -> Bytes {
+fn id_to_proto(id: &[u8; 16]) -> Bytes {
     Bytes::copy_from_slice(id)
 }
 
 /// From the wire; `from_uuid` makes the id of its UUID.
-pub fn id_from_proto<T>(
+fn id_from_proto<T>(
     id: &[u8],
     from_uuid: fn(Uuid) -> T,
     field: &'static str,
@@ -205,10 +201,10 @@ mod tests {
     use proptest::prelude::*;
 
     fn arbitrary_origin() -> impl Strategy<Value = Origin> {
-        use UserRole::{Agent, Supervisor, Visitor};
-        let roles = vec![(Visitor, false), (Agent, false), (Agent, true), (Supervisor, false)];
-        let client = (prop::sample::select(roles), any::<u128>(), ".{0,12}");
-        let client = client.prop_map(|((role, is_bot), id, name)| {
+        use UserRole::{Administrator, Agent, Supervisor, Visitor};
+        let roles = vec![Visitor, Agent, Supervisor, Administrator];
+        let client = (prop::sample::select(roles), any::<bool>(), any::<u128>(), ".{0,12}");
+        let client = client.prop_map(|(role, is_bot, id, name)| {
             let (site, id) = ("demo".parse().unwrap(), Uuid::from_u128(id));
             Origin::Client(Principal { site, role, id, name: name.into(), is_bot })
         });

@@ -23,17 +23,20 @@ mod skills_and_invitations;
 mod tickets;
 mod trace;
 
+pub use crate::times::{
+    duration_to_proto, millis_to_proto, timestamp_from_proto, timestamp_to_proto,
+};
+pub use alarm::{millis_from_proto, raised_alarm_from_proto, raised_alarm_to_proto};
 pub use articles::{article_from_proto, article_to_proto};
 pub use client_views::{
     agent_status_from_proto, agent_view_to_agent_state, build_offer_push, phase_to_client_phase,
     summary_to_conversation_state,
 };
-pub use consent::consent_text_to_proto;
+pub use consent::{consent_from_proto, consent_text_to_proto, consent_to_proto};
 pub use customer::{customer_address_to_proto, customer_record_to_proto, customer_to_proto};
-pub use enums::{scope_from_proto, scope_to_proto};
+pub use enums::{WireEnum, scope_from_proto, scope_to_proto};
 pub use envelope::{
-    decode_command_envelope, encode_command_envelope, id_from_proto, id_to_proto,
-    principal_from_proto, principal_to_proto,
+    decode_command_envelope, encode_command_envelope, principal_from_proto, principal_to_proto,
 };
 pub use event::{decode_event, encode_event, event_from_proto, event_to_proto};
 pub use failure::{
@@ -51,16 +54,14 @@ pub use tickets::{
 };
 pub use trace::{trace_context_from_proto, trace_context_to_proto};
 
-use crate::{protobuf_time, v1};
+use crate::v1;
 use bytes::Bytes;
-use enums::{WireEnum as _, required_enum};
+use enums::required_enum;
 use frontdesk_core::principal::{Participant, ParticipantKind};
-use frontdesk_core::time::{Millis, Timestamp};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
-use std::time::Duration;
 use uuid::Uuid;
 
 /// Why bytes or a message could not be understood.
@@ -75,15 +76,12 @@ pub enum ConvertError {
 }
 
 /// A type of `core` for another process.
-pub fn encode_json(value: &impl Serialize) -> Bytes {
+fn encode_json(value: &impl Serialize) -> Bytes {
     serde_json::to_vec(value).expect("the types of `core` have only texts as keys").into()
 }
 
 /// The error names only the field, because that of serde may quote personal data.
-pub fn decode_json<T: DeserializeOwned>(
-    json: &[u8],
-    field: &'static str,
-) -> Result<T, ConvertError> {
+fn decode_json<T: DeserializeOwned>(json: &[u8], field: &'static str) -> Result<T, ConvertError> {
     serde_json::from_slice(json).map_err(|_| ConvertError::InvalidField(field))
 }
 
@@ -93,35 +91,6 @@ fn string_map_to_proto(map: &BTreeMap<Arc<str>, Arc<str>>) -> HashMap<String, St
 
 fn string_map_from_proto(map: HashMap<String, String>) -> BTreeMap<Arc<str>, Arc<str>> {
     map.into_iter().map(|(key, value)| (key.into(), value.into())).collect()
-}
-
-/// To the wire.
-pub fn timestamp_to_proto(t: Timestamp) -> protobuf_time::ProtoTimestamp {
-    let millis = t.as_millis();
-    protobuf_time::ProtoTimestamp {
-        seconds: i64::try_from(millis / 1_000).unwrap_or(i64::MAX),
-        nanos: (millis % 1_000) as i32 * 1_000_000,
-    }
-}
-
-/// From the wire; `None` before 1970.
-pub fn timestamp_from_proto(t: &protobuf_time::ProtoTimestamp) -> Option<Timestamp> {
-    let seconds = u64::try_from(t.seconds).ok()?;
-    let nanos = u64::try_from(t.nanos).ok()?;
-    Some(Timestamp::from_millis(seconds.checked_mul(1_000)?.checked_add(nanos / 1_000_000)?))
-}
-
-/// To the wire.
-pub fn duration_to_proto(d: Duration) -> protobuf_time::ProtoDuration {
-    protobuf_time::ProtoDuration {
-        seconds: i64::try_from(d.as_secs()).unwrap_or(i64::MAX),
-        nanos: d.subsec_nanos() as i32,
-    }
-}
-
-/// To the wire.
-pub fn millis_to_proto(m: Millis) -> protobuf_time::ProtoDuration {
-    duration_to_proto(m.to_duration())
 }
 
 /// To the wire; the system has an empty id.
@@ -139,19 +108,4 @@ pub fn participant_from_proto(p: v1::Participant) -> Result<Participant, Convert
         (_, id) => Uuid::try_parse(id).map_err(|_| ConvertError::InvalidField("participant.id"))?,
     };
     Ok(Participant { kind, id, name: p.name.into() })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn timestamps_round_trip() {
-        for millis in [0, 1, 999, 1_000, 1_763_877_600_123] {
-            let t = Timestamp::from_millis(millis);
-            assert_eq!(timestamp_from_proto(&timestamp_to_proto(t)), Some(t));
-        }
-        let before = protobuf_time::ProtoTimestamp { seconds: -1, nanos: 0 };
-        assert_eq!(timestamp_from_proto(&before), None);
-    }
 }

@@ -126,6 +126,8 @@ impl ConversationOwner for FakeSessions {
         }
     }
 
+    async fn notify_visitor_left(&self, _: &NodeId, _: ConversationId) {}
+
     async fn read_event_page(&self, query: EventPageQuery) -> Result<EventPage, ApiError> {
         self.admit("read_event_page").await?;
         let (id, reader, bound) =
@@ -278,6 +280,13 @@ impl Sessions for FakeSessions {
         });
         let summary = self.conversations.lock()[&id].listed_summary.clone();
         Ok(FollowedEventPage { summary, events: events.collect(), has_more })
+    }
+
+    async fn follow_event_pages(
+        &self,
+        starts: Vec<(ConversationId, Seq)>,
+    ) -> Result<Vec<Option<FollowedEventPage>>, ApiError> {
+        Ok(vec![None; starts.len()])
     }
 
     async fn read_stored_heads(&self, ids: Vec<ConversationId>) -> Result<Vec<Seq>, ApiError> {

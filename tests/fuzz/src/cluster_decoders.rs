@@ -91,8 +91,9 @@ fn sample_desk_calls() -> [&'static str; 3] {
 
 fn sample_role_answers() -> Vec<&'static str> {
     let samples = [
-        "n{}",
-        r#"p{"position":3,"estimated_wait":60000,"has_agents_online":true}"#,
+        // Protobuf: format 1; then position 3, a wait of 60 s, and agents online.
+        "n\x20\x01",
+        "p\x08\x03\x12\x02\x08\x3c\x18\x01",
         r#"d{"invalid_fields":[{"line":1,"reason":"unknown"}]}"#,
     ];
     samples.into_iter().filter(|sample| rpc::fuzz_role_answer(sample.as_bytes())).collect()

@@ -9,6 +9,7 @@ mod backup;
 mod courier_absence;
 mod courier_kills;
 mod faults;
+mod grpcurl;
 mod incoming_mail;
 mod internal_ports;
 mod network_partitions;

@@ -4,6 +4,7 @@
 mod crate_dependencies;
 mod document_links;
 mod gateway_rooms;
+mod json_calls;
 mod log_event_names;
 mod metric_catalog;
 mod repository_layout;

@@ -50,9 +50,9 @@ demo shop is not unless it is asked for.
 - frontdesk.v1.PasswordLinkService
 - frontdesk.v1.PushService
 - frontdesk.v1.QuestionService
+- frontdesk.v1.QueueStatusService
 - frontdesk.v1.ReviewService
 - frontdesk.v1.RoomService
-- frontdesk.v1.RoutingService
 - frontdesk.v1.RuleResultService
 - frontdesk.v1.SearchService
 - frontdesk.v1.SetupService

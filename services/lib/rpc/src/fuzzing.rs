@@ -2,13 +2,16 @@
 //! whether they were valid. Only available with the feature `fuzzing`.
 
 use crate::calls::{decode_json, encode_json};
+use crate::wire::Wire;
 use crate::{
     AgentAccount, ApiError, ClusterUpdate, ClusterView, ConversationSummaryPage, Desk,
     ForwardedAnswer, QueuePosition, QueueView, RoutingExplanation, SiteConfig,
     StatisticsRecordPage,
 };
+use frontdesk_proto::internal;
 use frontdesk_runtime::changes::{ChangeFeed, HasChangeFeed};
 use futures::FutureExt as _;
+use prost::Message;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -32,6 +35,16 @@ fn check_json_round_trip<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> bool 
     true
 }
 
+/// The same for a `T` that travels as the message `M`.
+fn check_wire_round_trip<T: Wire<M>, M: Message + Default>(bytes: &[u8]) -> bool {
+    let decode = |bytes: &[u8]| T::from_wire(M::decode(bytes).ok()?).ok();
+    let Some(value) = decode(bytes) else { return false };
+    let encoded = value.to_wire().encode_to_vec();
+    let copy = decode(&encoded).expect("cannot decode the encoded value");
+    assert_eq!(copy.to_wire().encode_to_vec(), encoded);
+    true
+}
+
 /// Decodes a request to the desk: the call's name, a space, and its arguments as JSON.
 pub fn fuzz_desk_call(bytes: &[u8]) -> bool {
     let Some(end) = bytes.iter().position(|byte| *byte == b' ') else { return false };
@@ -46,14 +59,18 @@ pub fn fuzz_desk_call(bytes: &[u8]) -> bool {
 pub fn fuzz_role_answer(bytes: &[u8]) -> bool {
     let Some((kind, body)) = bytes.split_first() else { return false };
     match kind {
-        b'n' => check_json_round_trip::<ClusterUpdate>(body),
-        b'v' => check_json_round_trip::<ClusterView>(body),
-        b'r' => check_json_round_trip::<StatisticsRecordPage>(body),
-        b's' => check_json_round_trip::<ConversationSummaryPage>(body),
+        b'n' => check_wire_round_trip::<ClusterUpdate, internal::ClusterUpdate>(body),
+        b'v' => check_wire_round_trip::<ClusterView, internal::ClusterView>(body),
+        b'r' => check_wire_round_trip::<StatisticsRecordPage, internal::StatisticsRecordPage>(body),
+        b's' => {
+            check_wire_round_trip::<ConversationSummaryPage, internal::ConversationSummaryPage>(
+                body,
+            )
+        }
         b'S' => check_json_round_trip::<SiteConfig>(body),
-        b'x' => check_json_round_trip::<RoutingExplanation>(body),
-        b'p' => check_json_round_trip::<QueuePosition>(body),
-        b'w' => check_json_round_trip::<QueueView>(body),
+        b'x' => check_wire_round_trip::<RoutingExplanation, internal::RoutingExplanation>(body),
+        b'p' => check_wire_round_trip::<QueuePosition, internal::QueuePosition>(body),
+        b'w' => check_wire_round_trip::<QueueView, internal::QueueView>(body),
         b'd' => check_json_round_trip::<ForwardedAnswer>(body),
         b'o' => check_json_round_trip::<AgentAccount>(body),
         _ => false,

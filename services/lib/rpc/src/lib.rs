@@ -1,8 +1,9 @@
 //! Calls between roles. A caller cannot tell whether the other role runs in the same process.
 //!
-//! `api` declares the trait of each role. `remote` and `commands` implement the traits for roles in
-//! other processes. `LocalRoles` serves this process's roles to others, and `ClusterClient` knows
-//! which process owns each shard. This crate contains no business rules.
+//! `api` declares the trait of each role. `services` connects those of the engine with their gRPC
+//! services. `remote` and `commands` have the clients for roles in other processes. `LocalRoles`
+//! serves this process's roles to others, and `ClusterClient` knows which process owns each shard.
+//! This crate contains no business rules.
 
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tasks of tests need no names"))]
 
@@ -24,15 +25,17 @@ mod metrics;
 mod placement;
 mod private_file;
 mod remote;
+mod services;
 pub mod tls;
+mod wire;
 
 pub use api::*;
 pub use calls::{CallTraceLabels, MAX_MESSAGE_BYTES, answer_traced_call, send_traced_call};
 pub use change_feed::{ChangeListener, poll_change_log};
 pub use clock::{Clock, SteadyClock, SystemClock};
 pub use cluster::{
-    ChannelPool, ClusterClient, ClusterSettings, ClusterView, ProcessClient, VoterClient,
-    VoterClocks, find_stuck_shard_task,
+    ChannelPool, ClusterClient, ClusterSettings, ProcessClient, VoterClient, VoterClocks,
+    find_stuck_shard_task,
 };
 pub use commands::RemoteSessions;
 pub use deadline::with_deadline;
@@ -42,7 +45,7 @@ pub use format_gate::{
     active_format, check_format_is_active, is_format_active, learn_active_format,
 };
 pub use frontdesk_proto::ApiError;
-pub use local_roles::{GroupUpdateStreamFn, LocalRoles};
+pub use local_roles::LocalRoles;
 pub use placement::{AcquireError, ShardHost, ShardOwnership, follow_placement};
 pub use private_file::write_file_durably;
 pub use remote::{RemoteConversationObserver, RemoteDesk, RemotePresence, RemoteQueueing};

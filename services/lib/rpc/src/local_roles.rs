@@ -1,27 +1,26 @@
 //! Serves the roles of this process to other processes.
 
-use crate::calls::RoleService;
+use crate::api::GroupUpdateStreamFn;
+use crate::calls::{MAX_MESSAGE_BYTES, RoleService};
 use crate::change_feed::ChangeListener;
-use crate::cluster::WITH_AGENTS;
-use crate::commands::{command_service, sessions_service};
 use crate::direct_deliveries::direct_delivery_service;
-use crate::remote::{answer_desk_call, conversation_observer_service, stream_queue_changes};
+use crate::remote::answer_desk_call;
+use crate::services::{PresenceServer, QueueingServer, RoutingServer, SessionsServer};
 use crate::{
-    ApiError, Assistant, Channels, ClusterUpdate, ConversationObserver, Courier, CourierCalls,
-    Desk, DeskApi, IncomingMail, OutgoingMail, ProcessCalls, Queueing, Routing, Search, Sessions,
-    StaffPushes, Statistics, VisitorData, Voter, Webhooks,
+    Assistant, Channels, ConversationObserver, Courier, CourierCalls, Desk, DeskApi, IncomingMail,
+    OutgoingMail, ProcessCalls, Queueing, Routing, Search, Sessions, StaffPushes, Statistics,
+    VisitorData, Voter, Webhooks,
 };
 use bytes::Bytes;
 use frontdesk_core::ids::NodeId;
+use frontdesk_proto::internal::presence_service_server::PresenceServiceServer;
+use frontdesk_proto::internal::queueing_service_server::QueueingServiceServer;
+use frontdesk_proto::internal::routing_service_server::RoutingServiceServer;
+use frontdesk_proto::internal::sessions_service_server::SessionsServiceServer;
 use frontdesk_runtime::changes::ChangeFeed;
 use std::sync::Arc;
 use tokio::sync::mpsc;
 use tonic::service::Routes;
-
-/// Starts a stream of updates from the presence group. The first update is complete, later ones
-/// contain only changes. The argument says whether they include the agents.
-pub type GroupUpdateStreamFn =
-    dyn Fn(bool) -> mpsc::Receiver<Result<ClusterUpdate, ApiError>> + Send + Sync;
 
 /// Builds one gRPC service for each added role.
 #[derive(Default)]
@@ -45,23 +44,22 @@ impl LocalRoles {
         self.add_service(role_service!(process, ProcessCalls))
     }
 
-    pub fn add_sessions(mut self, sessions_role: Arc<dyn Sessions>) -> Self {
-        self.routes = self.routes.add_service(command_service(sessions_role.clone()));
-        self.add_service(sessions_service(sessions_role))
+    pub fn add_sessions(mut self, role: Arc<dyn Sessions>) -> Self {
+        let server = SessionsServiceServer::new(SessionsServer { role });
+        self.routes = self.routes.add_service(server.max_decoding_message_size(MAX_MESSAGE_BYTES));
+        self
     }
 
-    /// A process may have this role or routing, not both.
-    pub fn add_queueing(self, queueing_role: Arc<impl Queueing + ConversationObserver>) -> Self {
-        let observer = conversation_observer_service(queueing_role.clone());
-        let changes: Arc<dyn Queueing> = queueing_role.clone();
-        let service = role_service!(queueing_role, Queueing)
-            .with_update_stream(move |_| stream_queue_changes(changes.clone()));
-        self.add_service(observer).add_service(service)
+    pub fn add_queueing(mut self, role: Arc<impl Queueing + ConversationObserver>) -> Self {
+        let server = QueueingServiceServer::new(QueueingServer { observer: role.clone(), role });
+        self.routes = self.routes.add_service(server.max_decoding_message_size(MAX_MESSAGE_BYTES));
+        self
     }
 
-    pub fn add_routing(self, routing_role: Arc<impl Routing + ConversationObserver>) -> Self {
-        self.add_service(conversation_observer_service(routing_role.clone()))
-            .add_service(role_service!(routing_role, Routing))
+    pub fn add_routing(mut self, role: Arc<impl Routing + ConversationObserver>) -> Self {
+        let server = RoutingServiceServer::new(RoutingServer { observer: role.clone(), role });
+        self.routes = self.routes.add_service(server.max_decoding_message_size(MAX_MESSAGE_BYTES));
+        self
     }
 
     /// Also adds the desk's services for the public API, statistics and visitor data.
@@ -105,9 +103,14 @@ impl LocalRoles {
     }
 
     /// Adds a voter of the presence group and the stream of the group's updates.
-    pub fn add_voter(self, voter: Arc<dyn Voter>, open_stream: Arc<GroupUpdateStreamFn>) -> Self {
-        let open_stream = move |request: Bytes| open_stream(request == WITH_AGENTS);
-        self.add_service(role_service!(voter, Voter).with_update_stream(open_stream))
+    pub fn add_voter(
+        mut self,
+        role: Arc<dyn Voter>,
+        open_updates: Arc<GroupUpdateStreamFn>,
+    ) -> Self {
+        let server = PresenceServiceServer::new(PresenceServer { role, open_updates });
+        self.routes = self.routes.add_service(server.max_decoding_message_size(MAX_MESSAGE_BYTES));
+        self
     }
 
     /// Adds any other gRPC services.

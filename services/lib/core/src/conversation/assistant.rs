@@ -37,8 +37,8 @@ pub const CONTINUES_CONVERSATION: &str = "continues_conversation";
 pub struct AssistantState {
     /// The event that has asked for a reply. `None` while it is the customer's turn.
     pub open_turn: Option<Seq>,
-    pub(super) asked_at: Timestamp,
-    turns: u8,
+    pub asked_at: Timestamp,
+    pub turns: u8,
 }
 
 impl Conversation {

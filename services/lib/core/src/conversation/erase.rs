@@ -20,10 +20,10 @@ const MAX_REMOVED_MESSAGES: usize = 1_000;
 /// The removed messages, and the events whose text the state has copied.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MessageRemovals {
-    removed: Vec<Seq>,
-    preview: Seq,
-    rating: Seq,
-    contact: Seq,
+    pub removed: Vec<Seq>,
+    pub preview: Seq,
+    pub rating: Seq,
+    pub contact: Seq,
 }
 
 impl ConversationSummary {

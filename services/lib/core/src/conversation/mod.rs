@@ -55,6 +55,7 @@ pub use command::{
     TransferTarget, UnservedAction,
 };
 pub use customer::{CustomerSignIn, EMAIL_ATTRIBUTE, SignedCustomer};
+pub use erase::MessageRemovals;
 pub use event::{
     Attachment, Consent, ContactDetails, ErasedReason, Event, EventBody, OfferOutcome,
     QueuedReason, ReleasedReason, ResolvedReason, UnservedReason,

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 pub struct AgentDelta {
     /// Has only the new and the changed reservations.
     pub partial_view: AgentView,
-    released: Vec<ConversationId>,
+    pub released: Vec<ConversationId>,
 }
 
 impl AgentDelta {

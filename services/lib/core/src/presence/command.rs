@@ -25,6 +25,10 @@ impl RequestId {
     pub const fn from_uuid(id: Uuid) -> Self {
         Self(id)
     }
+
+    pub const fn as_uuid(self) -> Uuid {
+        self.0
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

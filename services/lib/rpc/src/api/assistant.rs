@@ -1,7 +1,6 @@
 //! The role `assistant`: it matches questions with articles, and calls models.
 
 use crate::calls::{CallRoute, CallTarget, role_calls};
-use crate::cluster::ClusterClient;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::matcher::ArticleMatch;
 use frontdesk_core::models::{ChatPrompt, ModelJob};
@@ -15,7 +14,7 @@ fn any_assistant_route() -> CallRoute {
 }
 
 role_calls! {
-    "frontdesk.internal.v1.Assistant", ClusterClient;
+    "frontdesk.internal.v1.Assistant", ToCluster;
     pub trait Assistant {
         /// `InvalidState` if the site's model gives no usable answer.
         async fn ask_chat_model(&site: SiteId, prompt: ChatPrompt) -> String

@@ -3,7 +3,6 @@
 use super::courier::{any_courier_route, courier_owner_route};
 use super::incoming_mail::{decode_base64, encode_base64};
 use crate::calls::role_calls;
-use crate::cluster::ClusterClient;
 use frontdesk_core::channels::ChannelConfig;
 use frontdesk_core::ids::{AttachmentId, ConversationId, SiteId, VisitorId};
 use frontdesk_proto::v1;
@@ -55,7 +54,7 @@ pub struct HookAnswer {
 }
 
 role_calls! {
-    "frontdesk.internal.v1.Channels", ClusterClient;
+    "frontdesk.internal.v1.Channels", ToCluster;
     pub trait Channels {
         /// Returns after the commit. Repeating it is harmless.
         async fn answer_hook(&site: SiteId, &name: str, request: HookRequest) -> HookAnswer

@@ -2,7 +2,6 @@
 
 use super::{Channels, IncomingMail, OutgoingMail, Search, StaffPushes, Webhooks};
 use crate::calls::{CallRoute, CallTarget, role_calls};
-use crate::cluster::ClusterClient;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
@@ -60,7 +59,7 @@ pub(super) fn courier_singleton_route() -> CallRoute {
 }
 
 role_calls! {
-    "frontdesk.internal.v1.Courier", ClusterClient;
+    "frontdesk.internal.v1.Courier", ToCluster;
     pub trait Courier {
         /// Lets the site's subscribers see new events soon. A notice may be lost.
         async fn notice_new_heads(&site: SiteId, notices: Vec<HeadNotice>) -> ()

@@ -1,11 +1,10 @@
 //! The role `desk`: configuration, accounts, the audit log and the list of uploaded files.
 
-use super::{ApiKeyWithAccount, PasswordSignIn, ProviderSignIn, SentApiKey, SignInTimeAndAddress};
 use super::{
-    NewSignIn, PasswordLinkUse, PasswordLinkWithAccount, PasswordOutcome, TokenRevocations,
+    ApiKeyWithAccount, NewSignIn, PasswordLinkUse, PasswordLinkWithAccount, PasswordOutcome,
+    PasswordSignIn, ProviderSignIn, SentApiKey, SignInTimeAndAddress, TokenRevocations,
 };
 use crate::calls::{CallRoute, CallTarget, role_calls};
-use crate::remote::RemoteDesk;
 use frontdesk_core::articles::Article;
 use frontdesk_core::audit::{AuditAuthor, AuditEntry};
 use frontdesk_core::help::{HelpContent, HelpQuery};
@@ -51,7 +50,7 @@ fn saving_route() -> CallRoute {
 }
 
 role_calls! {
-    "frontdesk.internal.v1.Desk", RemoteDesk;
+    "frontdesk.internal.v1.Desk", ToDesk;
     pub trait Desk: HasChangeFeed {
         /// Finds a site by the public key of its widget.
         async fn find_site_by_widget_key(&key: str) -> Option<Arc<SiteConfig>> => any_desk_route();

@@ -5,7 +5,6 @@ use super::desk::any_desk_route;
 use super::incoming_mail::{decode_base64, encode_base64};
 use crate::ApiError;
 use crate::calls::role_calls;
-use crate::remote::RemoteDesk;
 use frontdesk_core::audit::{AuditAction, AuditAuthor};
 use frontdesk_core::calls::CallState;
 use frontdesk_core::identity::open_sign_ins::{SignInId, TokenOrigin};
@@ -80,7 +79,7 @@ impl ForwardedAnswer {
 }
 
 role_calls! {
-    "frontdesk.internal.v1.DeskApi", RemoteDesk;
+    "frontdesk.internal.v1.DeskApi", ToDesk;
     pub trait DeskApi {
         async fn answer_forwarded_call(call: ForwardedCall) -> ForwardedAnswer
             => any_desk_route().with_deadline(call.timeout);

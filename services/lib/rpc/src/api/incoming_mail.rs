@@ -2,7 +2,6 @@
 
 use super::courier::{courier_owner_route, courier_singleton_route};
 use crate::calls::role_calls;
-use crate::cluster::ClusterClient;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use frontdesk_core::ids::{ConversationId, SiteId};
@@ -68,7 +67,7 @@ pub enum MailReceipt {
 }
 
 role_calls! {
-    "frontdesk.internal.v1.IncomingMail", ClusterClient;
+    "frontdesk.internal.v1.IncomingMail", ToCluster;
     pub trait IncomingMail {
         /// Gives a mail to a site, whatever its recipients are. Repeating it is harmless.
         async fn receive_mail(&site: SiteId, mail: RawMail) -> MailReceipt

@@ -4,11 +4,12 @@
 //! another one. Types are those of `core`: bytes are parsed at the edge and trusted inside.
 //!
 //! A list that clients can make grow ends by count and by bytes (`list_size`). A list that must be
-//! complete, such as that of all sites, travels in parts (`calls::answer_parts`).
+//! complete, such as that of all sites, has no limit on its way.
 
 mod api_keys;
 mod assistant;
 mod channels;
+mod cluster_view;
 mod courier;
 mod desk;
 mod desk_api;
@@ -37,6 +38,7 @@ pub use assistant::{AbsentAssistant, Assistant};
 pub use channels::{
     CHANNEL_DEADLINE, ChannelProblem, ChannelValues, Channels, HookAnswer, HookRequest,
 };
+pub use cluster_view::ClusterView;
 pub use courier::{COURIER_SINGLETON_SHARD, Courier, CourierCalls, HeadNotice};
 pub use desk::{AttachmentFilter, Desk, SAVING_DEADLINE};
 pub use desk_api::{
@@ -81,7 +83,7 @@ pub use staff_pushes::{StaffAlert, StaffPushes};
 pub use statistics::{QueueDayCounts, Statistics};
 pub use visitor_data::VisitorData;
 pub use voter::{
-    ClusterUpdate, MembershipChange, PresenceGroupStatus, PresenceProposal, Voter, VoterId,
-    VoterStatus,
+    ClusterUpdate, GroupUpdateStreamFn, MembershipChange, PresenceGroupStatus, PresenceProposal,
+    Voter, VoterId, VoterStatus,
 };
 pub use webhooks::{WebhookBacklog, Webhooks};

@@ -4,7 +4,6 @@
 use super::SignInTimeAndAddress;
 use super::courier::{any_courier_route, courier_owner_route, courier_singleton_route};
 use crate::calls::role_calls;
-use crate::cluster::ClusterClient;
 use frontdesk_core::identity::password_link::LinkPurpose;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::mail::MailAddress;
@@ -47,7 +46,7 @@ pub enum DevMailDraft {
 }
 
 role_calls! {
-    "frontdesk.internal.v1.OutgoingMail", ClusterClient;
+    "frontdesk.internal.v1.OutgoingMail", ToCluster;
     pub trait OutgoingMail {
         async fn check_mail_server() -> v1::GetMailServerStatusResponse
             => any_courier_route().with_deadline(MAIL_CALL_DEADLINE);

@@ -1,7 +1,6 @@
 //! Calls that every process answers, whichever roles it has.
 
 use crate::calls::{CallRoute, role_calls};
-use crate::cluster::ProcessClient;
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::FoundingProgress;
@@ -40,7 +39,7 @@ fn process_route() -> CallRoute {
 }
 
 role_calls! {
-    "frontdesk.internal.v1.Process", ProcessClient;
+    "frontdesk.internal.v1.Process", ToProcess;
     pub trait ProcessCalls {
         async fn read_process_info() -> ProcessInfo => process_route();
 

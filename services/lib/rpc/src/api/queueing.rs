@@ -1,26 +1,24 @@
 //! The role `queueing`: the order in which conversations wait.
 
-use crate::calls::{CallRoute, CallTarget, role_calls};
-use crate::remote::RemoteQueueing;
+use crate::ApiError;
+use async_trait::async_trait;
 use frontdesk_core::ids::{ConversationId, QueueId, SiteId};
-use frontdesk_core::presence::NodeRole;
 use frontdesk_core::queue::WaitingConversation;
 use frontdesk_core::time::{Millis, Timestamp};
-use serde::{Deserialize, Serialize};
 use tokio::sync::broadcast;
 
-#[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct QueueKey {
     pub site: SiteId,
     pub queue: QueueId,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct QueueChange {
     pub queue: QueueKey,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct QueuePosition {
     /// 1 is next.
     pub position: u32,
@@ -34,7 +32,7 @@ pub struct QueuePosition {
     pub estimated_wait_p90: Option<Millis>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct QueueView {
     pub queue: QueueKey,
     pub title: Option<String>,
@@ -60,31 +58,28 @@ pub trait QueueChangeSource {
     fn subscribe_queue_changes(&self) -> broadcast::Receiver<QueueChange>;
 }
 
-fn queueing_owner_route(site: &SiteId) -> CallRoute {
-    CallRoute::to_site_owner(NodeRole::Queueing, site)
-}
+/// Keeps the order in which conversations wait. It learns about conversations as a
+/// `ConversationObserver`, and rebuilds its state from them when it starts.
+#[async_trait]
+pub trait Queueing: QueueChangeSource + Send + Sync + 'static {
+    /// The first `limit` waiting conversations in order, without those that are offered to an
+    /// agent. An entry contains no text of a client, so `limit` also bounds the bytes.
+    async fn list_waiting_conversations(
+        &self,
+        queue: &QueueKey,
+        limit: u32,
+    ) -> Result<Vec<WaitingEntry>, ApiError>;
 
-role_calls! {
-    "frontdesk.internal.v1.Queueing", RemoteQueueing;
-    /// Keeps the order in which conversations wait. It learns about conversations as a
-    /// `ConversationObserver`, and rebuilds its state from them when it starts.
-    pub trait Queueing: QueueChangeSource {
-        /// The first `limit` waiting conversations in order, without those that are offered to an
-        /// agent. An entry contains no text of a client, so `limit` also bounds the bytes.
-        async fn list_waiting_conversations(&queue: QueueKey, limit: u32) -> Vec<WaitingEntry>
-            => queueing_owner_route(&queue.site);
+    /// Queues of all sites that have waiting or offered conversations.
+    async fn list_active_queues(&self) -> Result<Vec<QueueKey>, ApiError>;
 
-        /// Queues of all sites that have waiting or offered conversations.
-        async fn list_active_queues() -> Vec<QueueKey>
-            => CallRoute::from_target(CallTarget::EveryNode(NodeRole::Queueing));
+    /// The configured queues of a site.
+    async fn list_site_queues(&self, site: &SiteId) -> Result<Vec<QueueView>, ApiError>;
 
-        /// The configured queues of a site.
-        async fn list_site_queues(&site: SiteId) -> Vec<QueueView> => queueing_owner_route(site);
-
-        /// `None` if the conversation does not wait.
-        async fn find_queue_position(
-            &site: SiteId,
-            conversation: ConversationId,
-        ) -> Option<QueuePosition> => queueing_owner_route(site);
-    }
+    /// The place and estimated wait of a conversation. `None` if it does not wait.
+    async fn find_queue_position(
+        &self,
+        site: &SiteId,
+        conversation: ConversationId,
+    ) -> Result<Option<QueuePosition>, ApiError>;
 }

@@ -1,16 +1,12 @@
 //! The role `routing`: it assigns waiting conversations to agents.
 
 use crate::ApiError;
-use crate::calls::{CallRoute, role_calls};
-use crate::cluster::ClusterClient;
 use async_trait::async_trait;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{AgentId, ConversationId, OfferId, QueueId, SiteId};
 use frontdesk_core::matching::MatchTrace;
-use frontdesk_core::presence::NodeRole;
 use frontdesk_core::principal::{Participant, Principal};
 use frontdesk_core::time::Timestamp;
-use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// Receives conversations whose phase, queue, agent or position has changed, after the commit.
@@ -28,7 +24,7 @@ pub trait ConversationObserver: Send + Sync + 'static {
 }
 
 /// The last routing decision about a conversation.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RoutingExplanation {
     pub decided_at: Timestamp,
     pub queue: QueueId,
@@ -37,60 +33,68 @@ pub struct RoutingExplanation {
     pub match_trace: MatchTrace,
 }
 
-fn routing_owner_route(site: &SiteId) -> CallRoute {
-    CallRoute::to_site_owner(NodeRole::Routing, site)
-}
+/// Assigns waiting conversations to agents.
+#[async_trait]
+pub trait Routing: Send + Sync + 'static {
+    /// Accepts an offer for an agent: confirms the reservation, then assigns the conversation.
+    /// Repeating it is harmless.
+    async fn accept_offer(
+        &self,
+        principal: &Principal,
+        conversation: ConversationId,
+        offer: OfferId,
+    ) -> Result<(), ApiError>;
 
-role_calls! {
-    "frontdesk.internal.v1.Routing", ClusterClient;
-    /// Assigns waiting conversations to agents.
-    pub trait Routing {
-        /// Accepts an offer for an agent: confirms the reservation, then assigns the conversation.
-        /// Repeating it is harmless.
-        async fn accept_offer(
-            &principal: Principal,
-            conversation: ConversationId,
-            offer: OfferId,
-        ) -> () => routing_owner_route(&principal.site);
+    /// Declines an offer for an agent. The conversation returns to its old place in the queue.
+    async fn decline_offer(
+        &self,
+        principal: &Principal,
+        conversation: ConversationId,
+        offer: OfferId,
+        reason: &str,
+    ) -> Result<(), ApiError>;
 
-        /// Declines an offer for an agent. The conversation returns to its old place in the queue.
-        async fn decline_offer(
-            &principal: Principal,
-            conversation: ConversationId,
-            offer: OfferId,
-            &reason: str,
-        ) -> () => routing_owner_route(&principal.site);
+    /// Assigns a conversation in any phase. The caller has checked the assignee's account and
+    /// `ReadableQueues`. `InvalidState` if the precondition fails, or if the conversation is
+    /// live and the assignee is not online or is full. Repeating it is harmless.
+    async fn assign_conversation(
+        &self,
+        principal: &Principal,
+        conversation: ConversationId,
+        assignee: &Participant,
+        only_if_unassigned: bool,
+    ) -> Result<(), ApiError>;
 
-        /// Assigns a conversation in any phase. The caller has checked the assignee's account and
-        /// `ReadableQueues`. `InvalidState` if the precondition fails, or if the conversation is
-        /// live and the assignee is not online or is full. Repeating it is harmless.
-        async fn assign_conversation(
-            &principal: Principal,
-            conversation: ConversationId,
-            &assignee: Participant,
-            only_if_unassigned: bool,
-        ) -> () => routing_owner_route(&principal.site);
+    /// Sends an encoded `ServerFrame` push to all connections of an agent. It may be lost.
+    async fn push_frame_to_agent(
+        &self,
+        site: &SiteId,
+        agent: AgentId,
+        frame: Vec<u8>,
+    ) -> Result<(), ApiError>;
 
-        /// Sends an encoded `ServerFrame` push to all connections of an agent. It may be lost.
-        async fn push_frame_to_agent(&site: SiteId, agent: AgentId, frame: Vec<u8>) -> ()
-            => routing_owner_route(site);
+    /// Open conversations of a site in which an agent is a guest. The list may lag, and may be
+    /// incomplete for some seconds after this role restarts.
+    async fn list_guest_conversations(
+        &self,
+        site: &SiteId,
+        agent: AgentId,
+    ) -> Result<Vec<ConversationId>, ApiError>;
 
-        /// Open conversations of a site in which an agent is a guest. The list may lag, and may be
-        /// incomplete for some seconds after this role restarts.
-        async fn list_guest_conversations(&site: SiteId, agent: AgentId) -> Vec<ConversationId>
-            => routing_owner_route(site);
+    /// Open conversations of a site to which an agent was invited, or in which the agent was
+    /// mentioned (`ConversationSummary::attention_requests`). The list may lag and be
+    /// incomplete like that of `list_guest_conversations`.
+    async fn list_invitations_and_mentions(
+        &self,
+        site: &SiteId,
+        agent: AgentId,
+    ) -> Result<Vec<ConversationId>, ApiError>;
 
-        /// Open conversations of a site to which an agent was invited, or in which the agent was
-        /// mentioned (`ConversationSummary::attention_requests`). The list may lag and be
-        /// incomplete like that of `list_guest_conversations`.
-        async fn list_invitations_and_mentions(&site: SiteId, agent: AgentId) -> Vec<ConversationId>
-            => routing_owner_route(site);
-
-        /// The last routing decision about a conversation. `None` if there was none or it is no
-        /// longer kept: only the newest decisions are kept, and only in memory.
-        async fn explain_routing(
-            &site: SiteId,
-            conversation: ConversationId,
-        ) -> Option<RoutingExplanation> => routing_owner_route(site);
-    }
+    /// The last routing decision about a conversation. `None` if there was none or it is no
+    /// longer kept: only the newest decisions are kept, and only in memory.
+    async fn explain_routing(
+        &self,
+        site: &SiteId,
+        conversation: ConversationId,
+    ) -> Result<Option<RoutingExplanation>, ApiError>;
 }

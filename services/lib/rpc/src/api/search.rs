@@ -2,7 +2,6 @@
 
 use super::courier::courier_owner_route;
 use crate::calls::{CallRoute, role_calls};
-use crate::cluster::ClusterClient;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::Principal;
 use frontdesk_core::search::{IndexPosition, SearchFilter};
@@ -25,7 +24,7 @@ fn search_route(site: &SiteId) -> CallRoute {
 }
 
 role_calls! {
-    "frontdesk.internal.v1.Search", ClusterClient;
+    "frontdesk.internal.v1.Search", ToCluster;
     pub trait Search {
         async fn search_conversations(
             &reader: Principal,

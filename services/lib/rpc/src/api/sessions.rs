@@ -1,10 +1,7 @@
 //! The role `sessions`: it owns conversations, applies commands to them and stores their
 //! events.
 
-use super::incoming_mail::{decode_base64, encode_base64};
 use crate::ApiError;
-use crate::calls::{CallRoute, CallTarget, role_calls};
-use crate::commands::RemoteSessions;
 use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;
@@ -13,7 +10,6 @@ use frontdesk_core::conversation::{
     CommandEnvelope, CommandOutcome, ConversationOpening, ConversationSummary, Event,
 };
 use frontdesk_core::ids::{AgentId, ConversationId, Epoch, NodeId, Seq, SiteId, VisitorId};
-use frontdesk_core::presence::NodeRole;
 use frontdesk_core::principal::{Audience, Principal};
 use frontdesk_core::rules::{MAX_COUNTED_CHATS, count_chats_up_to};
 use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
@@ -23,11 +19,8 @@ use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::event_from_proto;
 use frontdesk_proto::v1;
 use futures::future::{BoxFuture, FutureExt as _};
-use prost::Message as _;
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::pin::Pin;
 use std::task::{Context, Poll};
-use std::time::Duration;
 use tokio::sync::{broadcast, oneshot};
 use tokio::task::coop::unconstrained;
 
@@ -149,18 +142,16 @@ pub struct EventPage {
 }
 
 /// Events in ascending order, for an export or a search.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq)]
 pub struct ScannedEventPage {
     pub events: Vec<v1::Event>,
     /// The next page begins after this event. `None` after the last page.
     pub next_page: Option<Seq>,
 }
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq)]
 pub struct FollowedEvent {
     pub previous_public_seq: Seq,
-    /// Travels as Protobuf, which is much cheaper than its JSON.
-    #[serde(serialize_with = "serialize_event", deserialize_with = "deserialize_event")]
     pub event: v1::Event,
 }
 
@@ -171,16 +162,8 @@ impl FollowedEvent {
     }
 }
 
-fn serialize_event<S: Serializer>(event: &v1::Event, serializer: S) -> Result<S::Ok, S::Error> {
-    encode_base64(&event.encode_to_vec(), serializer)
-}
-
-fn deserialize_event<'de, D: Deserializer<'de>>(deserializer: D) -> Result<v1::Event, D::Error> {
-    v1::Event::decode(decode_base64(deserializer)?.as_slice()).map_err(serde::de::Error::custom)
-}
-
 /// Events of all audiences in ascending order, for the courier.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq)]
 pub struct FollowedEventPage {
     /// At least as new as the events. Its read positions may be outdated.
     pub summary: ConversationSummary,
@@ -190,8 +173,7 @@ pub struct FollowedEventPage {
 
 /// Selects conversations to list. Unless stated otherwise, those with the newest activity come
 /// first.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ConversationFilter {
     OfVisitor(VisitorId),
     /// Conversations that an agent has or is offered.
@@ -207,7 +189,7 @@ pub enum ConversationFilter {
 }
 
 /// A position in the list of a site's conversations, ordered by their last change.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ConversationPageStart {
     /// Skip conversations changed before this time.
     pub changed_since: Timestamp,
@@ -216,7 +198,7 @@ pub struct ConversationPageStart {
 }
 
 /// Records of some conversations, for statistics.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct StatisticsRecordPage {
     pub records: Vec<ConversationRecord>,
     /// `None` after the last page.
@@ -224,7 +206,7 @@ pub struct StatisticsRecordPage {
 }
 
 /// Conversations ordered by their last change.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ConversationSummaryPage {
     /// Head, last event and read positions may be outdated. A page also ends at `MAX_LIST_BYTES`,
     /// so a short page need not be the last.
@@ -234,7 +216,7 @@ pub struct ConversationSummaryPage {
 }
 
 /// A part of the list of timers.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct TicketPage {
     /// Without attributes. Read positions may be outdated, and so may head and last event of a
     /// conversation that is not snoozed.
@@ -243,8 +225,8 @@ pub struct TicketPage {
     pub next_page: Option<TicketPosition>,
 }
 
-/// The frequent calls of `Sessions`. Between processes they use ordered streams or Protobuf
-/// messages instead of `role_calls!`.
+/// The frequent calls of `Sessions`. Between processes all but `read_event_page` use an ordered
+/// stream.
 #[async_trait]
 pub trait ConversationOwner: Send + Sync + 'static {
     /// Puts a command into its shard's mailbox before returning, so commands keep the order of the
@@ -271,7 +253,7 @@ pub trait ConversationOwner: Send + Sync + 'static {
 
     /// Reports that the visitor's last connection at the gateway has closed. The gateway still has
     /// other readers.
-    async fn notify_visitor_left(&self, _gateway: &NodeId, _conversation: ConversationId) {}
+    async fn notify_visitor_left(&self, gateway: &NodeId, conversation: ConversationId);
 
     async fn read_event_page(&self, query: EventPageQuery) -> Result<EventPage, ApiError>;
 
@@ -298,127 +280,133 @@ pub trait ConversationOwner: Send + Sync + 'static {
     }
 }
 
-/// A list may have to wait for the database.
-const LIST_CONVERSATIONS_DEADLINE: Duration = Duration::from_secs(5);
+#[async_trait]
+pub trait Sessions: ConversationOwner + Send + Sync + 'static {
+    /// Returns a conversation as `principal` may see it; `None` stands for the system.
+    async fn read_conversation_summary(
+        &self,
+        conversation: ConversationId,
+        principal: Option<Principal>,
+    ) -> Result<ConversationSummary, ApiError>;
 
-fn any_sessions_node_route() -> CallRoute {
-    CallRoute::from_target(CallTarget::AnyNode(NodeRole::Sessions))
-        .with_deadline(LIST_CONVERSATIONS_DEADLINE)
-}
+    /// Lists conversations of a site. The list ends at `limit` or at `MAX_LIST_BYTES`. Only an
+    /// agent's list contains attributes.
+    async fn list_conversation_summaries(
+        &self,
+        site: SiteId,
+        filter: ConversationFilter,
+        limit: u32,
+    ) -> Result<Vec<ConversationSummary>, ApiError>;
 
-fn visitor_owner_route(visitor: VisitorId) -> CallRoute {
-    CallRoute::from_target(CallTarget::ShardOwner(NodeRole::Sessions, ShardId::of_visitor(visitor)))
-}
+    /// At most `limit` conversations of a site, longest unchanged first, starting at `from`.
+    /// Without a site: all open, unsnoozed conversations of all sites, without attributes. A
+    /// conversation that changes in the meantime appears again.
+    async fn list_changed_conversation_summaries(
+        &self,
+        site: Option<SiteId>,
+        from: ConversationPageStart,
+        limit: u32,
+    ) -> Result<ConversationSummaryPage, ApiError>;
 
-role_calls! {
-    "frontdesk.internal.v1.Sessions", RemoteSessions;
-    pub trait Sessions: ConversationOwner {
-        /// Returns a conversation as `principal` may see it; `None` stands for the system.
-        async fn read_conversation_summary(
-            conversation: ConversationId,
-            principal: Option<Principal>,
-        ) -> ConversationSummary => CallRoute::to_conversation_owner(conversation);
+    /// Like `list_changed_conversation_summaries`, for one visitor and without attributes.
+    async fn list_visitor_conversation_summaries(
+        &self,
+        site: &SiteId,
+        visitor: VisitorId,
+        from: ConversationPageStart,
+        limit: u32,
+    ) -> Result<ConversationSummaryPage, ApiError>;
 
-        /// Lists conversations of a site. The list ends at `limit` or at `MAX_LIST_BYTES`. Only an
-        /// agent's list contains attributes.
-        async fn list_conversation_summaries(
-            site: SiteId,
-            filter: ConversationFilter,
-            limit: u32,
-        ) -> Vec<ConversationSummary> => any_sessions_node_route();
+    /// At most `limit` conversations whose timer is due before a time, after a position.
+    async fn list_tickets(
+        &self,
+        filter: &TicketFilter,
+        after: Option<TicketPosition>,
+        limit: u32,
+    ) -> Result<TicketPage, ApiError>;
 
-        /// At most `limit` conversations of a site, longest unchanged first, starting at `from`.
-        /// Without a site: all open, unsnoozed conversations of all sites, without attributes. A
-        /// conversation that changes in the meantime appears again.
-        async fn list_changed_conversation_summaries(
-            site: Option<SiteId>,
-            from: ConversationPageStart,
-            limit: u32,
-        ) -> ConversationSummaryPage => any_sessions_node_route();
+    /// Must be called before a conversation is started or reopened. The conversation counts as
+    /// open until `end_conversation_opening`, or for 30 s. `InvalidState` when the visitor has
+    /// too many open conversations.
+    async fn begin_conversation_opening(
+        &self,
+        opening: &ConversationOpening,
+    ) -> Result<(), ApiError>;
 
-        /// Like `list_changed_conversation_summaries`, for one visitor and without attributes.
-        async fn list_visitor_conversation_summaries(
-            &site: SiteId,
-            visitor: VisitorId,
-            from: ConversationPageStart,
-            limit: u32,
-        ) -> ConversationSummaryPage => any_sessions_node_route();
+    /// Reports that the command of an opening was committed or refused.
+    async fn end_conversation_opening(&self, opening: &ConversationOpening)
+    -> Result<(), ApiError>;
 
-        /// At most `limit` conversations of a list, after a position.
-        async fn list_tickets(
-            &filter: TicketFilter,
-            after: Option<TicketPosition>,
-            limit: u32,
-        ) -> TicketPage => any_sessions_node_route();
+    /// Records of at most `limit` conversations of a site, starting at `from`. A page has fewer
+    /// if they are long. A conversation that changes in the meantime may appear twice.
+    /// `skips_new_chats` leaves out live chats that have entered a queue only at their start.
+    async fn list_statistics_records(
+        &self,
+        site: &SiteId,
+        from: ConversationPageStart,
+        limit: u32,
+        skips_new_chats: bool,
+    ) -> Result<StatisticsRecordPage, ApiError>;
 
-        /// Must be called before a conversation is started or reopened. The conversation counts as
-        /// open until `end_conversation_opening`, or for 30 s. `InvalidState` when the visitor has
-        /// too many open conversations.
-        async fn begin_conversation_opening(&opening: ConversationOpening) -> ()
-            => visitor_owner_route(opening.visitor);
+    /// Reads the events after `after` as a part of a long query. It checks no permissions and
+    /// does not load the conversation into memory.
+    async fn scan_event_page(
+        &self,
+        conversation: ConversationId,
+        audience: Audience,
+        after: Seq,
+    ) -> Result<ScannedEventPage, ApiError>;
 
-        /// Reports that the command of an opening was committed or refused.
-        async fn end_conversation_opening(&opening: ConversationOpening) -> ()
-            => visitor_owner_route(opening.visitor);
+    /// Like `scan_event_page`, with the events of all audiences and the summary.
+    async fn follow_event_page(
+        &self,
+        conversation: ConversationId,
+        after: Seq,
+    ) -> Result<FollowedEventPage, ApiError>;
 
-        /// Records of at most `limit` conversations of a site, starting at `from`. A page has fewer
-        /// if they are long. A conversation that changes in the meantime may appear twice.
-        /// `skips_new_chats` leaves out live chats that have entered a queue only at their start.
-        async fn list_statistics_records(
-            &site: SiteId,
-            from: ConversationPageStart,
-            limit: u32,
-            skips_new_chats: bool,
-        ) -> StatisticsRecordPage => any_sessions_node_route();
+    /// Like `follow_event_page`, in the same order. `None`: the page needs a call of its own.
+    async fn follow_event_pages(
+        &self,
+        starts: Vec<(ConversationId, Seq)>,
+    ) -> Result<Vec<Option<FollowedEventPage>>, ApiError>;
 
-        /// Reads the events after `after` as a part of a long query. It checks no permissions and
-        /// does not load the conversation into memory.
-        async fn scan_event_page(
-            conversation: ConversationId,
-            audience: Audience,
-            after: Seq,
-        ) -> ScannedEventPage => any_sessions_node_route();
+    /// The stored heads of at most 1,000 conversations, in the same order.
+    async fn read_stored_heads(
+        &self,
+        conversations: Vec<ConversationId>,
+    ) -> Result<Vec<Seq>, ApiError>;
 
-        /// Like `scan_event_page`, with the events of all audiences and the summary.
-        async fn follow_event_page(conversation: ConversationId, after: Seq) -> FollowedEventPage
-            => any_sessions_node_route();
+    /// Stores that these erasures must be done. They stay pending until `finish_erasures`.
+    async fn add_pending_erasures(&self, erasures: Vec<PendingErasure>) -> Result<(), ApiError>;
 
-        /// Like `follow_event_page`, in the same order. `None`: the page needs a call of its own.
-        async fn follow_event_pages(starts: Vec<(ConversationId, Seq)>)
-            -> Vec<Option<FollowedEventPage>> => any_sessions_node_route();
+    /// At most `limit` pending erasures of all sites, in the order of their conversations' ids.
+    async fn list_pending_erasures(
+        &self,
+        after: Option<ConversationId>,
+        limit: u32,
+    ) -> Result<Vec<PendingErasure>, ApiError>;
 
-        /// The stored heads of at most 1,000 conversations, in the same order.
-        async fn read_stored_heads(conversations: Vec<ConversationId>) -> Vec<Seq>
-            => any_sessions_node_route();
+    /// Removes the content of a few stored events after `after`. The conversation must have
+    /// accepted `Command::Erase`. Returns `after` for the next call; `None` if nothing is left.
+    async fn erase_next_events(
+        &self,
+        conversation: ConversationId,
+        after: Seq,
+    ) -> Result<Option<Seq>, ApiError>;
 
-        /// Stores that these erasures must be done. They stay pending until `finish_erasures`.
-        async fn add_pending_erasures(
-            erasures: Vec<PendingErasure>,
-        ) -> () => any_sessions_node_route();
+    /// Replaces a stored message with its marker, after `Command::RemoveMessage`.
+    async fn erase_removed_message(
+        &self,
+        conversation: ConversationId,
+        seq: Seq,
+    ) -> Result<(), ApiError>;
 
-        /// At most `limit` pending erasures of all sites, in the order of their conversations' ids.
-        async fn list_pending_erasures(
-            after: Option<ConversationId>,
-            limit: u32,
-        ) -> Vec<PendingErasure> => any_sessions_node_route();
-
-        /// Removes the content of a few stored events after `after`. The conversation must have
-        /// accepted `Command::Erase`. Returns `after` for the next call; `None` if nothing is left.
-        async fn erase_next_events(
-            conversation: ConversationId,
-            after: Seq,
-        ) -> Option<Seq> => any_sessions_node_route();
-
-        /// Replaces a stored message with its marker, after `Command::RemoveMessage`.
-        async fn erase_removed_message(conversation: ConversationId, seq: Seq) -> ()
-            => any_sessions_node_route();
-
-        /// Removes all erased bytes from the journal's files, then removes these pending erasures.
-        /// Returns where the bytes may still be: the files of a database server are out of reach.
-        async fn finish_erasures(
-            conversations: Vec<ConversationId>,
-        ) -> ErasedDataRemnants => any_sessions_node_route();
-    }
+    /// Removes all erased bytes from the journal's files, then removes these pending erasures.
+    /// Returns where the bytes may still be: the files of a database server are out of reach.
+    async fn finish_erasures(
+        &self,
+        conversations: Vec<ConversationId>,
+    ) -> Result<ErasedDataRemnants, ApiError>;
 }
 
 /// The value of the rule condition `chats` for this conversation.

@@ -2,7 +2,6 @@
 
 use super::desk::any_desk_route;
 use crate::calls::role_calls;
-use crate::remote::RemoteDesk;
 use frontdesk_core::ids::{QueueId, SiteId};
 use frontdesk_core::rules::counts::RuleCount;
 use frontdesk_core::time::Millis;
@@ -22,7 +21,7 @@ pub struct QueueDayCounts {
 const READ_DEADLINE: Duration = Duration::from_secs(20);
 
 role_calls! {
-    "frontdesk.internal.v1.Statistics", RemoteDesk;
+    "frontdesk.internal.v1.Statistics", ToDesk;
     pub trait Statistics {
         /// Today's counts of each queue, at most some seconds old.
         async fn read_today_queue_counts(&site: SiteId) -> HashMap<QueueId, QueueDayCounts>

@@ -2,7 +2,6 @@
 
 use super::desk::any_desk_route;
 use crate::calls::role_calls;
-use crate::remote::RemoteDesk;
 use frontdesk_core::customers::{CustomerFacts, CustomerRecord};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_proto::v1;
@@ -12,7 +11,7 @@ use std::time::Duration;
 const EXPORT_DEADLINE: Duration = Duration::from_secs(600);
 
 role_calls! {
-    "frontdesk.internal.v1.VisitorData", RemoteDesk;
+    "frontdesk.internal.v1.VisitorData", ToDesk;
     pub trait VisitorData {
         /// The first page of an export, and the conversations that follow it.
         async fn begin_customer_export(

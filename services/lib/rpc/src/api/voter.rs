@@ -1,8 +1,8 @@
 //! Calls that a voter of the presence group answers.
 
-use crate::ClusterView;
-use crate::calls::{CallRoute, role_calls};
-use crate::cluster::VoterClient;
+use super::ClusterView;
+use crate::ApiError;
+use async_trait::async_trait;
 use frontdesk_core::format::DataFormat;
 use frontdesk_core::ids::{NodeId, SiteId};
 use frontdesk_core::presence::{
@@ -12,7 +12,7 @@ use frontdesk_core::presence::{
 use frontdesk_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
-use std::time::Duration;
+use tokio::sync::mpsc;
 
 /// Founding voters have fixed ids. An id is never reused.
 pub type VoterId = u64;
@@ -78,70 +78,61 @@ pub struct PresenceGroupStatus {
 }
 
 /// An update from the presence group. The first one is complete, later ones contain only changes.
-#[derive(Debug, Default, Serialize, Deserialize)]
-#[serde(default)]
+#[derive(Debug, Default)]
 pub struct ClusterUpdate {
     /// All members, if any of them changed.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub nodes: Option<Vec<ClusterNode>>,
     /// Shards that have a new owner or are about to get one.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub placements: Vec<(RoleShard, ShardPlacement)>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub agents: Vec<AgentDelta>,
     /// Set in every update.
     pub active_format: DataFormat,
 }
 
+/// Starts a stream of updates from the presence group. The first update is complete, later ones
+/// contain only changes. The argument says whether they include the agents.
+pub type GroupUpdateStreamFn =
+    dyn Fn(bool) -> mpsc::Receiver<Result<ClusterUpdate, ApiError>> + Send + Sync;
+
 pub type PresenceProposal = (RequestId, PresenceAction);
 
-/// Covers all attempts of a proposal: an election takes about a second.
-const PROPOSE_DEADLINE: Duration = Duration::from_secs(5);
-/// A list may contain 100,000 agents.
-const LIST_AGENTS_DEADLINE: Duration = Duration::from_secs(5);
-/// A learner may have to load a snapshot first.
-const CHANGE_VOTERS_DEADLINE: Duration = Duration::from_secs(15);
-const HEARTBEAT_DEADLINE: Duration = Duration::from_secs(2);
+/// A voter of the presence group. Any voter can be asked; it forwards to the leader where
+/// needed.
+#[async_trait]
+pub trait Voter: Send + Sync + 'static {
+    /// Asks the group to carry out an action. Repeating it with the same request id has no
+    /// further effect.
+    async fn propose_action(
+        &self,
+        request: RequestId,
+        action: PresenceAction,
+    ) -> Result<PresenceReply, ApiError>;
 
-role_calls! {
-    "frontdesk.internal.v1.Voter", VoterClient;
-    /// A voter of the presence group. Any voter can be asked; it forwards to the leader where
-    /// needed.
-    pub trait Voter {
-        /// Asks the group to carry out an action. Repeating it with the same request id has no
-        /// further effect.
-        async fn propose_action(request: RequestId, action: PresenceAction) -> PresenceReply
-            => CallRoute::to_connected_process().with_deadline(PROPOSE_DEADLINE);
+    /// Like `propose_action`, with one write to the log for all actions.
+    async fn propose_actions(
+        &self,
+        proposals: Vec<PresenceProposal>,
+    ) -> Result<Vec<PresenceReply>, ApiError>;
 
-        /// Like `propose_action`, with one write to the log for all actions.
-        async fn propose_actions(proposals: Vec<PresenceProposal>) -> Vec<PresenceReply>
-            => CallRoute::to_connected_process().with_deadline(PROPOSE_DEADLINE);
+    /// One agent; `None` if the agent has never connected. Linearizable.
+    async fn find_agent_view(&self, key: &AgentKey) -> Result<Option<AgentView>, ApiError>;
 
-        /// Linearizable.
-        async fn find_agent_view(&key: AgentKey) -> Option<AgentView>
-            => CallRoute::to_connected_process();
+    /// The agents of a site; `None` selects all sites. Linearizable.
+    async fn list_agent_views(&self, site: Option<SiteId>)
+    -> Result<Vec<Arc<AgentView>>, ApiError>;
 
-        /// The agents of a site; `None` selects all sites. Linearizable.
-        async fn list_agent_views(site: Option<SiteId>) -> Vec<Arc<AgentView>>
-            => CallRoute::to_connected_process().with_deadline(LIST_AGENTS_DEADLINE);
+    /// Reports that a node is alive. Returns false if the group does not know the node.
+    async fn report_heartbeat(&self, node: &NodeId) -> Result<bool, ApiError>;
 
-        /// Reports that a node is alive. Returns false if the group does not know the node.
-        async fn report_heartbeat(&node: NodeId) -> bool
-            => CallRoute::to_connected_process().with_deadline(HEARTBEAT_DEADLINE);
+    /// Nodes and the placement of shards. Linearizable.
+    async fn read_cluster_view(&self) -> Result<ClusterView, ApiError>;
 
-        /// Nodes and the placement of shards. Linearizable.
-        async fn read_cluster_view() -> ClusterView
-            => CallRoute::to_connected_process();
+    /// The leader, the voters and the progress of the log, as this voter sees them.
+    async fn read_group_status(&self) -> Result<PresenceGroupStatus, ApiError>;
 
-        async fn read_group_status() -> PresenceGroupStatus
-            => CallRoute::to_connected_process();
+    /// The clock of the voter's own machine.
+    async fn read_system_time(&self) -> Result<Timestamp, ApiError>;
 
-        /// The clock of the voter's own machine.
-        async fn read_system_time() -> Timestamp
-            => CallRoute::to_connected_process();
-
-        /// Changes the group's members. Returns the id of the affected voter.
-        async fn change_voters(change: MembershipChange) -> VoterId
-            => CallRoute::to_connected_process().with_deadline(CHANGE_VOTERS_DEADLINE);
-    }
+    /// Changes the group's members. Returns the id of the affected voter.
+    async fn change_voters(&self, change: MembershipChange) -> Result<VoterId, ApiError>;
 }

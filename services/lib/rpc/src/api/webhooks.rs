@@ -3,7 +3,6 @@
 
 use super::courier::{any_courier_route, courier_owner_route};
 use crate::calls::role_calls;
-use crate::cluster::ClusterClient;
 use frontdesk_core::cards::CardCustomer;
 use frontdesk_core::ids::{SiteId, WebhookId};
 use frontdesk_core::time::Timestamp;
@@ -29,7 +28,7 @@ const WEBHOOK_CALL_DEADLINE: Duration = Duration::from_secs(30);
 const CARD_CALL_DEADLINE: Duration = Duration::from_secs(7);
 
 role_calls! {
-    "frontdesk.internal.v1.Webhooks", ClusterClient;
+    "frontdesk.internal.v1.Webhooks", ToCluster;
     pub trait Webhooks {
         /// One backlog for each webhook, in the same order.
         async fn read_webhook_backlogs(&site: SiteId, webhooks: Vec<WebhookId>)

@@ -1,5 +1,5 @@
-//! Sends an answer or an update as several gRPC messages. Some lists must be complete and from one
-//! moment, such as all sites or all agents. They must never become too long for one message,
+//! Sends a JSON answer as several gRPC messages. Some lists must be complete and from one
+//! moment, such as all sites. They must never become too long for one message,
 //! because the role that needs them would stop for every site.
 
 use bytes::Bytes;
@@ -51,7 +51,7 @@ mod tests {
 
     #[tokio::test]
     async fn answer_above_the_message_limit_arrives() {
-        const METHOD: RpcMethod = RpcMethod { service: "test.Lists", name: "list_everything" };
+        const METHOD: RpcMethod = RpcMethod::json("test.Lists", "list_everything");
         const ANSWER_BYTES: usize = MAX_MESSAGE_BYTES + 1;
         let answer = |_, _| async { Ok(Bytes::from(vec![0; ANSWER_BYTES])) };
         let routes = RoleService::new(METHOD.service, answer).add_to_routes(Routes::default());

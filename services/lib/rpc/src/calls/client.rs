@@ -2,30 +2,17 @@
 
 use super::answer_parts::AnswerAssembler;
 use super::trace::{CallTraceLabels, send_traced_call};
+use super::{CallEncoding, RpcMethod};
+use crate::wire::{Wire, decoding_error};
 use bytes::Bytes;
 use frontdesk_proto::ApiError;
 use frontdesk_proto::convert::error_from_rpc_status;
 use frontdesk_proto::raw_codec::RawCodec;
 use std::time::Duration;
+use tokio::time::timeout;
 use tonic::client::Grpc;
-use tonic::codegen::http::uri::PathAndQuery;
 use tonic::transport::Channel;
 use tonic::{Response, Status, Streaming};
-
-/// The name of a gRPC method.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(crate) struct RpcMethod {
-    /// Example: `frontdesk.internal.v1.Desk`.
-    pub(crate) service: &'static str,
-    pub(crate) name: &'static str,
-}
-
-impl RpcMethod {
-    pub(super) fn uri_path(self) -> Result<PathAndQuery, ApiError> {
-        let path = PathAndQuery::try_from(format!("/{}/{}", self.service, self.name));
-        path.map_err(|e| ApiError::Internal(format!("{self:?}: {e}")))
-    }
-}
 
 /// Sends a call over one channel, without repeating it.
 pub(crate) async fn call_once(
@@ -39,6 +26,12 @@ pub(crate) async fn call_once(
     let send = |request| async move {
         let mut client = Grpc::new(channel);
         client.ready().await.map_err(|e| Status::unavailable(e.to_string()))?;
+        if method.encoding != CallEncoding::Json {
+            // A list that must be complete, such as that of all agents, has no limit.
+            let mut client = client.max_decoding_message_size(usize::MAX);
+            return client.unary(request, path, RawCodec::default()).await;
+        }
+
         let parts = client.server_streaming(request, path, RawCodec::default()).await?;
         receive_answer(parts.into_inner()).await.map(Response::new)
     };
@@ -54,4 +47,21 @@ async fn receive_answer(mut parts: Streaming<Bytes>) -> Result<Bytes, Status> {
         answer = assembler.add_part(part);
     }
     answer.ok_or_else(|| Status::unavailable("the other process sent an incomplete answer"))
+}
+
+/// Receives updates of a service until the stream ends or is silent for `silence_timeout`.
+pub(crate) async fn receive_updates<M, T: Wire<M>>(
+    opening: impl Future<Output = Result<Response<Streaming<M>>, Status>>,
+    silence_timeout: Duration,
+    mut handle_update: impl FnMut(T),
+) -> Result<(), ApiError> {
+    let silent = || ApiError::unavailable("the other process sent nothing in time");
+    let opened = timeout(silence_timeout, opening).await.map_err(|_| silent())?;
+    let mut stream = opened.map_err(|s| error_from_rpc_status(&s))?.into_inner();
+
+    loop {
+        let message = timeout(silence_timeout, stream.message()).await.map_err(|_| silent())?;
+        let Some(update) = message.map_err(|s| error_from_rpc_status(&s))? else { return Ok(()) };
+        handle_update(T::from_wire(update).map_err(decoding_error)?);
+    }
 }

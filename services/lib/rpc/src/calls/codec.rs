@@ -1,5 +1,6 @@
 //! Encodes and decodes requests and answers.
 
+use crate::wire::decoding_error;
 use bytes::Bytes;
 use frontdesk_proto::ApiError;
 use serde::Serialize;
@@ -13,7 +14,5 @@ pub(crate) fn encode_json<T: Serialize + ?Sized>(value: &T) -> Result<Bytes, Api
 }
 
 pub(crate) fn decode_json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, ApiError> {
-    serde_json::from_slice(bytes).map_err(|e| {
-        ApiError::Internal(format!("cannot decode a message from another process: {e}"))
-    })
+    serde_json::from_slice(bytes).map_err(decoding_error)
 }

@@ -1,10 +1,10 @@
-//! The macro `role_calls!`, which declares the calls of a role.
+//! The macro `role_calls!`, which declares the calls of a role that takes JSON.
 
 /// Declares the calls that other processes make to a role:
 ///
 /// ```text
 /// role_calls! {
-///     "frontdesk.internal.v1.Desk", DeskClient;
+///     "frontdesk.internal.v1.Desk", ToDesk;
 ///     /// Keeps configuration and accounts.
 ///     pub trait Desk {
 ///         async fn sites() -> Vec<SiteId> => CallRoute::from_target(CallTarget::AnyNode(Desk));
@@ -16,11 +16,11 @@
 /// selects the process that receives the call. The macro generates:
 /// - the trait `Desk`, whose methods return `Result<_, ApiError>`; a method that a role does not
 ///   implement returns `Unimplemented`;
-/// - `impl Desk for DeskClient`, which sends each call with `DeskClient::send_call`;
+/// - `impl Desk` for the client that implements `JsonCallSender<ToDesk>`;
 /// - `<dyn Desk>::CALLS` and `<dyn Desk>::answer_call`, for the process that has the role.
 macro_rules! role_calls {
     (
-        $service:literal, $Client:ty;
+        $service:literal, $Destination:ident;
         $(#[$about:meta])*
         pub trait $Role:ident $(: $($Parent:path),+)? {
             $(
@@ -59,7 +59,10 @@ macro_rules! role_calls {
         }
 
         #[async_trait::async_trait]
-        impl $Role for $Client {
+        impl<C> $Role for C
+        where
+            C: $($($Parent +)+)? $crate::calls::JsonCallSender<$crate::calls::$Destination>,
+        {
             $(
                 async fn $call(
                     &self,
@@ -69,9 +72,8 @@ macro_rules! role_calls {
                     let request = $crate::calls::encode_json(&requests::$call {
                         $( $($borrowed: $borrowed.to_owned())? $($owned)? ),*
                     })?;
-                    let method =
-                        $crate::calls::RpcMethod { service: $service, name: stringify!($call) };
-                    self.send_call(route, method, request).await
+                    let method = $crate::calls::RpcMethod::json($service, stringify!($call));
+                    self.send_json_call(route, method, request).await
                 }
             )*
         }

@@ -1,25 +1,29 @@
-//! Typed calls between processes. `role_calls!` declares the calls of a role once and generates the
-//! trait, its remote implementation and the gRPC service.
+//! Carries RPCs between processes, alone or in batches, with their deadlines and traces.
 //!
-//! A call is a gRPC method whose request and answer are JSON of plain Rust types, as in the journal
-//! and the desk's storage. Frequent messages (commands, events, deliveries) have their own Protobuf
-//! messages and streams.
+//! The four roles of the engine have Protobuf messages, see `services`. For the other roles,
+//! `role_calls!` declares gRPC methods whose requests and answers are JSON of plain Rust types.
 
 mod answer_parts;
 mod client;
 mod codec;
 mod declare;
+mod method;
 mod route;
+mod senders;
 mod service;
 mod shared_stream;
 mod trace;
 
-pub(crate) use client::{RpcMethod, call_once};
+pub(crate) use client::{call_once, receive_updates};
 pub(crate) use codec::{decode_json, encode_json};
 pub(crate) use declare::role_calls;
+pub(crate) use method::{CallEncoding, RpcMethod};
 pub(crate) use route::{CallRoute, CallTarget};
-pub(crate) use service::{RoleService, receive_updates};
-pub(crate) use shared_stream::SharedStreams;
+pub(crate) use senders::{
+    CallSender, JsonCallSender, ToCluster, ToDesk, ToProcess, send_protobuf_call,
+};
+pub(crate) use service::RoleService;
+pub(crate) use shared_stream::{SharedStreams, answer_batches, answer_in_time};
 pub use trace::{CallTraceLabels, answer_traced_call, send_traced_call};
 
 /// Limit for one message between processes. Answers to calls may be longer, see `answer_parts`.

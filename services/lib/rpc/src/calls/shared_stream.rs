@@ -6,7 +6,7 @@ use super::service::AnswerCallFn;
 use bytes::Bytes;
 use frontdesk_proto::ApiError;
 use frontdesk_proto::convert::{error_from_failure, error_from_rpc_status, error_to_failure};
-use frontdesk_proto::internal::{RoleAnswer, RoleAnswerBatch, RoleCall, RoleCallBatch};
+use frontdesk_proto::internal::{Failure, RoleAnswer, RoleAnswerBatch, RoleCall, RoleCallBatch};
 use frontdesk_proto::raw_codec::RawCodec;
 use frontdesk_runtime::tasks;
 use frontdesk_telemetry::traces;
@@ -23,7 +23,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Channel;
 use tonic::{Request, Status, Streaming};
 
-pub(super) const SHARED_STREAM_METHOD: &str = "answer_calls";
+pub(super) const SHARED_STREAM_METHOD: &str = "AnswerCalls";
 /// A stream takes calls for this time. A process that stops waits for the end of its streams.
 const STREAM_LIFETIME: Duration = Duration::from_secs(1);
 /// Longer calls need their own request, so that their work ends when the caller leaves.
@@ -42,22 +42,31 @@ type WaitingCallers = Mutex<BTreeMap<u64, AnswerSender>>;
 pub(crate) struct SharedStreams(BTreeMap<&'static str, mpsc::Sender<UnsentCall>>);
 
 impl SharedStreams {
-    pub(crate) fn can_carry(request: &Bytes, deadline: Duration) -> bool {
-        deadline <= MAX_SHARED_DEADLINE
-            && request.len() <= MAX_SHARED_REQUEST_BYTES
-            && traces::current_trace_context().is_none()
+    /// `None` if the call needs a request of its own.
+    pub(crate) fn prepare_call(
+        method: RpcMethod,
+        request: &Bytes,
+        deadline: Duration,
+    ) -> Option<RoleCall> {
+        if deadline > MAX_SHARED_DEADLINE
+            || request.len() > MAX_SHARED_REQUEST_BYTES
+            || traces::current_trace_context().is_some()
+        {
+            return None;
+        }
+        Some(RoleCall {
+            deadline_ms: deadline.as_millis() as u64,
+            ..method.to_batched_call(request)?
+        })
     }
 
     pub(crate) fn queue_call(
         &mut self,
         channel: &Channel,
         method: RpcMethod,
-        request: Bytes,
-        deadline: Duration,
+        call: RoleCall,
     ) -> oneshot::Receiver<Result<Bytes, ApiError>> {
         let (caller, answer) = oneshot::channel();
-        let deadline_ms = deadline.as_millis() as u64;
-        let call = RoleCall { number: 0, name: method.name.into(), request, deadline_ms };
         if let Some(Ok(place)) = self.0.get(method.service).map(mpsc::Sender::try_reserve) {
             place.send((call, caller));
             return answer;
@@ -130,7 +139,7 @@ async fn receive_answers(
     messages: mpsc::Receiver<Bytes>,
     callers: &WaitingCallers,
 ) -> Result<(), Status> {
-    let path = RpcMethod { service, name: SHARED_STREAM_METHOD }.uri_path();
+    let path = RpcMethod::json(service, SHARED_STREAM_METHOD).uri_path();
     let path = path.map_err(|e| Status::internal(e.to_string()))?;
     let mut client = tonic::client::Grpc::new(channel).max_decoding_message_size(usize::MAX);
     client.ready().await.map_err(|e| Status::unavailable(e.to_string()))?;
@@ -147,11 +156,32 @@ async fn receive_answers(
     Ok(())
 }
 
-/// Runs each call in a task of its own. Dropping the stream of answers ends them.
+/// Answers the batches of a role that takes JSON.
 pub(super) fn answer_shared_stream(
     answer_call: Arc<AnswerCallFn>,
     batches: Streaming<Bytes>,
 ) -> impl Stream<Item = Result<Bytes, Status>> {
+    let batches = batches.map(|batch| Some(RoleCallBatch::decode(batch.ok()?).ok()?.calls));
+    let answers =
+        answer_batches(batches, move |RoleCall { number, name, request, deadline_ms }| {
+            let answering = answer_call(name, request);
+            async move {
+                let (answer, failure) = answer_in_time(deadline_ms, answering).await;
+                RoleAnswer { number, answer: answer.unwrap_or_default(), failure }
+            }
+        });
+    answers.map(|answers| Ok(RoleAnswerBatch { answers }.encode_to_vec().into()))
+}
+
+/// Runs each call in a task of its own. Dropping the stream of answers ends them. So does a batch
+/// that is `None`, because it could not be read.
+pub(crate) fn answer_batches<Call, F>(
+    batches: impl Stream<Item = Option<Vec<Call>>> + Unpin,
+    answer_call: impl Fn(Call) -> F,
+) -> impl Stream<Item = Vec<F::Output>>
+where
+    F: Future<Output: Send + 'static> + Send + 'static,
+{
     let state = (answer_call, batches.fuse(), JoinSet::new());
     let answers = futures::stream::unfold(state, |(answer_call, mut batches, mut running)| async {
         loop {
@@ -161,8 +191,8 @@ pub(super) fn answer_shared_stream(
                     return Some((answer, (answer_call, batches, running)));
                 },
                 Some(batch) = batches.next(), if running.len() < MAX_RUNNING_CALLS => {
-                    for call in RoleCallBatch::decode(batch.ok()?).ok()?.calls {
-                        let answering = answer_in_time(answer_call.clone(), call);
+                    for call in batch? {
+                        let answering = answer_call(call);
                         tasks::spawn_in_set(&mut running, "cluster.call", answering);
                     }
                     // Most calls end at once, and their answers then share a message.
@@ -172,16 +202,19 @@ pub(super) fn answer_shared_stream(
             }
         }
     });
-    let batches = answers.ready_chunks(MAX_CALLS_PER_MESSAGE);
-    batches.map(|answers| Ok(RoleAnswerBatch { answers }.encode_to_vec().into()))
+    answers.ready_chunks(MAX_CALLS_PER_MESSAGE)
 }
 
-async fn answer_in_time(answer_call: Arc<AnswerCallFn>, call: RoleCall) -> RoleAnswer {
-    let (deadline, number) = (Duration::from_millis(call.deadline_ms), call.number);
-    let answering = answer_call(call.name, call.request);
-    let answer = crate::with_deadline(deadline, "the other process", answering).await;
-    let failure = answer.as_ref().err().map(error_to_failure);
-    RoleAnswer { number, answer: answer.unwrap_or_default(), failure }
+/// Returns the answer or the failure, as the two fields of a batch.
+pub(crate) async fn answer_in_time<T>(
+    deadline_ms: u64,
+    answering: impl Future<Output = Result<T, ApiError>>,
+) -> (Option<T>, Option<Failure>) {
+    let deadline = Duration::from_millis(deadline_ms);
+    match crate::with_deadline(deadline, "the other process", answering).await {
+        Ok(answer) => (Some(answer), None),
+        Err(error) => (None, Some(error_to_failure(&error))),
+    }
 }
 
 #[cfg(test)]
@@ -201,7 +234,7 @@ mod tests {
         let incoming = TcpIncoming::bind("127.0.0.1:0".parse().unwrap()).unwrap();
         let (address, pool) = (incoming.local_addr().unwrap().to_string(), ChannelPool::new(None));
         let call = |name: &'static str| {
-            let method = RpcMethod { service: "test.Echo", name };
+            let method = RpcMethod::json("test.Echo", name);
             pool.call_process(&address, method, name.into(), MAX_SHARED_DEADLINE)
         };
         let calling = async {

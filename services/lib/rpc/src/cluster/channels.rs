@@ -68,15 +68,16 @@ impl ChannelPool {
         request: Bytes,
         deadline: Duration,
     ) -> Result<Bytes, ApiError> {
-        if !SharedStreams::can_carry(&request, deadline) {
+        let Some(call) = SharedStreams::prepare_call(method, &request, deadline) else {
             return Box::pin(call_once(self.channel_to(address)?, method, request, deadline)).await;
-        }
-        let answer = self.with_channel(address, |channel, streams| {
-            streams.queue_call(channel, method, request, deadline)
-        })?;
+        };
+
+        let answer = self
+            .with_channel(address, |channel, streams| streams.queue_call(channel, method, call))?;
         let closed = |_| ApiError::unavailable("the other process closed the connection");
-        crate::with_deadline(deadline, "the other process", async { answer.await.map_err(closed)? })
-            .await
+        let answer = async { answer.await.map_err(closed)? };
+        let answer = crate::with_deadline(deadline, "the other process", answer).await?;
+        method.unwrap_batched_answer(answer)
     }
 
     fn with_channel<T>(

@@ -1,11 +1,12 @@
 //! Receives updates from the presence group through a stream from one voter, and switches to
 //! another voter when the stream ends.
 
-use super::view::ClusterView;
 use super::voters::VoterPool;
 use crate::calls::receive_updates;
-use crate::{ClusterUpdate, PresenceChange, Voter};
+use crate::{ClusterUpdate, ClusterView, PresenceChange};
 use frontdesk_proto::ApiError;
+use frontdesk_proto::internal::WatchClusterRequest;
+use frontdesk_proto::internal::presence_service_client::PresenceServiceClient;
 use rand::RngExt as _;
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -13,8 +14,6 @@ use std::time::Duration;
 use tokio::sync::{broadcast, watch};
 use tonic::transport::Channel;
 
-/// The request of a process that needs the changes of agents.
-pub(crate) const WITH_AGENTS: &str = "agents";
 /// A stream that is silent for this long counts as dead. A live one sends something at least every
 /// second.
 const SILENCE_TIMEOUT: Duration = Duration::from_secs(4);
@@ -30,7 +29,7 @@ pub(super) async fn follow_presence_group(
     agent_changes: broadcast::Sender<PresenceChange>,
     needs_agents: bool,
 ) {
-    let request = if needs_agents { WITH_AGENTS } else { "" };
+    let request = WatchClusterRequest { with_agents: needs_agents };
     loop {
         let (voter_index, channel) = match voters.preferred_voter() {
             Ok(preferred) => preferred,
@@ -54,12 +53,14 @@ pub(super) async fn follow_presence_group(
 
 async fn follow_voter(
     channel: Channel,
-    request: &'static str,
+    request: WatchClusterRequest,
     view_sender: &watch::Sender<Arc<ClusterView>>,
     agent_changes: &broadcast::Sender<PresenceChange>,
 ) -> Result<(), ApiError> {
-    let (service, mut known_agents) = (<dyn Voter>::SERVICE, HashMap::new());
-    receive_updates(channel, service, request, SILENCE_TIMEOUT, |update: ClusterUpdate| {
+    let mut client = PresenceServiceClient::new(channel).max_decoding_message_size(usize::MAX);
+    let mut known_agents = HashMap::new();
+
+    receive_updates(client.watch_cluster(request), SILENCE_TIMEOUT, |update: ClusterUpdate| {
         crate::learn_active_format(update.active_format);
         for delta in update.agents {
             let id = delta.partial_view.id;

@@ -7,18 +7,16 @@ mod membership;
 mod process_client;
 mod routed_calls;
 mod standby_heartbeats;
-mod view;
 mod voter_clocks;
 mod voters;
 
 pub use channels::ChannelPool;
-pub(crate) use group_updates::WITH_AGENTS;
 pub use membership::find_stuck_shard_task;
 pub use process_client::ProcessClient;
-pub use view::ClusterView;
 pub use voter_clocks::VoterClocks;
 pub use voters::VoterClient;
 
+use crate::api::ClusterView;
 use crate::{PresenceChange, SteadyClock};
 use frontdesk_core::cluster::delivery_key::DeliveryKey;
 use frontdesk_core::ids::NodeId;

@@ -1,8 +1,8 @@
 //! Sends a call to the owner of a shard or to a node of a role, and repeats it while ownership
-//! moves. Every call declared by `role_calls!` must therefore be safe to repeat.
+//! moves. Every call between roles must therefore be safe to repeat.
 
 use super::ClusterClient;
-use crate::calls::{CallRoute, CallTarget, RpcMethod, call_once, decode_json, encode_json};
+use crate::calls::{CallRoute, CallSender, CallTarget, RpcMethod, call_once, decode_json};
 use bytes::Bytes;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_proto::ApiError;
@@ -31,7 +31,27 @@ impl ClusterClient {
         decode_json(&self.send_encoded_call(route, method, request).await?)
     }
 
-    pub(crate) async fn send_encoded_call(
+    async fn send_call_to_every_node(
+        &self,
+        role: NodeRole,
+        method: RpcMethod,
+        request: Bytes,
+        deadline: Duration,
+    ) -> Result<Bytes, ApiError> {
+        let view = self.watch_cluster_view().borrow().clone();
+        let answers = join_all(view.nodes_with_role(role).map(|member| {
+            let (channel, request) =
+                (self.channel_pool().channel_to(&member.address), request.clone());
+            async move { call_once(channel?, method, request, deadline).await }
+        }));
+        let answers = answers.await.into_iter().collect::<Result<Vec<_>, _>>()?;
+        // Protobuf reads a sequence of messages as one, with their lists joined.
+        Ok(answers.concat().into())
+    }
+}
+
+impl CallSender for ClusterClient {
+    async fn send_encoded_call(
         &self,
         route: CallRoute,
         method: RpcMethod,
@@ -59,26 +79,6 @@ impl ClusterClient {
             self.channel_pool().call_process(address, method, request.clone(), left).await
         });
         answer.await
-    }
-
-    async fn send_call_to_every_node(
-        &self,
-        role: NodeRole,
-        method: RpcMethod,
-        request: Bytes,
-        deadline: Duration,
-    ) -> Result<Bytes, ApiError> {
-        let view = self.watch_cluster_view().borrow().clone();
-        let answers = join_all(view.nodes_with_role(role).map(|member| {
-            let (channel, request) =
-                (self.channel_pool().channel_to(&member.address), request.clone());
-            async move { call_once(channel?, method, request, deadline).await }
-        }));
-        let mut all: Vec<serde_json::Value> = Vec::new();
-        for answer in answers.await {
-            all.extend(decode_json::<Vec<_>>(&answer?)?);
-        }
-        encode_json(&all)
     }
 }
 

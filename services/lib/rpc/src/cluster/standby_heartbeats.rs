@@ -46,7 +46,10 @@ mod tests {
     use super::*;
     use crate::{ClusterSettings, calls::RoleService};
     use frontdesk_core::presence::NodeRole;
+    use frontdesk_proto::RoleRequest as _;
+    use frontdesk_proto::internal::{ReportHeartbeatRequest, ReportHeartbeatResponse};
     use frontdesk_runtime::tasks;
+    use prost::Message as _;
     use tokio::time::timeout;
     use tonic::service::Routes;
     use tonic::transport::{Server, server::TcpIncoming};
@@ -54,11 +57,13 @@ mod tests {
     /// Returns its address, and the time of the last heartbeat.
     fn start_fake_voter() -> (Arc<str>, watch::Receiver<Instant>) {
         let (heard, heartbeats) = watch::channel(Instant::now());
-        let voter = RoleService::new(<dyn crate::Voter>::SERVICE, move |call: String, _| {
-            if call == "report_heartbeat" {
+        let voter = RoleService::new(ReportHeartbeatRequest::SERVICE, move |call: String, _| {
+            if call == "ReportHeartbeat" {
                 heard.send_replace(Instant::now());
             }
-            std::future::ready(Ok(bytes::Bytes::from("true")))
+            std::future::ready(Ok(ReportHeartbeatResponse { is_known: true }
+                .encode_to_vec()
+                .into()))
         });
         let incoming = TcpIncoming::bind("127.0.0.1:0".parse().unwrap()).unwrap();
         let address = incoming.local_addr().unwrap().to_string();

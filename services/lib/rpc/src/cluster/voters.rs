@@ -1,12 +1,11 @@
 //! A client for the presence group. It calls any voter, and another one if that does not answer.
 
 use super::channels::ChannelPool;
-use crate::calls::{CallRoute, RpcMethod, call_once, decode_json};
+use crate::calls::{CallRoute, CallSender, RpcMethod, call_once};
 use bytes::Bytes;
 use frontdesk_proto::ApiError;
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use rand::RngExt as _;
-use serde::de::DeserializeOwned;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
@@ -132,20 +131,21 @@ impl VoterClient {
     pub fn new(channel: Channel) -> Self {
         Self(VoterTarget::One(channel))
     }
+}
 
-    pub(crate) async fn send_call<T: DeserializeOwned>(
+impl CallSender for VoterClient {
+    async fn send_encoded_call(
         &self,
         route: CallRoute,
         method: RpcMethod,
         request: Bytes,
-    ) -> Result<T, ApiError> {
-        let answer = match &self.0 {
+    ) -> Result<Bytes, ApiError> {
+        match &self.0 {
             VoterTarget::Any(voters) => voters.send_call(method, &request, route.deadline).await,
             VoterTarget::One(channel) => {
                 call_once(channel.clone(), method, request, route.deadline).await
             }
-        };
-        decode_json(&answer?)
+        }
     }
 }
 

@@ -8,7 +8,7 @@ use super::shard_queue::{LinkId, RoutedCall, ShardQueues};
 use crate::ApiError;
 use frontdesk_core::cluster::shard::{SHARD_COUNT, ShardId};
 use frontdesk_proto::convert::{error_from_rpc_status, trace_context_to_proto};
-use frontdesk_proto::internal::command_service_client::CommandServiceClient;
+use frontdesk_proto::internal::sessions_service_client::SessionsServiceClient;
 use frontdesk_proto::internal::{OpenLinkRequest, OwnerReply, OwnerReplyBatch, OwnerRequest};
 use frontdesk_runtime::Pacer;
 use frontdesk_telemetry::slow_steps::MessageStep;
@@ -93,7 +93,7 @@ impl OwnerLink {
 
     async fn exchange_messages(&mut self, channel: Channel) -> Result<(), ApiError> {
         let (out, messages) = mpsc::channel::<OpenLinkRequest>(MAX_QUEUED_MESSAGES);
-        let mut client = CommandServiceClient::new(channel).max_decoding_message_size(usize::MAX);
+        let mut client = SessionsServiceClient::new(channel).max_decoding_message_size(usize::MAX);
         let opened = client.open_link(ReceiverStream::new(messages));
         let opened = tokio::time::timeout(OPEN_DEADLINE, opened).await;
         let opened =

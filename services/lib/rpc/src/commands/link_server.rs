@@ -1,8 +1,7 @@
 //! The owner's end of links: it puts commands into their mailboxes in order and returns the answers
 //! as they complete.
 
-use super::messages;
-use crate::calls::{MAX_MESSAGE_BYTES, RoleService};
+use crate::wire::{Wire as _, decoding_error};
 use crate::{ApiError, Sessions};
 use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;
@@ -12,20 +11,18 @@ use frontdesk_core::ids::{ConversationId, Epoch};
 use frontdesk_proto::convert::{
     decode_command_envelope, error_to_failure, trace_context_from_proto,
 };
-use frontdesk_proto::internal::command_service_server::{CommandService, CommandServiceServer};
 use frontdesk_proto::internal::{
     GatewayAttachRequest, MessageStored, OpenLinkRequest, OwnerReply, OwnerReplyBatch,
-    OwnerRequest, ReadEventPageRequest, owner_reply, owner_request,
+    OwnerRequest, owner_reply, owner_request,
 };
 use frontdesk_runtime::tasks;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use futures::stream::{FuturesUnordered, StreamExt as _};
-use prost::Message as _;
 use std::sync::Arc;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
-use tonic::{Request, Response, Status, Streaming};
+use tonic::{Status, Streaming};
 use uuid::Uuid;
 
 /// Messages with answers that may wait for the network.
@@ -36,48 +33,15 @@ const MAX_ANSWERS_PER_MESSAGE: usize = 256;
 /// slows the sender.
 const MAX_UNANSWERED_CALLS: usize = 16_384;
 
-/// The gRPC service of an owner of conversations.
-pub(crate) fn command_service(
+/// Returns the stream of the link's replies.
+pub(crate) fn accept_link(
     sessions: Arc<dyn Sessions>,
-) -> CommandServiceServer<impl CommandService> {
-    CommandServiceServer::new(CommandLinkServer { sessions })
-        .max_decoding_message_size(MAX_MESSAGE_BYTES)
-}
-
-pub(crate) fn sessions_service(sessions: Arc<dyn Sessions>) -> RoleService {
-    RoleService::new(<dyn Sessions>::SERVICE, move |call, request| {
-        let sessions = sessions.clone();
-        async move {
-            if call != super::READ_EVENTS_METHOD.name {
-                return sessions.answer_call(&call, &request).await;
-            }
-            let query = ReadEventPageRequest::decode(request).map_err(messages::decoding_error)?;
-            let page = sessions.read_event_page(messages::event_page_query_from_proto(query)?);
-            Ok(messages::event_page_to_proto(page.await?).encode_to_vec().into())
-        }
-    })
-}
-
-struct CommandLinkServer {
-    sessions: Arc<dyn Sessions>,
-}
-
-#[tonic::async_trait]
-impl CommandService for CommandLinkServer {
-    type OpenLinkStream = ReceiverStream<Result<OwnerReplyBatch, Status>>;
-
-    async fn open_link(
-        &self,
-        request: Request<Streaming<OpenLinkRequest>>,
-    ) -> Result<Response<Self::OpenLinkStream>, Status> {
-        let (out, stream) = mpsc::channel(MAX_QUEUED_MESSAGES);
-        // The task ends when either direction of the stream ends.
-        tasks::spawn(
-            "sessions.gateway_link",
-            serve_link(self.sessions.clone(), request.into_inner(), out),
-        );
-        Ok(Response::new(ReceiverStream::new(stream)))
-    }
+    requests: Streaming<OpenLinkRequest>,
+) -> ReceiverStream<Result<OwnerReplyBatch, Status>> {
+    let (out, stream) = mpsc::channel(MAX_QUEUED_MESSAGES);
+    // The task ends when either direction of the stream ends.
+    tasks::spawn("sessions.gateway_link", serve_link(sessions, requests, out));
+    ReceiverStream::new(stream)
 }
 
 type PendingAnswer = BoxFuture<'static, OwnerReply>;
@@ -175,7 +139,7 @@ fn start_command(
     (call_number, epoch, trace): (u64, Epoch, Option<TraceContext>),
     command: Bytes,
 ) -> Result<PendingAnswer, ApiError> {
-    let envelope = decode_command_envelope(command).map_err(messages::decoding_error)?;
+    let envelope = decode_command_envelope(command).map_err(decoding_error)?;
     check_epoch(&**sessions, envelope.conversation, epoch)?;
     // Submitted before this function returns, to keep the order of the link's commands.
     let reply = match trace {
@@ -206,13 +170,13 @@ fn start_attach(
     epoch: Epoch,
     request: GatewayAttachRequest,
 ) -> Result<PendingAnswer, ApiError> {
-    let request = messages::attach_request_from_proto(request)?;
+    let request = crate::GatewayAttachRequest::from_wire(request).map_err(decoding_error)?;
     check_epoch(&**sessions, request.conversation, epoch)?;
     let sessions = sessions.clone();
     let attaching = async move {
         match sessions.attach_gateway(request).await {
             Ok(attached) => {
-                let attached = messages::attach_reply_to_proto(&attached);
+                let attached = Box::new(attached.to_wire());
                 OwnerReply { call_number, reply: Some(owner_reply::Reply::Attached(attached)) }
             }
             Err(error) => error_to_answer(call_number, &error),

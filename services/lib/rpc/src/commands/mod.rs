@@ -9,13 +9,13 @@
 mod dispatcher;
 mod link;
 mod link_server;
-mod messages;
 mod queued_call;
 mod shard_queue;
 
-pub(crate) use link_server::{command_service, sessions_service};
+pub(crate) use link_server::accept_link;
 
-use crate::calls::{CallRoute, RpcMethod};
+use crate::calls::{CallRoute, CallSender, RpcMethod, send_protobuf_call};
+use crate::wire::{Wire, decoding_error};
 use crate::{
     ApiError, ClusterClient, CommandEnvelope, CommandReplyFuture, ConversationOwner, EventPage,
     EventPageQuery, GatewayAttachReply, GatewayAttachRequest,
@@ -26,21 +26,16 @@ use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::ids::{ConversationId, NodeId};
 use frontdesk_proto::convert::encode_command_envelope;
-use frontdesk_proto::internal::{GatewayDetachRequest, OwnerHint};
+use frontdesk_proto::internal::{GatewayDetachRequest, OwnerHint, ReadEventPageRequest};
 use frontdesk_runtime::Supervisor;
 use frontdesk_telemetry::traces;
-use prost::Message;
 use queued_call::{LinkRequest, QueuedCall};
-use serde::de::DeserializeOwned;
 use shard_queue::ShardQueues;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{broadcast, oneshot};
 use tokio::time::Instant;
 
-/// The only call of `Sessions` whose request and answer are Protobuf.
-const READ_EVENTS_METHOD: RpcMethod =
-    RpcMethod { service: <dyn crate::Sessions>::SERVICE, name: "read_event_page" };
 /// Longest time that a command waits for an owner. A node counts as dead after 3 s, and the new
 /// owners need a moment. A client waits 10 s.
 const MAX_OWNER_WAIT: Duration = Duration::from_secs(8);
@@ -70,15 +65,6 @@ impl RemoteSessions {
         (Arc::new(Self { cluster, shard_queues, owner_changes }), tasks)
     }
 
-    pub(crate) async fn send_call<T: DeserializeOwned>(
-        &self,
-        route: CallRoute,
-        method: RpcMethod,
-        request: Bytes,
-    ) -> Result<T, ApiError> {
-        self.cluster.send_call(route, method, request).await
-    }
-
     fn queue_detach_or_visitor_left(
         &self,
         gateway: &NodeId,
@@ -106,6 +92,17 @@ impl RemoteSessions {
     }
 }
 
+impl CallSender for RemoteSessions {
+    async fn send_encoded_call(
+        &self,
+        route: CallRoute,
+        method: RpcMethod,
+        request: Bytes,
+    ) -> Result<Bytes, ApiError> {
+        self.cluster.send_encoded_call(route, method, request).await
+    }
+}
+
 #[async_trait]
 impl ConversationOwner for RemoteSessions {
     fn submit_command(&self, envelope: CommandEnvelope) -> CommandReplyFuture {
@@ -126,14 +123,13 @@ impl ConversationOwner for RemoteSessions {
     ) -> Result<GatewayAttachReply, ApiError> {
         let shard = ShardId::of_conversation(request.conversation);
         let (answer, answered) = oneshot::channel();
-        let request =
-            LinkRequest::Attach(Box::new(messages::attach_request_to_proto(&request)), answer);
+        let request = LinkRequest::Attach(Box::new(request.to_wire()), answer);
         self.shard_queues
             .send_or_queue_call(shard, QueuedCall::new(request, Instant::now() + MAX_OWNER_WAIT));
         let attached = answered.await;
         let attached =
             attached.map_err(|_| ApiError::unavailable("this process is shutting down"))??;
-        messages::attach_reply_from_proto(attached)
+        GatewayAttachReply::from_wire(*attached).map_err(decoding_error)
     }
 
     async fn detach_gateway(&self, gateway: &NodeId, conversation: ConversationId) {
@@ -146,9 +142,8 @@ impl ConversationOwner for RemoteSessions {
 
     async fn read_event_page(&self, query: EventPageQuery) -> Result<EventPage, ApiError> {
         let route = CallRoute::to_conversation_owner(query.conversation);
-        let query = messages::event_page_query_to_proto(&query).encode_to_vec();
-        let page = self.cluster.send_encoded_call(route, READ_EVENTS_METHOD, query.into()).await?;
-        Message::decode(page).map(messages::event_page_from_proto).map_err(messages::decoding_error)
+        let request: ReadEventPageRequest = query.to_wire();
+        send_protobuf_call(self, route, request).await
     }
 
     fn send_hint_to_gateways(

@@ -20,7 +20,7 @@ use tokio::time::Instant;
 /// A request to an owner. A command is encoded once, even if it is sent several times.
 pub(super) enum LinkRequest {
     Command(Bytes, oneshot::Sender<Result<CommandOutcome, ApiError>>),
-    Attach(Box<GatewayAttachRequest>, oneshot::Sender<Result<GatewayAttachReply, ApiError>>),
+    Attach(Box<GatewayAttachRequest>, oneshot::Sender<Result<Box<GatewayAttachReply>, ApiError>>),
     Detach(GatewayDetachRequest),
     VisitorLeft(GatewayDetachRequest),
     Hint(OwnerHint),

@@ -3,6 +3,7 @@
 //! need no state, so `ClusterClient` itself implements them.
 
 mod desk;
+mod json_senders;
 mod observer;
 mod presence;
 mod queueing;
@@ -10,7 +11,6 @@ mod queueing;
 pub use desk::RemoteDesk;
 pub(crate) use desk::answer_desk_call;
 pub use observer::RemoteConversationObserver;
-pub(crate) use observer::conversation_observer_service;
 pub use presence::RemotePresence;
 pub use queueing::RemoteQueueing;
 pub(crate) use queueing::stream_queue_changes;

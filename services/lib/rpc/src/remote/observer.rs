@@ -1,18 +1,19 @@
 //! Sends changed conversations to `queueing` or `routing`. Each summary goes to the owner
 //! of its site.
 
-use crate::calls::{CallRoute, CallTarget, RoleService, RpcMethod, decode_json, encode_json};
+use crate::calls::{CallRoute, CallTarget, send_protobuf_call};
+use crate::wire::Wire as _;
 use crate::{ApiError, ClusterClient, ConversationObserver};
 use async_trait::async_trait;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::presence::NodeRole;
+use frontdesk_proto::internal::{
+    QueueChangedConversationsRequest, RouteChangedConversationsRequest,
+};
 use futures::future::join_all;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-
-const OBSERVE_METHOD: RpcMethod =
-    RpcMethod { service: "frontdesk.internal.v1.ConversationObserver", name: "observe_changes" };
 
 pub struct RemoteConversationObserver {
     cluster: Arc<ClusterClient>,
@@ -38,21 +39,14 @@ impl ConversationObserver for RemoteConversationObserver {
         }
         let calls = by_shard.into_iter().map(|(shard, changed)| async move {
             let route = CallRoute::from_target(CallTarget::ShardOwner(self.role, shard));
-            self.cluster.send_call::<()>(route, OBSERVE_METHOD, encode_json(&changed)?).await
+            if self.role == NodeRole::Queueing {
+                let request: QueueChangedConversationsRequest = changed.to_wire();
+                send_protobuf_call::<_, ()>(&*self.cluster, route, request).await
+            } else {
+                let request: RouteChangedConversationsRequest = changed.to_wire();
+                send_protobuf_call(&*self.cluster, route, request).await
+            }
         });
         join_all(calls).await.into_iter().collect()
     }
-}
-
-/// Receives changed conversations from other processes.
-pub(crate) fn conversation_observer_service(
-    observer: Arc<dyn ConversationObserver>,
-) -> RoleService {
-    RoleService::new(OBSERVE_METHOD.service, move |_, request| {
-        let observer = observer.clone();
-        async move {
-            observer.observe_changed_conversations(decode_json(&request)?).await?;
-            encode_json(&())
-        }
-    })
 }

@@ -1,14 +1,14 @@
 //! A client for queueing. Calls go to the owner of the site; routing receives the changes of every
 //! node of the role.
 
-use crate::calls::{CallRoute, RpcMethod, receive_updates};
+use crate::calls::{CallRoute, CallSender, RpcMethod, receive_updates};
 use crate::{ApiError, ClusterClient, QueueChange, QueueChangeSource, QueueKey, Queueing};
 use bytes::Bytes;
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::NodeRole;
-use frontdesk_runtime::Supervisor;
-use frontdesk_runtime::tasks;
-use serde::de::DeserializeOwned;
+use frontdesk_proto::internal::WatchQueueChangesRequest;
+use frontdesk_proto::internal::queueing_service_client::QueueingServiceClient;
+use frontdesk_runtime::{Supervisor, tasks};
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
@@ -41,15 +41,6 @@ impl RemoteQueueing {
         }
         (Arc::new(Self { cluster, changes }), tasks)
     }
-
-    pub(crate) async fn send_call<T: DeserializeOwned>(
-        &self,
-        route: CallRoute,
-        method: RpcMethod,
-        request: Bytes,
-    ) -> Result<T, ApiError> {
-        self.cluster.send_call(route, method, request).await
-    }
 }
 
 /// Starts a task for each live node of the role.
@@ -81,20 +72,30 @@ async fn receive_changes_from_all_nodes(
 }
 
 async fn receive_changes_from_node(channel: Channel, changes: broadcast::Sender<QueueChange>) {
+    let mut client = QueueingServiceClient::new(channel).max_decoding_message_size(usize::MAX);
     loop {
-        let receive = |queues: Vec<QueueKey>| {
+        let receive = |queues: BTreeSet<QueueKey>| {
             for queue in queues {
                 // Fails if there are no listeners, which is fine.
                 let _ = changes.send(QueueChange { queue });
             }
         };
-        let followed =
-            receive_updates(channel.clone(), <dyn Queueing>::SERVICE, "", SILENCE_TIMEOUT, receive)
-                .await;
-        if let Err(error) = followed {
+        let opening = client.watch_queue_changes(WatchQueueChangesRequest {});
+        if let Err(error) = receive_updates(opening, SILENCE_TIMEOUT, receive).await {
             tracing::debug!(%error, "lost the stream of queue changes, connecting again");
         }
         tokio::time::sleep(RECONNECT_PAUSE).await;
+    }
+}
+
+impl CallSender for RemoteQueueing {
+    async fn send_encoded_call(
+        &self,
+        route: CallRoute,
+        method: RpcMethod,
+        request: Bytes,
+    ) -> Result<Bytes, ApiError> {
+        self.cluster.send_encoded_call(route, method, request).await
     }
 }
 

@@ -59,8 +59,8 @@ pub struct HistoricMessage {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ImportMark {
     pub seq: Seq,
-    fingerprint: ClientMsgId,
-    history_ended_at: Timestamp,
+    pub fingerprint: ClientMsgId,
+    pub history_ended_at: Timestamp,
 }
 
 impl ConversationHistory {

@@ -4,21 +4,12 @@
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::{ClusterNode, NodeRole, RoleShard, ShardPlacement};
-use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(from = "SerializedClusterView", into = "SerializedClusterView")]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ClusterView {
     nodes: BTreeMap<NodeId, ClusterNode>,
     placements: BTreeMap<RoleShard, ShardPlacement>,
-}
-
-/// The serialized form, because JSON allows only strings as map keys.
-#[derive(Serialize, Deserialize)]
-struct SerializedClusterView {
-    nodes: Vec<ClusterNode>,
-    placements: Vec<(RoleShard, ShardPlacement)>,
 }
 
 impl ClusterView {
@@ -75,24 +66,10 @@ impl ClusterView {
     }
 }
 
-impl From<SerializedClusterView> for ClusterView {
-    fn from(listed: SerializedClusterView) -> Self {
-        Self::new(listed.nodes, listed.placements)
-    }
-}
-
-impl From<ClusterView> for SerializedClusterView {
-    fn from(view: ClusterView) -> Self {
-        Self {
-            nodes: view.nodes.into_values().collect(),
-            placements: view.placements.into_iter().collect(),
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::wire::Wire as _;
     use frontdesk_core::ids::Epoch;
 
     fn session_shard_placement(node: &str, epoch: u64) -> (RoleShard, ShardPlacement) {
@@ -113,10 +90,10 @@ mod tests {
     }
 
     #[test]
-    fn cluster_view_survives_json_round_trip() {
+    fn cluster_view_survives_protobuf_round_trip() {
         let mut view = ClusterView::default();
         view.apply_update(None, vec![session_shard_placement("a", 5)]);
-        let json = serde_json::to_string(&view).unwrap();
-        assert_eq!(serde_json::from_str::<ClusterView>(&json).unwrap(), view);
+        let message: frontdesk_proto::internal::ClusterView = view.to_wire();
+        assert_eq!(ClusterView::from_wire(message), Ok(view));
     }
 }

@@ -1,0 +1,17 @@
+//! The gRPC services of the four roles of the engine. Each file has the client, the server and the
+//! messages of one file in `proto/frontdesk/internal/v1`.
+
+mod declare;
+mod presence;
+mod queueing;
+#[cfg(test)]
+mod round_trip_tests;
+mod routing;
+mod sessions;
+#[cfg(test)]
+mod transport_tests;
+
+pub(crate) use presence::PresenceServer;
+pub(crate) use queueing::QueueingServer;
+pub(crate) use routing::RoutingServer;
+pub(crate) use sessions::SessionsServer;

@@ -1,0 +1,142 @@
+//! Tests that no value is lost between Rust and the internal schema.
+
+use super::presence::split_update;
+use crate::api::*;
+use crate::wire::Wire;
+use frontdesk_core::conversation::{ConversationOpening, ConversationSummary};
+use frontdesk_core::ids::ConversationId;
+use frontdesk_core::presence::{PresenceAction, PresenceReply};
+use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
+use frontdesk_core::tickets::TicketFilter;
+use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_proto::internal;
+use frontdesk_proto::protobuf_time::{ProtoDuration, ProtoTimestamp};
+use prost::Message;
+use prost_reflect::{
+    DescriptorPool, DynamicMessage, FieldDescriptor, Kind, MessageDescriptor, Value,
+};
+use rand::rngs::StdRng;
+use rand::seq::IteratorRandom as _;
+use rand::{RngExt as _, SeedableRng as _};
+use std::fmt::Debug;
+use uuid::Uuid;
+
+/// Sets every field, and one case of each `oneof`.
+fn random_message(descriptor: &MessageDescriptor, rng: &mut StdRng) -> DynamicMessage {
+    let mut fields: Vec<_> =
+        descriptor.fields().filter(|field| field.containing_oneof().is_none()).collect();
+    fields.extend(descriptor.oneofs().filter_map(|oneof| oneof.fields().choose(rng)));
+
+    let mut message = DynamicMessage::new(descriptor.clone());
+    for field in fields {
+        let value = match random_value(&field, rng) {
+            Value::Message(entry) if field.is_map() => {
+                let [key, value] =
+                    [1, 2].map(|n| entry.get_field_by_number(n).unwrap().into_owned());
+                Value::Map([(key.into_map_key().unwrap(), value)].into())
+            }
+            value if field.is_list() => Value::List(vec![value]),
+            value => value,
+        };
+        message.set_field(&field, value);
+    }
+    message
+}
+
+fn random_value(field: &FieldDescriptor, rng: &mut StdRng) -> Value {
+    match (field.kind(), field.name()) {
+        (Kind::Message(descriptor), _) => Value::Message(random_message(&descriptor, rng)),
+        (Kind::Enum(descriptor), _) => {
+            Value::EnumNumber(descriptor.values().skip(1).choose(rng).unwrap().number())
+        }
+        (Kind::String, "language" | "languages") => Value::String("de".into()),
+        (Kind::String, "reference") => Value::String("7K3M9-QTX2B".into()),
+        (Kind::String, "actions") => Value::String("notify".into()),
+        // A UUID is also a valid id of a site or a queue.
+        (Kind::String, _) => Value::String(Uuid::from_u128(rng.random()).to_string()),
+        (Kind::Bytes, "delivery_key") => Value::Bytes(vec![rng.random::<u8>(); 32].into()),
+        (Kind::Bytes, _) => Value::Bytes(vec![rng.random_range(b'a'..=b'z'); 16].into()),
+        (Kind::Bool, _) => Value::Bool(rng.random()),
+        (Kind::Int32, "nanos") => Value::I32(7_000_000),
+        (Kind::Int32, _) => Value::I32(rng.random()),
+        (Kind::Int64, _) => Value::I64(rng.random::<u32>().into()),
+        (Kind::Uint32, _) => Value::U32(rng.random_range(1..=5)),
+        (Kind::Uint64, _) => Value::U64(rng.random()),
+        (other, name) => panic!("add a value for {name} of the type {other:?}"),
+    }
+}
+
+fn check_random_messages<T: Wire<M>, M: Message + Default + Clone + PartialEq + Debug>(
+    schema: &DescriptorPool,
+    name: &str,
+) {
+    let descriptor = schema.get_message_by_name(&format!("frontdesk.internal.v1.{name}")).unwrap();
+    let mut rng = StdRng::seed_from_u64(1);
+    for _ in 0..200 {
+        let message: M = random_message(&descriptor, &mut rng).transcode_to().unwrap();
+        let value = T::from_wire(message.clone()).unwrap_or_else(|e| panic!("{name}: {e}"));
+        assert_eq!(value.to_wire(), message);
+    }
+}
+
+#[track_caller]
+fn assert_round_trip<T: Wire<M> + PartialEq + Debug, M: Message + Default>(value: T) {
+    let message = M::decode(&*value.to_wire().encode_to_vec()).unwrap();
+    assert_eq!(T::from_wire(message), Ok(value));
+}
+
+#[test]
+fn every_field_of_the_schema_survives_its_rust_type() {
+    let schema = DescriptorPool::decode(internal::FILE_DESCRIPTOR_SET).unwrap();
+    macro_rules! check {
+        ($($Type:ident)*) => { $(check!($Type = $Type);)* };
+        ($Type:ident = $Message:ident) => {
+            check_random_messages::<$Type, internal::$Message>(&schema, stringify!($Message))
+        };
+    }
+
+    check!(GatewayAttachRequest GatewayAttachReply EventPage ScannedEventPage FollowedEventPage);
+    check!(ConversationFilter ConversationSummaryPage ConversationOpening StatisticsRecordPage);
+    check!(TicketFilter TicketPage PendingErasure QueueView QueuePosition RoutingExplanation);
+    check!(PresenceProposal PresenceReply PresenceGroupStatus MembershipChange);
+    check!(ClusterUpdate ClusterView);
+    check!(EventPageQuery = ReadEventPageRequest);
+    check!(ErasedDataRemnants = FinishErasuresResponse);
+    check!(WaitingEntry = WaitingConversation);
+}
+
+#[test]
+fn stored_summaries_survive_protobuf() {
+    for line in include_str!("../../../../../tests/stored/0.1/values/summary.jsonl").lines() {
+        let summary: ConversationSummary = serde_json::from_str(line).unwrap();
+        assert_round_trip::<_, internal::ConversationSummary>(summary);
+    }
+}
+
+#[test]
+fn extreme_values_survive_protobuf() {
+    assert_round_trip::<_, ProtoTimestamp>(Timestamp::from_millis(u64::MAX));
+    assert_round_trip::<_, ProtoDuration>(Millis::new(u64::MAX));
+    assert_round_trip::<_, internal::PresenceAction>(PresenceAction::Expire);
+    assert_round_trip::<_, internal::ConversationFilter>(ConversationFilter::WithIds(vec![]));
+    assert_round_trip::<_, internal::FollowEventPagesResponse>(vec![None::<FollowedEventPage>; 2]);
+    for after_id in [None, Some(ConversationId::from_uuid(Uuid::nil()))] {
+        let start = ConversationPageStart { changed_since: Timestamp::ZERO, after_id };
+        assert_round_trip::<_, internal::ConversationPageStart>(start);
+    }
+}
+
+#[test]
+fn long_update_is_split_and_ends_with_the_nodes() {
+    let update = internal::ClusterUpdate {
+        nodes: Some(internal::ClusterNodeList::default()),
+        placements: Vec::new(),
+        agents: vec![internal::AgentDelta::default(); 2_001],
+        active_format: 3,
+    };
+
+    let messages = split_update(update).into_iter();
+    let parts = messages.map(|part| (part.agents.len(), part.nodes.is_some(), part.active_format));
+
+    assert_eq!(Vec::from_iter(parts), [(1_000, false, 3), (1_000, false, 3), (1, true, 3)]);
+}

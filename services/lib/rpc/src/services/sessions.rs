@@ -1,0 +1,174 @@
+//! Connects the trait `Sessions` with `SessionsService` of `sessions.proto`.
+
+use super::declare::{answer_unary_call, grpc_service, read_request};
+use crate::api::{
+    ConversationFilter, ConversationPageStart, ConversationSummaryPage, EventPage, EventPageEntry,
+    EventPageQuery, FollowedEvent, FollowedEventPage, GatewayAttachReply, GatewayAttachRequest,
+    ScannedEventPage, Sessions, StatisticsRecordPage, TicketPage,
+};
+use crate::calls::{CallRoute, CallTarget};
+use crate::commands::{RemoteSessions, accept_link};
+use crate::wire::{wire_enum, wire_oneof, wire_struct, wire_tuple, wire_wrapper};
+use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::conversation::{ConversationOpening, ConversationSummary};
+use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
+use frontdesk_core::presence::NodeRole;
+use frontdesk_core::principal::{Audience, Principal};
+use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
+use frontdesk_core::tickets::{TicketFilter, TicketPosition};
+use frontdesk_proto::internal;
+use frontdesk_proto::internal::sessions_service_server::SessionsService;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio_stream::wrappers::ReceiverStream;
+use tonic::{Request, Response, Status, Streaming};
+
+/// A list may have to wait for the database.
+const LIST_CONVERSATIONS_DEADLINE: Duration = Duration::from_secs(5);
+
+fn any_sessions_node_route() -> CallRoute {
+    CallRoute::from_target(CallTarget::AnyNode(NodeRole::Sessions))
+        .with_deadline(LIST_CONVERSATIONS_DEADLINE)
+}
+
+fn visitor_owner_route(visitor: VisitorId) -> CallRoute {
+    CallRoute::from_target(CallTarget::ShardOwner(NodeRole::Sessions, ShardId::of_visitor(visitor)))
+}
+
+#[derive(Clone)]
+pub(crate) struct SessionsServer {
+    pub(crate) role: Arc<dyn Sessions>,
+}
+
+grpc_service! {
+    impl Sessions for RemoteSessions {
+        fn read_conversation_summary(
+            conversation: ConversationId, principal: Option<Principal>
+        ) -> ConversationSummary
+            => ReadConversationSummaryRequest -> ConversationSummary,
+            CallRoute::to_conversation_owner(conversation);
+
+        fn list_conversation_summaries(
+            site: SiteId, filter: ConversationFilter, limit: u32
+        ) -> Vec<ConversationSummary>
+            => ListConversationSummariesRequest -> ListConversationSummariesResponse.summaries,
+            any_sessions_node_route();
+
+        fn list_changed_conversation_summaries(
+            site: Option<SiteId>, from: ConversationPageStart, limit: u32
+        ) -> ConversationSummaryPage
+            => ListChangedConversationSummariesRequest -> ConversationSummaryPage,
+            any_sessions_node_route();
+
+        fn list_visitor_conversation_summaries(
+            &site: SiteId, visitor: VisitorId, from: ConversationPageStart, limit: u32
+        ) -> ConversationSummaryPage
+            => ListVisitorConversationSummariesRequest -> ConversationSummaryPage,
+            any_sessions_node_route();
+
+        fn list_tickets(
+            &filter: TicketFilter, after: Option<TicketPosition>, limit: u32
+        ) -> TicketPage
+            => ListTicketsRequest -> TicketPage, any_sessions_node_route();
+
+        fn begin_conversation_opening(&opening: ConversationOpening) -> ()
+            => BeginConversationOpeningRequest -> Empty, visitor_owner_route(opening.visitor);
+
+        fn end_conversation_opening(&opening: ConversationOpening) -> ()
+            => EndConversationOpeningRequest -> Empty, visitor_owner_route(opening.visitor);
+
+        fn list_statistics_records(
+            &site: SiteId, from: ConversationPageStart, limit: u32, skips_new_chats: bool
+        ) -> StatisticsRecordPage
+            => ListStatisticsRecordsRequest -> StatisticsRecordPage, any_sessions_node_route();
+
+        fn scan_event_page(
+            conversation: ConversationId, audience: Audience, after: Seq
+        ) -> ScannedEventPage
+            => ScanEventPageRequest -> ScannedEventPage, any_sessions_node_route();
+
+        fn follow_event_page(conversation: ConversationId, after: Seq) -> FollowedEventPage
+            => FollowEventPageRequest -> FollowedEventPage, any_sessions_node_route();
+
+        fn follow_event_pages(starts: Vec<(ConversationId, Seq)>) -> Vec<Option<FollowedEventPage>>
+            => FollowEventPagesRequest -> FollowEventPagesResponse.pages, any_sessions_node_route();
+
+        fn read_stored_heads(conversations: Vec<ConversationId>) -> Vec<Seq>
+            => ReadStoredHeadsRequest -> ReadStoredHeadsResponse.heads, any_sessions_node_route();
+
+        fn add_pending_erasures(erasures: Vec<PendingErasure>) -> ()
+            => AddPendingErasuresRequest -> Empty, any_sessions_node_route();
+
+        fn list_pending_erasures(after: Option<ConversationId>, limit: u32) -> Vec<PendingErasure>
+            => ListPendingErasuresRequest -> ListPendingErasuresResponse.erasures,
+            any_sessions_node_route();
+
+        fn erase_next_events(conversation: ConversationId, after: Seq) -> Option<Seq>
+            => EraseNextEventsRequest -> EraseNextEventsResponse.next_after,
+            any_sessions_node_route();
+
+        fn erase_removed_message(conversation: ConversationId, seq: Seq) -> ()
+            => EraseRemovedMessageRequest -> Empty, any_sessions_node_route();
+
+        fn finish_erasures(conversations: Vec<ConversationId>) -> ErasedDataRemnants
+            => FinishErasuresRequest -> FinishErasuresResponse.remnants, any_sessions_node_route();
+    }
+
+    batches SessionsCallBatch -> SessionsAnswerBatch in sessions_answer_batch;
+
+    impl SessionsService for SessionsServer {
+        type OpenLinkStream = ReceiverStream<Result<internal::OwnerReplyBatch, Status>>;
+
+        async fn open_link(
+            &self,
+            request: Request<Streaming<internal::OpenLinkRequest>>,
+        ) -> Result<Response<Self::OpenLinkStream>, Status> {
+            Ok(Response::new(accept_link(self.role.clone(), request.into_inner())))
+        }
+
+        async fn read_event_page(
+            &self,
+            request: Request<internal::ReadEventPageRequest>,
+        ) -> Result<Response<internal::EventPage>, Status> {
+            answer_unary_call(request, |query| async {
+                self.role.read_event_page(read_request(query)?).await
+            })
+            .await
+        }
+    }
+}
+
+wire_struct!(
+    EventPageQuery = internal::ReadEventPageRequest {
+        conversation,
+        principal,
+        exclusive_start,
+        limit,
+        backwards
+    }
+);
+wire_struct!(EventPage { events, has_more });
+wire_struct!(EventPageEntry { seq, previous_seq, encoded_event });
+wire_struct!(GatewayAttachRequest { conversation, principal, gateway, cursor });
+wire_struct!(GatewayAttachReply { summary, audience, visible_head });
+wire_oneof!(ConversationFilter in conversation_filter {
+    OfVisitor(value),
+    OfAgent { agent, include_resolved },
+    WithIds(value),
+    AllOfSite,
+});
+wire_struct!(ConversationPageStart { changed_since, after_id });
+wire_struct!(ConversationSummaryPage { summaries, next_page });
+wire_struct!(TicketFilter { timer_before });
+wire_struct!(TicketPosition { time, conversation });
+wire_struct!(TicketPage { summaries, next_page });
+wire_struct!(ConversationOpening { site, visitor, conversation, attempt });
+wire_struct!(StatisticsRecordPage { records, next_page });
+wire_struct!(ScannedEventPage { events, next_page });
+wire_struct!(FollowedEventPage { summary, events, has_more });
+wire_struct!(FollowedEvent { previous_public_seq, event });
+wire_tuple!((ConversationId, Seq) = EventPageStart { conversation, after });
+wire_struct!(PendingErasure { conversation, site, reason, erased_up_to });
+wire_enum!(ErasedDataRemnants { None, UntilVacuum });
+wire_wrapper!(Option<FollowedEventPage> = OptionalFollowedEventPage.page);
+wire_wrapper!(Vec<ConversationId> = ConversationIdList.ids);

@@ -1,0 +1,103 @@
+//! Maps the messages of `conversation.proto`.
+
+use super::{wire_enum, wire_oneof, wire_struct, wire_tuple};
+use frontdesk_core::conversation::{
+    AlarmTracker, AssistantState, AttentionRequest, AttentionRequestKind, ContactStatus,
+    ConversationPhase, ConversationSummary, ImportMark, MessagePreview, MessageRemovals, Offer,
+    PendingTransfer, QueueArrival, QuickReplyHold, RaisedAlarmWithTime, SignedCustomer, Snooze,
+    TicketState, VisitorConnection,
+};
+use frontdesk_core::principal::Participant;
+use frontdesk_core::time::Timestamp;
+
+wire_struct!(ConversationSummary {
+    id,
+    reference,
+    site,
+    visitor,
+    phase,
+    queue,
+    waiting_since,
+    arrival,
+    contact_status,
+    mail_address,
+    is_address_proven,
+    has_activities,
+    alarm_tracker,
+    ticket,
+    extra_priority_minutes,
+    excluded_agents,
+    reserved_for,
+    transfer_note,
+    transfer_skills,
+    guests,
+    attention_requests,
+    mentioned_agents,
+    assignee,
+    last_agent,
+    rating,
+    last_customer_message,
+    tags,
+    attributes,
+    customer,
+    language,
+    channel,
+    consent,
+    preview,
+    started_at,
+    last_event_at,
+    head_seq,
+    public_head_seq,
+    visitor_read_seq,
+    agent_read_seq,
+    erased
+});
+wire_oneof!(ConversationPhase in conversation_phase {
+    Waiting,
+    Offered(value),
+    Assigned { agent, since },
+    Inbox,
+    Snoozed(value),
+    Resolved { at },
+});
+wire_struct!(Offer { id, agent, expires_at });
+wire_struct!(Snooze { since, until, wakes_on });
+wire_struct!(QueueArrival { at, reason });
+wire_enum!(ContactStatus { NotRequested, Requested, Provided });
+wire_struct!(AlarmTracker {
+    unanswered_since,
+    answered_at,
+    was_put_aside,
+    abandoned_at,
+    pending_transfer,
+    last_visitor_action_at,
+    was_served,
+    raised_alarms,
+    quick_replies,
+    assistant,
+    flagged_by_rule,
+    visitor_connection
+});
+wire_struct!(PendingTransfer { from_agent, from_queue, at });
+wire_struct!(RaisedAlarmWithTime { alarm, at });
+wire_oneof!(QuickReplyHold in quick_reply_hold { UntilVisitorActs, Until(value) });
+wire_struct!(AssistantState { open_turn, asked_at, turns });
+wire_oneof!(VisitorConnection in visitor_connection { Connected, Disconnected { since } });
+wire_struct!(TicketState {
+    opened_at,
+    due_times,
+    paused_for,
+    import,
+    missed_targets,
+    has_met_targets,
+    fields,
+    removals,
+    page_activities
+});
+wire_struct!(ImportMark { seq, fingerprint, history_ended_at });
+wire_struct!(MessageRemovals { removed, preview, rating, contact });
+wire_tuple!((Participant, Timestamp) = ParticipantHold { agent, until });
+wire_struct!(AttentionRequest { agent, kind, seq });
+wire_enum!(AttentionRequestKind { Invitation, Mention });
+wire_struct!(MessagePreview { seq, at, text });
+wire_struct!(SignedCustomer { id, name, email, attributes });
