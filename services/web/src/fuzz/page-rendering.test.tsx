@@ -189,7 +189,7 @@ describe("the workspace", () => {
     await forAllAsync([anyBatchTexts], options, async (texts) => {
       const server = installFakeBrowser();
       location.hash = hash;
-      const store = new StaffStore(createFakeSession(person));
+      const store = new StaffStore(createFakeSession(person), FEATURES);
       await connectAsParticipant(server, person, TICKET_SETTINGS);
       store.views = [{ viewId: "mine", query: { assignee: "me" } }];
       const container = new FakeElement("div");

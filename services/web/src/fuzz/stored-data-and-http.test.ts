@@ -6,12 +6,12 @@ import { beforeEach, describe, expect, it, vi } from "vitest";
 import { PanelStore } from "../widget/panel-store";
 import { createVisitorLines } from "../widget/visitor-lines";
 import { completeProviderSignIn, fetchSignInMethods } from "../workspace/account/provider-sign-in";
-import { OwnAgentStatus } from "../workspace/agents/own-agent-status";
 import {
   createFakeSession,
   installFakeBrowser,
   waitForSocket,
 } from "../workspace/store/fake-browser";
+import { OwnAgentStatus } from "../workspace/store/own-agent-status";
 import { StaffRequestList } from "../workspace/store/staff-requests";
 import { StaffSession } from "../workspace/store/staff-session";
 import { StaffStore } from "../workspace/store/staff-store";

@@ -22,13 +22,13 @@ import {
   providerSignInUrl,
   signInOutcomeText,
 } from "../workspace/account/provider-sign-in";
+import { formatElapsedTime } from "../workspace/durations";
+import { requestErrorText } from "../workspace/problems/request-error-texts";
 import {
   findMentionedColleagueIds,
   findMentionQuery,
   searchColleagues,
-} from "../workspace/composer/mentions";
-import { formatElapsedTime } from "../workspace/durations";
-import { requestErrorText } from "../workspace/store/request-error-texts";
+} from "../workspace/store/mentions";
 import { anyText, FUZZ_RUNS, forAll, loadCorpus, toExamples } from "./client-test-helpers";
 
 const corpusTexts = loadCorpus("texts") as string[];

@@ -5,7 +5,6 @@
 export const MAX_TEXT_BYTES = {
   message: 32 * 1024,
   contactText: 4 * 1024,
-  roomMessage: 4 * 1024,
   transferNote: 4 * 1024,
   ratingComment: 2_000,
   invitationNote: 1_000,

@@ -5,11 +5,12 @@ import { clearBrowserStorage } from "@frontdesk/client";
 import { render } from "preact";
 import { hideInputMethodKeys } from "../ui/input-method";
 import { ReloadBanner } from "./app/banners";
-import { handleShortcut } from "./app/commands";
-import { lazyComponent } from "./app/lazy";
-import { navigate } from "./app/router";
+import { FEATURES } from "./app/features";
 import { Shell } from "./app/shell";
 import { installTooltips } from "./kit/floating";
+import { handleShortcut } from "./navigation/commands";
+import { lazyComponent } from "./navigation/lazy";
+import { navigate } from "./navigation/router";
 import { PAGE_LANGUAGE } from "./page-language";
 import { StaffSession } from "./store/staff-session";
 import { StaffStore } from "./store/staff-store";
@@ -33,7 +34,7 @@ function showWorkspace(): void {
   if (store && !session.isSignedIn && session.endReason !== "expired")
     clearBrowserStorage("frontdesk:workspace:", ["session"]);
   const isBackFromProvider = location.hash.startsWith("#sign-in=");
-  store = session.isSignedIn && !isBackFromProvider ? new StaffStore(session) : undefined;
+  store = session.isSignedIn && !isBackFromProvider ? new StaffStore(session, FEATURES) : undefined;
   session.subscribe(showWorkspace);
   document.title = "Frontdesk";
   if (store) render(<Shell store={store} />, container);

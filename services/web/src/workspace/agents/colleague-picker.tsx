@@ -6,7 +6,7 @@ import type { StaffStore } from "../store/staff-store";
 import { t } from "../texts";
 import { AgentAvatar } from "./agent-avatar";
 import { agentName } from "./agent-name";
-import { AGENT_STATUSES, agentStatusName } from "./agent-status-menu";
+import { AGENT_STATUSES, agentStatusName } from "./agent-status";
 
 /** The most available colleagues are enough to choose from. */
 const MAX_LISTED_COLLEAGUES = 50;

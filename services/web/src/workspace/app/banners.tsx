@@ -6,10 +6,10 @@ import { useStore } from "../../ui/observable-store";
 import { ChannelAlarm } from "../channels/channel-alarm";
 import { Button, IconButton, Notice } from "../kit";
 import { MailboxAlarm } from "../mail/mailbox-alarm";
+import { pageVersion } from "../navigation/page-version";
+import { useRoute } from "../navigation/router";
 import { useQuery, useWorkspace } from "../store/use-workspace";
 import { t as common } from "../texts";
-import { pageVersion } from "./page-version";
-import { useRoute } from "./router";
 import { t } from "./texts";
 
 const WAITING_COUNT_INTERVAL_MS = 15_000;

@@ -6,54 +6,70 @@ import {
   ChartColumnIcon,
   ClipboardCheckIcon,
   InboxIcon,
-  MessagesSquareIcon,
   SearchIcon,
   SettingsIcon,
   UsersRoundIcon,
 } from "lucide-preact";
-import type { ComponentType } from "preact";
-import { Loading } from "../kit";
-import { type LoadComponent, lazyComponent } from "./lazy";
-
-export interface Feature {
-  /** The first segment of its addresses. */
-  name:
-    | "inbox"
-    | "search"
-    | "rooms"
-    | "customers"
-    | "articles"
-    | "reviews"
-    | "live"
-    | "reports"
-    | "settings";
-  Icon: ComponentType;
-  /** The rail lists the features that have a shortcut. */
-  keys?: string;
-  needsSupervisor?: boolean;
-  Page: ReturnType<typeof lazyPage>;
-}
-
-const lazyPage = (load: LoadComponent) => lazyComponent(load, <Loading />);
+import { ROOMS_FEATURE } from "../rooms/feature";
+import { type Feature, lazyPage } from "../store/feature";
+import { t } from "./texts";
 
 export const InboxPage = lazyPage(() => import("../inbox/inbox-page"));
 const SearchPage = lazyPage(() => import("../search/search-page"));
 const CustomersPage = lazyPage(() => import("../customers/customers-page"));
 const ArticlesPage = lazyPage(() => import("../articles/articles-page"));
 const ReviewsPage = lazyPage(() => import("../reviews/reviews-page"));
-const RoomsPage = lazyPage(() => import("../rooms/rooms-page"));
 const LivePage = lazyPage(() => import("../live/live-page"));
 const ReportsPage = lazyPage(() => import("../reports/reports-page"));
 const SettingsPage = lazyPage(() => import("../settings/settings-page"));
 
 export const FEATURES: readonly Feature[] = [
-  { name: "inbox", Icon: InboxIcon, keys: "g i", Page: InboxPage },
-  { name: "search", Icon: SearchIcon, Page: SearchPage },
-  { name: "rooms", Icon: MessagesSquareIcon, keys: "g t", Page: RoomsPage },
-  { name: "customers", Icon: UsersRoundIcon, keys: "g c", Page: CustomersPage },
-  { name: "articles", Icon: BookOpenIcon, keys: "g h", Page: ArticlesPage },
-  { name: "reviews", Icon: ClipboardCheckIcon, keys: "g q", Page: ReviewsPage },
-  { name: "live", Icon: ActivityIcon, keys: "g l", needsSupervisor: true, Page: LivePage },
-  { name: "reports", Icon: ChartColumnIcon, keys: "g r", needsSupervisor: true, Page: ReportsPage },
-  { name: "settings", Icon: SettingsIcon, keys: "g s", needsSupervisor: true, Page: SettingsPage },
+  { name: "inbox", title: t("feature.inbox"), Icon: InboxIcon, keys: "g i", Page: InboxPage },
+  { name: "search", title: t("feature.search"), Icon: SearchIcon, Page: SearchPage },
+  ROOMS_FEATURE,
+  {
+    name: "customers",
+    title: t("feature.customers"),
+    Icon: UsersRoundIcon,
+    keys: "g c",
+    Page: CustomersPage,
+  },
+  {
+    name: "articles",
+    title: t("feature.articles"),
+    Icon: BookOpenIcon,
+    keys: "g h",
+    Page: ArticlesPage,
+  },
+  {
+    name: "reviews",
+    title: t("feature.reviews"),
+    Icon: ClipboardCheckIcon,
+    keys: "g q",
+    Page: ReviewsPage,
+  },
+  {
+    name: "live",
+    title: t("feature.live"),
+    Icon: ActivityIcon,
+    keys: "g l",
+    needsSupervisor: true,
+    Page: LivePage,
+  },
+  {
+    name: "reports",
+    title: t("feature.reports"),
+    Icon: ChartColumnIcon,
+    keys: "g r",
+    needsSupervisor: true,
+    Page: ReportsPage,
+  },
+  {
+    name: "settings",
+    title: t("feature.settings"),
+    Icon: SettingsIcon,
+    keys: "g s",
+    needsSupervisor: true,
+    Page: SettingsPage,
+  },
 ];

@@ -2,16 +2,17 @@
 
 import { CircleHelpIcon, KeyboardIcon, MenuIcon, SearchIcon } from "lucide-preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { AgentStatusMenu } from "../agents/agent-status-menu";
 import { FrontdeskLogo } from "../frontdesk-logo";
 import { IconButton, Menu } from "../kit";
+import { keysLabel, useCommands } from "../navigation/commands";
+import { lazyComponent } from "../navigation/lazy";
+import { navigate, useCurrentPageTitle, useRoute } from "../navigation/router";
 import { MissedOffersMenu } from "../offers/missed-offers-menu";
+import type { Feature, RailCount } from "../store/feature";
 import { useWorkspace } from "../store/use-workspace";
+import { AgentStatusMenu } from "./agent-status-menu";
 import { useWaitingCount } from "./banners";
-import { keysLabel, useCommands } from "./commands";
-import { FEATURES, type Feature } from "./features";
-import { lazyComponent } from "./lazy";
-import { navigate, useCurrentPageTitle, useRoute } from "./router";
+import { FEATURES } from "./features";
 import { t } from "./texts";
 
 const TOOL_PRELOAD_DELAY_MS = 2_000;
@@ -27,17 +28,20 @@ export function Rail() {
   const unread = store.chats.own.filter((chat) => chat.unreadCount > 0).length;
   const mine = store.views.find((view) => view.viewId === "mine")?.unresolvedCount ?? 0;
   const waiting = useWaitingCount(store.isSupervisor);
-  const rooms = store.rooms.all?.filter((room) => room.unreadCount) ?? [];
-  const alerts = rooms.filter((room) => room.alertSeq).length;
   const counts: Record<string, RailCount> = {
-    inbox: unread > 0 ? { kind: "unread", count: unread } : { kind: "open", count: mine },
+    inbox:
+      unread > 0
+        ? { kind: "unread", count: unread, urgentCount: unread }
+        : { kind: "open", count: mine },
     reviews: { kind: "unread", count: store.unreadReviews },
-    rooms: { kind: "unread", count: rooms.length },
     live: { kind: "waiting", count: waiting },
     settings: { kind: "unsaved", count: store.unsavedSettingsCount },
   };
-  const title = useCurrentPageTitle() || t.optional(`feature.${route.feature}`);
-  const urgent = unread + alerts + store.offers.length + store.staffRequestList.requests.length;
+  for (const { name, railCount } of FEATURES) if (railCount) counts[name] = railCount(store);
+
+  const title = useCurrentPageTitle() || FEATURES.find(({ name }) => name === route.feature)?.title;
+  const alerts = Object.values(counts).reduce((sum, { urgentCount = 0 }) => sum + urgentCount, 0);
+  const urgent = alerts + store.offers.length + store.staffRequestList.requests.length;
   useLayoutEffect(() => {
     document.title = `${urgent ? `(${urgent}) ` : ""}${title ? `${title} · ` : ""}Frontdesk`;
   }, [urgent, title]);
@@ -62,17 +66,11 @@ export function Rail() {
   );
 }
 
-interface RailCount {
-  kind?: "unread" | "open" | "waiting" | "unsaved";
-  count?: number;
-}
-
 const COUNT_TONES = { unread: "accent", open: "neutral", waiting: "warning", unsaved: "warning" };
 
 /** Leads back to where the person left the feature. */
 function RailLink({ feature, kind = "open", count = 0 }: RailCount & { feature: Feature }) {
-  const { name, Icon, keys = "", Page } = feature;
-  const title = t(`feature.${name}`);
+  const { name, title, Icon, keys = "", Page } = feature;
   const isCurrent = useRoute().feature === name;
   const lastHref = useRef("");
   if (isCurrent) lastHref.current = location.hash;
@@ -106,10 +104,10 @@ function RailLink({ feature, kind = "open", count = 0 }: RailCount & { feature: 
 
 function MoreFeaturesMenu(props: { features: Feature[]; counts: Record<string, RailCount> }) {
   const folded = props.features.filter(({ name }) => FOLDED_FEATURES.includes(name));
-  const items = folded.map(({ name, Icon }) => {
+  const items = folded.map(({ name, title, Icon }) => {
     const { kind = "open", count = 0 } = props.counts[name] ?? {};
     const hint = count > 0 && t(`count.${kind}`, { count });
-    return { label: t(`feature.${name}`), Icon, href: `#/${name}`, hint, count };
+    return { label: title, Icon, href: `#/${name}`, hint, count };
   });
   return (
     <Menu class="rail-item rail-more" label={t("more")} Icon={MenuIcon} items={items}>

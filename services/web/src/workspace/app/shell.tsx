@@ -6,14 +6,14 @@ import { CircleAlertIcon, LockIcon, SignpostIcon } from "lucide-preact";
 import { useEffect, useErrorBoundary, useLayoutEffect, useRef } from "preact/hooks";
 import { InboxCommands } from "../inbox/inbox-commands";
 import { Button, EmptyState } from "../kit";
+import { pageVersion } from "../navigation/page-version";
+import { useRoute } from "../navigation/router";
 import { OfferCards } from "../offers/offer-cards";
 import type { StaffStore } from "../store/staff-store";
 import { StoreContext, useFrames, useStaffStore, useWorkspace } from "../store/use-workspace";
 import { Banners } from "./banners";
 import { FEATURES, InboxPage } from "./features";
-import { pageVersion } from "./page-version";
 import { Rail } from "./rail";
-import { useRoute } from "./router";
 import { t } from "./texts";
 
 export function Shell({ store }: { store: StaffStore }) {

@@ -2,10 +2,10 @@
 
 import type { Article } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
-import { useCommands } from "../app/commands";
-import { navigate, routeHref } from "../app/router";
 import { describeTime } from "../dates";
 import { Button, Dialog, FormDialog, LoadFailure, Menu, OptionList } from "../kit";
+import { useCommands } from "../navigation/commands";
+import { navigate, routeHref } from "../navigation/router";
 import { useQuery, useStaffStore } from "../store/use-workspace";
 import { t } from "./texts";
 import type { ArticleEdit } from "./use-article-edit";

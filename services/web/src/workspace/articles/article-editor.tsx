@@ -5,7 +5,6 @@ import "../../ui/article-body.css";
 import type { Article, ArticleText } from "@frontdesk/client/api";
 import { LanguagesIcon } from "lucide-preact";
 import { useEffect, useState } from "preact/hooks";
-import { navigate, routeHref, usePageTitle, useRoute } from "../app/router";
 import {
   Button,
   LoadFailure,
@@ -17,9 +16,10 @@ import {
   Switch,
   Tabs,
 } from "../kit";
+import { navigate, routeHref, usePageTitle, useRoute } from "../navigation/router";
 import { languageName, TEXTS_LANGUAGE } from "../page-language";
-import { listOtherLanguages, VISITOR_LANGUAGES } from "../settings/kit/languages";
 import { useQuery, useStaffStore } from "../store/use-workspace";
+import { listOtherLanguages, VISITOR_LANGUAGES } from "../visitor-languages";
 import { ArticleActions } from "./article-actions";
 import { ArticleFields } from "./article-fields";
 import { describeText } from "./article-list";

@@ -3,7 +3,6 @@
 import type { Article, ArticleText } from "@frontdesk/client/api";
 import { BookOpenIcon, SearchXIcon } from "lucide-preact";
 import { formatDay } from "../../ui/format";
-import { navigate, routeHref, useRoute } from "../app/router";
 import {
   Badge,
   Button,
@@ -14,8 +13,9 @@ import {
   Switch,
   Table,
 } from "../kit";
+import { navigate, routeHref, useRoute } from "../navigation/router";
 import { languageName, PAGE_LANGUAGE, TEXTS_LANGUAGE } from "../page-language";
-import { usePagedAnswer } from "../search/paged-answer";
+import { usePagedAnswer } from "../store/paged-answer";
 import { t } from "./texts";
 
 const COLUMNS = ["title", "category", "languages", "changed"] as const;

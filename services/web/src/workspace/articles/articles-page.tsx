@@ -2,10 +2,10 @@
 
 import "./articles.css";
 import { ExternalLinkIcon, PlusIcon } from "lucide-preact";
-import { useCommands } from "../app/commands";
-import { lazyComponent } from "../app/lazy";
-import { navigate, routeHref, usePageTitle, useRoute } from "../app/router";
 import { Button, Page, Tabs } from "../kit";
+import { useCommands } from "../navigation/commands";
+import { lazyComponent } from "../navigation/lazy";
+import { navigate, routeHref, usePageTitle, useRoute } from "../navigation/router";
 import { useStaffStore } from "../store/use-workspace";
 import { ArticleEditorPage } from "./article-editor";
 import { ArticleList } from "./article-list";

@@ -6,8 +6,8 @@ import * as decode from "@frontdesk/client/decode";
 import { createRandomId } from "@frontdesk/client/staff";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { readStoredJson, writeStoredText } from "../../ui/browser-storage";
-import { currentRoute, navigate, routeHref, useRoute } from "../app/router";
-import { requestErrorText } from "../store/request-error-texts";
+import { currentRoute, navigate, routeHref, useRoute } from "../navigation/router";
+import { requestErrorText } from "../problems/request-error-texts";
 import { useStaffStore } from "../store/use-workspace";
 import { t } from "./texts";
 

@@ -5,10 +5,10 @@ import type { Customer } from "@frontdesk/client/api";
 import { RefreshCwIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { parseWebAddress } from "../../ui/links";
-import { Property } from "../customers/property-rows";
 import { Button, Loading, ProblemText } from "../kit";
+import { Property } from "../kit/property";
 import { PAGE_LANGUAGE } from "../page-language";
-import { requestErrorText } from "../store/request-error-texts";
+import { requestErrorText } from "../problems/request-error-texts";
 import { useQuery } from "../store/use-workspace";
 import { t } from "./texts";
 

@@ -2,8 +2,8 @@
 
 import { useEffect } from "preact/hooks";
 import { useCurrentTime } from "../../ui/observable-store";
-import { routeHref, useRoute } from "../app/router";
 import { Notice } from "../kit";
+import { routeHref, useRoute } from "../navigation/router";
 import { useWorkspace } from "../store/use-workspace";
 import { channelTitle, reloadChannels, siteChannels } from "./site-channels";
 import { t } from "./texts";

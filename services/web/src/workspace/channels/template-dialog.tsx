@@ -1,9 +1,9 @@
 // Fills and sends a text that the platform has approved for use outside the reply window.
 
 import { useState } from "preact/hooks";
-import { sendTemplate } from "../composer/drafting";
 import { FormDialog, Labeled, LoadFailure, Loading, Notice } from "../kit";
 import type { ChatProps } from "../store/chat-props";
+import { sendTemplate } from "../store/drafting";
 import { useQuery } from "../store/use-workspace";
 import { t } from "./texts";
 

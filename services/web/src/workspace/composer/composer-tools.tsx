@@ -13,8 +13,8 @@ import {
 import { useState } from "preact/hooks";
 import { EmojiPicker } from "../../ui/emoji-picker";
 import { FilePicker } from "../../ui/file-upload";
-import { keysLabel } from "../app/commands";
 import { FormDialog, IconButton, Labeled, ProblemText } from "../kit";
+import { keysLabel } from "../navigation/commands";
 import type { StaffChat } from "../store/staff-chat";
 import type { FieldProps, TextFormat } from "./composer-field";
 import { t } from "./texts";

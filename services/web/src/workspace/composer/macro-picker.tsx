@@ -7,7 +7,7 @@ import { MessageText } from "../../ui/markdown-text";
 import { Badge, FormDialog } from "../kit";
 import type { ChatProps } from "../store/chat-props";
 import type { StaffStore } from "../store/staff-store";
-import { ruleActionsText } from "../thread/staff-notices";
+import { ruleActionsText } from "../tickets/ticket-texts";
 import type { CompletedField } from "./composer-field";
 import { findMacroQuery, isCannedReply, searchMacros } from "./macros";
 import { SuggestionList, type Suggestions, useSuggestions } from "./suggestion-list";

@@ -1,10 +1,10 @@
 // Suggests colleagues after an @ in a note or a room.
 
 import { useEffect } from "preact/hooks";
+import { type Colleague, findMentionQuery, searchColleagues } from "../store/mentions";
 import type { StaffChat } from "../store/staff-chat";
 import type { StaffStore } from "../store/staff-store";
 import type { CompletedField } from "./composer-field";
-import { type Colleague, findMentionQuery, searchColleagues } from "./mentions";
 import { type Suggestions, useSuggestions } from "./suggestion-list";
 
 export function useMentionPicker(

@@ -2,8 +2,8 @@
 
 import { LockIcon, MailIcon, MessageCircleIcon, TriangleAlertIcon } from "lucide-preact";
 import { useCurrentTime } from "../../ui/observable-store";
-import { lazyComponent } from "../app/lazy";
 import { findMessenger } from "../channels/deliveries";
+import { lazyComponent } from "../navigation/lazy";
 import type { ChatProps } from "../store/chat-props";
 import type { StaffChat } from "../store/staff-chat";
 import { listAnswerMails } from "../tickets/mail-status";

@@ -2,8 +2,8 @@
 
 import { BookOpenIcon, LockIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { routeHref } from "../app/router";
 import { LoadFailure, PickerDialog } from "../kit";
+import { routeHref } from "../navigation/router";
 import { useQuery } from "../store/use-workspace";
 import { draftLanguage, foreignLanguage } from "./chat-facts";
 import { t } from "./texts";

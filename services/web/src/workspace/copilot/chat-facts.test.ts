@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import { applyEvents, createChat } from "../store/fake-chat";
-import { findHandOver, listOpenQuestions, originalNoteId, translatedLanguage } from "./chat-facts";
+import { originalNoteId } from "../store/reply-originals";
+import { findHandOver, listOpenQuestions, translatedLanguage } from "./chat-facts";
 
 const me = { kind: "PARTICIPANT_KIND_AGENT", id: "me" } as const;
 const bot = { ...me, id: "bot" };

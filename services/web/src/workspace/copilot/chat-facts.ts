@@ -7,9 +7,6 @@ import { isVisitorMessage, type StaffChat } from "../store/staff-chat";
 /** Fewer messages are read faster than their summary. */
 const MIN_SUMMARIZED_MESSAGES = 4;
 
-/** The note with this id keeps what an agent wrote before it was translated. */
-export const originalNoteId = (seq: number, language: string) => `original:${seq}:${language}`;
-
 /** Undefined for all other notes. Only the writer of a reply can give it an original. */
 export function readOriginal(chat: StaffChat, { note, by }: ConversationEvent) {
   const [, seq, language] = /^original:(\d+):([\w-]+)$/.exec(note?.clientMsgId ?? "") ?? [];

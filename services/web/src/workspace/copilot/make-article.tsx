@@ -2,7 +2,7 @@
 
 import { BookPlusIcon } from "lucide-preact";
 import type { MessageLine } from "../../ui/thread-lines";
-import { routeHref } from "../app/router";
+import { routeHref } from "../navigation/router";
 import { isStaffMember, type StaffChat } from "../store/staff-chat";
 import { cutText, isQuestion } from "./chat-facts";
 import { t } from "./texts";

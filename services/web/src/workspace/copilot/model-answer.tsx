@@ -4,8 +4,8 @@ import type { ApiRequest, ApiResponse } from "@frontdesk/client/api";
 import { Refused } from "@frontdesk/client/staff";
 import { useEffect, useState } from "preact/hooks";
 import { Button, ProblemText } from "../kit";
+import { requestErrorText } from "../problems/request-error-texts";
 import type { ChatProps } from "../store/chat-props";
-import { requestErrorText } from "../store/request-error-texts";
 import type { StaffChat } from "../store/staff-chat";
 import { t } from "./texts";
 

@@ -5,12 +5,12 @@ import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { MessageText } from "../../ui/markdown-text";
 import type { MessageLine } from "../../ui/thread-lines";
-import { routeHref } from "../app/router";
-import { sendDraft } from "../composer/drafting";
 import { Button, bindText, Dialog, Labeled, Loading, PickerDialog } from "../kit";
+import { routeHref } from "../navigation/router";
 import { languageName, TEXTS_LANGUAGE } from "../page-language";
-import { listOtherLanguages, VISITOR_LANGUAGES } from "../settings/kit/languages";
 import type { ChatProps } from "../store/chat-props";
+import { sendDraft } from "../store/drafting";
+import { listOtherLanguages, VISITOR_LANGUAGES } from "../visitor-languages";
 import {
   foreignLanguage,
   isQuestion,

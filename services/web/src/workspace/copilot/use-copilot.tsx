@@ -2,9 +2,9 @@
 
 import { BookOpenIcon, LanguagesIcon, SparklesIcon, TextIcon } from "lucide-preact";
 import { useMemo, useState } from "preact/hooks";
-import { keysLabel, useCommands } from "../app/commands";
-import { lazyComponent } from "../app/lazy";
 import { Button, Menu } from "../kit";
+import { keysLabel, useCommands } from "../navigation/commands";
+import { lazyComponent } from "../navigation/lazy";
 import { languageName } from "../page-language";
 import type { ChatProps } from "../store/chat-props";
 import { useQuery } from "../store/use-workspace";

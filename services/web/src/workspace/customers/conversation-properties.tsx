@@ -5,13 +5,14 @@ import type { FieldDefinition } from "@frontdesk/client/staff";
 import { CopyIcon, PlusIcon, TagIcon, XIcon } from "lucide-preact";
 import { useRef } from "preact/hooks";
 import { useCurrentTime } from "../../ui/observable-store";
-import { useCommands } from "../app/commands";
 import { channelTitle } from "../channels/site-channels";
 import { Badge, Button, Picker, RatingBadge } from "../kit";
+import { Property } from "../kit/property";
+import { useCommands } from "../navigation/commands";
 import type { StaffChat } from "../store/staff-chat";
 import { useStaffStore, useWorkspace } from "../store/use-workspace";
-import { alarmText } from "../thread/staff-notices";
 import {
+  alarmText,
   formatMoment,
   getDueMs,
   getDueTone,
@@ -20,7 +21,7 @@ import {
   targetName,
   titleOf,
 } from "../tickets/ticket-texts";
-import { EditableProperty, Property } from "./property-rows";
+import { EditableProperty } from "./property-rows";
 import { t } from "./texts";
 
 const INPUT_TYPES: Record<string, "number" | "date"> = {

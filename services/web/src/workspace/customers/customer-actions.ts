@@ -7,9 +7,9 @@ import {
   HttpError,
 } from "@frontdesk/client/api";
 import { saveBlob } from "../../ui/save-blob";
-import { requestErrorText } from "../store/request-error-texts";
+import { requestErrorText } from "../problems/request-error-texts";
+import { customerCache } from "../store/customer-name";
 import type { StaffStore } from "../store/staff-store";
-import { customerCache } from "./customer-name";
 import { t } from "./texts";
 
 export type CustomerEdits = Omit<ApiRequest<"UpdateCustomer">, "customerId">;

@@ -5,6 +5,7 @@ import { BadgeCheckIcon, CircleHelpIcon, PlusIcon, Trash2Icon } from "lucide-pre
 import { useState } from "preact/hooks";
 import { channelTitle } from "../channels/site-channels";
 import { Form, Labeled, Menu, Popover, Segments } from "../kit";
+import { Property } from "../kit/property";
 import { useStaffStore } from "../store/use-workspace";
 import { type CustomerEdits, saveCustomer } from "./customer-actions";
 import {
@@ -14,7 +15,7 @@ import {
   getAttributeKind,
   parseAttribute,
 } from "./customer-attributes";
-import { EditableProperty, InlineField, Property } from "./property-rows";
+import { EditableProperty, InlineField } from "./property-rows";
 import { t } from "./texts";
 
 type Save = (edits: CustomerEdits) => Promise<boolean>;

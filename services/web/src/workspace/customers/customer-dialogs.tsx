@@ -3,7 +3,6 @@
 import type { Customer } from "@frontdesk/client/api";
 import { createRandomId } from "@frontdesk/client/staff";
 import { useState } from "preact/hooks";
-import { navigate, routeHref } from "../app/router";
 import {
   Avatar,
   bindText,
@@ -15,10 +14,11 @@ import {
   OptionList,
   Switch,
 } from "../kit";
-import { usePagedAnswer } from "../search/paged-answer";
+import { navigate, routeHref } from "../navigation/router";
+import { customerCache, getRecordName } from "../store/customer-name";
+import { usePagedAnswer } from "../store/paged-answer";
 import { useQuery, useStaffStore } from "../store/use-workspace";
 import { customerErrorText } from "./customer-actions";
-import { customerCache, getRecordName } from "./customer-name";
 import { t } from "./texts";
 
 interface CustomerDialogProps {

@@ -1,11 +1,11 @@
 // A customer's conversations and ratings.
 
 import type { SearchHit } from "@frontdesk/client/api";
-import { conversationHref, routeHref } from "../app/router";
 import { ChannelIcon } from "../channels/site-channels";
 import { Badge, Button, Card, LoadFailure, Loading, RatingBadge } from "../kit";
+import { conversationHref, routeHref } from "../navigation/router";
 import { PAGE_LANGUAGE } from "../page-language";
-import { usePagedAnswer } from "../search/paged-answer";
+import { usePagedAnswer } from "../store/paged-answer";
 import { useQuery, useStaffStore } from "../store/use-workspace";
 import { t } from "./texts";
 

@@ -3,21 +3,21 @@
 import type { Customer } from "@frontdesk/client/api";
 import { DownloadIcon, MergeIcon, SquarePenIcon, Trash2Icon, UserRoundXIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { useCommands } from "../app/commands";
-import { lazyComponent } from "../app/lazy";
-import { routeHref, usePageTitle } from "../app/router";
 import { CustomerCard } from "../cards";
 import { Avatar, Button, Card, EmptyState, LoadFailure, Loading, Menu, Page } from "../kit";
+import { useCommands } from "../navigation/commands";
+import { lazyComponent } from "../navigation/lazy";
+import { routeHref, usePageTitle } from "../navigation/router";
+import { getRecordName } from "../store/customer-name";
 import { useStaffStore, useWorkspace } from "../store/use-workspace";
 import { exportCustomer } from "./customer-actions";
 import { CustomerDetails } from "./customer-details";
 import { EraseDialog, MergeDialog } from "./customer-dialogs";
 import { CustomerConversations, formatDate, RatingsCard } from "./customer-history";
-import { getRecordName } from "./customer-name";
 import { t } from "./texts";
 import { useCustomer } from "./use-customer";
 
-const NewConversationDialog = lazyComponent(() => import("../inbox/new-conversation-dialog"));
+const NewConversationDialog = lazyComponent(() => import("../composer/new-conversation-dialog"));
 const DIALOGS = { write: NewConversationDialog, merge: MergeDialog, erase: EraseDialog };
 
 export function CustomerProfile({ id }: { id: string }) {

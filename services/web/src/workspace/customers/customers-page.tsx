@@ -4,14 +4,14 @@ import "./customers.css";
 import type { Customer } from "@frontdesk/client/api";
 import { CircleHelpIcon, PlusIcon, SearchXIcon, UsersIcon } from "lucide-preact";
 import { useRef, useState } from "preact/hooks";
-import { useCommands } from "../app/commands";
-import { navigate, routeHref, usePageTitle, useRoute } from "../app/router";
 import { addressTitle, ChannelIcon } from "../channels/site-channels";
 import { Avatar, Button, EmptyState, LoadFailure, Loading, Page, SearchField, Table } from "../kit";
-import { usePagedAnswer } from "../search/paged-answer";
+import { useCommands } from "../navigation/commands";
+import { navigate, routeHref, usePageTitle, useRoute } from "../navigation/router";
+import { getRecordName } from "../store/customer-name";
+import { usePagedAnswer } from "../store/paged-answer";
 import { NewCustomerDialog } from "./customer-dialogs";
 import { formatDate } from "./customer-history";
-import { getRecordName } from "./customer-name";
 import { CustomerProfile } from "./customer-profile";
 import { t } from "./texts";
 

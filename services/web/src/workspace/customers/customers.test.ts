@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
+import { customerCache, getCustomerName } from "../store/customer-name";
 import { joinExportPages } from "./customer-actions";
 import { formatAttribute, getAttributeKind, parseAttribute } from "./customer-attributes";
-import { customerCache, getCustomerName } from "./customer-name";
 
 it("names each visitor of a record by that record, until it is erased", () => {
   const record = { customerId: "c", displayName: "ada@shop.example", visitorIds: ["v-8449", "w"] };

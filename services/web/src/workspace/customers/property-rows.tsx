@@ -1,35 +1,8 @@
 // Rows with a name and a value. A value that can be edited looks like text until it has the focus.
 
-import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { parseWebAddress } from "../../ui/links";
 import { renderOptions } from "../kit";
-
-/** Shows nothing without a value. */
-export function Property({ name, children }: { name: string; children: ComponentChildren }) {
-  if (!children) return null;
-  const href = typeof children === "string" && /^http/i.test(children) && parseWebAddress(children);
-  return (
-    <div>
-      <dt>{name}</dt>
-      <dd>
-        {href ? (
-          <a
-            class="truncated"
-            title={href}
-            href={href}
-            target="_blank"
-            rel="noopener noreferrer nofollow"
-          >
-            {href.replace(/^https?:\/\//, "")}
-          </a>
-        ) : (
-          children
-        )}
-      </dd>
-    </div>
-  );
-}
+import { Property } from "../kit/property";
 
 export interface InlineFieldProps {
   label: string;

@@ -3,9 +3,9 @@
 import { HttpError } from "@frontdesk/client/api";
 import { useEffect, useState } from "preact/hooks";
 import { useStore } from "../../ui/observable-store";
+import { customerCache } from "../store/customer-name";
 import type { StaffStore } from "../store/staff-store";
 import { useStaffStore, useWorkspace } from "../store/use-workspace";
-import { customerCache } from "./customer-name";
 
 /** The audit log records each read, so the parts of one page share a call. */
 const runningReads = new Map<string, Promise<void>>();

@@ -2,7 +2,7 @@
 
 import type { ApiRequest } from "@frontdesk/client/api";
 import type { ConversationState } from "@frontdesk/client/staff";
-import { requestErrorText } from "../store/request-error-texts";
+import { requestErrorText } from "../problems/request-error-texts";
 import type { StaffStore } from "../store/staff-store";
 import { listStaff } from "./conditions";
 import { t } from "./texts";

@@ -12,9 +12,9 @@ import {
   UserRoundIcon,
 } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { keysLabel, runCommand, useCommands } from "../app/commands";
-import { getCustomerName } from "../customers/customer-name";
 import { Avatar, Button, Keys, PickerDialog } from "../kit";
+import { keysLabel, runCommand, useCommands } from "../navigation/commands";
+import { getCustomerName } from "../store/customer-name";
 import { useStaffStore } from "../store/use-workspace";
 import { useAssigneeOptions } from "../thread/actions/assignee-options";
 import { SnoozeDialog } from "../thread/actions/snooze-dialog";

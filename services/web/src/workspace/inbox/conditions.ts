@@ -3,8 +3,8 @@
 import type { ConversationState } from "@frontdesk/client/staff";
 import { agentName } from "../agents/agent-name";
 import { channelTitle, listChannelNames } from "../channels/site-channels";
-import { customerCache } from "../customers/customer-name";
 import { PAGE_LANGUAGE } from "../page-language";
+import { customerCache } from "../store/customer-name";
 import type { StaffStore } from "../store/staff-store";
 import { titleOf } from "../tickets/ticket-texts";
 import type { Condition, ConditionName } from "./list-query";

@@ -2,14 +2,14 @@
 
 import { SearchIcon, SquarePenIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { useCommands } from "../app/commands";
-import { lazyComponent } from "../app/lazy";
-import { navigate, routeHref } from "../app/router";
+import { useCommands } from "../navigation/commands";
+import { lazyComponent } from "../navigation/lazy";
+import { navigate, routeHref } from "../navigation/router";
 import { useWorkspace } from "../store/use-workspace";
 import { t } from "./texts";
 import { listViews } from "./views";
 
-const NewConversationDialog = lazyComponent(() => import("./new-conversation-dialog"));
+const NewConversationDialog = lazyComponent(() => import("../composer/new-conversation-dialog"));
 
 export function InboxCommands() {
   const store = useWorkspace();

@@ -3,9 +3,9 @@
 import "./inbox.css";
 import { BookmarkXIcon } from "lucide-preact";
 import { useEffect, useState } from "preact/hooks";
-import { lazyComponent } from "../app/lazy";
-import { routeHref, usePageTitle, useRoute } from "../app/router";
 import { EmptyState, LoadFailure, Loading } from "../kit";
+import { lazyComponent } from "../navigation/lazy";
+import { routeHref, usePageTitle, useRoute } from "../navigation/router";
 import { useWorkspace } from "../store/use-workspace";
 import { ListHeader } from "./list-header";
 import { applyAddress } from "./list-query";

@@ -2,11 +2,11 @@
 
 import { ArrowDownWideNarrowIcon, ListFilterIcon, XIcon } from "lucide-preact";
 import { useRef, useState } from "preact/hooks";
-import { useCommands } from "../app/commands";
-import { lazyComponent } from "../app/lazy";
-import { currentRoute, navigate, routeHref } from "../app/router";
 import { Button, Menu, OptionList, Popover } from "../kit";
 import { listOptions } from "../kit/picker";
+import { useCommands } from "../navigation/commands";
+import { lazyComponent } from "../navigation/lazy";
+import { currentRoute, navigate, routeHref } from "../navigation/router";
 import { useStaffStore, useTeam } from "../store/use-workspace";
 import { describeCondition, offerConditions } from "./conditions";
 import {

@@ -3,9 +3,9 @@
 import { SearchXIcon } from "lucide-preact";
 import { useLayoutEffect } from "preact/hooks";
 import { useCurrentTime } from "../../ui/observable-store";
-import { conversationHref } from "../app/router";
-import { getCustomerName } from "../customers/customer-name";
 import { EmptyState, LoadFailure, Loading } from "../kit";
+import { conversationHref } from "../navigation/router";
+import { getCustomerName } from "../store/customer-name";
 import { ConversationRow } from "./conversation-row";
 import type { ListQuery } from "./list-query";
 import { t } from "./texts";

@@ -3,8 +3,8 @@
 
 import type { ConversationState } from "@frontdesk/client/staff";
 import { useEffect, useRef } from "preact/hooks";
-import { useCommands } from "../app/commands";
-import { navigate } from "../app/router";
+import { useCommands } from "../navigation/commands";
+import { navigate } from "../navigation/router";
 import { useStaffStore } from "../store/use-workspace";
 import { t } from "./texts";
 

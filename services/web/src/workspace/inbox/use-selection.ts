@@ -3,7 +3,7 @@
 import type { ConversationState } from "@frontdesk/client/staff";
 import { ListChecksIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { useCommands } from "../app/commands";
+import { useCommands } from "../navigation/commands";
 import { t } from "./texts";
 import type { ConversationList } from "./use-conversation-list";
 

@@ -2,9 +2,9 @@
 
 import { SearchIcon, SquarePenIcon } from "lucide-preact";
 import { useEffect, useRef } from "preact/hooks";
-import { runCommand } from "../app/commands";
-import { routeHref } from "../app/router";
 import { IconButton } from "../kit";
+import { runCommand } from "../navigation/commands";
+import { routeHref } from "../navigation/router";
 import { useWorkspace } from "../store/use-workspace";
 import { t } from "./texts";
 import { type InboxView, listViews } from "./views";

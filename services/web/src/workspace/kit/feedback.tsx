@@ -9,7 +9,7 @@ import {
 } from "lucide-preact";
 import type { ComponentChildren, ComponentType } from "preact";
 import { Button } from "../../ui/buttons";
-import { requestErrorText } from "../store/request-error-texts";
+import { requestErrorText } from "../problems/request-error-texts";
 import { t } from "./texts";
 
 const TONE_ICONS = {

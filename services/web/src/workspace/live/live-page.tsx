@@ -3,8 +3,8 @@
 import type { BoardPush, BoardQueue } from "@frontdesk/client/staff";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { useCurrentTime } from "../../ui/observable-store";
-import { routeHref, usePageTitle, useRoute } from "../app/router";
 import { Loading, Notice, Page, Segments } from "../kit";
+import { routeHref, usePageTitle, useRoute } from "../navigation/router";
 import { FigureTiles } from "../reports/figure-tiles";
 import { QuerySelect } from "../reports/query-fields";
 import { changeQuery, readChoice } from "../reports/report-address";

@@ -3,14 +3,14 @@
 import { type ConversationState, parseTimestampMs, Refused } from "@frontdesk/client/staff";
 import { UserPlusIcon } from "lucide-preact";
 import { AgentAvatar } from "../agents/agent-avatar";
-import { agentStatusName } from "../agents/agent-status-menu";
-import { conversationHref } from "../app/router";
+import { agentStatusName } from "../agents/agent-status";
 import { channelTitle } from "../channels/site-channels";
-import { getCustomerName } from "../customers/customer-name";
 import { formatWaitingTime } from "../durations";
 import { Avatar, Badge, OptionList, Popover } from "../kit";
+import { conversationHref } from "../navigation/router";
 import { languageName } from "../page-language";
-import { requestErrorText } from "../store/request-error-texts";
+import { requestErrorText } from "../problems/request-error-texts";
+import { getCustomerName } from "../store/customer-name";
 import { useStaffStore } from "../store/use-workspace";
 import { alarmName } from "../thread/staff-notices";
 import { getDueTone, priorityText, remainingTimeText, targetName } from "../tickets/ticket-texts";

@@ -1,7 +1,7 @@
 // The table of queues: waiting visitors, available agents and the day's figures.
 
 import type { BoardQueue } from "@frontdesk/client/staff";
-import { agentStatusName } from "../agents/agent-status-menu";
+import { agentStatusName } from "../agents/agent-status";
 import { Badge, Button, Card, Table } from "../kit";
 import { PAGE_LANGUAGE } from "../page-language";
 import { changeQuery } from "../reports/report-address";

@@ -3,7 +3,7 @@
 import { parseTimestampMs } from "@frontdesk/client/staff";
 import { useState } from "preact/hooks";
 import { AgentAvatar } from "../agents/agent-avatar";
-import { agentStatusName } from "../agents/agent-status-menu";
+import { agentStatusName } from "../agents/agent-status";
 import { shortWaitText } from "../durations";
 import { Badge, Button, Card } from "../kit";
 import { changeQuery } from "../reports/report-address";

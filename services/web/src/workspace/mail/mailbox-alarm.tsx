@@ -1,8 +1,8 @@
 // Tells supervisors on every page that the mailbox cannot be read.
 
 import { useRef } from "preact/hooks";
-import { routeHref } from "../app/router";
 import { Notice } from "../kit";
+import { routeHref } from "../navigation/router";
 import { useQuery, useWorkspace } from "../store/use-workspace";
 import { t } from "./texts";
 

@@ -1,8 +1,8 @@
 // The rail's list of the offers that the agent did not answer in time.
 
 import { PhoneMissedIcon } from "lucide-preact";
-import { conversationHref } from "../app/router";
 import { Menu } from "../kit";
+import { conversationHref } from "../navigation/router";
 import { PAGE_LANGUAGE } from "../page-language";
 import { useWorkspace } from "../store/use-workspace";
 import { t } from "../texts";

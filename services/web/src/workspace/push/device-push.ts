@@ -2,10 +2,10 @@
 // customers would then wait for an agent who hears nothing.
 
 import { HttpError } from "@frontdesk/client/api";
-import { requestErrorText } from "../store/request-error-texts";
+import { findServiceWorker, installServiceWorker } from "../notifications/service-worker";
+import { requestErrorText } from "../problems/request-error-texts";
 import type { StaffStore } from "../store/staff-store";
 import { t as common } from "../texts";
-import { findServiceWorker, installServiceWorker } from "./service-worker";
 import { t } from "./texts";
 import { type PushChoice, readPushChoice, savePushChoice } from "./use-push";
 
@@ -90,7 +90,7 @@ async function subscribeDevice(store: StaffStore): Promise<void> {
     deadline.onabort = () => reject(deadline.reason);
     subscribeBrowser(publicKey).then(resolve, reject);
   });
-  await storeWorkerTexts();
+  await storeWorkerTexts(store);
   const { endpoint, keys } = subscription.toJSON();
   await store.call("SetOwnPushSubscription", {
     endpoint,
@@ -111,17 +111,16 @@ async function subscribeBrowser(applicationServerKey: string): Promise<PushSubsc
 }
 
 /** The worker fills in the placeholders, while no page is open. */
-async function storeWorkerTexts(): Promise<void> {
+async function storeWorkerTexts({ features }: StaffStore): Promise<void> {
   const texts = {
     offer: common("isWaiting"),
     waiting: common("isWaiting"),
     message: "{name}",
     mention: common("mentionsYou"),
-    roomMention: common("roomMention"),
-    directMessage: common("directMessage"),
     nobodyOnline: t("nobodyOnline"),
     sentFile: common("sentFile"),
     visitor: common("numberedVisitor"),
   };
+  for (const { pushTexts } of features) Object.assign(texts, pushTexts);
   await (await caches.open("frontdesk")).put("push-texts", new Response(JSON.stringify(texts)));
 }

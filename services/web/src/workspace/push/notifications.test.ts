@@ -2,7 +2,7 @@
 // for a tag that it does not show yet.
 
 import { beforeEach, expect, test, vi } from "vitest";
-import { showDesktopNotification } from "../offers/desktop-notification";
+import { showDesktopNotification } from "../notifications/desktop-notification";
 import workerSource from "../public/service-worker.js?raw";
 
 const shown = new Map<string, FakeNotification>();

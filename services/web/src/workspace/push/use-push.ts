@@ -2,9 +2,9 @@
 
 import { useEffect } from "preact/hooks";
 import { readStoredText, writeStoredText } from "../../ui/browser-storage";
-import { navigate, notificationHref } from "../app/router";
+import { navigate, notificationHref } from "../navigation/router";
+import { closeWorkerNotifications } from "../notifications/service-worker";
 import type { StaffStore } from "../store/staff-store";
-import { closeWorkerNotifications } from "./service-worker";
 
 /** A person's wish for this device. It outlasts the sign-in, which the subscription does not. */
 export type PushChoice = "" | "push" | "onCall";

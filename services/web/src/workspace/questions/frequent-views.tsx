@@ -1,7 +1,7 @@
 // The frequent questions, and what the team should write next.
 
-import { routeHref } from "../app/router";
 import { Badge, Card, LoadFailure, Loading } from "../kit";
+import { routeHref } from "../navigation/router";
 import { useReport } from "../reports/use-report";
 import { useQuery, useStaffStore } from "../store/use-workspace";
 import { groupQuestions } from "./question-groups";

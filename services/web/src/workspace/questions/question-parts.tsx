@@ -2,8 +2,8 @@
 
 import type { CustomerQuestion, ListQuestionsResponse } from "@frontdesk/client/api";
 import { MessagesSquareIcon } from "lucide-preact";
-import { conversationHref, routeHref } from "../app/router";
 import { EmptyState, LoadFailure, Loading } from "../kit";
+import { conversationHref, routeHref } from "../navigation/router";
 import { formatFigure } from "../reports/report-figures";
 import type { QueryState } from "../store/use-workspace";
 import { t } from "./texts";

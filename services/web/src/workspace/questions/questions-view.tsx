@@ -1,8 +1,8 @@
 // The sections of Articles that show the customers' questions.
 
 import { useEffect, useState } from "preact/hooks";
-import { useRoute } from "../app/router";
 import { Loading } from "../kit";
+import { useRoute } from "../navigation/router";
 import { PAGE_LANGUAGE } from "../page-language";
 import { useStaffStore } from "../store/use-workspace";
 import { FrequentView, WriteNextView } from "./frequent-views";

@@ -3,8 +3,6 @@
 import type { CustomerQuestion } from "@frontdesk/client/api";
 import { CheckCheckIcon } from "lucide-preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { useCommands } from "../app/commands";
-import { navigate, routeHref, useRoute } from "../app/router";
 import {
   Button,
   Card,
@@ -17,6 +15,8 @@ import {
   OptionList,
   Segments,
 } from "../kit";
+import { useCommands } from "../navigation/commands";
+import { navigate, routeHref, useRoute } from "../navigation/router";
 import { FigureTiles } from "../reports/figure-tiles";
 import { formatFigure } from "../reports/report-figures";
 import { useReport } from "../reports/use-report";

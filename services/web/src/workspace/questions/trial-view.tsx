@@ -3,8 +3,8 @@
 import type { CustomerQuestion } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
 import { MessageText } from "../../ui/markdown-text";
-import { routeHref, useRoute } from "../app/router";
 import { Badge, bindText, Card, Form, LoadFailure, Loading } from "../kit";
+import { routeHref, useRoute } from "../navigation/router";
 import { PAGE_LANGUAGE } from "../page-language";
 import { FigureTiles } from "../reports/figure-tiles";
 import { useReport } from "../reports/use-report";

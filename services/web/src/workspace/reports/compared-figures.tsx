@@ -1,8 +1,8 @@
 // The totals and the plots of a period, against the period before.
 
 import type { ComponentChildren } from "preact";
-import { lazyComponent } from "../app/lazy";
 import { Card } from "../kit";
+import { lazyComponent } from "../navigation/lazy";
 import { useStaffStore } from "../store/use-workspace";
 import { FigureTiles } from "./figure-tiles";
 import { conversationsHref } from "./report-address";

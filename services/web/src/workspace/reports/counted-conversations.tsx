@@ -3,8 +3,6 @@
 import type { ApiRequest, CountedConversation, StatisticsRow } from "@frontdesk/client/api";
 import { MessagesSquareIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { conversationHref, currentRoute, routeHref } from "../app/router";
-import { getCustomerName } from "../customers/customer-name";
 import {
   Avatar,
   Badge,
@@ -17,7 +15,9 @@ import {
   RatingBadge,
   Segments,
 } from "../kit";
+import { conversationHref, currentRoute, routeHref } from "../navigation/router";
 import { PAGE_LANGUAGE } from "../page-language";
+import { getCustomerName } from "../store/customer-name";
 import { useStaffStore } from "../store/use-workspace";
 import { changeQuery, type ReportScope, readChoice, reportHref } from "./report-address";
 import {

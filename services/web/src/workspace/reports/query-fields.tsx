@@ -1,7 +1,7 @@
 // Fields whose value is a parameter of the page's address.
 
-import { currentRoute } from "../app/router";
 import { Labeled, renderOptions } from "../kit";
+import { currentRoute } from "../navigation/router";
 import { changeQuery } from "./report-address";
 
 interface QuerySelectProps {

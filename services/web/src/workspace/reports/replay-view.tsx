@@ -4,7 +4,6 @@ import type { ApiRequest, ReplayChatsResponse } from "@frontdesk/client/api";
 import { HttpError } from "@frontdesk/client/staff";
 import { FlaskConicalIcon, UserMinusIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { currentRoute } from "../app/router";
 import {
   Button,
   bindText,
@@ -18,7 +17,8 @@ import {
   Picker,
   Table,
 } from "../kit";
-import { describeProblem } from "../settings/document/problem-texts";
+import { currentRoute } from "../navigation/router";
+import { describeProblem } from "../problems/problem-texts";
 import { useStaffStore } from "../store/use-workspace";
 import { FigureTiles } from "./figure-tiles";
 import { QueryNumber, readNumber } from "./query-fields";

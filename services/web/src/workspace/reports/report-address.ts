@@ -1,6 +1,6 @@
 // Keeps the choices of a report in the page's address. A value that makes no sense is ignored.
 
-import { currentRoute, navigate, routeHref } from "../app/router";
+import { currentRoute, navigate, routeHref } from "../navigation/router";
 import { listDays, PERIOD_PRESETS, periodOfPreset, rangeOfPeriod } from "./report-period";
 
 export const BROWSER_TIME_ZONE = new Intl.DateTimeFormat().resolvedOptions().timeZone || "UTC";

@@ -13,7 +13,7 @@ import {
   Tooltip,
 } from "chart.js";
 import { useEffect, useRef } from "preact/hooks";
-import { navigate } from "../app/router";
+import { navigate } from "../navigation/router";
 import { type FigureUnit, formatFigure } from "./report-figures";
 import { t } from "./texts";
 

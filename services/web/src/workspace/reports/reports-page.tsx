@@ -2,12 +2,12 @@
 
 import { ChartColumnIcon } from "lucide-preact";
 import { useMemo } from "preact/hooks";
-import { usePageTitle, useRoute } from "../app/router";
-import { GoalsView } from "../goals/goals-view";
 import { Card, EmptyState, LoadFailure, Loading, Page, Tabs } from "../kit";
+import { usePageTitle, useRoute } from "../navigation/router";
 import { useStaffStore, useTeam } from "../store/use-workspace";
 import { ComparedTotals, PlotCard } from "./compared-figures";
 import { CountedConversationsPage, CountedList, SURVEY_LISTS } from "./counted-conversations";
+import { GoalsView } from "./goals/goals-view";
 import { QuerySelect } from "./query-fields";
 import { ReplayView } from "./replay-view";
 import {

@@ -2,8 +2,8 @@
 
 import type { StaffingRow } from "@frontdesk/client/api";
 import { UsersIcon } from "lucide-preact";
-import { currentRoute } from "../app/router";
 import { Card, EmptyState, FieldRow, LoadFailure, Loading } from "../kit";
+import { currentRoute } from "../navigation/router";
 import { useStaffStore } from "../store/use-workspace";
 import { FigureTiles } from "./figure-tiles";
 import { QueryNumber, QuerySelect, readNumber } from "./query-fields";

@@ -1,8 +1,8 @@
 // The form of a review. Its draft stays in the tab while the reviewer answers a chat.
 
 import type { ListReviewsResponse } from "@frontdesk/client/api";
-import { navigate, routeHref, useRoute } from "../app/router";
 import { Button, Card, Labeled, Segments } from "../kit";
+import { navigate, routeHref, useRoute } from "../navigation/router";
 import { QuerySelect } from "../reports/query-fields";
 import type { StaffChat } from "../store/staff-chat";
 import { useStaffStore } from "../store/use-workspace";

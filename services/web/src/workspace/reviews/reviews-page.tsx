@@ -1,11 +1,11 @@
 // The page Reviews: the weekly sample for supervisors, and the reviews that the reader may see.
 
 import type { Review, SampledConversation } from "@frontdesk/client/api";
-import { routeHref, usePageTitle, useRoute } from "../app/router";
 import { Badge, Button, Card, EmptyState, LoadFailure, Loading, Page, Segments } from "../kit";
+import { routeHref, usePageTitle, useRoute } from "../navigation/router";
 import { changeQuery, readChoice } from "../reports/report-address";
 import { useReport } from "../reports/use-report";
-import { usePagedAnswer } from "../search/paged-answer";
+import { usePagedAnswer } from "../store/paged-answer";
 import { useStaffStore } from "../store/use-workspace";
 import { describeReview, ReviewedConversation } from "./reviewed-conversation";
 import { t } from "./texts";

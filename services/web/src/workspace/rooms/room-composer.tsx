@@ -4,26 +4,30 @@ import type { Room } from "@frontdesk/client/api";
 import { createRandomId } from "@frontdesk/client/staff";
 import { SendHorizontalIcon } from "lucide-preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { countExcessCharacters, MAX_TEXT_BYTES } from "../../ui/text-limit";
-import { currentRoute, navigate } from "../app/router";
+import { countExcessCharacters } from "../../ui/text-limit";
 import { ComposerField, type FieldControls } from "../composer/composer-field";
 import { ExcessNotice } from "../composer/excess-notice";
 import { listColleagues, useColleagueSuggestions } from "../composer/mention-picker";
-import { findMentionedColleagueIds } from "../composer/mentions";
 import { SuggestionList } from "../composer/suggestion-list";
 import { IconButton } from "../kit";
+import { currentRoute, navigate } from "../navigation/router";
+import { findMentionedColleagueIds } from "../store/mentions";
 import { useStaffStore, useWorkspace } from "../store/use-workspace";
+import { getRoomList } from "./room-list";
 import { t } from "./texts";
+
+/** As in the schema. */
+const MAX_MESSAGE_BYTES = 4 * 1024;
 
 /** A message waits for the one before it, so that they keep their order. */
 let lastPost: Promise<unknown> = Promise.resolve();
 
 function useRoomDraft(roomId: string) {
   const store = useWorkspace();
-  const draft = store.rooms.drafts.get(roomId) ?? { text: "", mentionedColleagues: [] };
-  const excess = countExcessCharacters(draft.text, MAX_TEXT_BYTES.roomMessage);
+  const draft = getRoomList(store).drafts.get(roomId) ?? { text: "", mentionedColleagues: [] };
+  const excess = countExcessCharacters(draft.text, MAX_MESSAGE_BYTES);
   const write = (text: string, requestId = createRandomId()) => {
-    store.rooms.drafts.set(roomId, Object.assign(draft, { text, requestId }));
+    getRoomList(store).drafts.set(roomId, Object.assign(draft, { text, requestId }));
     store.notifyChange();
   };
   const send = async () => {
@@ -34,7 +38,7 @@ function useRoomDraft(roomId: string) {
     write("");
     navigate(`#/rooms/${roomId}`);
     lastPost = lastPost.then(() => store.attempt(post));
-    if (await lastPost) await store.rooms.reload();
+    if (await lastPost) await getRoomList(store).reload();
     else if (draft.text) write(`${text}\n\n${draft.text}`);
     else write(text, requestId);
   };

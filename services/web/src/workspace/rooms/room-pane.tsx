@@ -7,12 +7,13 @@ import { formatDay, formatTimeOfDay } from "../../ui/format";
 import { MessageText } from "../../ui/markdown-text";
 import { useScrollToEnd } from "../../ui/scroll-to-end";
 import { AgentAvatar } from "../agents/agent-avatar";
-import { navigate, usePageTitle, useRoute } from "../app/router";
 import { ConfirmButton, EmptyState, IconButton, LoadFailure, Loading } from "../kit";
+import { navigate, usePageTitle, useRoute } from "../navigation/router";
+import { closeWorkerNotifications } from "../notifications/service-worker";
 import { PAGE_LANGUAGE } from "../page-language";
-import { closeWorkerNotifications } from "../push/service-worker";
 import { useQuery, useStaffStore, useWorkspace } from "../store/use-workspace";
 import { RoomComposer } from "./room-composer";
+import { getRoomList } from "./room-list";
 import { t } from "./texts";
 
 const PAGE_SIZE = 100;
@@ -37,7 +38,7 @@ export function RoomPane(room: Room) {
 }
 
 function RoomLog({ room, beforeSeq }: { room: Room; beforeSeq: number }) {
-  const { rooms } = useWorkspace();
+  const rooms = getRoomList(useWorkspace());
   const request = { roomId: room.roomId, beforeSeq, markRead: !document.hidden };
   const page = useQuery("ReadRoom", request, { deps: [rooms.revision, room.lastSeq] });
   const messages = page.data?.messages?.toReversed() ?? [];

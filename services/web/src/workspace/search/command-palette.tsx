@@ -3,15 +3,15 @@
 import "./search.css";
 import { ArrowRightIcon, SearchIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { type Command, keysLabel, listCommands } from "../app/commands";
-import { conversationHref, navigate, routeHref } from "../app/router";
 import { addressTitle } from "../channels/site-channels";
-import { getCustomerName, getRecordName } from "../customers/customer-name";
 import { Avatar, PickerDialog, type PickerOption } from "../kit";
+import { type Command, keysLabel, listCommands } from "../navigation/commands";
+import { conversationHref, navigate, routeHref } from "../navigation/router";
 import { useSettingsCommands } from "../settings/settings-commands";
+import { getCustomerName, getRecordName } from "../store/customer-name";
+import { usePagedAnswer } from "../store/paged-answer";
 import { findCommands, groupCommands } from "./find-commands";
 import { HitExcerpt } from "./hit-excerpt";
-import { usePagedAnswer } from "./paged-answer";
 import { MAX_FILTER_LENGTH } from "./search-filter";
 import { t } from "./texts";
 

@@ -1,7 +1,7 @@
 // Finds commands by the words that somebody has typed.
 
 import { foldText } from "../../ui/fold-text";
-import type { Command } from "../app/commands";
+import type { Command } from "../navigation/commands";
 
 /** A title that begins with the text comes first, and a match in the keywords last. */
 export function findCommands(commands: readonly Command[], text: string): Command[] {

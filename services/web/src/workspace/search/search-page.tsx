@@ -6,17 +6,17 @@ import "./search.css";
 import type { ApiResponse } from "@frontdesk/client/api";
 import { ListFilterIcon, SearchXIcon } from "lucide-preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { useCommands } from "../app/commands";
-import { navigate, routeHref, usePageTitle, useRoute } from "../app/router";
 import { ConversationRow } from "../inbox/conversation-row";
 import { applyFollowedChat } from "../inbox/current-rows";
 import { OpenConversation } from "../inbox/open-conversation";
 import { useRowSteps } from "../inbox/use-row-steps";
 import { Button, EmptyState, Form, LoadFailure, Loading, Notice, SearchField } from "../kit";
+import { useCommands } from "../navigation/commands";
+import { navigate, routeHref, usePageTitle, useRoute } from "../navigation/router";
+import { type PagedAnswer, usePagedAnswer } from "../store/paged-answer";
 import { useWorkspace } from "../store/use-workspace";
 import { FilterFields } from "./filter-fields";
 import { HitExcerpt } from "./hit-excerpt";
-import { type PagedAnswer, usePagedAnswer } from "./paged-answer";
 import { SavedSearches } from "./saved-searches";
 import {
   FILTER_KEYS,

@@ -1,8 +1,8 @@
 // Lists the keys that work on the present page.
 
 import "./search.css";
-import { type Command, keysLabel, listCommands } from "../app/commands";
 import { Dialog, Keys } from "../kit";
+import { type Command, keysLabel, listCommands } from "../navigation/commands";
 import { groupCommands } from "./find-commands";
 import { t } from "./texts";
 

@@ -29,7 +29,7 @@ import {
   WebhookIcon,
   ZapIcon,
 } from "lucide-preact";
-import { type LoadComponent, lazyComponent } from "../app/lazy";
+import { type LoadComponent, lazyComponent } from "../navigation/lazy";
 import { t } from "./texts";
 
 /** `rest` is the part of the address after the page's path. */
@@ -51,7 +51,7 @@ const GROUPS = {
     page("mail", MailIcon, () => import("./mail/mail-page")),
     page("kept-out", MailXIcon, () => import("./mail/kept-out-page")),
     page("channels", MessagesSquareIcon, () => import("./channels/channels-page")),
-    page("calls", PhoneIcon, () => import("../calls/relay-page")),
+    page("calls", PhoneIcon, () => import("./calls/relay-page")),
     page("cards", ShoppingBagIcon, async () => ({
       default: (await import("./webhooks/webhooks-page")).CardsPage,
     })),
@@ -65,7 +65,7 @@ const GROUPS = {
     page("queues", LayersIcon, () => import("./queues/queues-page")),
     page("hours", ClockIcon, () => import("./queues/hours-page")),
     page("fields", TextCursorInputIcon, () => import("./fields/fields-page")),
-    page("scorecards", ClipboardCheckIcon, () => import("../reviews/scorecards-page")),
+    page("scorecards", ClipboardCheckIcon, () => import("./reviews/scorecards-page")),
   ],
   automation: [
     page("routes", SplitIcon, () => import("./rules/routes-page")),

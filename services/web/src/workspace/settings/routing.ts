@@ -1,6 +1,6 @@
 // Addresses within the settings. A path such as `queues/sales` follows `#/settings/`.
 
-import { currentRoute, navigate, type Route, routeHref, useRoute } from "../app/router";
+import { currentRoute, navigate, type Route, routeHref, useRoute } from "../navigation/router";
 
 /** The field of `setting`, such as `retention.resolved`, gets the focus. */
 export function settingsHref(path: string, setting?: string): string {

@@ -5,11 +5,11 @@ import type { ApiRequest, MethodName } from "@frontdesk/client/api";
 import { decodeDouble, decodeObject, messageDecoder } from "@frontdesk/client/decode";
 import { readStoredJson, removeStoredKey, writeStoredJson } from "../../ui/browser-storage";
 import { ObservableStore, useStore } from "../../ui/observable-store";
+import { describeFailure } from "../problems/problem-texts";
 import type { StaffStore } from "../store/staff-store";
 import { useStaffStore } from "../store/use-workspace";
 import { summarizeChanges } from "./document/change-summary";
 import { DocumentStore } from "./document/document-store";
-import { describeFailure } from "./document/problem-texts";
 import { loadSiteSchema } from "./document/site-schema";
 import { t } from "./texts";
 

@@ -10,7 +10,7 @@ import {
 } from "@frontdesk/client/decode";
 import { createRandomId, type OutboxRequest } from "@frontdesk/client/staff";
 import { readStoredJson, removeStoredKey, writeStoredJson } from "../../ui/browser-storage";
-import { findMentionedColleagueIds } from "../composer/mentions";
+import { findMentionedColleagueIds } from "./mentions";
 import type { ComposerMode, StaffChat } from "./staff-chat";
 
 const MAX_DRAFT_AGE_MS = 24 * 3_600_000;

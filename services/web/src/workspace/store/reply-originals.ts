@@ -4,7 +4,9 @@
 import { decodeId, decodeString, listDecoder, messageDecoder } from "@frontdesk/client/decode";
 import type { ChatClient, OutboxRequest } from "@frontdesk/client/staff";
 import { readStoredJson, writeStoredJson } from "../../ui/browser-storage";
-import { originalNoteId } from "../copilot/chat-facts";
+
+/** The note with this id keeps what an agent wrote before it was translated. */
+export const originalNoteId = (seq: number, language: string) => `original:${seq}:${language}`;
 
 type Original = Record<"id" | "conversationId" | "text" | "language", string>;
 

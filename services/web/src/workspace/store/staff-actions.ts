@@ -8,7 +8,7 @@ import {
   retryDelayMs,
   type ServerFrame,
 } from "@frontdesk/client/staff";
-import { requestErrorText } from "./request-error-texts";
+import { requestErrorText } from "../problems/request-error-texts";
 import type { StaffChat } from "./staff-chat";
 import type { StaffStore } from "./staff-store";
 

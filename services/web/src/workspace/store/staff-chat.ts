@@ -20,9 +20,9 @@ import { dropRemovedContent, parseTimestampMs } from "@frontdesk/client/staff";
 import { countExcessCharacters, MAX_TEXT_BYTES } from "../../ui/text-limit";
 import { TypingIndicator, TypingSender } from "../../ui/typing";
 import { type FileRules, UploadList } from "../../ui/uploads";
-import type { Colleague } from "../composer/mentions";
-import { getCustomerName } from "../customers/customer-name";
-import { TicketState } from "../tickets/ticket-state";
+import { getCustomerName } from "./customer-name";
+import type { Colleague } from "./mentions";
+import { TicketState } from "./ticket-state";
 
 /** The parts of the store that a chat uses. */
 export interface StaffChatCallbacks {

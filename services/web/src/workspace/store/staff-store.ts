@@ -28,17 +28,17 @@ import {
 } from "@frontdesk/client/staff";
 import { ConnectionWarning } from "../../ui/connection-warning";
 import { ObservableStore } from "../../ui/observable-store";
-import { OwnAgentStatus, type StatusChoice } from "../agents/own-agent-status";
-import { conversationHref, navigate, routeHref } from "../app/router";
-import { Notifier } from "../offers/notifier";
-import { OfferList } from "../offers/offer-list";
+import { conversationHref, navigate, routeHref } from "../navigation/router";
+import { Notifier } from "../notifications/notifier";
+import { requestErrorText } from "../problems/request-error-texts";
 import { t } from "../texts";
 import { StoredDrafts } from "./chat-drafts";
+import type { Feature } from "./feature";
 import { FollowedChats } from "./followed-chats";
+import { OfferList } from "./offer-list";
 import { applyChangeOfOtherTab } from "./other-tabs";
+import { OwnAgentStatus, type StatusChoice } from "./own-agent-status";
 import { ReplyOriginals } from "./reply-originals";
-import { requestErrorText } from "./request-error-texts";
-import { createRoomList } from "./room-list";
 import { serialTask } from "./serial-task";
 import { getRequestKind, StaffActions } from "./staff-actions";
 import { StaffRequestList, staffRequestTitle } from "./staff-requests";
@@ -65,7 +65,7 @@ export class StaffStore extends ObservableStore {
   });
   readonly actions = new StaffActions(this);
   readonly chats = new FollowedChats(this);
-  readonly rooms = createRoomList(this);
+  readonly features: readonly Feature[];
   readonly ownStatus = new OwnAgentStatus();
   readonly staffRequestList: StaffRequestList;
   readonly connectionWarning = new ConnectionWarning(CONNECTION_WARNING_DELAY_MS, () =>
@@ -103,10 +103,11 @@ export class StaffStore extends ObservableStore {
   /** Part of the own picture's address after a change, so that the page loads it again. */
   ownPictureChangedAt = 0;
 
-  constructor(session: StaffSession) {
+  constructor(session: StaffSession, features: readonly Feature[] = []) {
     super();
     const { sub: id = "", name, site = "", role = "agent" } = session.claims;
     this.session = session;
+    this.features = features;
     this.site = site;
     this.me = { id, name, kind: `PARTICIPANT_KIND_${role === "agent" ? "AGENT" : "SUPERVISOR"}` };
     this.isAdministrator = role === "administrator";
@@ -134,11 +135,10 @@ export class StaffStore extends ObservableStore {
     });
     const signal = this.ended;
     document.addEventListener("visibilitychange", () => this.#refreshIfVisible(), { signal });
-    const reloadRooms = () => this.rooms.revision && this.rooms.reload();
-    document.addEventListener("visibilitychange", reloadRooms, { signal });
     window.addEventListener("storage", (event) => applyChangeOfOtherTab(this, event), { signal });
     this.client.outbox.restoreEntries();
     this.originals = new ReplyOriginals(this.client, site, id);
+    for (const feature of features) feature.start?.(this);
     this.client.connect();
     void this.reloadViews();
   }
@@ -359,7 +359,6 @@ export class StaffStore extends ObservableStore {
       if (inbox.definitionsTag !== this.#definitionsTag) void this.reloadTeam();
       this.#definitionsTag = inbox.definitionsTag;
       this.inboxChangedAt = inbox.changedAt;
-      this.rooms.followRevision(inbox.featureRevisions?.rooms);
       this.#refreshIfVisible();
     }
     this.#receiveStaffRequest(frame);

@@ -3,8 +3,8 @@
 import { AlarmClockIcon, ArrowLeftIcon, UserRoundIcon } from "lucide-preact";
 import { AgentAvatar } from "../agents/agent-avatar";
 import { agentName } from "../agents/agent-name";
-import { keysLabel, type UngroupedCommand } from "../app/commands";
 import { Badge, Button, IconButton, Menu, type MenuEntry } from "../kit";
+import { keysLabel, type UngroupedCommand } from "../navigation/commands";
 import type { ChatProps } from "../store/chat-props";
 import type { ActionName } from "./actions/conversation-actions";
 import type { ConversationPaneProps } from "./conversation-pane";

@@ -1,7 +1,8 @@
 import type { ConversationEvent } from "@frontdesk/client/staff";
 import { expect, it } from "vitest";
 import { alex, sam } from "../store/fake-browser";
-import { signedMinutesText, staffNoticeText } from "./staff-notices";
+import { signedMinutesText } from "../tickets/ticket-texts";
+import { staffNoticeText } from "./staff-notices";
 
 const noticeTextOf = (body: Partial<ConversationEvent>) =>
   staffNoticeText({ conversationId: "c", seq: 1, at: "2026-01-01T00:00:00Z", by: sam, ...body });

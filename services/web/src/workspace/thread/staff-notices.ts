@@ -9,6 +9,7 @@ import type {
 import { emptyStars, filledStars } from "../../ui/format";
 import { isAssistantStep } from "../../ui/thread-lines";
 import { readDelivery } from "../channels/deliveries";
+import { alarmText, ruleActionsText } from "../tickets/ticket-texts";
 import { t } from "./texts";
 
 /** Returns the name under which people know a queue. */
@@ -17,21 +18,6 @@ type QueueTitles = (queue: string) => string;
 /** A short name for badges. Also handles alarms of newer servers. */
 export function alarmName(kind: AlarmKind): string {
   return t.optional(`alarmName.${kind}`) ?? t("alarm");
-}
-
-/** One sentence. Also handles alarms of newer servers. */
-export function alarmText(kind: AlarmKind): string {
-  return t.optional(`alarmText.${kind}`) ?? t("alarm");
-}
-
-/** "+10 min" or "−5 min". */
-export function signedMinutesText(minutes: number): string {
-  return `${minutes < 0 ? "−" : "+"}${t("signedMinutes", { minutes: Math.abs(minutes) })}`;
-}
-
-/** "sends a message, adds a tag". */
-export function ruleActionsText(actions: readonly string[] = []): string {
-  return [...new Set(actions)].map((action) => t.optional(`action.${action}`) ?? action).join(", ");
 }
 
 /** False for events that only repeat another one. A transfer, for example, consists of three. */
@@ -173,9 +159,9 @@ function ruleEventText({ ruleFired, by }: ConversationEvent): string | undefined
 function outsideActionsText(ruleFired: NonNullable<ConversationEvent["ruleFired"]>): string {
   const { mailTemplate, webhook, actions = [] } = ruleFired;
   return [
-    mailTemplate && t("namedAction", { action: t("action.mail"), name: mailTemplate }),
-    actions.includes("transcript") && t("action.transcript"),
-    webhook && t("namedAction", { action: t("action.webhook"), name: webhook }),
+    mailTemplate && t("namedAction", { action: ruleActionsText(["mail"]), name: mailTemplate }),
+    actions.includes("transcript") && ruleActionsText(["transcript"]),
+    webhook && t("namedAction", { action: ruleActionsText(["webhook"]), name: webhook }),
   ]
     .filter(Boolean)
     .join(", ");

@@ -1,5 +1,6 @@
-// Describes snoozing, priorities, due times and fields, and their events. Pure.
+// Describes snoozing, priorities, due times, fields and alarms, and their events. Pure.
 
+import type { AlarmKind } from "@frontdesk/client/staff";
 import {
   type ConversationEvent,
   type DueTime,
@@ -12,7 +13,6 @@ import {
 } from "@frontdesk/client/staff";
 import { shortWaitText } from "../durations";
 import { PAGE_LANGUAGE } from "../page-language";
-import { signedMinutesText } from "../thread/staff-notices";
 import { t } from "./texts";
 
 /** The site's priorities and fields. */
@@ -113,4 +113,19 @@ function fieldChangeText(name: string, value: string, settings: TicketSettings |
   const dateMs = field.kind === "FIELD_KIND_DATE" ? Date.parse(value) : Number.NaN;
   const shownValue = Number.isNaN(dateMs) ? value : formatDate(dateMs);
   return t("namedValue", { name: titleOf(field), value: shownValue });
+}
+
+/** One sentence. Also handles alarms of newer servers. */
+export function alarmText(kind: AlarmKind): string {
+  return t.optional(`alarmText.${kind}`) ?? t("alarm");
+}
+
+/** "+10 min" or "−5 min". */
+export function signedMinutesText(minutes: number): string {
+  return `${minutes < 0 ? "−" : "+"}${t("signedMinutes", { minutes: Math.abs(minutes) })}`;
+}
+
+/** "sends a message, adds a tag". */
+export function ruleActionsText(actions: readonly string[] = []): string {
+  return [...new Set(actions)].map((action) => t.optional(`action.${action}`) ?? action).join(", ");
 }

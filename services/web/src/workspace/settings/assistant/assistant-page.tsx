@@ -1,6 +1,6 @@
 // The conversations that the assistant takes, and how freely it answers.
 
-import { routeHref } from "../../app/router";
+import { routeHref } from "../../navigation/router";
 import { Card, CheckboxGroup, Notice, Page, Setting, useQueueOptions, useSetting } from "../kit";
 import { useDocument } from "../settings-store";
 import { t } from "../texts";

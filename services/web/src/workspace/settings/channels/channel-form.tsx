@@ -6,6 +6,7 @@ import { useState } from "preact/hooks";
 import { kindTitle } from "../../channels/site-channels";
 import { languageName } from "../../page-language";
 import { useStaffStore } from "../../store/use-workspace";
+import { VISITOR_LANGUAGES } from "../../visitor-languages";
 import {
   Card,
   FieldRow,
@@ -16,7 +17,6 @@ import {
   TextField,
   useQueueOptions,
 } from "../kit";
-import { VISITOR_LANGUAGES } from "../kit/languages";
 import { openSettings } from "../routing";
 import { t } from "./texts";
 

@@ -1,7 +1,7 @@
 // Names places and values of the document in plain words.
 
+import { describeDuration, parseDuration } from "../../document-durations";
 import { languageName, PAGE_LANGUAGE } from "../../page-language";
-import { describeDuration, parseDuration } from "../kit/durations";
 import { calendarTitle } from "../queues/calendar-title";
 import { describeDate, isDate, isWeekday, weekdayName } from "../queues/opening-hours";
 import { pageOfRule, type Rule } from "../rules/rule-document";

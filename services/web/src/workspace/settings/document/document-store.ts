@@ -2,6 +2,7 @@
 // It never replaces another person's change, or a change of the draft, without asking.
 
 import { type ApiRequest, type ApiResponse, HttpError } from "@frontdesk/client/api";
+import { describeProblem } from "../../problems/problem-texts";
 import { listChanges } from "./document-changes";
 import { type MergeConflict, type MergeSide, mergeDocuments } from "./document-merge";
 import {
@@ -12,7 +13,6 @@ import {
   parsePath,
   setAtPath,
 } from "./document-path";
-import { describeProblem } from "./problem-texts";
 import type { SiteDocument } from "./site-document";
 import { withoutUnusedMarks } from "./translations";
 

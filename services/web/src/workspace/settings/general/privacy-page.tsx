@@ -1,7 +1,7 @@
 // The text to which visitors agree, the data that the site accepts, and how long it keeps them.
 
+import { parseDuration } from "../../document-durations";
 import { Card, FieldRow, Notice, Page, Setting, SettingRow, SwitchField } from "../kit";
-import { parseDuration } from "../kit/durations";
 import { inSiteLanguages } from "../rules/rule-templates";
 import SAMPLES from "../rules/sample-texts.json";
 import { useDocument } from "../settings-store";

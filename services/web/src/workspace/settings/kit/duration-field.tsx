@@ -1,15 +1,15 @@
 // A duration as a number and a unit.
 
 import { useState } from "preact/hooks";
-import { renderOptions } from "../../kit";
-import { t } from "../texts";
 import {
   type DurationUnit,
   formatDuration,
   largestWholeUnit,
   parseDuration,
   UNIT_SECONDS,
-} from "./durations";
+} from "../../document-durations";
+import { renderOptions } from "../../kit";
+import { t } from "../texts";
 import { Field, type FieldProps } from "./field";
 
 interface DurationFieldProps extends FieldProps<string> {

@@ -4,10 +4,10 @@ import { PlusIcon } from "lucide-preact";
 import { useMemo, useState } from "preact/hooks";
 import { Picker } from "../../kit";
 import { languageName } from "../../page-language";
+import { listOtherLanguages, VISITOR_LANGUAGES } from "../../visitor-languages";
 import { t } from "../texts";
 import { CheckboxGroup } from "./choice-fields";
 import type { FieldProps } from "./field";
-import { listOtherLanguages, VISITOR_LANGUAGES } from "./languages";
 
 const toOption = (value: string) => ({ value, label: languageName(value) });
 

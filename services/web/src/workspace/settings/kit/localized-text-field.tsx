@@ -3,6 +3,7 @@
 import { useRef, useState } from "preact/hooks";
 import { Button, Notice, renderOptions } from "../../kit";
 import { languageName, TEXTS_LANGUAGE } from "../../page-language";
+import { VISITOR_LANGUAGES } from "../../visitor-languages";
 import { isSameJson } from "../document/document-path";
 import type { DocumentLocalizedText as Texts } from "../document/site-document";
 import {
@@ -13,7 +14,7 @@ import {
 import { useDocument } from "../settings-store";
 import { t } from "../texts";
 import { Field, type FieldProps } from "./field";
-import { siteLanguages, VISITOR_LANGUAGES } from "./languages";
+import { siteLanguages } from "./languages";
 
 interface LocalizedTextFieldProps extends FieldProps<Texts> {
   multiline?: boolean;

@@ -2,8 +2,8 @@
 
 import type { ComponentProps } from "preact";
 import { useEffect } from "preact/hooks";
-import { usePageTitle, useRoute } from "../../app/router";
 import { Page as PlainPage } from "../../kit";
+import { usePageTitle, useRoute } from "../../navigation/router";
 
 /** Moves to the field of the setting, or to the first one with a problem. */
 export function focusField(setting?: string | null): void {

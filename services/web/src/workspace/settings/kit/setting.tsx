@@ -1,5 +1,6 @@
 // The field of a plain setting. The schema decides its control, its default and its bounds.
 
+import { type DurationUnit, parseDuration, UNIT_SECONDS } from "../../document-durations";
 import type { DocumentPath } from "../document/document-path";
 import { queueTitle } from "../document/site-document";
 import { type SettingSchema, schemaAt, settingTexts } from "../document/site-schema";
@@ -7,7 +8,6 @@ import { useDocument } from "../settings-store";
 import { t } from "../texts";
 import { SelectField, SwitchField } from "./choice-fields";
 import { DurationField } from "./duration-field";
-import { type DurationUnit, parseDuration, UNIT_SECONDS } from "./durations";
 import { LanguagesField } from "./languages-field";
 import { StringListField } from "./list-fields";
 import { LocalizedTextField } from "./localized-text-field";

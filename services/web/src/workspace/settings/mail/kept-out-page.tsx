@@ -2,8 +2,8 @@
 
 import type { ApiResponse } from "@frontdesk/client/api";
 import { ChevronDownIcon, MailXIcon } from "lucide-preact";
-import { conversationHref, routeHref, useRoute } from "../../app/router";
 import { describeTime } from "../../dates";
+import { conversationHref, routeHref, useRoute } from "../../navigation/router";
 import { useQuery } from "../../store/use-workspace";
 import { Badge, Card, EmptyState, LoadFailure, Loading, Page } from "../kit";
 import { t as common } from "../texts";

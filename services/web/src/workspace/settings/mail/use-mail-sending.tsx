@@ -3,7 +3,7 @@
 import "./mail.css";
 import { HttpError } from "@frontdesk/client/staff";
 import { useState } from "preact/hooks";
-import { describeFailure, translateReason } from "../document/problem-texts";
+import { describeFailure, translateReason } from "../../problems/problem-texts";
 import { ProblemText } from "../kit";
 import { t } from "./texts";
 

@@ -2,8 +2,8 @@
 
 import type { VisitorBlock } from "@frontdesk/client/api";
 import { BanIcon } from "lucide-preact";
-import { useCustomerName } from "../../customers/customer-name";
 import { describeTime } from "../../dates";
+import { useCustomerName } from "../../store/customer-name";
 import { useQuery } from "../../store/use-workspace";
 import { Button, Card, EmptyState, LoadFailure, Loading, Page } from "../kit";
 import { useSettings } from "../settings-store";

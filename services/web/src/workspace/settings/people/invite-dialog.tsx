@@ -1,7 +1,7 @@
 // Adds a person to the team at once, and shows the link of the invitation.
 
 import { useState } from "preact/hooks";
-import { describeFailure } from "../document/problem-texts";
+import { describeFailure } from "../../problems/problem-texts";
 import type { DocumentAgent } from "../document/site-document";
 import { FormDialog, ProblemText, TextField } from "../kit";
 import { type SettingsStore, useSettings } from "../settings-store";

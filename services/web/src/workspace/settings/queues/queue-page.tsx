@@ -1,6 +1,7 @@
 // All settings of one queue.
 
 import { Trash2Icon } from "lucide-preact";
+import { formatDuration, parseDuration, UNIT_SECONDS } from "../../document-durations";
 import type { DocumentPath } from "../document/document-path";
 import {
   type DocumentQueue,
@@ -22,7 +23,6 @@ import {
   useQueueOptions,
   useSetting,
 } from "../kit";
-import { formatDuration, parseDuration, UNIT_SECONDS } from "../kit/durations";
 import { FieldGroup } from "../kit/field";
 import { SkillsField } from "../people/skills-field";
 import { openSettings, settingsHref } from "../routing";

@@ -1,6 +1,6 @@
 // The list of the queues.
 
-import { useRoute } from "../../app/router";
+import { useRoute } from "../../navigation/router";
 import { describeValue } from "../document/change-texts";
 import { type DocumentQueue, queueTitle } from "../document/site-document";
 import { AddNamedButton, Card, Page, SelectField, useQueueOptions, useSetting } from "../kit";

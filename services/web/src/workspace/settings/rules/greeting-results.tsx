@@ -1,7 +1,7 @@
 // The counts of a greeting, and what they say about its variants.
 
 import type { InvitationResult } from "@frontdesk/client/api";
-import { GroupResults, variantName } from "../../goals/group-results";
+import { GroupResults, variantName } from "../../reports/goals/group-results";
 import { Card } from "../kit";
 import { t } from "./texts";
 

@@ -1,8 +1,8 @@
 // Describes a rule in one sentence, for people who have never seen the document. Pure.
 
+import { describeDuration, parseDuration } from "../../document-durations";
 import { languageName, PAGE_LANGUAGE, TEXTS_LANGUAGE } from "../../page-language";
 import type { DocumentRoute } from "../document/site-document";
-import { describeDuration, parseDuration } from "../kit/durations";
 import { calendarTitle } from "../queues/calendar-title";
 import {
   type ConditionName,

@@ -1,6 +1,6 @@
 // Connects the pages of rules and questions with the draft of the site's document.
 
-import { useRoute } from "../../app/router";
+import { useRoute } from "../../navigation/router";
 import { isCard } from "../document/site-document";
 import { openSettings, renameInAddress } from "../routing";
 import { useDocument } from "../settings-store";

@@ -4,7 +4,7 @@ import "./start.css";
 import type { SetupStatus } from "@frontdesk/client/api";
 import { CheckIcon, ChevronDownIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
-import { routeHref } from "../../app/router";
+import { routeHref } from "../../navigation/router";
 import { useStaffStore } from "../../store/use-workspace";
 import { Badge, Card, LoadFailure, Loading, Page } from "../kit";
 import { settingsHref } from "../routing";

@@ -2,7 +2,7 @@
 
 import { useRef, useState } from "preact/hooks";
 import { shrinkPicture } from "../../../ui/shrink-picture";
-import { describeFailure } from "../document/problem-texts";
+import { describeFailure } from "../../problems/problem-texts";
 import type { FieldProps } from "../kit";
 import { Button, FieldGroup, RemoveItemButton } from "../kit";
 import { useSettings } from "../settings-store";

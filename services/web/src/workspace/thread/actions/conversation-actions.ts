@@ -15,7 +15,6 @@ import {
   LogInIcon,
   LogOutIcon,
   MailIcon,
-  MessagesSquareIcon,
   PhoneIcon,
   RotateCcwIcon,
   Trash2Icon,
@@ -25,16 +24,13 @@ import {
   UserPlusIcon,
   UsersIcon,
 } from "lucide-preact";
-import type { UngroupedCommand } from "../../app/commands";
-import { navigate, routeHref } from "../../app/router";
 import { findOpenCall } from "../../calls/open-call";
+import type { UngroupedCommand } from "../../navigation/commands";
+import { navigate, routeHref } from "../../navigation/router";
 import type { ChatProps } from "../../store/chat-props";
+import { assignConversation, reopenConversation } from "../../store/conversation-updates";
 import { t } from "../texts";
-import {
-  assignConversation,
-  reopenConversation,
-  resolveConversation,
-} from "./conversation-changes";
+import { resolveConversation } from "./conversation-changes";
 import type { DialogName } from "./conversation-dialog";
 
 const LOOKS = {
@@ -53,7 +49,6 @@ const LOOKS = {
   priority: { Icon: ChevronsUpIcon },
   review: { Icon: ClipboardCheckIcon },
   copyLink: { Icon: LinkIcon },
-  share: { Icon: MessagesSquareIcon },
   download: { Icon: DownloadIcon },
   mail: { Icon: MailIcon },
   block: { Icon: BanIcon },
@@ -89,7 +84,6 @@ function findAllowedActions({ store, chat }: ChatProps): Partial<Record<ActionNa
     priority: store.isSupervisor && !isResolved,
     review: store.isSupervisor && store.unreadReviews !== undefined,
     copyLink: navigator.clipboard !== undefined,
-    share: true,
     download: true,
     mail: store.welcome?.sendsMail,
     block: isAssignee || store.isSupervisor,
@@ -97,9 +91,11 @@ function findAllowedActions({ store, chat }: ChatProps): Partial<Record<ActionNa
   };
 }
 
+const conversationLink = (id: string) =>
+  new URL(routeHref(["inbox", "all", id]), location.href).href;
+
 async function runAction(context: ActionContext, name: ActionName): Promise<unknown> {
   const { store, chat, openDialog, onDone } = context;
-  const link = new URL(routeHref(["inbox", "all", chat.id]), location.href).href;
   switch (name) {
     case "resolve":
       if (findMissingFields(store.welcome?.fields, chat.ticket.fields).length > 0)
@@ -115,11 +111,9 @@ async function runAction(context: ActionContext, name: ActionName): Promise<unkn
       return store.actions.trySend({ leave: { conversationId: chat.id } });
     case "review":
       return navigate(routeHref(["reviews", chat.id]));
-    case "share":
-      return navigate(routeHref(["rooms"], { share: `[${chat.ticket.reference}](${link})` }));
     case "copyLink":
       return store.attempt(async () => {
-        await navigator.clipboard.writeText(link);
+        await navigator.clipboard.writeText(conversationLink(chat.id));
         store.showToast(t("linkCopied"));
       });
     default:
@@ -146,5 +140,12 @@ export function listConversationActions(context: ActionContext): UngroupedComman
       Icon: UserMinusIcon,
       run: () => store.actions.trySend({ leave: { conversationId: chat.id, agentId: id } }),
     }));
-  return [...dismissals, ...actions];
+  const listShares = () =>
+    store.features.flatMap(
+      (feature) => feature.shareCommand?.(chat, conversationLink(chat.id)) ?? [],
+    );
+  return [
+    ...dismissals,
+    ...actions.flatMap((one) => (one.id === "download" ? [...listShares(), one] : [one])),
+  ];
 }

@@ -1,57 +1,11 @@
-// Resolves, snoozes, reopens and assigns a conversation. Each returns false after it has said why
-// it could not.
+// Resolves and snoozes a conversation. Each returns false after it has said why it could not.
 
-import { ConnectionLostError, isMessageRequest, Refused } from "@frontdesk/client/staff";
+import { ConnectionLostError, isMessageRequest } from "@frontdesk/client/staff";
+import { requestErrorText } from "../../problems/request-error-texts";
 import type { ChatProps } from "../../store/chat-props";
-import { requestErrorText } from "../../store/request-error-texts";
+import { reopenConversation } from "../../store/conversation-updates";
 import { snoozedText } from "../../tickets/ticket-texts";
 import { t } from "../texts";
-
-type ChangeMethod = `${"Reopen" | "Update" | "Unassign" | "Pick" | "Assign"}Conversation`;
-
-const CONFLICT_TEXTS: Partial<Record<ChangeMethod, string>> = {
-  PickConversation: t("pickFailed"),
-  AssignConversation: t("assignFailed"),
-};
-
-async function change(
-  { store, chat }: ChatProps,
-  method: ChangeMethod,
-  fields?: { queue?: string; agentId?: string },
-) {
-  try {
-    const state = await store.call(method, { conversationId: chat.id, ...fields });
-    // The answer has only the id if the agent may no longer read the conversation.
-    if (state.phase) store.chats.follow(state);
-    else store.chats.handleAccessLost(chat.id);
-    return true;
-  } catch (error) {
-    const isConflict = error instanceof Refused && error.code === "ERROR_CODE_FAILED_PRECONDITION";
-    store.showToast((isConflict && CONFLICT_TEXTS[method]) || requestErrorText(error));
-    return false;
-  }
-}
-
-export function reopenConversation(props: ChatProps): Promise<boolean> {
-  return change(props, "ReopenConversation");
-}
-
-export function moveToQueue(props: ChatProps, queue: string): Promise<boolean> {
-  return change(props, "UpdateConversation", { queue });
-}
-
-/** Without an agent it removes the assignee. */
-export function assignConversation(
-  props: ChatProps,
-  agentId: string | undefined,
-): Promise<boolean> {
-  const { store, chat } = props;
-  if (!agentId) return change(props, "UnassignConversation");
-  if (agentId === store.me.id && !chat.draft) chat.chosenMode = "reply";
-  // Unlike an assignment, a pick fails if a colleague was first.
-  if (agentId === store.me.id && !chat.ticket.assignee) return change(props, "PickConversation");
-  return change(props, "AssignConversation", { agentId });
-}
 
 /**
  * A conversation must not leave the screen with a reply that the customer will never get, nor after

@@ -2,13 +2,14 @@
 
 import { useState } from "preact/hooks";
 import { BlockDialog } from "../../account/block-visitor";
-import { lazyComponent } from "../../app/lazy";
 import { FormDialog, PickerDialog } from "../../kit";
+import { lazyComponent } from "../../navigation/lazy";
 import type { ChatDialogProps } from "../../store/chat-props";
+import { assignConversation, moveToQueue } from "../../store/conversation-updates";
 import { useTeam } from "../../store/use-workspace";
 import { t } from "../texts";
 import { useAssigneeOptions } from "./assignee-options";
-import { assignConversation, moveToQueue, snoozeConversation } from "./conversation-changes";
+import { snoozeConversation } from "./conversation-changes";
 import { InviteDialog } from "./invite-dialog";
 import { ResolveDialog } from "./resolve-dialog";
 import { SnoozeDialog } from "./snooze-dialog";

@@ -1,6 +1,6 @@
 // Writes to a customer first: by mail, or into the widget of a customer who signs in.
 
-import "../composer/composer.css";
+import "./composer.css";
 import "./new-conversation.css";
 import { type Customer, HttpError } from "@frontdesk/client/api";
 import { decodeString, listDecoder, messageDecoder } from "@frontdesk/client/decode";
@@ -8,12 +8,12 @@ import { createRandomId } from "@frontdesk/client/staff";
 import { MailIcon, MessageCircleIcon } from "lucide-preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { readStoredJson, writeStoredJson } from "../../ui/browser-storage";
-import { ComposerField, type FieldControls } from "../composer/composer-field";
-import { getRecordName } from "../customers/customer-name";
 import { Button, Dialog, FormDialog, Labeled, LoadFailure, Notice, OptionList } from "../kit";
-import { usePagedAnswer } from "../search/paged-answer";
-import { requestErrorText } from "../store/request-error-texts";
+import { requestErrorText } from "../problems/request-error-texts";
+import { getRecordName } from "../store/customer-name";
+import { usePagedAnswer } from "../store/paged-answer";
 import { useStaffStore } from "../store/use-workspace";
+import { ComposerField, type FieldControls } from "./composer-field";
 import { t } from "./texts";
 
 /** `openedFor` is the customer on whose page the draft began. Without `email` it goes to the widget. */

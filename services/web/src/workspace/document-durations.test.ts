@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { formatDuration, parseDuration } from "./durations";
+import { formatDuration, parseDuration } from "./document-durations";
 
 it.each([
   ["2m 30s", 150],

@@ -2,10 +2,10 @@
 // can come back from there.
 
 import { createRandomId, type OutboxEntry } from "@frontdesk/client/staff";
-import { takeDraft } from "../store/chat-drafts";
-import type { ChatProps } from "../store/chat-props";
-import type { ComposerMode } from "../store/staff-chat";
-import { assignConversation, reopenConversation } from "../thread/actions/conversation-changes";
+import { takeDraft } from "./chat-drafts";
+import type { ChatProps } from "./chat-props";
+import { assignConversation, reopenConversation } from "./conversation-updates";
+import type { ComposerMode } from "./staff-chat";
 
 function saveDraft({ store, chat }: ChatProps): void {
   store.drafts.saveDraft(chat);

@@ -2,9 +2,9 @@
 // A test compares these phrases with the server's code.
 
 import { HttpError } from "@frontdesk/client/api";
-import { PAGE_LANGUAGE, TEXTS_LANGUAGE } from "../../page-language";
-import { requestErrorText } from "../../store/request-error-texts";
-import { describeDuration, parseDuration } from "../kit/durations";
+import { describeDuration, parseDuration } from "../document-durations";
+import { PAGE_LANGUAGE, TEXTS_LANGUAGE } from "../page-language";
+import { requestErrorText } from "./request-error-texts";
 import { t } from "./texts";
 import english from "./texts/en.json";
 

@@ -11,9 +11,9 @@ import {
 } from "@frontdesk/client/decode";
 import type { OfferPush } from "@frontdesk/client/staff";
 import { readStoredJson, removeStoredKey, writeStoredJson } from "../../ui/browser-storage";
-import { getCustomerName } from "../customers/customer-name";
+import type { Notifier } from "../notifications/notifier";
 import { t } from "../texts";
-import type { Notifier } from "./notifier";
+import { getCustomerName } from "./customer-name";
 
 const RING_INTERVAL_MS = 3_000;
 const MAX_MISSED_CHATS = 20;

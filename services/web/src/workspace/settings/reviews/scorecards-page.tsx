@@ -1,7 +1,7 @@
 // The settings of quality reviews. A new scorecard has three usual categories.
 
-import type { DocumentCategory, DocumentScorecard } from "../settings/document/site-document";
-import { Card, ListEditor, Page, Setting, SettingRow, useSetting } from "../settings/kit";
+import type { DocumentCategory, DocumentScorecard } from "../document/site-document";
+import { Card, ListEditor, Page, Setting, SettingRow, useSetting } from "../kit";
 import { t } from "./texts";
 
 export default function ScorecardsPage() {

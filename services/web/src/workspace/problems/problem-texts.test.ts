@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { describeProblem, REASON_PHRASES, translateReason } from "./problem-texts";
 
-const sources = import.meta.glob<string>("../../../../../{core,desk,courier}/src/**/*.rs", {
+const sources = import.meta.glob<string>("../../../../{lib/core,desk,courier}/src/**/*.rs", {
   eager: true,
   query: "?raw",
   import: "default",

@@ -3,12 +3,12 @@
 import type { GroupComparison } from "@frontdesk/client/api";
 import { TargetIcon } from "lucide-preact";
 import { useEffect } from "preact/hooks";
-import { Card, EmptyState, LoadFailure, Loading } from "../kit";
-import { FigureTiles } from "../reports/figure-tiles";
-import { QuerySelect } from "../reports/query-fields";
-import { parseScope, readChoice } from "../reports/report-address";
-import { PeriodFields } from "../reports/report-toolbar";
-import { useReport } from "../reports/use-report";
+import { Card, EmptyState, LoadFailure, Loading } from "../../kit";
+import { FigureTiles } from "../figure-tiles";
+import { QuerySelect } from "../query-fields";
+import { parseScope, readChoice } from "../report-address";
+import { PeriodFields } from "../report-toolbar";
+import { useReport } from "../use-report";
 import { GroupResults, numbers, variantName } from "./group-results";
 import { t } from "./texts";
 

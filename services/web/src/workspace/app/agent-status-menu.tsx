@@ -4,30 +4,18 @@ import "./agent-status-menu.css";
 import type { AgentStatus } from "@frontdesk/client/staff";
 import { CheckIcon, CircleDotIcon, LogOutIcon, UserRoundIcon } from "lucide-preact";
 import { useEffect, useState } from "preact/hooks";
-import { useCommands } from "../app/commands";
-import { lazyComponent } from "../app/lazy";
+import { getPictureUrl } from "../agents/agent-avatar";
+import { AGENT_STATUSES, agentStatusName } from "../agents/agent-status";
 import { Avatar, Button, bindText, Form, FormDialog, Labeled, Popover, Switch } from "../kit";
 import { LanguageChooser } from "../language-chooser";
+import { useCommands } from "../navigation/commands";
+import { lazyComponent } from "../navigation/lazy";
 import { usePush } from "../push/use-push";
 import { useWorkspace } from "../store/use-workspace";
 import { t } from "../texts";
-import { getPictureUrl } from "./agent-avatar";
 
 const ProfileDialog = lazyComponent(() => import("../account/profile-dialog"));
 const PushSwitches = lazyComponent(() => import("../push/push-switches"));
-
-/** The most available comes first. */
-export const AGENT_STATUSES: readonly AgentStatus[] = [
-  "AGENT_STATUS_ONLINE",
-  "AGENT_STATUS_BUSY",
-  "AGENT_STATUS_AWAY",
-  "AGENT_STATUS_OFFLINE",
-];
-
-/** Also handles statuses of newer servers. */
-export function agentStatusName(status: AgentStatus): string {
-  return t.optional(`status.${status}`) ?? t("unknownStatus");
-}
 
 export function AgentStatusMenu() {
   const store = useWorkspace();

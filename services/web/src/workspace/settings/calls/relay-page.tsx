@@ -2,9 +2,9 @@
 
 import type { CallRelay } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
-import { CONNECT_TIMEOUT_MS, createConnection } from "../../call/peer-connection";
-import { Button, Card, LoadFailure, Loading, Notice, Page } from "../settings/kit";
-import { useQuery, useStaffStore } from "../store/use-workspace";
+import { CONNECT_TIMEOUT_MS, createConnection } from "../../../call/peer-connection";
+import { useQuery, useStaffStore } from "../../store/use-workspace";
+import { Button, Card, LoadFailure, Loading, Notice, Page } from "../kit";
 import { t } from "./texts";
 
 type Outcome = "passed" | "refused" | "unreachable" | "blocked";

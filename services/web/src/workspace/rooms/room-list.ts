@@ -1,13 +1,30 @@
 // The rooms with their unread counts, which every page needs. A site without rooms makes no call.
 
 import type { Room } from "@frontdesk/client/api";
-import { currentRoute } from "../app/router";
-import type { Colleague } from "../composer/mentions";
+import { currentRoute } from "../navigation/router";
+import type { Colleague } from "../store/mentions";
+import { serialTask } from "../store/serial-task";
+import type { StaffStore } from "../store/staff-store";
 import { t } from "../texts";
-import { serialTask } from "./serial-task";
-import type { StaffStore } from "./staff-store";
 
-export function createRoomList(store: StaffStore) {
+const roomLists = new WeakMap<StaffStore, ReturnType<typeof createRoomList>>();
+
+/** Each sign-in has its own list. */
+export function getRoomList(store: StaffStore) {
+  const list = roomLists.get(store) ?? createRoomList(store);
+  roomLists.set(store, list);
+  return list;
+}
+
+export function followRooms(store: StaffStore): void {
+  const list = getRoomList(store);
+  store.onFrame(({ inbox }) => inbox && list.followRevision(inbox.featureRevisions?.rooms));
+
+  const reload = () => list.revision && list.reload();
+  document.addEventListener("visibilitychange", reload, { signal: store.ended });
+}
+
+function createRoomList(store: StaffStore) {
   const list = {
     all: undefined as Room[] | undefined,
     error: undefined as unknown,

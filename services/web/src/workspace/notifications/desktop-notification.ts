@@ -1,12 +1,12 @@
 // Shows a notification of the operating system. Each one alerts, although it replaces the earlier
 // one of its conversation. A click opens that conversation.
 
-import { navigate, notificationHref } from "../app/router";
+import { navigate, notificationHref } from "../navigation/router";
 import {
   closeWorkerNotifications,
   findServiceWorker,
   installServiceWorker,
-} from "../push/service-worker";
+} from "./service-worker";
 
 export interface DesktopNotification {
   title: string;

@@ -2,7 +2,7 @@
 
 import type { ApiRequest, ApiResponse } from "@frontdesk/client/api";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { useStaffStore } from "../store/use-workspace";
+import { useStaffStore } from "./use-workspace";
 
 type SearchMethod = "SearchConversations" | "ListCustomers" | "ListArticles" | "ListReviews";
 
