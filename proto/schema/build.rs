@@ -47,6 +47,9 @@ fn main() -> Result<(), Box<dyn Error>> {
         .boxed(".frontdesk.v1.Message.delivery")
         .boxed(".frontdesk.v1.SendMessage.answer")
         .boxed(".frontdesk.v1.StartConversation.invitation")
+        // Errors contain these, and prost derives no `Eq` for a message with a map.
+        .type_attribute(".frontdesk.v1.FieldProblem", "#[derive(Eq)]")
+        .type_attribute(".frontdesk.v1.ProblemCause", "#[derive(Eq)]")
         .compile_fds(descriptors)?;
     Ok(())
 }

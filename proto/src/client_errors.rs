@@ -17,7 +17,7 @@ const MAX_ERROR_MESSAGE_BYTES: usize = 500;
 /// The error frame's code, the gRPC code and the HTTP status of a failure.
 pub fn client_status_codes(error: &ApiError) -> (ErrorCode, Code, u16) {
     match error {
-        ApiError::InvalidArgument(_) | ApiError::InvalidFields(_) => {
+        ApiError::InvalidArgument(_) | ApiError::InvalidValue(_) | ApiError::InvalidFields(_) => {
             (ErrorCode::InvalidArgument, Code::InvalidArgument, 400)
         }
         ApiError::Unauthenticated(_) => (ErrorCode::Unauthenticated, Code::Unauthenticated, 401),
@@ -25,7 +25,9 @@ pub fn client_status_codes(error: &ApiError) -> (ErrorCode, Code, u16) {
             (ErrorCode::PermissionDenied, Code::PermissionDenied, 403)
         }
         ApiError::NotFound(_) => (ErrorCode::NotFound, Code::NotFound, 404),
-        ApiError::InvalidState(_) => (ErrorCode::FailedPrecondition, Code::FailedPrecondition, 409),
+        ApiError::InvalidState(_) | ApiError::Conflict(_) => {
+            (ErrorCode::FailedPrecondition, Code::FailedPrecondition, 409)
+        }
         ApiError::RateLimited { .. } => (ErrorCode::RateLimited, Code::ResourceExhausted, 429),
         ApiError::Unavailable { .. } | ApiError::OwnedByOtherNode => {
             (ErrorCode::Unavailable, Code::Unavailable, 503)
@@ -47,9 +49,15 @@ pub fn error_to_client_error(error: &ApiError) -> v1::Error {
             ApiError::VisitorBlocked => "visitor_blocked".into(),
             ApiError::Unavailable { reason, .. } if reason == OVERLOADED_REASON => reason.clone(),
             ApiError::InvalidState(cause) if cause == UNSEEN_MESSAGE => "unseen_messages".into(),
+            ApiError::InvalidValue(problem) | ApiError::Conflict(problem) => problem.code.clone(),
             _ => String::new(),
         },
-        details: Default::default(),
+        details: match error {
+            ApiError::InvalidValue(problem) | ApiError::Conflict(problem) => {
+                problem.arguments.clone().into_iter().collect()
+            }
+            _ => Default::default(),
+        },
         problems: match error {
             ApiError::InvalidFields(problems) => problems.clone(),
             _ => Vec::new(),

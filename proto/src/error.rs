@@ -1,9 +1,11 @@
 //! The closed vocabulary of failures between roles; mapped to clients in `client_errors`.
 
+use crate::convert::problem_to_cause;
 use crate::v1::FieldProblem;
 use frontdesk_core::conversation::CommandError;
 use frontdesk_core::ids::InvalidId;
 use frontdesk_core::limits::{LimitExceeded, LimitScope};
+use frontdesk_core::problem::Problem;
 use std::time::Duration;
 
 const MAX_PROBLEM_TEXT_BYTES: usize = 200;
@@ -14,6 +16,9 @@ pub enum ApiError {
     /// Malformed, or breaks a documented limit. Final.
     #[error("invalid argument: {0}")]
     InvalidArgument(String),
+    /// Like `InvalidArgument`, for a person to read. Final.
+    #[error("invalid argument: {0}")]
+    InvalidValue(Box<Problem>),
     /// Like `InvalidArgument`, with the fields at fault. Final.
     #[error("invalid argument: {}", summarize_problems(.0))]
     InvalidFields(Vec<FieldProblem>),
@@ -32,6 +37,9 @@ pub enum ApiError {
     /// Not in this state. Final.
     #[error("not now: {0}")]
     InvalidState(String),
+    /// Like `InvalidState`, for a person to read. Final.
+    #[error("not now: {0}")]
+    Conflict(Box<Problem>),
     /// Too many requests; nothing was done.
     #[error("too many requests")]
     RateLimited {
@@ -62,11 +70,11 @@ impl ApiError {
     /// Its kind in one word, for labels and traces.
     pub const fn metric_label(&self) -> &'static str {
         match self {
-            Self::InvalidArgument(_) | Self::InvalidFields(_) => "invalid",
+            Self::InvalidArgument(_) | Self::InvalidValue(_) | Self::InvalidFields(_) => "invalid",
             Self::Unauthenticated(_) => "unauthenticated",
             Self::Forbidden(_) | Self::VisitorBlocked => "forbidden",
             Self::NotFound(_) => "not_found",
-            Self::InvalidState(_) => "state",
+            Self::InvalidState(_) | Self::Conflict(_) => "state",
             Self::RateLimited { .. } => "rate_limited",
             Self::Unavailable { .. } => "unavailable",
             Self::OwnedByOtherNode => "moved",
@@ -77,10 +85,20 @@ impl ApiError {
 
     /// One field of a request is at fault.
     pub fn invalid_field(field: &str, reason: impl ToString) -> Self {
+        Self::field_problem(field, &Problem::without_code(reason))
+    }
+
+    /// Like `invalid_field`, for a person to read.
+    pub fn field_problem(field: &str, problem: &Problem) -> Self {
         // Both may quote a client's input.
         let cut = |text: &str| text[..text.floor_char_boundary(MAX_PROBLEM_TEXT_BYTES)].to_owned();
-        let (field, reason) = (cut(field), cut(&reason.to_string()));
-        Self::InvalidFields(vec![FieldProblem { field, reason, line: 0, column: 0 }])
+        Self::InvalidFields(vec![FieldProblem {
+            field: cut(field),
+            reason: cut(&problem.text),
+            cause: problem_to_cause(problem),
+            line: 0,
+            column: 0,
+        }])
     }
 
     /// A part is away or full: try again in about 200 ms.

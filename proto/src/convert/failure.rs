@@ -3,7 +3,9 @@
 use crate::ApiError;
 use crate::internal::Failure;
 use crate::internal::failure::Kind;
+use crate::v1::ProblemCause;
 use bytes::Bytes;
+use frontdesk_core::problem::Problem;
 use prost::Message as _;
 use std::error::Error as _;
 use std::time::Duration;
@@ -13,16 +15,26 @@ use tonic::{Code, Status};
 /// share. An error may quote a client's input, so its text is cut.
 const MAX_STATUS_TEXT_BYTES: usize = 1_000;
 
+/// `None` for a problem without a code.
+pub fn problem_to_cause(problem: &Problem) -> Option<ProblemCause> {
+    (!problem.code.is_empty()).then(|| ProblemCause {
+        code: problem.code.clone(),
+        arguments: problem.arguments.clone().into_iter().collect(),
+    })
+}
+
 /// To the wire.
 pub fn error_to_failure(error: &ApiError) -> Failure {
     let (kind, message) = match error {
         ApiError::InvalidArgument(m) => (Kind::InvalidArgument, m.as_str()),
+        ApiError::InvalidValue(problem) => (Kind::InvalidArgument, problem.text.as_str()),
         ApiError::InvalidFields(_) => (Kind::InvalidArgument, "a field is not valid"),
         ApiError::Unauthenticated(m) => (Kind::Unauthenticated, m.as_str()),
         ApiError::Forbidden(m) => (Kind::Forbidden, m.as_str()),
         ApiError::VisitorBlocked => (Kind::Forbidden, "the visitor is blocked"),
         ApiError::NotFound(m) => (Kind::NotFound, m.as_str()),
         ApiError::InvalidState(m) => (Kind::InvalidState, m.as_str()),
+        ApiError::Conflict(problem) => (Kind::InvalidState, problem.text.as_str()),
         ApiError::RateLimited { .. } => (Kind::RateLimited, ""),
         ApiError::Unavailable { reason, .. } => (Kind::Unavailable, reason.as_str()),
         ApiError::OwnedByOtherNode => (Kind::OwnedByOtherNode, ""),
@@ -30,10 +42,19 @@ pub fn error_to_failure(error: &ApiError) -> Failure {
         ApiError::Internal(m) => (Kind::Internal, m.as_str()),
     };
     let retry_after = error.retry_after().unwrap_or_default().as_millis();
+    let cause = match error {
+        ApiError::InvalidValue(problem) | ApiError::Conflict(problem) => {
+            problem_to_cause(problem).unwrap_or_default()
+        }
+        _ => ProblemCause::default(),
+    };
+
     Failure {
         kind: kind.into(),
         message: message.to_owned(),
         retry_after_ms: u32::try_from(retry_after).unwrap_or(u32::MAX),
+        problem_code: cause.code,
+        problem_arguments: cause.arguments,
     }
 }
 
@@ -41,7 +62,13 @@ pub fn error_to_failure(error: &ApiError) -> Failure {
 pub fn error_from_failure(failure: Failure) -> ApiError {
     let retry_after = Duration::from_millis(failure.retry_after_ms.into());
     let (kind, message) = (failure.kind(), failure.message);
+    let has_code = !failure.problem_code.is_empty();
+    let arguments = failure.problem_arguments.into_iter().collect();
+    let problem = |text| Box::new(Problem { code: failure.problem_code, arguments, text });
+
     match kind {
+        Kind::InvalidArgument if has_code => ApiError::InvalidValue(problem(message)),
+        Kind::InvalidState if has_code => ApiError::Conflict(problem(message)),
         Kind::InvalidArgument => ApiError::InvalidArgument(message),
         Kind::Unauthenticated => ApiError::Unauthenticated(message),
         Kind::Forbidden => ApiError::Forbidden(message),
@@ -99,6 +126,8 @@ mod tests {
             ApiError::Forbidden("c".into()),
             ApiError::NotFound("d".into()),
             ApiError::InvalidState("e".into()),
+            ApiError::InvalidValue(frontdesk_core::problem::empty_name().into()),
+            ApiError::Conflict(frontdesk_core::problem::receiver_status(500).into()),
             ApiError::RateLimited { retry_after: Duration::from_millis(70) },
             ApiError::Unavailable { reason: "f".into(), retry_after: Duration::from_secs(2) },
             ApiError::OwnedByOtherNode,

@@ -41,6 +41,7 @@ pub use envelope::{
 pub use event::{decode_event, encode_event, event_from_proto, event_to_proto};
 pub use failure::{
     error_from_failure, error_from_rpc_status, error_to_failure, error_to_rpc_status,
+    problem_to_cause,
 };
 pub use fast_encoding::{
     MessageAcknowledgement, OutgoingEventDelivery, ReadAccessChange, encode_acknowledgement_into,

@@ -20,7 +20,7 @@ const MAX_CHAT_BYTES: usize = 256 << 10;
 const WAV_HEADER: &[u8] = b"RIFF\x24\xfa\0\0WAVEfmt \x10\0\0\0\x01\0\x01\0\x80\x3e\0\0\0\x7d\0\0\
     \x02\0\x10\0data\0\xfa\0\0";
 
-/// A model's failure is `InvalidState`, so that no caller spends the budget on repetitions.
+/// A model's failure is a `Conflict`, so that no caller spends the budget on repetitions.
 #[derive(Clone)]
 pub struct Models {
     desk: Arc<dyn Desk>,
@@ -80,7 +80,7 @@ impl Models {
 
 fn log_failure(site: &SiteId, error: &OutboundError) -> ApiError {
     tracing::warn!(event = "assistant.model_failed", %site, %error, "failed to call a model");
-    ApiError::InvalidState(error.to_string())
+    ApiError::Conflict(error.to_problem().into())
 }
 
 fn build_request(

@@ -1,6 +1,7 @@
 //! Errors of the role `desk`.
 
 use frontdesk_core::ids::InvalidId;
+use frontdesk_core::problem::{self, Problem};
 use frontdesk_rpc::ApiError;
 use frontdesk_store::desk::DeskStoreError;
 
@@ -9,15 +10,18 @@ pub enum DeskError {
     /// A value is invalid, for the given reason.
     #[error("{0}")]
     Invalid(String),
+    /// Like `Invalid`, for a person to read.
+    #[error("{0}")]
+    InvalidValue(Problem),
     /// The name is already in use.
-    #[error("{0} is already in use")]
+    #[error("{}", problem::in_use(.0))]
     Taken(&'static str),
     #[error("no such {0}")]
     NotFound(&'static str),
     /// The caller may not do this, for the given reason.
     #[error("{0}")]
     Forbidden(String),
-    #[error("the configuration has version {current}, not {expected}; read it again")]
+    #[error("{}", problem::stale_configuration(.current, .expected))]
     StaleVersion { expected: u32, current: u32 },
     /// Another call changed the data at the same time, or the store is unavailable. Try again.
     #[error("unavailable: {0}")]
@@ -53,8 +57,10 @@ impl From<DeskError> for ApiError {
     fn from(error: DeskError) -> Self {
         match error {
             DeskError::Invalid(reason) => Self::InvalidArgument(reason),
-            DeskError::Taken(_) | DeskError::StaleVersion { .. } => {
-                Self::InvalidState(error.to_string())
+            DeskError::InvalidValue(problem) => Self::InvalidValue(problem.into()),
+            DeskError::Taken(object) => Self::Conflict(problem::in_use(object).into()),
+            DeskError::StaleVersion { expected, current } => {
+                Self::Conflict(problem::stale_configuration(current, expected).into())
             }
             DeskError::Forbidden(reason) => Self::Forbidden(reason),
             DeskError::NotFound(object) => Self::NotFound(object.into()),

@@ -231,7 +231,10 @@ async fn invalid_new_accounts_are_refused() {
     ];
     for new in bad {
         let refused = desk.accounts.create_agent(new.clone()).await;
-        assert!(matches!(refused, Err(DeskError::Invalid(_))), "{new:?}: {refused:?}");
+        assert!(
+            matches!(refused, Err(DeskError::Invalid(_) | DeskError::InvalidValue(_))),
+            "{new:?}: {refused:?}"
+        );
     }
     let unknown_site = NewAgent { site: "other".parse().unwrap(), ..valid_agent() };
     assert_eq!(
@@ -257,7 +260,7 @@ async fn attachment_needs_a_plain_name_and_a_new_id() {
     };
     assert!(matches!(add("../up").await, Err(ApiError::InvalidArgument(_))));
     add("Rechnung März.pdf").await.unwrap();
-    assert!(matches!(add("Rechnung März.pdf").await, Err(ApiError::InvalidState(_))));
+    assert!(matches!(add("Rechnung März.pdf").await, Err(ApiError::Conflict(_))));
 }
 
 #[tokio::test(start_paused = true)]

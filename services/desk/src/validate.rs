@@ -5,6 +5,7 @@ use crate::passwords::Password;
 use frontdesk_core::ids::QueueId;
 use frontdesk_core::presence::limits::MAX_CAPACITY;
 use frontdesk_core::principal::UserRole;
+use frontdesk_core::problem;
 use frontdesk_core::search::MAX_FILTER_BYTES;
 use frontdesk_core::site::{SiteConfig, agents};
 use frontdesk_rpc::{ApiError, MAX_PASSWORD_BYTES, WEAK_PASSWORD_PROBLEM};
@@ -19,18 +20,18 @@ fn invalid_value_error<T>(reason: impl Into<String>) -> Result<T, DeskError> {
 }
 
 pub(crate) fn normalize_email(typed: &str) -> Result<String, DeskError> {
-    agents::normalize_email(typed).map_err(DeskError::Invalid)
+    agents::normalize_email(typed).map_err(DeskError::InvalidValue)
 }
 
 pub(crate) fn normalize_name(typed: &str) -> Result<String, DeskError> {
-    agents::normalize_name(typed).map_err(DeskError::Invalid)
+    agents::normalize_name(typed).map_err(DeskError::InvalidValue)
 }
 
 pub(crate) fn check_agent_capacity(slots: u32) -> Result<u32, DeskError> {
     if (1..=MAX_CAPACITY).contains(&slots) {
         Ok(slots)
     } else {
-        invalid_value_error(format!("capacity {slots} is not within 1 to {MAX_CAPACITY}"))
+        Err(DeskError::InvalidValue(problem::out_of_range("capacity", slots, 1, MAX_CAPACITY)))
     }
 }
 

@@ -155,6 +155,8 @@ async fn refused_event_holds_up_only_its_conversation_until_it_is_skipped() {
     let held = site.start_chat(&["first", "bad", "third"]).await;
     let status = site.wait_for_state(WebhookState::Failing).await;
     assert_eq!((status.failing, &*status.last_error), (1, "the receiver answered with status 500"));
+    let cause = status.last_error_cause.as_ref().unwrap();
+    assert_eq!((&*cause.code, &*cause.arguments["status"]), ("receiver_status", "500"));
     let other = site.start_chat(&["one", "two"]).await;
     assert_eq!(texts(&site.wait_for_delivery(other.id()).await), ["one", "two"]);
     assert_eq!(texts(&site.receiver.accepted_events(held.id())), ["first"]);

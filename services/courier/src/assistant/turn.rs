@@ -15,8 +15,8 @@ use frontdesk_core::conversation::{
 };
 use frontdesk_core::help::article_url;
 use frontdesk_core::ids::{ArticleId, Seq};
-use frontdesk_core::models::BUDGET_USED_UP;
 use frontdesk_core::principal::ParticipantKind;
+use frontdesk_core::problem;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_core::webhooks::{WebhookFormat, parse_webhook_url};
 use frontdesk_rpc::{ApiError, EventPageQuery, with_deadline};
@@ -151,7 +151,11 @@ impl AssistantTurn<'_> {
         let prompt = wording.prompt(question.text.trim());
         match self.context.assistant.ask_chat_model(&self.site.id, prompt).await {
             // Otherwise one visitor could send all later customers of the day to the team.
-            Err(ApiError::InvalidState(reason)) if reason.contains(BUDGET_USED_UP) => Ok(None),
+            Err(ApiError::Conflict(reason))
+                if reason.code == problem::model_budget_used_up().code =>
+            {
+                Ok(None)
+            }
             output => Ok(wording.read_answer(&output?)),
         }
     }

@@ -24,6 +24,7 @@ use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::limits::Resource;
 use frontdesk_core::messages::markdown_to_text;
 use frontdesk_core::principal::Origin;
+use frontdesk_core::problem::Problem;
 use frontdesk_core::time::Millis;
 use frontdesk_rpc::{ApiError, EventPageQuery};
 use frontdesk_telemetry::metric_catalog;
@@ -202,7 +203,7 @@ impl Channel {
         // The platform's words may name the customer, so the cursor does not get them.
         Ok(pause.map(|pause| NextCall::Retry {
             at: now + pause.min(LONGEST_PAUSE),
-            error: problem.into(),
+            error: Problem::without_code(problem),
         }))
     }
 

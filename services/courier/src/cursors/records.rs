@@ -2,6 +2,7 @@
 //! records contain no data about visitors.
 
 use frontdesk_core::ids::{ConversationId, Seq};
+use frontdesk_core::problem::Problem;
 use frontdesk_core::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -59,11 +60,20 @@ pub(crate) struct SubscriberCursor {
     /// Failures in a row.
     pub(crate) attempts: u32,
     pub(crate) failing_since: Option<Timestamp>,
+    /// A `Problem` as JSON.
     pub(crate) last_error: Option<String>,
     /// Whether the conversation was live at the last call.
     pub(crate) is_live: bool,
     /// Set when nothing is left to do for an erased conversation.
     pub(crate) erased_at: Option<Timestamp>,
+}
+
+impl SubscriberCursor {
+    /// A text that is not JSON counts as a problem without a code.
+    pub(crate) fn last_problem(&self) -> Option<Problem> {
+        let stored = self.last_error.as_deref()?;
+        Some(serde_json::from_str(stored).unwrap_or_else(|_| Problem::without_code(stored)))
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]

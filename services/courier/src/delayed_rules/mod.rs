@@ -13,6 +13,7 @@ use frontdesk_core::conversation::{
     Command, CommandEnvelope, ConversationPhase, ConversationSummary,
 };
 use frontdesk_core::principal::Origin;
+use frontdesk_core::problem::Problem;
 use frontdesk_core::rules::{DelayState, Rule, SiteRules};
 use frontdesk_core::site::SiteConfig;
 use frontdesk_core::time::{Millis, Timestamp};
@@ -112,7 +113,7 @@ fn retry_after_failure(
             "failed to fire a delayed rule, retrying until it is outdated"
         );
     }
-    NextCall::Retry { at: now + retry_pause(attempts), error: error.to_string() }
+    NextCall::Retry { at: now + retry_pause(attempts), error: Problem::without_code(error) }
 }
 
 fn retry_pause(attempts: u32) -> Millis {

@@ -9,6 +9,7 @@ use super::{BatchOutcome, EventBatch, NextCall, Pace, SubscriberStart};
 use crate::cursors::records::{CursorUpdate, SubscriberCursor, Subscription};
 use frontdesk_core::conversation::Event;
 use frontdesk_core::ids::Seq;
+use frontdesk_core::problem::Problem;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::ApiError;
 use std::sync::Arc;
@@ -53,7 +54,10 @@ pub(super) async fn call_subscriber(
     let outcome = tokio::time::timeout(MAX_CALL_TIME, subscriber.handle_events(&batch)).await;
     let outcome = outcome.unwrap_or_else(|_| BatchOutcome {
         cursor: batch.cursor,
-        next: NextCall::Retry { at: clock.now(), error: "no result within 5 minutes".into() },
+        next: NextCall::Retry {
+            at: clock.now(),
+            error: Problem::without_code("no result within 5 minutes"),
+        },
     });
     count_batch(kind, outcome_label(&outcome.next));
     let update = advance_cursor(cursor, &batch, outcome);
@@ -156,9 +160,9 @@ fn advance_cursor(
     if let Some(error) = error {
         cursor.attempts = cursor.attempts.saturating_add(1);
         cursor.failing_since.get_or_insert(batch.now);
-        // PostgreSQL refuses NUL.
-        let printable = error.chars().filter(|c| !c.is_control());
-        cursor.last_error = Some(printable.take(MAX_ERROR_CHARS).collect());
+        let printable = error.text.chars().filter(|c| !c.is_control());
+        let text = printable.take(MAX_ERROR_CHARS).collect();
+        cursor.last_error = serde_json::to_string(&Problem { text, ..error }).ok();
     }
     // The next page keeps the conversation's place in the queue, so a catch-up waits for it.
     if has_failed || !batch.has_more || seq < batch.last_seq() {

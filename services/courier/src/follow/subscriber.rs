@@ -3,6 +3,7 @@
 use async_trait::async_trait;
 use frontdesk_core::conversation::{ConversationSummary, Event};
 use frontdesk_core::ids::{Seq, SiteId};
+use frontdesk_core::problem::Problem;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::ApiError;
@@ -141,7 +142,10 @@ impl BatchOutcome {
         let Err(error) = result else { return Self::done(batch) };
         let pause_millis = 1_000_u64 << batch.attempts.min(6);
         let at = batch.now + Millis::new(rand::random_range(pause_millis / 2..=pause_millis));
-        Self { cursor: batch.cursor, next: NextCall::Retry { at, error: error.to_string() } }
+        Self {
+            cursor: batch.cursor,
+            next: NextCall::Retry { at, error: Problem::without_code(error) },
+        }
     }
 }
 
@@ -154,10 +158,10 @@ pub(crate) enum NextCall {
     /// The call failed. New events cause no earlier call.
     Retry {
         at: Timestamp,
-        error: String,
+        error: Problem,
     },
     /// The call failed for good. Only an operator causes another one.
     Stuck {
-        error: String,
+        error: Problem,
     },
 }

@@ -5,8 +5,9 @@ mod request;
 pub(crate) use request::{WebhookRequest, sign_request};
 
 use frontdesk_core::ids::{SiteId, WebhookId};
+use frontdesk_core::problem::{self, Problem};
 use frontdesk_core::time::Timestamp;
-use frontdesk_core::webhooks::{WebhookConfig, WebhookSecrets, WebhookUrlError, parse_webhook_url};
+use frontdesk_core::webhooks::{WebhookConfig, WebhookSecrets, parse_webhook_url};
 use frontdesk_rpc::Clock;
 use frontdesk_runtime::outbound::{OutboundClient, OutboundError, read_answer};
 use frontdesk_store::desk::{DeskDatabase, UnreadableSecret};
@@ -19,7 +20,6 @@ use url::Url;
 
 const MAX_ANSWER_BYTES: usize = 64 * 1024;
 
-/// The admin pages recognise these texts, to translate them.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum DeliveryError {
     #[error(transparent)]
@@ -35,13 +35,26 @@ pub(crate) enum DeliveryError {
     #[error("cannot reach the conversation")]
     ConversationUnavailable,
     #[error(transparent)]
-    Url(#[from] WebhookUrlError),
+    Url(#[from] Problem),
     #[error(transparent)]
     Secret(#[from] UnreadableSecret),
 }
 
 /// Each token with the secret that has obtained it. It is used until Shopify refuses it.
 type ShopifyTokens = Mutex<HashMap<(SiteId, WebhookId), (WebhookSecrets, String)>>;
+
+impl DeliveryError {
+    pub(crate) fn into_problem(self) -> Problem {
+        match self {
+            Self::Outbound(error) => error.to_problem(),
+            Self::Url(problem) => problem,
+            Self::ShopifyRefusal(code) if code == "ACCESS_DENIED" => {
+                problem::shopify_access_denied()
+            }
+            other => Problem::without_code(other),
+        }
+    }
+}
 
 pub(crate) struct WebhookSender {
     pub(crate) client: OutboundClient,

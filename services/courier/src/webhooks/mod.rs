@@ -15,10 +15,11 @@ use frontdesk_core::cards::CardCustomer;
 use frontdesk_core::ids::{SiteId, WebhookId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::webhooks::{WebhookConfig, WebhookFormat};
-use frontdesk_proto::convert::duration_to_proto;
+use frontdesk_proto::convert::{duration_to_proto, problem_to_cause};
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, SiteConfig, WebhookBacklog, Webhooks};
 use mailchimp::MailchimpAudience;
+use sender::DeliveryError;
 use std::sync::Arc;
 use subscriber::{WebhookSubscriber, subscriber_name};
 use tokio::time::Instant;
@@ -43,7 +44,7 @@ impl WebhookService {
             failing: counts.failing,
             stuck: counts.stuck,
             failing_since: counts.oldest_failure,
-            last_error: oldest.and_then(|cursor| cursor.last_error),
+            last_error: oldest.and_then(|cursor| cursor.last_problem()),
         })
     }
 }
@@ -93,8 +94,10 @@ impl Webhooks for WebhookService {
                 MailchimpAudience { context, sender, webhook }.check_access().await
             }
         };
+        let problem = result.err().map(DeliveryError::into_problem);
         Ok(v1::TestWebhookResponse {
-            error: result.err().map(|error| error.to_string()).unwrap_or_default(),
+            error_cause: problem.as_ref().and_then(problem_to_cause),
+            error: problem.map(|problem| problem.text).unwrap_or_default(),
             duration: Some(duration_to_proto(started_at.elapsed())),
         })
     }
@@ -107,8 +110,11 @@ impl Webhooks for WebhookService {
         language: String,
     ) -> Result<v1::CustomerCard, ApiError> {
         let loaded = fetch_card(&self.sender, site, &card, &customer, &language).await;
-        Ok(loaded
-            .unwrap_or_else(|e| v1::CustomerCard { error: e.to_string(), ..Default::default() }))
+        Ok(loaded.map_err(DeliveryError::into_problem).unwrap_or_else(|problem| v1::CustomerCard {
+            error_cause: problem_to_cause(&problem),
+            error: problem.text,
+            ..Default::default()
+        }))
     }
 
     async fn retry_webhook(&self, site: &SiteId, webhook: WebhookId) -> Result<u64, ApiError> {

@@ -119,7 +119,7 @@ impl WebhookSubscriber {
         let pause = self.pacer.lock().record_failure(now);
         // Until this call returns, no other conversation can take its place.
         let _ = timeout(pause.to_duration(), recovered).await;
-        let error = error.to_string();
+        let error = error.into_problem();
         let next = match next_webhook_attempt(earlier_failures, failing_since, now, rand::random())
         {
             Some(at) => NextCall::Retry { at, error },

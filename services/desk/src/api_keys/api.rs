@@ -13,6 +13,7 @@ use frontdesk_core::ids::AgentId;
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::presence::limits::MAX_CAPACITY;
 use frontdesk_core::principal::{Participant, UserRole};
+use frontdesk_core::problem;
 use frontdesk_proto::convert::{participant_to_proto, timestamp_from_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
 use frontdesk_rpc::convert::{scope_from_proto, scope_to_proto};
@@ -43,9 +44,7 @@ async fn create_api_key(
     let bot = find_or_create_bot(&call, &request).await?;
     if !bot.profile.bot {
         let email = &bot.email;
-        return Err(DeskError::Invalid(format!(
-            "{email} is not a bot; only an account with `bot: true` can have an API key"
-        )));
+        return Err(DeskError::InvalidValue(problem::not_a_bot(email)));
     }
     let secret = encode_hex(&call.random_bytes[..KEY_SECRET_BYTES]);
     let (key_hash, created_at) = (hash_secret(&secret), call.author.at);
@@ -159,8 +158,8 @@ fn add_key(
         return Ok(earlier.clone());
     }
     if settings.api_keys.len() >= MAX_API_KEYS {
-        let reason = format!("a site has at most {MAX_API_KEYS} API keys; revoke one first");
-        return Err(DeskError::Invalid(reason));
+        let reason = problem::too_many_api_keys(MAX_API_KEYS);
+        return Err(DeskError::InvalidValue(reason));
     }
     settings.last_api_key_id = key.id;
     settings.api_keys.push(key.clone());

@@ -6,6 +6,7 @@ use crate::error::DeskError;
 use frontdesk_core::articles::{Article, MAX_BODY_BYTES, make_slug, render_article};
 use frontdesk_core::ids::ArticleId;
 use frontdesk_core::principal::UserRole;
+use frontdesk_core::problem;
 use frontdesk_core::text::{cut_to_bytes, fold_words};
 use frontdesk_proto::convert::{article_from_proto, article_to_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
@@ -96,8 +97,7 @@ async fn update_article(
         return Ok(article_to_proto(&latest, true));
     }
     if edited.version != latest.version {
-        let reason = format!("the article now has version {}; read it again", latest.version);
-        return Err(ApiError::InvalidState(reason).into());
+        return Err(ApiError::Conflict(problem::stale_article(latest.version).into()).into());
     }
     store_next_version(&call, article, &latest).await
 }
@@ -161,7 +161,7 @@ async fn read_sent_article(
         let unique = format!("{slug}-{:.8}", id.to_string());
         article.slug = if is_free { slug } else { unique.trim_start_matches('-').into() };
     }
-    article.trim_and_check().map_err(|bad| ApiError::invalid_field(bad.field, bad.reason))?;
+    article.trim_and_check().map_err(|bad| ApiError::field_problem(bad.field, &bad.reason))?;
     Ok(article)
 }
 

@@ -80,7 +80,7 @@ async fn reworded_original_outdates_translations_and_other_edits() {
     assert!(second.texts[1].out_of_date);
     assert_eq!(api.call(reword).await.unwrap(), second);
     let translate = |article: &mut v1::Article| article.texts[1].body = "新".into();
-    assert!(matches!(api.call(edit(&first, translate)).await, Err(ApiError::InvalidState(_))));
+    assert!(matches!(api.call(edit(&first, translate)).await, Err(ApiError::Conflict(_))));
     assert!(!api.call(edit(&second, translate)).await.unwrap().texts[1].out_of_date);
 }
 

@@ -10,6 +10,7 @@ use frontdesk_core::conversation::{
     ConversationSummary, MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, is_valid_channel_name,
 };
 use frontdesk_core::principal::UserRole;
+use frontdesk_core::problem;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
@@ -63,7 +64,7 @@ fn apply_fields(
     }
     let is_unknown = |queue| request.queue_id.is_some() && site.find_queue(queue).is_none();
     let (field, reason) = if !is_valid_channel_name(&channel.name) {
-        ("name", "must have 1 to 32 characters: a-z, 0-9 and -")
+        return Err(ApiError::field_problem("name", &problem::invalid_channel_name()));
     } else if !is_messenger(&channel.name) {
         ("name", "is the name of a built-in channel")
     } else if !request.kind.is_empty() && request.kind != channel.kind {
@@ -98,7 +99,7 @@ async fn set_channel(
         if previous.as_ref() != old {
             return Err(DeskError::Unavailable("another call has changed the channel".into()));
         } else if config.channels.len() >= MAX_CHANNELS {
-            return Err(ApiError::InvalidState("a site has at most 64 channels".into()).into());
+            return Err(ApiError::Conflict(problem::too_many_channels(MAX_CHANNELS).into()).into());
         }
         config.channels.push(changed.clone());
         config.channels.sort_by_key(|channel| channel.created_at);

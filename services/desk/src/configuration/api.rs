@@ -78,11 +78,12 @@ async fn get_configuration_version(
 
 pub(crate) fn invalid_document_error(problems: Vec<SiteConfigProblem>) -> ApiError {
     let to_u32 = |n: u64| u32::try_from(n).unwrap_or(u32::MAX);
-    let to_proto = |SiteConfigProblem { line, column, field, reason }| v1::FieldProblem {
+    let to_proto = |SiteConfigProblem { line, column, field, reason, cause }| v1::FieldProblem {
         line: to_u32(line),
         column: to_u32(column),
         reason,
         field,
+        cause: cause.map(|cause| *cause),
     };
     ApiError::InvalidFields(problems.into_iter().map(to_proto).collect())
 }

@@ -1,5 +1,7 @@
 //! The options and the results of applying a document.
 
+use frontdesk_proto::v1::ProblemCause;
+
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SiteConfigProblem {
     /// From 1; 0 in a part that the document leaves out.
@@ -9,6 +11,7 @@ pub struct SiteConfigProblem {
     pub field: String,
     /// One line of text.
     pub reason: String,
+    pub cause: Option<Box<ProblemCause>>,
 }
 
 #[derive(derive_more::Debug, Clone, PartialEq, Eq)]

@@ -5,8 +5,9 @@ use super::document_tree::{DocumentNode, DocumentTree};
 use super::history::shorten_line;
 use super::item_kind_and_key;
 use crate::configuration::outcome::SiteConfigProblem;
+use frontdesk_core::problem::Problem;
 use frontdesk_core::site::schema::SITE_SCHEMA;
-use std::fmt::Display;
+use frontdesk_proto::convert::problem_to_cause;
 
 const MAX_PROBLEMS: usize = 100;
 /// A document can contain keys and values of any length.
@@ -18,7 +19,7 @@ pub(super) struct Problems {
     /// The path of the value that is being checked.
     path: String,
     /// Paths and reasons.
-    found: Vec<(String, String)>,
+    found: Vec<(String, Problem)>,
 }
 
 impl Problems {
@@ -28,16 +29,16 @@ impl Problems {
 
     /// `field` is a path below the value that is being checked, or empty. A field keeps its first
     /// problem, because further ones mostly follow from it.
-    pub(super) fn refuse(&mut self, field: &str, reason: impl Display) {
+    pub(super) fn refuse(&mut self, field: &str, reason: Problem) {
         self.within(field, |problems| {
             let Self { path, found } = problems;
             if found.len() < MAX_PROBLEMS && found.iter().all(|(known, _)| known != path) {
-                found.push((path.clone(), reason.to_string()));
+                found.push((path.clone(), reason));
             }
         });
     }
 
-    pub(super) fn refuse_if(&mut self, is_wrong: bool, field: &str, reason: impl Display) {
+    pub(super) fn refuse_if(&mut self, is_wrong: bool, field: &str, reason: Problem) {
         if is_wrong {
             self.refuse(field, reason);
         }
@@ -69,12 +70,12 @@ impl Problems {
 
     /// In the order of the text.
     pub(super) fn locate_in(self, root: &DocumentNode) -> Vec<SiteConfigProblem> {
-        let locate = |(path, reason): (String, String)| {
+        let locate = |(path, reason): (String, Problem)| {
             let at = find_nearest_node(root, &format!(".{path}")).map(|node| node.referenced);
             let at = at.or(path.is_empty().then_some(root.referenced));
             let (field, subject) = describe_place(&root.value, path);
             let position = at.map_or((0, 0), |at| (at.line(), at.column()));
-            problem_at(position, field, &format!("{subject}{reason}"))
+            problem_at(position, field, &reason.with_prefix(&subject))
         };
         let mut problems: Vec<_> = self.found.into_iter().map(locate).collect();
         problems.sort_by_key(|problem| (problem.line, problem.column));
@@ -82,9 +83,20 @@ impl Problems {
     }
 }
 
-pub(super) fn problem_at(position: (u64, u64), field: String, reason: &str) -> SiteConfigProblem {
+pub(super) fn problem_at(
+    position: (u64, u64),
+    field: String,
+    problem: &Problem,
+) -> SiteConfigProblem {
     let (line, column) = position;
-    SiteConfigProblem { line, column, field, reason: shorten_line(reason, MAX_REASON_BYTES) }
+    let reason = shorten_line(&problem.text, MAX_REASON_BYTES);
+    SiteConfigProblem {
+        line,
+        column,
+        field,
+        reason,
+        cause: problem_to_cause(problem).map(Box::new),
+    }
 }
 
 /// The last value below `parent` that exists on the path.

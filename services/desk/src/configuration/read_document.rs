@@ -5,6 +5,7 @@ use super::document_tree::{DocumentNode, PositionedTree, escape_json_for_yaml};
 use super::problems::{Problems, problem_at};
 use super::{merge, schema_check};
 use crate::configuration::outcome::SiteConfigProblem;
+use frontdesk_core::problem::{self, Problem};
 use frontdesk_core::site::SiteDocument;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{AgentAccount, SiteConfig};
@@ -37,7 +38,7 @@ pub(super) fn read_document(
     now: Timestamp,
 ) -> Result<CheckedDocument, Vec<SiteConfigProblem>> {
     if text.len() > MAX_DOCUMENT_BYTES {
-        let reason = format!("the document is longer than {MAX_DOCUMENT_BYTES} bytes");
+        let reason = problem::long_document(MAX_DOCUMENT_BYTES);
         return Err(vec![problem_at((1, 1), String::new(), &reason)]);
     }
     let source = escape_json_for_yaml(text.trim_start_matches('\u{feff}'));
@@ -55,7 +56,9 @@ pub(super) fn read_document(
                     return Ok(CheckedDocument { document, kept_parts });
                 }
             }
-            Err(error) if problems.count() == 0 => problems.refuse("", error),
+            Err(error) if problems.count() == 0 => {
+                problems.refuse("", Problem::without_code(error))
+            }
             Err(_) => {}
         }
     }
@@ -76,6 +79,7 @@ fn parse_yaml(source: &str) -> Result<DocumentNode, SiteConfigProblem> {
         let position = error.location().map_or((1, 1), |at| (at.line(), at.column()));
         // Only the first line: the others repeat the position and the surrounding text.
         let message = error.without_snippet().render_with_formatter(&UserMessageFormatter);
-        problem_at(position, String::new(), message.lines().next().unwrap_or_default())
+        let reason = Problem::without_code(message.lines().next().unwrap_or_default());
+        problem_at(position, String::new(), &reason)
     })
 }

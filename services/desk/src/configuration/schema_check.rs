@@ -4,6 +4,7 @@
 use super::document_tree::{DocumentNode, DocumentTree, scalar_text};
 use super::history::shorten_line;
 use super::problems::{MAX_QUOTED_BYTES, Problems};
+use frontdesk_core::problem::{self, Problem};
 use frontdesk_core::site::schema::{
     DurationText, Format, SITE_SCHEMA, schema_variants, schema_words,
 };
@@ -49,13 +50,13 @@ impl SchemaChecker<'_> {
             (DocumentTree::Scalar(Value::Number(number)), "integer") if !number.is_f64() => {
                 let (least, most) = (&schema["minimum"], &schema["maximum"]);
                 if !(least.as_f64()..=most.as_f64().or(Some(f64::MAX))).contains(&number.as_f64()) {
-                    problems.refuse("", format!("{name} {number} is not within {least} to {most}"));
+                    problems.refuse("", problem::out_of_range(name, number, least, most));
                 }
             }
             (DocumentTree::Scalar(Value::String(text)), "string") => {
                 check_text(text, schema, name).unwrap_or_else(|reason| problems.refuse("", reason));
             }
-            (_, wanted) => problems.refuse("", format!("{name} must be {}", describe_type(wanted))),
+            (_, wanted) => problems.refuse("", wrong_type(name, wanted)),
         }
         if problems.count() == count && self.is_bounded {
             check_format(problems, &mut node.value, schema, name);
@@ -78,13 +79,18 @@ impl SchemaChecker<'_> {
         };
     }
 
-    fn check_count(&mut self, count: usize, bounds: [&Value; 2], name: &str) -> Result<(), String> {
+    fn check_count(
+        &mut self,
+        count: usize,
+        bounds: [&Value; 2],
+        name: &str,
+    ) -> Result<(), Problem> {
         match bounds.map(Value::as_u64) {
             [_, Some(most)] if count as u64 > most => {
                 self.is_bounded = false;
-                Err(format!("{name} has more than {most} entries"))
+                Err(problem::too_many_entries(name, most))
             }
-            [Some(1), _] if count == 0 => Err(format!("{name} needs at least one entry")),
+            [Some(1), _] if count == 0 => Err(problem::empty_list(name)),
             _ => Ok(()),
         }
     }
@@ -111,7 +117,7 @@ impl SchemaChecker<'_> {
                 if let Some(Value::String(text)) = identity.map(|node| node.value.to_value())
                     && !seen.insert(text.clone())
                 {
-                    problems.refuse(key.unwrap_or_default(), format!("{text} is listed twice"));
+                    problems.refuse(key.unwrap_or_default(), problem::listed_twice(text));
                 }
             });
         }
@@ -142,11 +148,11 @@ impl SchemaChecker<'_> {
         }
         let is_given = |name: &str| fields.iter().any(|(key, _)| key == name);
         for missing in texts_in(&schema["required"]).filter(|name| !is_given(name)) {
-            problems.refuse(missing, format!("missing field `{missing}`"));
+            problems.refuse(missing, problem::missing_field(missing));
         }
         for (key, needed) in schema["dependencies"].as_object().into_iter().flatten() {
             if let Some(missing) = texts_in(needed).find(|name| is_given(key) && !is_given(name)) {
-                problems.refuse(key, format!("{key} needs {missing}"));
+                problems.refuse(key, Problem::without_code(format!("{key} needs {missing}")));
             }
         }
     }
@@ -161,14 +167,15 @@ fn main_type(schema: &Value) -> &str {
     schema["type"].as_str().or(schema["type"][0].as_str()).unwrap_or_default()
 }
 
-fn describe_type(name: &str) -> &'static str {
-    match name {
+fn wrong_type(name: &str, wanted: &str) -> Problem {
+    let wanted = match wanted {
         "object" => "a map",
         "array" => "a list",
         "boolean" => "true or false",
-        "integer" => "a whole number",
+        "integer" => return problem::not_whole_number(name),
         _ => "a text",
-    }
+    };
+    Problem::without_code(format!("{name} must be {wanted}"))
 }
 
 fn text_format(schema: &Value) -> Option<Format> {
@@ -187,30 +194,35 @@ fn select_variant<'s>(schema: &'s Value, tree: &DocumentTree) -> Option<&'s Valu
     })
 }
 
-fn unknown_variant(schema: &Value, name: &str) -> String {
+fn unknown_variant(schema: &Value, name: &str) -> Problem {
     let variants = schema_variants(schema).into_iter().flatten();
     let with_value = variants.flat_map(|variant| texts_in(&variant["required"]));
     let words = schema_words(schema).into_iter().map(str::to_owned);
     let all: Vec<_> = words.chain(with_value.map(|key| format!("{{ {key}: … }}"))).collect();
-    format!("{name}: unknown variant, expected one of {}", all.join(", "))
+    Problem::without_code(format!("{name}: unknown variant, expected one of {}", all.join(", ")))
 }
 
-fn find_field_schema<'s>(schema: &'s Value, key: &str, shown: &str) -> Result<&'s Value, String> {
+fn find_field_schema<'s>(schema: &'s Value, key: &str, shown: &str) -> Result<&'s Value, Problem> {
     if let Some(known) = schema["properties"].as_object() {
         return known.get(key).ok_or_else(|| {
             let names: Vec<_> = known.keys().map(String::as_str).collect();
-            format!("unknown field `{shown}`, expected one of {}", names.join(", "))
+            Problem::without_code(format!(
+                "unknown field `{shown}`, expected one of {}",
+                names.join(", ")
+            ))
         });
     }
     let key_schema = &schema["propertyNames"];
     check_text(key, key_schema, shown)?;
     if let Some(format) = text_format(key_schema) {
-        format.check_value(&key.into()).map_err(|reason| format!("{shown}: {reason}"))?;
+        format
+            .check_value(&key.into())
+            .map_err(|reason| reason.with_prefix(&format!("{shown}: ")))?;
     }
     Ok(&schema["additionalProperties"])
 }
 
-fn check_text(text: &str, schema: &Value, name: &str) -> Result<(), String> {
+fn check_text(text: &str, schema: &Value, name: &str) -> Result<(), Problem> {
     let words = schema_words(schema);
     if !words.is_empty() && !words.contains(&text) {
         return Err(unknown_variant(schema, name));
@@ -219,7 +231,7 @@ fn check_text(text: &str, schema: &Value, name: &str) -> Result<(), String> {
         let Some(most) = schema[keyword].as_u64() else { continue };
         let length = if unit == "bytes" { text.len() } else { text.chars().count() };
         if text.trim().is_empty() || length as u64 > most {
-            return Err(format!("{name} must have 1 to {most} {unit}"));
+            return Err(problem::wrong_length(name, most, unit));
         }
     }
     let [Some(least), Some(most)] = [0, 1].map(|end| schema["x-range"][end].as_str()) else {
@@ -229,7 +241,7 @@ fn check_text(text: &str, schema: &Value, name: &str) -> Result<(), String> {
     match [text, least, most].map(DurationText::parse) {
         [Ok(Millis::ZERO), ..] if text_format(schema) == Some(Format::DurationOrNever) => Ok(()),
         [Ok(time), Ok(shortest), Ok(longest)] if !(shortest..=longest).contains(&time) => {
-            Err(format!("{name} {text} is not within {least} to {most}"))
+            Err(problem::out_of_range(name, text, least, most))
         }
         _ => Ok(()),
     }
@@ -242,7 +254,10 @@ fn check_format(problems: &mut Problems, tree: &mut DocumentTree, schema: &Value
         Err(reason) => {
             // The problems of a named item begin with its name anyway.
             let is_named = schema.get("x-key").is_some();
-            problems.refuse("", if is_named { reason } else { format!("{name}: {reason}") });
+            problems.refuse(
+                "",
+                if is_named { reason } else { reason.with_prefix(&format!("{name}: ")) },
+            );
             format.example()
         }
     };

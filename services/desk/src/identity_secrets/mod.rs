@@ -5,6 +5,7 @@ use crate::state::{DeskState, site_change_audit_entry};
 use frontdesk_core::audit::{AuditAction, AuditAuthor};
 use frontdesk_core::identity::sign_in_settings::{IdentitySecretRecord, MAX_IDENTITY_SECRETS};
 use frontdesk_core::ids::SiteId;
+use frontdesk_core::problem;
 use frontdesk_core::time::Timestamp;
 use serde_json::json;
 
@@ -23,9 +24,7 @@ pub(crate) async fn store_identity_secret(
         }
         secrets.retain(|other| other.is_valid_at(secret.created_at));
         if secrets.len() >= MAX_IDENTITY_SECRETS {
-            return Err(DeskError::Invalid(format!(
-                "a site has at most {MAX_IDENTITY_SECRETS} identity secrets; remove one first"
-            )));
+            return Err(DeskError::InvalidValue(problem::too_many_secrets(MAX_IDENTITY_SECRETS)));
         }
         secrets.push(secret.clone());
         let details = json!({ "secret_id": secret.id, "others_expire_at": others_expire_at });

@@ -2,6 +2,7 @@
 //! profile and its orientation stay. It never decodes pixels.
 
 use crate::error::DeskError;
+use frontdesk_core::problem;
 use frontdesk_core::site::images::MAX_IMAGE_BYTES;
 use img_parts::jpeg::{Jpeg, markers};
 use img_parts::{Bytes, DynImage, ImageEXIF as _};
@@ -13,7 +14,7 @@ const KEPT_WEBP_CHUNKS: &[u8] = b"VP8  VP8L VP8X ALPH ICCP ANIM ANMF";
 const ORIENTATION_TAG: usize = 0x0112;
 
 pub(super) fn clean_image(content: Vec<u8>) -> Result<Vec<u8>, DeskError> {
-    let invalid = |problem: &str| DeskError::Invalid(format!("the image {problem}"));
+    let invalid = |problem: &str| DeskError::InvalidValue(problem::invalid_image(problem));
     if content.len() > MAX_IMAGE_BYTES {
         return Err(invalid(&format!("is larger than {} KiB", MAX_IMAGE_BYTES / 1024)));
     }

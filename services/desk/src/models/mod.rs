@@ -6,9 +6,8 @@ use crate::feature::Feature;
 use crate::state::DeskState;
 use crate::store::DeskStore;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::models::{
-    BUDGET_USED_UP, ModelAccess, ModelCaller, ModelEndpoint, ModelJob, ModelSettings,
-};
+use frontdesk_core::models::{ModelAccess, ModelCaller, ModelEndpoint, ModelJob, ModelSettings};
+use frontdesk_core::problem::{self, Problem};
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::webhooks::parse_webhook_url;
 use frontdesk_proto::v1;
@@ -46,15 +45,17 @@ pub(crate) async fn reserve_call(
     caller: ModelCaller,
     now: Timestamp,
 ) -> Result<ModelAccess, DeskError> {
-    let refuse = |reason: &str| DeskError::from(ApiError::InvalidState(reason.into()));
+    let refuse = |reason: Problem| DeskError::from(ApiError::Conflict(reason.into()));
     let mut settings = read_settings(desk, site).await?;
-    let ModelEndpoint { url, model, encrypted_key } =
-        settings.endpoint_mut(job).take().ok_or_else(|| refuse("no model is set"))?;
+    let ModelEndpoint { url, model, encrypted_key } = settings
+        .endpoint_mut(job)
+        .take()
+        .ok_or_else(|| ApiError::InvalidState("no model is set".into()))?;
     let key = encrypted_key.map(|key| desk.store.decrypt_secret(&key_context(site, &url), &key));
-    let key = key.transpose().map_err(|_| refuse("cannot read the model's key: enter it again"))?;
+    let key = key.transpose().map_err(|_| refuse(problem::unreadable_model_key()))?;
     let budget = settings.daily_calls_for(caller);
     if !desk.store.count_model_call(site, now.as_millis() / DAY_MS, budget).await? {
-        return Err(refuse(BUDGET_USED_UP));
+        return Err(refuse(problem::model_budget_used_up()));
     }
     Ok(ModelAccess {
         url,
@@ -98,11 +99,11 @@ async fn set_model(call: Call, request: v1::SetModelRequest) -> Result<v1::SiteM
     let (job, key) = (parse_job(&request.job)?, request.api_key.trim());
     let (url, model) = (request.url.trim().trim_end_matches('/'), request.model.trim());
     if !url.is_empty() && (parse_webhook_url(url).is_err() || url.contains('?')) {
-        return Err(ApiError::invalid_field("url", "must look like https://example.com/v1").into());
+        return Err(ApiError::field_problem("url", &problem::invalid_model_url()).into());
     } else if !url.is_empty() && !(1..=500).contains(&model.len()) {
         return Err(ApiError::invalid_field("model", "must have 1 to 500 bytes").into());
     } else if key.len() > 4_096 || !key.bytes().all(|byte| byte.is_ascii_graphic()) {
-        return Err(ApiError::invalid_field("api_key", "must be at most 4 KiB of ASCII").into());
+        return Err(ApiError::field_problem("api_key", &problem::invalid_model_key()).into());
     }
     let encrypt = || call.desk.store.encrypt_secret(&key_context(call.site(), url), key.as_bytes());
     let change = call.desk.change_site_outside_document(call.site(), |config| {

@@ -109,7 +109,9 @@ impl VisitorDataService {
 
     async fn finish_removal(&self, removal: PendingRemoval) -> Result<(), DeskError> {
         let result = self.run_removal_steps(&removal).await;
-        if let Ok(()) | Err(ApiError::NotFound(_) | ApiError::InvalidState(_)) = result {
+        if let Ok(())
+        | Err(ApiError::NotFound(_) | ApiError::InvalidState(_) | ApiError::Conflict(_)) = result
+        {
             let delete = sql!(
                 "DELETE FROM pending_removals WHERE conversation = $1 AND seq = $2",
                 removal.conversation,

@@ -6,9 +6,10 @@ use crate::statistics::report::saturate_to_u32;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use frontdesk_core::ids::WebhookId;
+use frontdesk_core::problem;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_core::webhooks::{EncryptedWebhookKey, WebhookConfig, WebhookFormat};
-use frontdesk_proto::convert::{timestamp_from_proto, timestamp_to_proto};
+use frontdesk_proto::convert::{problem_to_cause, timestamp_from_proto, timestamp_to_proto};
 use frontdesk_proto::v1;
 use frontdesk_proto::v1::WebhookState;
 use frontdesk_rpc::{ApiError, WebhookBacklog};
@@ -158,7 +159,7 @@ async fn replay_webhook(
 ) -> Result<v1::ReplayWebhookResponse, DeskError> {
     let from = request.from.as_ref().and_then(timestamp_from_proto);
     let from = from.filter(|from| *from <= call.author.at);
-    let from = from.ok_or_else(|| ApiError::invalid_field("from", "must be a past time"))?;
+    let from = from.ok_or_else(|| ApiError::field_problem("from", &problem::not_in_past()))?;
     let webhook =
         find_and_audit_webhook(&call, &request.name, json!({ "from": request.from })).await?;
     call.courier.webhooks.replay_webhook(call.site(), webhook.id, from).await?;
@@ -193,9 +194,7 @@ async fn find_and_audit_webhook(
     let webhook = webhook.ok_or(DeskError::NotFound("webhook"))?;
     call.audit(&webhook.id, details).await?;
     if webhook.secrets.oldest_created_at().is_none() {
-        return Err(
-            ApiError::InvalidState("the webhook has no secret; create one first".into()).into()
-        );
+        return Err(ApiError::Conflict(problem::webhook_without_secret().into()).into());
     }
     Ok(webhook)
 }
@@ -224,7 +223,8 @@ fn webhook_status(
         failing: saturate_to_u32(backlog.failing),
         stuck: saturate_to_u32(backlog.stuck),
         failing_since: backlog.failing_since.map(timestamp_to_proto),
-        last_error: backlog.last_error.unwrap_or_default(),
+        last_error_cause: backlog.last_error.as_ref().and_then(problem_to_cause),
+        last_error: backlog.last_error.map(|problem| problem.text).unwrap_or_default(),
         secret_created_at: secrets.last().map(|secret| timestamp_to_proto(secret.created_at)),
         previous_secret_expires_at: previous_expires_at.map(timestamp_to_proto),
     }

@@ -27,6 +27,7 @@ pub mod models;
 pub mod planning;
 pub mod presence;
 pub mod principal;
+pub mod problem;
 pub mod push;
 pub mod queue;
 pub mod reviews;

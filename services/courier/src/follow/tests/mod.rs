@@ -8,6 +8,7 @@ use fixture::{Fixture, MAX_CONCURRENCY, RARE_CHECK_SECS, Recorder, send_notice};
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{Command, ErasedReason};
 use frontdesk_core::ids::Epoch;
+use frontdesk_core::problem::Problem;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_fakes::{Fault, demo_site, new_message};
 use frontdesk_rpc::{ApiError, Courier as _, HeadNotice, ShardHost as _};
@@ -150,8 +151,11 @@ async fn failing_conversation_waits_and_holds_up_no_other() {
     let test = Fixture::new(RARE_CHECK_SECS, &[&prompt]).await;
     let broken = test.start_chat(test.now()).conversation;
     prompt.fail_in(broken, |batch| match batch.attempts {
-        0 => NextCall::Retry { at: batch.now + Millis::from_secs(20), error: "refused".into() },
-        _ => NextCall::Stuck { error: "refused again".into() },
+        0 => NextCall::Retry {
+            at: batch.now + Millis::from_secs(20),
+            error: Problem::without_code("refused"),
+        },
+        _ => NextCall::Stuck { error: Problem::without_code("refused again") },
     });
     let follower = test.start_follower().await;
     let message = send_notice(&follower, test.send_message(broken, test.now())).await;

@@ -12,6 +12,7 @@ use crate::mail::status::MailProblem;
 use crate::store::store_error_to_api_error;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::mail::{MailAddress, MailClass, MailLimit};
+use frontdesk_core::problem;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_rpc::ApiError;
 use frontdesk_store::desk::{DeskStoreError, SentMailRecord};
@@ -32,7 +33,7 @@ pub(super) enum MailTransport {
 
 #[derive(Debug, thiserror::Error)]
 pub(super) enum MailFailure {
-    #[error("the site has no sender address")]
+    #[error("{}", problem::site_without_sender())]
     NoSender,
     /// There is nothing to send, or nobody to send it to.
     #[error("the mail cannot be sent: {0:?}")]

@@ -12,6 +12,7 @@ use crate::{CourierContext, CourierSettings, CourierStartError};
 use async_trait::async_trait;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::mail::{MailAddress, MailAddressHash};
+use frontdesk_core::problem;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{
@@ -102,6 +103,7 @@ fn is_page_url(text: &str) -> bool {
 fn failure_to_api_error(failure: MailFailure) -> ApiError {
     match failure {
         MailFailure::Api(error) => error,
+        MailFailure::NoSender => ApiError::Conflict(problem::site_without_sender().into()),
         other => ApiError::InvalidState(other.to_string()),
     }
 }

@@ -16,6 +16,7 @@ use frontdesk_core::conversation::{ConversationSummary, Event};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::mail::copies::join_addresses;
 use frontdesk_core::mail::facts::CC;
+use frontdesk_core::problem::Problem;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{ApiError, with_deadline};
 use std::sync::Arc;
@@ -144,7 +145,10 @@ impl MailSubscriber {
 }
 
 fn retry_later(batch: &EventBatch, error: String) -> NextCall {
-    NextCall::Retry { at: batch.now + mail_retry_delay(batch.attempts, rand::random()), error }
+    NextCall::Retry {
+        at: batch.now + mail_retry_delay(batch.attempts, rand::random()),
+        error: Problem::without_code(error),
+    }
 }
 
 fn status_of_attempt(

@@ -1,6 +1,7 @@
 //! Checks an action of a rule, a question or an alarm, whatever causes it.
 
 use super::Problems;
+use frontdesk_core::problem::{self, Problem};
 use frontdesk_core::rules::{PriorityChange, RuleAction, RuleActionKind};
 use frontdesk_core::site::SiteConfig;
 
@@ -16,56 +17,54 @@ pub(super) fn check_action(
     }
 }
 
-fn find_missing_part(action: &RuleAction, site: &SiteConfig) -> Option<String> {
+fn find_missing_part(action: &RuleAction, site: &SiteConfig) -> Option<Problem> {
     Some(match action {
         RuleAction::Mail(_) | RuleAction::Transcript if !site.mail.sends_mail() => {
-            format!("{} needs a sender_address in the section mail", action.action_kind().as_str())
+            problem::action_without_sender(action.action_kind().as_str())
         }
         RuleAction::Mail(name) if !site.mail.templates.contains_key(name) => {
-            format!("there is no mail template {name}")
+            problem::unknown_name("mail template", name)
         }
         RuleAction::Webhook(name) if site.webhooks.iter().all(|w| w.id.as_str() != &**name) => {
-            format!("there is no webhook {name}")
+            problem::unknown_name("webhook", name)
         }
         RuleAction::Webhook(name) => {
             site.webhooks.iter().find(|w| w.id.as_str() == &**name && w.format.is_card())?;
-            format!("the webhook {name} is a card, which gets no events")
+            problem::webhook_is_card(name)
         }
         RuleAction::MoveToQueue(name) if site.find_queue(name).is_none() => {
-            format!("there is no queue {name}")
+            problem::unknown_name("queue", name)
         }
         RuleAction::Ask(name) if site.rules.find_question(name).is_none() => {
-            format!("there is no question {name}")
+            problem::unknown_name("question", name)
         }
         RuleAction::Priority(PriorityChange::Named(name))
             if site.tickets.find_priority(name).is_none() =>
         {
-            format!("there is no priority {name}")
+            problem::unknown_name("priority", name)
         }
         RuleAction::Invite(invitation) if invitation.variants().next().is_none() => {
-            "invite needs a text, in the variant a".into()
+            problem::invite_without_text()
         }
         RuleAction::Invite(invitation) => {
             let mut texts = invitation.variants().flat_map(|(_, text)| text.iter_translations());
             texts.find(|(_, text)| text.contains("{name}"))?;
-            "an invitation cannot use {name}: the visitor is not known yet".into()
+            problem::name_in_greeting()
         }
         _ => return None,
     })
 }
 
-fn find_order_problem(action: &RuleAction, earlier: &[RuleAction]) -> Option<String> {
+fn find_order_problem(action: &RuleAction, earlier: &[RuleAction]) -> Option<Problem> {
     use RuleActionKind::{Ask, Message, Resolve, Snooze, Tag};
     let (kind, name) = (action.action_kind(), action.action_kind().as_str());
     let follows = |kind| earlier.iter().any(|before| before.action_kind() == kind);
     Some(match kind {
-        _ if follows(Resolve) => format!("{name} is not possible after resolve"),
-        _ if follows(Snooze) => format!("{name} is not possible after snooze"),
-        Resolve if follows(Ask) => {
-            "resolve would end the question before the visitor can answer".into()
-        }
+        _ if follows(Resolve) => problem::action_after_resolve(name),
+        _ if follows(Snooze) => problem::action_after_snooze(name),
+        Resolve if follows(Ask) => problem::resolve_after_question(),
         Message | Tag => return None,
-        _ if follows(kind) => format!("{name} is listed twice"),
+        _ if follows(kind) => problem::listed_twice(name),
         _ => return None,
     })
 }

@@ -2,6 +2,7 @@
 
 use super::{DocumentBase, Problems, check_queue_exists};
 use frontdesk_core::ids::QueueId;
+use frontdesk_core::problem;
 use frontdesk_core::site::agents::{AgentSettings, StaffRole};
 use frontdesk_core::site::{QueueConfig, SiteDocument};
 use std::collections::HashSet;
@@ -14,16 +15,12 @@ pub(super) fn check_agents(
     let SiteDocument { site, agents } = document;
     problems.for_each("agents", agents, |problems, agent, _| {
         let is_supervising_bot = agent.bot && agent.role != StaffRole::Agent;
-        problems.refuse_if(
-            is_supervising_bot,
-            "role",
-            "a bot cannot be a supervisor or an administrator",
-        );
+        problems.refuse_if(is_supervising_bot, "role", problem::supervising_bot());
         let mut names = HashSet::new();
         for name in served_queues(agent) {
             check_queue_exists(problems, "queues", name, site);
             if !names.insert(name) {
-                problems.refuse("queues", format!("queue {name} is listed twice"));
+                problems.refuse("queues", problem::listed_twice(format!("queue {name}")));
             }
         }
     });
@@ -35,7 +32,7 @@ pub(super) fn check_agents(
         |name: &&QueueId| base.site.find_queue(name).is_some() && site.find_queue(name).is_none();
     for agent in &omitted {
         if let Some(queue) = served_queues(agent).find(is_deleted) {
-            let reason = format!("queue {queue} cannot be deleted while {} serves it", agent.email);
+            let reason = problem::queue_still_served(queue, &agent.email);
             problems.refuse("queues", reason);
         }
     }
@@ -65,7 +62,7 @@ fn refuse_loss_of_last_administrator(
     let administrators: HashSet<_> = administrators.map(|old| &old.email).collect();
     if let Some(last) = agents.iter().rposition(|agent| administrators.contains(&agent.email)) {
         let field = if agents[last].disabled { "disabled" } else { "role" };
-        let reason = "a site needs at least one enabled administrator";
+        let reason = problem::last_administrator();
         problems.refuse(&format!("agents[{last}].{field}"), reason);
     }
 }
@@ -74,7 +71,7 @@ fn check_is_served(problems: &mut Problems, queue: &QueueConfig, enabled: &[&Age
     let steps = queue.rules.skill_requirements.steps();
     let mut required = steps.iter().flat_map(|step| step.skills.iter()).map(|(skill, _)| skill);
     if let Some(skill) = required.find(|s| enabled.iter().all(|a| a.skills.level(s).is_none())) {
-        return problems.refuse("skills", format!("no agent has the skill {skill}"));
+        return problems.refuse("skills", problem::nobody_has_skill(skill));
     }
     let serves = |agent: &&&AgentSettings| {
         agent.queues.is_empty() || served_queues(agent).any(|name| *name == queue.id)
@@ -83,18 +80,16 @@ fn check_is_served(problems: &mut Problems, queue: &QueueConfig, enabled: &[&Age
     if queue.rules.language_requirement().is_some()
         && serving.iter().all(|a| a.languages.is_empty())
     {
-        let reason = "requires the visitor's language, but none of its agents has languages";
+        let reason = problem::nobody_has_languages();
         problems.refuse("language", reason);
     }
     let Some(capacity) = serving.iter().map(|agent| agent.capacity).max() else { return };
     if capacity < queue.weight {
         let slots = queue.weight;
-        let reason = format!(
-            "slots_per_chat {slots} exceeds the capacity of its agents (at most {capacity})"
-        );
+        let reason = problem::nobody_has_capacity(slots, capacity);
         problems.refuse("slots_per_chat", reason);
     }
     if steps.last().is_some_and(|last| !serving.iter().any(|a| a.skills.satisfy(&last.skills))) {
-        problems.refuse("skills", "none of its agents has the skills of its last step");
+        problems.refuse("skills", problem::nobody_meets_last_step());
     }
 }

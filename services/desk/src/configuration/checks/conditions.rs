@@ -2,6 +2,7 @@
 
 use super::{Problems, check_calendar_exists, check_queue_exists};
 use frontdesk_core::ids::QuestionId;
+use frontdesk_core::problem::{self, Problem};
 use frontdesk_core::rules::{
     AGREEING_CHOICE, MAX_COUNTED_CHATS, NumberRange, PERSON_CHOICE, Question, QuestionKind, Rule,
     RuleAction, RuleConditions, RuleTrigger, SiteRules,
@@ -30,41 +31,41 @@ pub(super) fn check_conditions(problems: &mut Problems, rule: &Rule, site: &Site
     for (condition, value) in given.as_object().into_iter().flatten() {
         if *value != absent[condition] && !trigger_has_condition(rule.trigger, condition) {
             let trigger = rule.trigger.as_str();
-            let reason = format!("the condition {condition} is not possible on {trigger}");
+            let reason = problem::condition_not_for_trigger(condition, trigger);
             problems.refuse(condition, reason);
         }
     }
     check_condition_values(problems, &rule.conditions, site);
-    let mut refuse = |condition: &str, reason: String| problems.refuse(condition, reason);
+    let mut refuse = |condition: &str, reason: Problem| problems.refuse(condition, reason);
     let when = &rule.conditions;
-    let never = |reason: &str| format!("can never fire: {reason}");
+    let never = |reason: Problem| reason.with_prefix("can never fire: ");
     if let Some(Err(reason)) =
         when.agreed.as_ref().map(|name| check_visitor_can_agree(name, &site.rules))
     {
-        refuse("agreed", never(&reason));
+        refuse("agreed", never(reason));
     }
     match rule.trigger {
         RuleTrigger::Resolved if when.chats.is_some() && rule.after.is_none() => {
-            refuse("chats", "the condition chats needs after".into());
+            refuse("chats", problem::condition_needs_delay());
         }
         RuleTrigger::Resolved if when.rated == Some(false) && when.rating.is_some() => {
-            refuse("rated", never("a chat without a rating has no stars"));
+            refuse("rated", never(problem::stars_without_rating()));
         }
         RuleTrigger::Event if when.event.is_empty() => {
-            refuse("event", "needs the name of at least one event".into());
+            refuse("event", problem::no_events());
         }
         RuleTrigger::Started if !when.tag.is_empty() => {
-            refuse("tag", never("a new chat has no tags"));
+            refuse("tag", never(problem::tags_at_start()));
         }
         RuleTrigger::Started if when.served == Some(true) => {
-            refuse("served", never("a new chat has had no agent"));
+            refuse("served", never(problem::served_at_start()));
         }
         RuleTrigger::Unanswered if when.served == Some(false) => {
-            refuse("served", never("unanswered needs an agent, use late for waiting chats"));
+            refuse("served", never(problem::unanswered_without_agent()));
         }
         RuleTrigger::Answered => {
             if let Err((condition, reason)) = check_answer_can_come(when, &site.rules) {
-                refuse(condition, never(&reason));
+                refuse(condition, never(reason));
             }
         }
         _ => {}
@@ -75,7 +76,7 @@ fn check_condition_values(problems: &mut Problems, when: &RuleConditions, site: 
     check_calendar_exists(problems, "during", &when.visit.during, site);
     check_calendar_exists(problems, "outside", &when.outside, site);
     if when.outside.is_some() && when.outside == when.visit.during {
-        problems.refuse("outside", "can never fire: during and outside name the same hours");
+        problems.refuse("outside", problem::same_hours());
     }
     when.queue.iter().for_each(|queue| check_queue_exists(problems, "queue", queue, site));
     let ranges = [
@@ -87,8 +88,7 @@ fn check_condition_values(problems: &mut Problems, when: &RuleConditions, site: 
     for (condition, range, least, most) in ranges {
         let Some(NumberRange { min, max }) = range else { continue };
         if min.unwrap_or(least).max(least) > max.unwrap_or(most).min(most) {
-            problems
-                .refuse(condition, format!("can never fire: {condition} is never in this range"));
+            problems.refuse(condition, problem::never_in_range(condition));
         }
     }
 }
@@ -103,15 +103,15 @@ fn asked_questions(site_rules: &SiteRules) -> Vec<&QuestionId> {
 pub(super) fn check_visitor_can_agree(
     name: &QuestionId,
     site_rules: &SiteRules,
-) -> Result<(), String> {
+) -> Result<(), Problem> {
     let question = site_rules.find_question(name);
-    let question = question.ok_or_else(|| format!("there is no question {name}"))?;
+    let question = question.ok_or_else(|| problem::unknown_name("question", name))?;
     if question.choices.iter().all(|choice| &*choice.name != AGREEING_CHOICE) {
-        return Err(format!("the question {name} has no choice {AGREEING_CHOICE}"));
+        return Err(problem::no_agreeing_choice(name, AGREEING_CHOICE));
     }
     match asked_questions(site_rules).contains(&name) {
         true => Ok(()),
-        false => Err(format!("no rule asks the question {name}")),
+        false => Err(problem::question_not_asked(name)),
     }
 }
 
@@ -120,26 +120,26 @@ pub(super) fn check_visitor_can_agree(
 fn check_answer_can_come(
     when: &RuleConditions,
     site_rules: &SiteRules,
-) -> Result<(), (&'static str, String)> {
+) -> Result<(), (&'static str, Problem)> {
     if let Some(name) = when.question.iter().find(|name| site_rules.find_question(name).is_none()) {
-        return Err(("question", format!("there is no question {name}")));
+        return Err(("question", problem::unknown_name("question", name)));
     }
     let asked = asked_questions(site_rules);
     let mut questions: Vec<&Question> = site_rules.questions.iter().collect();
     questions.retain(|q| asked.contains(&&q.name) && when.allows_question(&q.name));
     if questions.is_empty() {
-        return Err(("question", "no rule asks such a question".into()));
+        return Err(("question", problem::no_such_question_asked()));
     }
     questions.retain(|question| when.score.is_none() || question.kind.is_survey());
     if questions.is_empty() {
-        return Err(("score", "only questions for stars or a score have a score".into()));
+        return Err(("score", problem::score_without_survey()));
     }
     let has_choice = |question: &Question, name: &str| {
         question.kind == QuestionKind::Choice && name == PERSON_CHOICE
             || question.choices.iter().any(|choice| &*choice.name == name)
     };
     match when.answer.iter().find(|name| !questions.iter().any(|q| has_choice(q, name))) {
-        Some(name) => Err(("answer", format!("there is no choice {name}"))),
+        Some(name) => Err(("answer", problem::unknown_name("choice", name))),
         None => Ok(()),
     }
 }

@@ -13,6 +13,7 @@ use super::read_document::DocumentBase;
 use frontdesk_core::ids::{CalendarId, QueueId, SiteId};
 use frontdesk_core::mail::MailAddress;
 use frontdesk_core::principal::Audience;
+use frontdesk_core::problem;
 use frontdesk_core::site::{SiteConfig, SiteDocument};
 use frontdesk_core::tickets::{FieldKind, TicketSettings};
 use frontdesk_core::webhooks::{WebhookConfig, WebhookFormat};
@@ -47,7 +48,7 @@ pub(super) fn check_across_fields(
 ) {
     let site = &document.site;
     if site.queues.is_empty() {
-        return problems.refuse("queues", "a site needs at least one queue");
+        return problems.refuse("queues", problem::no_queues());
     }
     check_queue_exists(problems, "default_queue", &site.default_queue, site);
     problems.for_each("queues", &site.queues, |p, queue, _| queues::check_queue(p, queue, site));
@@ -61,7 +62,7 @@ pub(super) fn check_across_fields(
     rules::check_rules_and_questions(problems, site);
     agents::check_agents(problems, document, base);
     if json_bytes(&site.widget.texts) > MAX_WIDGET_TEXTS_BYTES {
-        let reason = format!("the texts together have more than {MAX_WIDGET_TEXTS_BYTES} bytes");
+        let reason = problem::long_widget_texts(MAX_WIDGET_TEXTS_BYTES);
         problems.refuse("widget.texts", reason);
     }
     let retention = site.privacy.retention;
@@ -69,14 +70,14 @@ pub(super) fn check_across_fields(
         .resolved_conversations
         .is_some_and(|resolved| retention.attachments > Some(resolved))
     {
-        let reason = "attachments cannot be kept longer than resolved chats";
+        let reason = problem::attachments_kept_too_long();
         problems.refuse("retention.attachments", reason);
     }
 }
 
 fn check_queue_exists(problems: &mut Problems, field: &str, name: &QueueId, site: &SiteConfig) {
     if site.find_queue(name).is_none() {
-        problems.refuse(field, format!("there is no queue {name}"));
+        problems.refuse(field, problem::unknown_name("queue", name));
     }
 }
 
@@ -87,7 +88,7 @@ fn check_calendar_exists(
     site: &SiteConfig,
 ) {
     if let Some(name) = name.as_ref().filter(|name| !site.calendars.contains_key(*name)) {
-        problems.refuse(field, format!("there is no calendar {name}"));
+        problems.refuse(field, problem::unknown_name("calendar", name));
     }
 }
 
@@ -101,8 +102,7 @@ fn check_routes(problems: &mut Problems, site: &SiteConfig) {
         check_calendar_exists(problems, "when.during", &route.conditions.during, site);
         if let Some(first) = earlier.iter().find(|e| e.conditions.is_implied_by(&route.conditions))
         {
-            let reason =
-                format!("can never match: route {} matches the same chats first", first.name);
+            let reason = problem::unreachable_route(&first.name);
             problems.refuse("when", reason);
         }
     });
@@ -110,7 +110,7 @@ fn check_routes(problems: &mut Problems, site: &SiteConfig) {
 
 fn check_mail(problems: &mut Problems, site: &SiteConfig, taken: &TakenMailAddresses) {
     let check_is_free = |problems: &mut Problems, field: &str, address: &MailAddress| {
-        let reason = format!("another site already uses {address}, choose another address");
+        let reason = problem::address_of_other_site(address);
         problems.refuse_if(taken.0.contains(&address.without_plus_tag()), field, reason);
     };
     if let Some(address) = &site.mail.sender_address {
@@ -119,7 +119,7 @@ fn check_mail(problems: &mut Problems, site: &SiteConfig, taken: &TakenMailAddre
     problems.for_each("addresses", &site.mail.addresses, |problems, incoming, _| {
         check_is_free(problems, "address", &incoming.address);
         let has_tag = incoming.address.plus_tag().is_some();
-        problems.refuse_if(has_tag, "address", "an incoming address must not contain +");
+        problems.refuse_if(has_tag, "address", problem::plus_in_address());
         if let Some(queue) = &incoming.queue {
             check_queue_exists(problems, "queue", queue, site);
         }
@@ -135,11 +135,11 @@ fn check_webhook(problems: &mut Problems, webhook: &WebhookConfig, site: &SiteCo
         ("events", !webhook.events.is_empty(), format == WebhookFormat::Events),
         ("only_from_rules", webhook.only_from_rules, !is_card),
     ] {
-        problems.refuse_if(is_set && !has_effect, field, "has no effect with this format");
+        problems.refuse_if(is_set && !has_effect, field, problem::not_for_format());
     }
     let consent = match &webhook.agreed {
         Some(question) => conditions::check_visitor_can_agree(question, &site.rules),
-        None if format == WebhookFormat::Mailchimp => Err("needs a question for consent".into()),
+        None if format == WebhookFormat::Mailchimp => Err(problem::needs_consent_question()),
         None => Ok(()),
     };
     if let Err(reason) = consent {
@@ -148,11 +148,10 @@ fn check_webhook(problems: &mut Problems, webhook: &WebhookConfig, site: &SiteCo
     if let Some(name) =
         webhook.events.iter().find(|name| !Body::TYPE_NAMES.contains(&name.as_str()))
     {
-        problems
-            .refuse("events", format!("{name:?} is not one of {}", Body::TYPE_NAMES.join(", ")));
+        problems.refuse("events", problem::not_one_of(name, Body::TYPE_NAMES.join(", ")));
     }
     if webhook.only_from_rules && !webhook.events.is_empty() {
-        problems.refuse("events", "events cannot be used with only_from_rules");
+        problems.refuse("events", problem::events_with_only_from_rules());
     }
 }
 
@@ -160,9 +159,9 @@ fn check_priorities_and_fields(problems: &mut Problems, tickets: &TicketSettings
     problems.for_each("priorities", &tickets.priorities, |problems, priority, earlier| {
         // The action `priority` would read any other name as a duration.
         let is_word = priority.name.as_str().starts_with(char::is_alphabetic);
-        problems.refuse_if(!is_word, "name", "the name must begin with a letter");
+        problems.refuse_if(!is_word, "name", problem::needs_first_letter());
         if let Some(same) = earlier.iter().find(|other| other.minutes == priority.minutes) {
-            problems.refuse("minutes", format!("has the same minutes as {}", same.name));
+            problems.refuse("minutes", problem::same_priority(&same.name));
         }
     });
     problems.for_each("fields", &tickets.fields, |problems, field, _| {
@@ -172,8 +171,8 @@ fn check_priorities_and_fields(problems: &mut Problems, tickets: &TicketSettings
 
 fn check_has_choices<T>(problems: &mut Problems, is_choice: bool, choices: &[T]) {
     match (is_choice, choices.is_empty()) {
-        (true, true) => problems.refuse("choices", "needs at least one choice"),
-        (false, false) => problems.refuse("choices", "only the kind choice has choices"),
+        (true, true) => problems.refuse("choices", problem::no_choices()),
+        (false, false) => problems.refuse("choices", problem::choices_of_other_kind()),
         _ => {}
     }
 }

@@ -6,6 +6,7 @@ use super::triggers::{check_delay, ends_wait_before};
 use super::{Problems, check_calendar_exists, check_queue_exists};
 use frontdesk_core::conversation::AlarmKind;
 use frontdesk_core::ids::QueueId;
+use frontdesk_core::problem::{self, Problem};
 use frontdesk_core::queue::{AlarmRule, UnservedPolicy};
 use frontdesk_core::rules::RuleAction;
 use frontdesk_core::site::{QueueConfig, SiteConfig};
@@ -26,59 +27,59 @@ pub(super) fn check_queue(problems: &mut Problems, queue: &QueueConfig, site: &S
         match (policy, limit) {
             (UnservedPolicy::Queue(name), _) => check_queue_exists(problems, setting, name, site),
             (UnservedPolicy::Wait, Some(limit)) => {
-                let reason = format!("{setting}: wait has no effect, remove {limit} instead");
+                let reason = problem::wait_at_limit(setting, limit);
                 problems.refuse(setting, reason);
             }
             _ => {}
         }
     }
     if queue.rules.language_rule.is_some_and(|rule| !rule.require && rule.relax_after.is_some()) {
-        problems.refuse("language", "language: relax_after needs require: true");
+        problems.refuse("language", problem::relax_without_require());
     }
     if let Some(cycle) = find_queue_cycle(&site.queues, &queue.id) {
         let names = cycle.iter().map(|name| name.as_str()).collect::<Vec<_>>().join(" -> ");
-        problems.refuse("", format!("unserved chats would move in a circle: {names}"));
+        problems.refuse("", problem::queue_cycle(names));
     }
     problems.for_each("alarms", &queue.alarms, |problems, alarm, earlier| {
         check_alarm_delay(alarm, queue).unwrap_or_else(|reason| problems.refuse("after", reason));
         let is_same = |other: &AlarmRule| (other.kind, other.after) == (alarm.kind, alarm.after);
-        problems.refuse_if(earlier.iter().any(is_same), "", "the alarm is listed twice");
+        problems.refuse_if(earlier.iter().any(is_same), "", problem::listed_twice("the alarm"));
         problems.for_each("do", &alarm.actions, |problems, action, earlier| {
             let name = action.action_kind().as_str();
             if let Some(reason) = ineffectiveness_reason(action, alarm.kind) {
-                problems.refuse("", format!("{name} is not possible: {reason}"));
+                problems.refuse("", reason.with_prefix(&format!("{name} is not possible: ")));
             }
             // Only a rule or a question may send several messages.
             let is_message = |action: &RuleAction| matches!(action, RuleAction::Message(_));
             let is_repeated = is_message(action) && earlier.iter().any(is_message);
-            problems.refuse_if(is_repeated, "", "message is listed twice");
+            problems.refuse_if(is_repeated, "", problem::listed_twice("message"));
             check_action(problems, action, earlier, site);
         });
     });
 }
 
-fn check_alarm_delay(alarm: &AlarmRule, queue: &QueueConfig) -> Result<(), String> {
+fn check_alarm_delay(alarm: &AlarmRule, queue: &QueueConfig) -> Result<(), Problem> {
     let reason = match (alarm.kind, alarm.after) {
-        (AlarmKind::AnswerOverdue, Some(_)) => "remove after: this alarm uses answer_within",
+        (AlarmKind::AnswerOverdue, Some(_)) => problem::delay_of_overdue_alarm(),
         (AlarmKind::AnswerOverdue, None) if queue.answer_within.is_none() => {
-            "answer-overdue needs answer_within in the queue"
+            problem::alarm_without_target()
         }
-        (AlarmKind::Abandoned, Some(_)) => "remove after: this alarm is raised at once",
+        (AlarmKind::Abandoned, Some(_)) => problem::delay_of_immediate_alarm(),
         (AlarmKind::AnswerOverdue | AlarmKind::Abandoned, None) => return Ok(()),
-        (_, None) => "after is missing",
+        (_, None) => problem::after_is_missing(),
         (AlarmKind::LongWait, Some(after)) if ends_wait_before(queue, after) => {
-            "the alarm can never be raised: nobody waits longer than max_wait"
+            problem::alarm_after_longest_wait()
         }
         (AlarmKind::VisitorLost, Some(after)) => {
             return check_delay(after, MIN_LOST_VISITOR_DELAY..=MAX_LOST_VISITOR_DELAY);
         }
         (AlarmKind::LongWait | AlarmKind::Unanswered, Some(_)) => return Ok(()),
     };
-    Err(reason.into())
+    Err(reason)
 }
 
 /// Returns the reason if this action can never take effect in such an alarm.
-const fn ineffectiveness_reason(action: &RuleAction, on: AlarmKind) -> Option<&'static str> {
+fn ineffectiveness_reason(action: &RuleAction, on: AlarmKind) -> Option<Problem> {
     use AlarmKind::{Abandoned, AnswerOverdue, LongWait, Unanswered, VisitorLost};
     use RuleAction::{
         Ask, Invite, Mail, Message, MoveToQueue, Notify, Priority, Resolve, Snooze, Tag,
@@ -89,13 +90,11 @@ const fn ineffectiveness_reason(action: &RuleAction, on: AlarmKind) -> Option<&'
         | (AnswerOverdue | LongWait, Priority(_) | MoveToQueue(_) | Message(_))
         | (Unanswered, Message(_))
         | (VisitorLost, Message(_) | Resolve) => None,
-        (_, Ask(_) | Tag(_) | Invite(_) | Snooze(_)) => Some("only a rule can do this"),
-        (AnswerOverdue | LongWait, Resolve) => {
-            Some("waiting chats cannot be resolved, use max_wait")
-        }
-        (Unanswered, _) => Some("an agent already has the chat"),
-        (Abandoned, _) => Some("the chat has ended"),
-        (VisitorLost, _) => Some("the visitor is no longer connected"),
+        (_, Ask(_) | Tag(_) | Invite(_) | Snooze(_)) => Some(problem::needs_rule()),
+        (AnswerOverdue | LongWait, Resolve) => Some(problem::resolve_while_waiting()),
+        (Unanswered, _) => Some(problem::already_assigned()),
+        (Abandoned, _) => Some(problem::already_resolved()),
+        (VisitorLost, _) => Some(problem::visitor_gone()),
     }
 }
 

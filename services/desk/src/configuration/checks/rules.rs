@@ -4,6 +4,7 @@
 use super::actions::check_action;
 use super::{Problems, check_has_choices, conditions, json_bytes, triggers};
 use frontdesk_core::ids::QuestionId;
+use frontdesk_core::problem;
 use frontdesk_core::rules::{
     MAX_QUESTIONS, PERSON_CHOICE, Question, QuestionKind, RuleAction, SiteRules,
 };
@@ -33,25 +34,24 @@ pub(super) fn check_rules_and_questions(problems: &mut Problems, site: &SiteConf
         if rule.causing_alarm().is_some_and(|time| times.insert(time))
             && times.len() > MAX_RULE_TIMES
         {
-            let reason =
-                format!("late and unanswered may use only {MAX_RULE_TIMES} different times");
+            let reason = problem::too_many_rule_times(MAX_RULE_TIMES);
             problems.refuse("after", reason);
         }
         if rule.delay_after_resolve().is_some_and(|delay| delays.insert(delay))
             && delays.len() > MAX_DELAYS
         {
-            problems.refuse("after", format!("resolved may use only {MAX_DELAYS} different times"));
+            problems.refuse("after", problem::too_many_delays(MAX_DELAYS));
         }
     });
     let invitations = all.public_invitations(&BTreeMap::new(), Timestamp::ZERO);
     if json_bytes(&invitations) > MAX_INVITATIONS_BYTES
         && let Some(last) = all.rules.iter().rposition(|rule| rule.invitation().is_some())
     {
-        let reason = "all invitations together exceed 8 KiB: shorten or disable some";
+        let reason = problem::long_greetings();
         problems.refuse(&format!("rules[{last}]"), reason);
     }
     if json_bytes(all) > MAX_SECTIONS_BYTES {
-        problems.refuse("rules", "all rules and questions together exceed 1 MiB");
+        problems.refuse("rules", problem::long_rules());
     }
 }
 
@@ -60,15 +60,15 @@ fn check_question(problems: &mut Problems, question: &Question, site: &SiteConfi
     check_has_choices(problems, is_choice, &question.choices);
     problems.for_each("choices", &question.choices, |problems, choice, _| {
         let is_reserved = &*choice.name == PERSON_CHOICE;
-        problems.refuse_if(is_reserved, "name", "Frontdesk adds the choice person by itself");
+        problems.refuse_if(is_reserved, "name", problem::reserved_choice());
         check_answer_actions(problems, &choice.actions, site);
     });
     if is_choice && !question.actions.is_empty() {
-        return problems.refuse("do", "remove do: each choice has its own actions");
+        return problems.refuse("do", problem::actions_beside_choices());
     }
     check_answer_actions(problems, &question.actions, site);
     if leads_back_to_itself(&question.name, &site.rules) {
-        problems.refuse("do", "would answer itself: every answer leads to this question again");
+        problems.refuse("do", problem::question_answers_itself());
     }
 }
 
@@ -76,7 +76,7 @@ fn check_answer_actions(problems: &mut Problems, actions: &[RuleAction], site: &
     problems.for_each("do", actions, |problems, action, earlier| {
         if let RuleAction::Notify | RuleAction::Invite(_) = action {
             let name = action.action_kind().as_str();
-            problems.refuse("", format!("{name} is possible only in a rule"));
+            problems.refuse("", problem::action_only_in_rule(name));
         }
         check_action(problems, action, earlier, site);
     });

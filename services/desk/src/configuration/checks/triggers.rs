@@ -2,6 +2,7 @@
 
 use super::Problems;
 use frontdesk_core::conversation::MAX_TAG_BYTES;
+use frontdesk_core::problem::{self, Problem};
 use frontdesk_core::queue::UnservedPolicy;
 use frontdesk_core::rules::{Question, QuestionKind, Rule, RuleAction, RuleTrigger};
 use frontdesk_core::site::schema::DurationText;
@@ -22,34 +23,30 @@ pub(super) fn check_trigger(problems: &mut Problems, rule: &Rule, site: &SiteCon
     let retention = site.privacy.retention.resolved_conversations;
     if let Some(period) = retention.filter(|period| Some(*period) <= rule.delay_after_resolve()) {
         let period = DurationText::print(period);
-        problems.refuse("after", format!("can never fire: chats are erased after {period}"));
+        problems.refuse("after", problem::after_erasure(period));
     }
     if rule.every.is_some() && !matches!(rule.trigger, RuleTrigger::Visit | RuleTrigger::Event) {
-        problems.refuse("every", "every is possible only on visit and event");
+        problems.refuse("every", problem::every_not_for_trigger());
     }
     if rule.trigger == RuleTrigger::Due && !can_become_due(rule, &site.queues) {
-        problems.refuse("on", "can never fire: no queue has such a target");
+        problems.refuse("on", problem::due_without_target());
     }
     if !rule.variants.is_empty() {
         let messages = rule.actions.iter().filter(|one| matches!(one, RuleAction::Message(_)));
         let is_unfit = messages.count() != 1 || rule.trigger == RuleTrigger::Hand;
-        problems.refuse_if(
-            is_unfit,
-            "variants",
-            "variants need an automatic rule with one message",
-        );
+        problems.refuse_if(is_unfit, "variants", problem::variants_need_one_message());
         let is_long = rule.variant_tag("a").len() > MAX_TAG_BYTES;
-        problems.refuse_if(is_long, "name", "a rule with variants needs a shorter name: 60 bytes");
+        problems.refuse_if(is_long, "name", problem::variants_need_shorter_name());
     }
     problems.for_each("do", &rule.actions, |problems, action, _| {
         if let Some(reason) = ineffectiveness_reason(rule.trigger, action) {
             let name = action.action_kind().as_str();
-            problems.refuse("", format!("{name} is not possible: {reason}"));
+            problems.refuse("", reason.with_prefix(&format!("{name} is not possible: ")));
         }
         if let RuleAction::Ask(name) = action
             && site.rules.find_question(name).is_some_and(|asked| answers_itself(rule, asked))
         {
-            problems.refuse("", format!("would answer itself: an answer to {name} fires it again"));
+            problems.refuse("", problem::rule_answers_itself(name));
         }
     });
 }
@@ -62,12 +59,12 @@ fn can_become_due(rule: &Rule, queues: &[QueueConfig]) -> bool {
     targets.any(|targets| wanted.iter().any(|target| targets.allowed_time(*target).is_some()))
 }
 
-pub(super) fn check_delay(time: Millis, allowed: RangeInclusive<Millis>) -> Result<(), String> {
+pub(super) fn check_delay(time: Millis, allowed: RangeInclusive<Millis>) -> Result<(), Problem> {
     if allowed.contains(&time) {
         return Ok(());
     }
     let [time, least, most] = [time, *allowed.start(), *allowed.end()].map(DurationText::print);
-    Err(format!("after {time} is not within {least} to {most}"))
+    Err(problem::out_of_range("after", time, least, most))
 }
 
 /// Whether no conversation waits in the queue for this long.
@@ -77,44 +74,46 @@ pub(super) fn ends_wait_before(queue: &QueueConfig, time: Millis) -> bool {
         && !matches!(policy, UnservedPolicy::Callback | UnservedPolicy::Wait)
 }
 
-fn check_after(rule: &Rule, queues: &[QueueConfig]) -> Result<(), String> {
+fn check_after(rule: &Rule, queues: &[QueueConfig]) -> Result<(), Problem> {
     let mut queues = queues.iter().filter(|queue| rule.conditions.allows_queue(&queue.id));
     match (rule.trigger, rule.after) {
         (RuleTrigger::Visit | RuleTrigger::Event, Some(after)) => check_delay(after, TIME_ON_PAGE),
         (RuleTrigger::Unanswered, Some(after)) => check_delay(after, TIME_IN_CHAT),
-        (RuleTrigger::Unanswered, None) => Err("after is missing".into()),
+        (RuleTrigger::Unanswered, None) => Err(problem::after_is_missing()),
         (RuleTrigger::Late, Some(after)) => match queues.all(|q| ends_wait_before(q, after)) {
-            true => Err("can never fire: max_wait of the queue ends the wait earlier".into()),
+            true => Err(problem::rule_after_longest_wait()),
             false => check_delay(after, TIME_IN_CHAT),
         },
         (RuleTrigger::Late, None) => match queues.any(|queue| queue.answer_within.is_some()) {
             true => Ok(()),
-            false => Err("can never fire: needs after, or answer_within in the queue".into()),
+            false => Err(problem::late_without_target()),
         },
         (RuleTrigger::Resolved, Some(after)) => check_delay(after, TIME_AFTER_CHAT),
-        (_, Some(_)) => Err("remove after: this rule fires at once".into()),
+        (_, Some(_)) => Err(problem::delay_of_immediate_rule()),
         (_, None) => Ok(()),
     }
 }
 
 /// Returns the reason if the action can never take effect with this trigger.
-const fn ineffectiveness_reason(trigger: RuleTrigger, action: &RuleAction) -> Option<&'static str> {
+fn ineffectiveness_reason(trigger: RuleTrigger, action: &RuleAction) -> Option<Problem> {
     use RuleAction::{Invite, MoveToQueue, Notify, Priority, Resolve, Snooze};
     match (trigger, action) {
         (RuleTrigger::Visit | RuleTrigger::Event, Invite(_)) => None,
-        (RuleTrigger::Visit | RuleTrigger::Event, _) => Some("there is no chat yet, use invite"),
-        (_, Invite(_)) => Some("only visit and event can invite"),
+        (RuleTrigger::Visit | RuleTrigger::Event, _) => Some(problem::no_conversation_yet()),
+        (_, Invite(_)) => Some(problem::invite_in_conversation()),
         (RuleTrigger::Unanswered, Priority(_) | MoveToQueue(_)) => {
-            Some("an agent already has the chat")
+            Some(problem::already_assigned())
         }
         (
             RuleTrigger::Resolved | RuleTrigger::Rated,
             Priority(_) | MoveToQueue(_) | Resolve | Notify | Snooze(_),
-        ) => Some("the chat has ended"),
-        (RuleTrigger::Message, Snooze(_)) => Some("a message of the visitor must reach the staff"),
-        (RuleTrigger::Unanswered | RuleTrigger::Due, Snooze(_)) => Some("the chat is overdue"),
+        ) => Some(problem::already_resolved()),
+        (RuleTrigger::Message, Snooze(_)) => Some(problem::snooze_hides_message()),
+        (RuleTrigger::Unanswered | RuleTrigger::Due, Snooze(_)) => {
+            Some(problem::snooze_while_overdue())
+        }
         (RuleTrigger::Started | RuleTrigger::Late, Snooze(None)) => {
-            Some("the visitor waits for an answer, use a duration")
+            Some(problem::snooze_needs_duration())
         }
         _ => None,
     }

@@ -75,6 +75,8 @@ async fn paths_of_problems_do_not_count_kept_items() {
     let problems = applied.unwrap().problems;
     assert_eq!(places(&problems), [(1, "queues[0].hours")]);
     assert_eq!(problems[0].reason, "queue new: there is no calendar night");
+    let cause = problems[0].cause.as_ref().unwrap();
+    assert_eq!((&*cause.code, &*cause.arguments["name"]), ("unknown_name", "night"));
 }
 
 #[test]

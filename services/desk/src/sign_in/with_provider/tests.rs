@@ -70,7 +70,7 @@ async fn account_is_found_created_or_refused() {
     let elsewhere = ProviderSignIn { site: "nowhere".parse().unwrap(), ..new };
     assert_eq!(desk.sign_in_with_provider(elsewhere).await, Err(ApiError::NotFound("site".into())));
     let invalid = ProviderSignIn { create_account: true, ..provider_sign_in("nobody", "nobody") };
-    assert!(matches!(desk.sign_in_with_provider(invalid).await, Err(ApiError::InvalidArgument(_))));
+    assert!(matches!(desk.sign_in_with_provider(invalid).await, Err(ApiError::InvalidValue(_))));
     for subject in ["", "a\0", &"x".repeat(256)] {
         let refused = desk.sign_in_with_provider(agent_sign_in(subject)).await;
         assert!(matches!(refused, Err(ApiError::InvalidArgument(_))), "{refused:?}");

@@ -71,7 +71,9 @@ impl From<ApiError> for SignInRefusal {
         let problem = match error {
             ApiError::NotFound(_) => SignInProblem::NoAccount,
             ApiError::Unauthenticated(_) => SignInProblem::AccountDisabled,
-            ApiError::InvalidArgument(_) | ApiError::Forbidden(_) => SignInProblem::NotAllowed,
+            ApiError::InvalidArgument(_) | ApiError::InvalidValue(_) | ApiError::Forbidden(_) => {
+                SignInProblem::NotAllowed
+            }
             ApiError::RateLimited { .. } => SignInProblem::Busy,
             _ => SignInProblem::Unavailable,
         };

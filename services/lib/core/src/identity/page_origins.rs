@@ -1,5 +1,6 @@
 //! Checks which web pages may show a site's widget, by the `Origin` header of the browser.
 
+use crate::problem::{self, Problem};
 use crate::site::schema::Format;
 use derive_more::Display;
 use schemars::JsonSchema;
@@ -75,25 +76,13 @@ impl OriginRule {
     }
 }
 
-/// Why a text is not an `OriginRule`, and what would be valid.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{text:?} {reason}: write {suggestion:?}")]
-pub struct InvalidOrigin {
-    text: String,
-    reason: &'static str,
-    suggestion: String,
-}
-
 impl FromStr for OriginRule {
-    type Err = InvalidOrigin;
+    type Err = Problem;
 
     /// Accepts upper case, a final slash, a default port and letters beyond ASCII, and converts
     /// them to the form of browsers.
-    fn from_str(text: &str) -> Result<Self, InvalidOrigin> {
+    fn from_str(text: &str) -> Result<Self, Problem> {
         let text = text.trim();
-        let refuse = |reason, suggestion: &str| {
-            Err(InvalidOrigin { text: text.to_owned(), reason, suggestion: suggestion.to_owned() })
-        };
         if text == "*" {
             return Ok(Self(text.to_owned()));
         }
@@ -101,27 +90,27 @@ impl FromStr for OriginRule {
             let host = text.rsplit("://").next().unwrap_or_default();
             return match parse_http_url(&format!("https://{host}")) {
                 Some(url) if text != NO_ORIGIN => {
-                    refuse("does not begin with https:// or http://", &url_origin(&url))
+                    Err(problem::origin_without_scheme(text, url_origin(&url)))
                 }
-                _ => refuse("is not an origin", "https://shop.example"),
+                _ => Err(problem::invalid_origin(text, "https://shop.example")),
             };
         };
         let origin = url_origin(&url);
         let host = url.host_str().unwrap_or_default();
         if host.strip_prefix("*.").unwrap_or(host).contains('*') {
-            return refuse("has a * that is not the first part of a host", "https://*.example.com");
+            return Err(problem::misplaced_wildcard(text, "https://*.example.com"));
         }
         if !has_only_origin(&url) {
-            return refuse("has more than scheme, host and port", &origin);
+            return Err(problem::more_than_origin(text, origin));
         }
         Ok(Self(origin))
     }
 }
 
 impl TryFrom<String> for OriginRule {
-    type Error = InvalidOrigin;
+    type Error = Problem;
 
-    fn try_from(text: String) -> Result<Self, InvalidOrigin> {
+    fn try_from(text: String) -> Result<Self, Problem> {
         text.parse()
     }
 }

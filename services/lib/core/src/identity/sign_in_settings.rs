@@ -2,6 +2,7 @@
 //! in: secrets and API keys are never stored.
 
 use crate::ids::AgentId;
+use crate::problem::{self, Problem};
 use crate::site::schema::Format;
 use crate::time::Timestamp;
 use base64::Engine as _;
@@ -70,7 +71,7 @@ const ED25519_DER_PREFIX: [u8; 12] =
 
 impl TryFrom<String> for IdentityPublicKey {
     /// Must not repeat the text, which may be a private key.
-    type Error = &'static str;
+    type Error = Problem;
 
     /// Accepts PEM, its Base64 line alone, and the Base64 of the key's 32 bytes.
     fn try_from(text: String) -> Result<Self, Self::Error> {
@@ -78,7 +79,7 @@ impl TryFrom<String> for IdentityPublicKey {
         let text = text.trim_end_matches("-----END PUBLIC KEY-----").trim();
         let bytes = STANDARD.decode(text).unwrap_or_default();
         let key = bytes.strip_prefix(&ED25519_DER_PREFIX[..]).unwrap_or(&bytes).try_into();
-        key.map(Self).map_err(|_| "this is not a public Ed25519 key in PEM or Base64")
+        key.map(Self).map_err(|_| problem::invalid_public_key())
     }
 }
 

@@ -1,6 +1,7 @@
 //! An e-mail address that is safe in a header and in an SMTP command.
 
 use crate::conversation::MAX_EMAIL_BYTES;
+use crate::problem;
 use crate::site::schema::Format;
 use derive_more::Display;
 use schemars::JsonSchema;
@@ -18,7 +19,7 @@ const MAX_LABEL_BYTES: usize = 63;
 pub struct MailAddress(Arc<str>);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("this is not an e-mail address such as name@example.com")]
+#[error("{}", problem::invalid_email())]
 pub struct InvalidMailAddress;
 
 impl MailAddress {

@@ -2,6 +2,7 @@
 //! time waited and must never become stricter.
 
 use crate::ids::SkillId;
+use crate::problem::{self, Problem};
 use crate::site::schema::{DurationText, Format, MapKeys};
 use crate::time::Millis;
 use schemars::JsonSchema;
@@ -111,22 +112,6 @@ pub struct SkillRequirementStep {
     pub skills: Skills,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum InvalidSkillRequirements {
-    /// The first step must begin at once, and each later step after the one before it.
-    #[error("step {0}: after must be 0s in step 1 and longer in each further step")]
-    StepNotLater(usize),
-    /// A step requires more than the step before it.
-    #[error("step {step} requires a higher level of {skill} than the step before it")]
-    StepRequiresMore {
-        /// Counted from 1.
-        step: usize,
-        skill: SkillId,
-    },
-    #[error("there are more than {MAX_SKILL_STEPS} steps")]
-    TooManySteps,
-}
-
 /// For one queue.
 pub const MAX_SKILL_STEPS: usize = 16;
 
@@ -138,26 +123,23 @@ pub struct SkillRequirements(Vec<SkillRequirementStep>);
 
 impl SkillRequirements {
     /// The first step must begin at once, and no step may require more than the one before it.
-    pub fn new(steps: Vec<SkillRequirementStep>) -> Result<Self, InvalidSkillRequirements> {
+    pub fn new(steps: Vec<SkillRequirementStep>) -> Result<Self, Problem> {
         if steps.len() > MAX_SKILL_STEPS {
-            return Err(InvalidSkillRequirements::TooManySteps);
+            return Err(problem::too_many_steps(MAX_SKILL_STEPS));
         }
         if steps.first().is_some_and(|first| first.after > Millis::ZERO) {
-            return Err(InvalidSkillRequirements::StepNotLater(1));
+            return Err(problem::step_not_later(1));
         }
         for (pair, step) in steps.windows(2).zip(2..) {
             let [before, now] = pair else { continue };
             if now.after <= before.after {
-                return Err(InvalidSkillRequirements::StepNotLater(step));
+                return Err(problem::step_not_later(step));
             }
             let requires_more = |(skill, min_level): &(&SkillId, SkillLevel)| {
                 before.skills.level(skill).is_none_or(|allowed| allowed < *min_level)
             };
             if let Some((skill, _)) = now.skills.iter().find(requires_more) {
-                return Err(InvalidSkillRequirements::StepRequiresMore {
-                    step,
-                    skill: skill.clone(),
-                });
+                return Err(problem::step_requires_more(step, skill));
             }
         }
         Ok(Self(steps))
@@ -179,8 +161,8 @@ impl SkillRequirements {
 }
 
 impl TryFrom<Vec<SkillRequirementStep>> for SkillRequirements {
-    type Error = InvalidSkillRequirements;
-    fn try_from(steps: Vec<SkillRequirementStep>) -> Result<Self, InvalidSkillRequirements> {
+    type Error = Problem;
+    fn try_from(steps: Vec<SkillRequirementStep>) -> Result<Self, Problem> {
         Self::new(steps)
     }
 }
@@ -225,13 +207,9 @@ mod tests {
     #[test]
     fn stricter_later_steps_are_refused() {
         let more = SkillRequirements::new(vec![step(0, &[("tax", 2)]), step(9, &[("tax", 3)])]);
-        let skill = "tax".parse().unwrap();
-        assert_eq!(more, Err(InvalidSkillRequirements::StepRequiresMore { step: 2, skill }));
-        assert_eq!(
-            SkillRequirements::new(vec![step(1, &[])]),
-            Err(InvalidSkillRequirements::StepNotLater(1))
-        );
+        assert_eq!(more, Err(problem::step_requires_more(2, "tax")));
+        assert_eq!(SkillRequirements::new(vec![step(1, &[])]), Err(problem::step_not_later(1)));
         let twice = SkillRequirements::new(vec![step(0, &[]), step(0, &[])]);
-        assert_eq!(twice, Err(InvalidSkillRequirements::StepNotLater(2)));
+        assert_eq!(twice, Err(problem::step_not_later(2)));
     }
 }

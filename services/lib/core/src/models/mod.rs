@@ -3,9 +3,6 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The reason of an `InvalidState`. The pages recognise the word "budget".
-pub const BUDGET_USED_UP: &str = "today's budget of model calls is used up";
-
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ModelSettings {
     pub chat: Option<ModelEndpoint>,

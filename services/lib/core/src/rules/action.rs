@@ -3,6 +3,7 @@
 use super::Invitation;
 use crate::conversation::{LocalizedText, MAX_SNOOZE_TIME, MAX_TAG_BYTES};
 use crate::ids::{PriorityId, QuestionId, QueueId};
+use crate::problem::{self, Problem};
 use crate::site::schema::{DurationText, Format, MaxBytes, MinutesText, SnoozeText};
 use crate::time::Millis;
 use schemars::JsonSchema;
@@ -55,11 +56,11 @@ pub enum PriorityChange {
 }
 
 impl TryFrom<String> for PriorityChange {
-    type Error = String;
+    type Error = Problem;
 
-    fn try_from(text: String) -> Result<Self, String> {
+    fn try_from(text: String) -> Result<Self, Problem> {
         match text.starts_with(|first: char| first.is_ascii_alphabetic()) {
-            true => text.parse().map(Self::Named).map_err(|error| error.to_string()),
+            true => text.parse().map(Self::Named).map_err(problem::invalid_slug),
             false => MinutesText::parse(&text).map(Self::AddMinutes),
         }
     }

@@ -4,6 +4,7 @@ use super::{MAX_RULES_PER_CAUSE, Rule, RuleTrigger};
 use crate::conversation::{AlarmKind, Event, EventBody, GivenAnswer, QuestionPart, ResolvedReason};
 use crate::ids::{CalendarId, QuestionId, QueueId};
 use crate::principal::ParticipantKind;
+use crate::problem::{self, Problem};
 use crate::queue::routes::{RouteConditions, VisitContext, WordIndex, alternatives};
 use crate::site::opening_hours::OpeningHours;
 use crate::site::schema::Format;
@@ -67,14 +68,14 @@ pub struct NumberRange {
 }
 
 impl TryFrom<String> for NumberRange {
-    type Error = &'static str;
+    type Error = Problem;
 
     fn try_from(text: String) -> Result<Self, Self::Error> {
         let (min, max) = text.split_once("..").unwrap_or((text.as_str(), text.as_str()));
         let parse_end = |end: &str| (!end.is_empty()).then(|| end.parse::<u32>()).transpose();
         match (parse_end(min), parse_end(max)) {
             (Ok(min), Ok(max)) if min.or(max).is_some() => Ok(Self { min, max }),
-            _ => Err("expected a range such as 2.., ..3, 2..4 or 5"),
+            _ => Err(problem::invalid_range()),
         }
     }
 }

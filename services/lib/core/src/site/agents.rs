@@ -9,6 +9,7 @@ use crate::matching::skills::Skills;
 use crate::presence::AgentProfile;
 use crate::presence::limits::{MAX_AGENT_LANGUAGES, MAX_CAPACITY};
 use crate::principal::UserRole;
+use crate::problem::{self, Problem};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -148,30 +149,26 @@ impl AgentSettings {
 }
 
 /// Checks the address of an account and returns its stored form: trimmed and in lower case.
-pub fn normalize_email(typed: &str) -> Result<String, String> {
+pub fn normalize_email(typed: &str) -> Result<String, Problem> {
     let email = typed.trim().to_lowercase();
     let well_formed = email
         .split_once('@')
         .is_some_and(|(user, host)| !user.is_empty() && !host.is_empty() && !host.contains('@'));
     if email.len() > MAX_EMAIL_BYTES {
-        return Err(format!("the e-mail address is longer than {MAX_EMAIL_BYTES} bytes"));
+        return Err(problem::long_email(MAX_EMAIL_BYTES));
     }
     if !well_formed || email.chars().any(|c| c.is_whitespace() || c.is_control()) {
-        return Err("the e-mail address must have the form name@host".into());
+        return Err(problem::invalid_account_email());
     }
     Ok(email)
 }
 
 /// Checks a displayed name and returns it trimmed.
-pub fn normalize_name(typed: &str) -> Result<String, String> {
+pub fn normalize_name(typed: &str) -> Result<String, Problem> {
     match typed.trim() {
-        "" => Err("the name is empty".into()),
-        name if name.chars().count() > MAX_NAME_CHARS => {
-            Err(format!("the name is longer than {MAX_NAME_CHARS} characters"))
-        }
-        name if name.contains(char::is_control) => {
-            Err("the name contains control characters".into())
-        }
+        "" => Err(problem::empty_name()),
+        name if name.chars().count() > MAX_NAME_CHARS => Err(problem::long_name(MAX_NAME_CHARS)),
+        name if name.contains(char::is_control) => Err(problem::control_characters_in_name()),
         name => Ok(name.to_owned()),
     }
 }

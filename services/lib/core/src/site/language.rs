@@ -1,6 +1,7 @@
 //! The language of a person: the first part of a BCP 47 tag. Regions and scripts are ignored,
 //! because they do not matter for the choice of an agent.
 
+use crate::problem::{self, Problem};
 use crate::site::schema::Format;
 use derive_more::Display;
 use schemars::JsonSchema;
@@ -18,8 +19,14 @@ use std::sync::Arc;
 pub struct Language(Arc<str>);
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("unknown language {0:?}: use an ISO 639 code without a region, such as de")]
+#[error("{}", problem::unknown_language(.0))]
 pub struct InvalidLanguage(String);
+
+impl From<InvalidLanguage> for Problem {
+    fn from(error: InvalidLanguage) -> Self {
+        problem::unknown_language(error.0)
+    }
+}
 
 /// All codes of ISO 639-1.
 const ISO_639_1_CODES: &str = "aa ab ae af ak am an ar as av ay az ba be bg bh bi bm bn bo br bs ca \

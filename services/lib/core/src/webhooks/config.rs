@@ -3,6 +3,7 @@
 use super::secrets::{EncryptedWebhookKey, WebhookSecrets};
 use crate::ids::{QuestionId, WebhookId};
 use crate::principal::Audience;
+use crate::problem::{self, Problem};
 use crate::site::schema::Format;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -115,28 +116,18 @@ impl WebhookConfig {
     }
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-pub enum WebhookUrlError {
-    #[error("url must look like https://example.com/webhook")]
-    Malformed,
-    #[error("url must not contain a user name or a password")]
-    Credentials,
-    #[error("url has more than {MAX_URL_BYTES} bytes")]
-    TooLong,
-}
-
 /// The result has its host in the standard form: `http://0x7f.1` becomes `http://127.0.0.1`.
-pub fn parse_webhook_url(text: &str) -> Result<Url, WebhookUrlError> {
+pub fn parse_webhook_url(text: &str) -> Result<Url, Problem> {
     if text.len() > MAX_URL_BYTES {
-        return Err(WebhookUrlError::TooLong);
+        return Err(problem::long_url(MAX_URL_BYTES));
     }
-    let url = Url::parse(text).map_err(|_| WebhookUrlError::Malformed)?;
+    let url = Url::parse(text).map_err(|_| problem::invalid_webhook_url())?;
     let has_blanks = text.chars().any(|c| c.is_whitespace() || c.is_control());
     if has_blanks || !matches!(url.scheme(), "http" | "https") || url.fragment().is_some() {
-        return Err(WebhookUrlError::Malformed);
+        return Err(problem::invalid_webhook_url());
     }
     if !url.username().is_empty() || url.password().is_some() {
-        return Err(WebhookUrlError::Credentials);
+        return Err(problem::credentials_in_url());
     }
     Ok(url)
 }
@@ -173,10 +164,10 @@ mod tests {
     fn url_is_http_without_credentials() {
         assert!(parse_webhook_url("https://example.com:8443/a?b=c").is_ok());
         for text in ["", "example.com", "ftp://a", "https://", "https://a/#b", "https://a/b\n"] {
-            assert_eq!(parse_webhook_url(text), Err(WebhookUrlError::Malformed), "{text}");
+            assert_eq!(parse_webhook_url(text), Err(problem::invalid_webhook_url()), "{text}");
         }
-        assert_eq!(parse_webhook_url("https://u:p@a"), Err(WebhookUrlError::Credentials));
+        assert_eq!(parse_webhook_url("https://u:p@a"), Err(problem::credentials_in_url()));
         let long = format!("https://a/{}", "b".repeat(MAX_URL_BYTES));
-        assert_eq!(parse_webhook_url(&long), Err(WebhookUrlError::TooLong));
+        assert_eq!(parse_webhook_url(&long), Err(problem::long_url(MAX_URL_BYTES)));
     }
 }

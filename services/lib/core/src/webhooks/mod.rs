@@ -7,6 +7,6 @@ mod retries;
 mod secrets;
 
 pub use addresses::is_public_address;
-pub use config::{MAX_WEBHOOKS, WebhookConfig, WebhookFormat, WebhookUrlError, parse_webhook_url};
+pub use config::{MAX_WEBHOOKS, WebhookConfig, WebhookFormat, parse_webhook_url};
 pub use retries::{FailurePacer, MAX_WEBHOOK_CONCURRENCY, next_webhook_attempt};
 pub use secrets::{EncryptedWebhookKey, WebhookSecret, WebhookSecrets};

@@ -16,7 +16,7 @@ fn any_assistant_route() -> CallRoute {
 role_calls! {
     "frontdesk.internal.v1.Assistant", ToCluster;
     pub trait Assistant {
-        /// `InvalidState` if the site's model gives no usable answer.
+        /// `Conflict` if the site's model gives no usable answer.
         async fn ask_chat_model(&site: SiteId, prompt: ChatPrompt) -> String
             => any_assistant_route();
 

@@ -119,8 +119,8 @@ role_calls! {
         async fn find_customer_name(&site: SiteId, visitor: VisitorId) -> Option<String>
             => any_desk_route();
 
-        /// Counts one call against the site's daily budget. `InvalidState` if that is used up, or
-        /// if the job has no model.
+        /// Counts one call against the site's daily budget. `Conflict` if that is used up,
+        /// `InvalidState` if the job has no model.
         async fn reserve_model_call(
             &site: SiteId,
             job: ModelJob,

@@ -5,6 +5,7 @@ use super::courier::{any_courier_route, courier_owner_route};
 use crate::calls::role_calls;
 use frontdesk_core::cards::CardCustomer;
 use frontdesk_core::ids::{SiteId, WebhookId};
+use frontdesk_core::problem::Problem;
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::webhooks::WebhookConfig;
 use frontdesk_proto::v1;
@@ -19,7 +20,7 @@ pub struct WebhookBacklog {
     pub stuck: u64,
     pub failing_since: Option<Timestamp>,
     /// The error of the conversation that has failed for the longest time.
-    pub last_error: Option<String>,
+    pub last_error: Option<Problem>,
 }
 
 /// A receiver has 10 s for its answer, and a backlog may have many rows.

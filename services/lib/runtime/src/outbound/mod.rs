@@ -10,6 +10,7 @@ pub use network_range::{InvalidNetworkRange, NetworkRange};
 pub use speech::request_transcription;
 
 use frontdesk_core::models::ModelAccess;
+use frontdesk_core::problem::{self, Problem};
 use frontdesk_core::webhooks::{MAX_WEBHOOK_CONCURRENCY, is_public_address};
 use name_lookups::NameLookups;
 use reqwest::dns::{Addrs, Name, Resolve, Resolving};
@@ -31,19 +32,26 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 const IDLE_TIMEOUT: Duration = Duration::from_secs(4);
 const MAX_CAUSE_CHARS: usize = 200;
 
-/// The settings pages recognise these texts, to translate them.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{}", self.to_problem())]
 pub enum OutboundError {
-    #[error("the receiver answered with status {0}")]
     Status(u16),
-    #[error("the receiver did not answer within the time limit")]
     TimedOut,
-    #[error("the address is not public, and courier.webhook_allowed_networks does not allow it")]
     RefusedAddress,
-    #[error("cannot reach the receiver: {0}")]
     Unreachable(String),
-    #[error("the answer is too long or has the wrong form")]
     UnusableAnswer,
+}
+
+impl OutboundError {
+    pub fn to_problem(&self) -> Problem {
+        match self {
+            Self::Status(status) => problem::receiver_status(status),
+            Self::TimedOut => problem::receiver_timed_out(),
+            Self::RefusedAddress => problem::receiver_not_public(),
+            Self::Unreachable(cause) => problem::receiver_unreachable(cause),
+            Self::UnusableAnswer => problem::unusable_answer(),
+        }
+    }
 }
 
 impl From<reqwest::Error> for OutboundError {

@@ -7,6 +7,7 @@ import { createRandomId } from "@frontdesk/client/staff";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { readStoredJson, writeStoredText } from "../../ui/browser-storage";
 import { currentRoute, navigate, routeHref, useRoute } from "../navigation/router";
+import { causeOfError, hasCode } from "../problems/problem-cause";
 import { requestErrorText } from "../problems/request-error-texts";
 import { useStaffStore } from "../store/use-workspace";
 import { t } from "./texts";
@@ -93,9 +94,13 @@ export function useArticleEdit(loaded: Article, reload: () => void) {
 
 function describeRefusal(error: unknown): string {
   if (!(error instanceof HttpError)) return requestErrorText(error);
-  if (error.message.includes("slug")) return t("badSlug");
-  if (error.message.includes("title is empty")) return t("noTitle");
-  if (error.message.includes("version")) return "";
+
+  const cause = causeOfError(error);
+  const field = hasCode(cause, "in_use") ? cause?.arguments?.object : error.problems[0]?.field;
+  if (field === "slug") return t("badSlug");
+  if (field === "title" && hasCode(cause, "required")) return t("noTitle");
+  if (field === "version" || hasCode(cause, "stale_version")) return "";
+
   const isExplained = error.problems.length > 0 || error.status === 409;
   return isExplained ? t("refused", { reason: error.message }) : requestErrorText(error);
 }

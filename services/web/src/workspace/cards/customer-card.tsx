@@ -8,6 +8,7 @@ import { parseWebAddress } from "../../ui/links";
 import { Button, Loading, ProblemText } from "../kit";
 import { Property } from "../kit/property";
 import { PAGE_LANGUAGE } from "../page-language";
+import { hasCode } from "../problems/problem-cause";
 import { requestErrorText } from "../problems/request-error-texts";
 import { useQuery } from "../store/use-workspace";
 import { t } from "./texts";
@@ -34,7 +35,11 @@ function CardAnswer({ name, customerId = "" }: { name: string; customerId?: stri
   if (error) return <ProblemText>{requestErrorText(error)}</ProblemText>;
   if (!data) return <Loading rows={3} />;
   if (data.error)
-    return <ProblemText>{t(data.error.includes("time limit") ? "late" : "failed")}</ProblemText>;
+    return (
+      <ProblemText>
+        {t(hasCode(data.errorCause, "receiver_timed_out") ? "late" : "failed")}
+      </ProblemText>
+    );
   if (!data.sections?.length) return <p class="muted">{t(data.unproven ? "unproven" : "empty")}</p>;
   return data.sections.map(({ title, link, rows = [] }, index) => (
     <div key={index}>

@@ -4,6 +4,7 @@ import type { ApiRequest, ApiResponse } from "@frontdesk/client/api";
 import { Refused } from "@frontdesk/client/staff";
 import { useEffect, useState } from "preact/hooks";
 import { Button, ProblemText } from "../kit";
+import { causeOfError, hasCode } from "../problems/problem-cause";
 import { requestErrorText } from "../problems/request-error-texts";
 import type { ChatProps } from "../store/chat-props";
 import type { StaffChat } from "../store/staff-chat";
@@ -47,7 +48,7 @@ export function ModelProblem({ error, hasNewFacts, retry }: ModelAnswer) {
   return (
     <ProblemText>
       {isOfModel
-        ? t(error.message.includes("budget") ? "noBudget" : "noAnswer")
+        ? t(hasCode(causeOfError(error), "model_budget_used_up") ? "noBudget" : "noAnswer")
         : requestErrorText(error)}{" "}
       <Button class="link-button" onClick={retry}>
         {t("tryAgain")}

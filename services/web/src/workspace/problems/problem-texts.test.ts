@@ -1,31 +1,54 @@
+import { HttpError } from "@frontdesk/client/api";
 import { expect, it } from "vitest";
-import { describeProblem, REASON_PHRASES, translateReason } from "./problem-texts";
+import { describeFailure, describeProblem } from "./problem-texts";
+import english from "./texts/en.json";
 
-const sources = import.meta.glob<string>("../../../../{lib/core,desk,courier}/src/**/*.rs", {
-  eager: true,
-  query: "?raw",
-  import: "default",
+// `load-texts.test.ts` compares the other languages with English.
+const sources = Object.values(
+  import.meta.glob<string>(["../../../../{desk,courier,lib/*}/src/**/*.rs", "!**/tests{.rs,/**}"], {
+    eager: true,
+    query: "?raw",
+    import: "default",
+  }),
+);
+const declarations = sources
+  .flatMap((source) => source.match(/^problems! \{$.*?^\}$/gms) ?? [])
+  .join("\n");
+const argumentsByKey = new Map(
+  [...declarations.matchAll(/^\s*(\w+)\(([^)]*)\)\s*\{/gm)].map(([, code, names = ""]) => [
+    `code.${code}`,
+    names.split(/\W+/),
+  ]),
+);
+
+it("has a text for each code of the server, and for no other", () => {
+  const keys = Object.keys(english).filter((key) => key.startsWith("code."));
+  expect(keys.sort()).toEqual([...argumentsByKey.keys()].sort());
 });
-const withoutValues = (text: string) => text.replace(/\{[\w:?]*\}/g, "x");
 
-it("translates every reason of the server's checks", () => {
-  const reasons = Object.entries(sources)
-    .filter(([path]) => /configuration\/checks|schema\/formats/.test(path))
-    .flatMap(([, code]) => code.match(/"([^"\\\n]|\\.)*"/g) ?? [])
-    .filter((text) => /[a-z] [a-z]/.test(text));
-  expect(reasons.length).toBeGreaterThan(80);
-  expect(reasons.filter((reason) => !translateReason(withoutValues(reason)))).toEqual([]);
+it("uses only arguments that the server sends", () => {
+  for (const [key, text] of Object.entries(english))
+    for (const [, name] of text.matchAll(/\{(\w+)\}/g))
+      expect(argumentsByKey.get(key), key).toContain(name);
 });
 
-it("knows only phrases that the server still uses", () => {
-  const code = Object.values(sources).join();
-  const isUsed = (phrase: string) => phrase.split(/\{\w+\}/).every((part) => code.includes(part));
-  expect(REASON_PHRASES.filter((phrase) => !isUsed(phrase))).toEqual([]);
+it("knows only problems that the server still reports", () => {
+  const used = new Set(sources.join().match(/(?<=problem::)\w+/g));
+  const wordings = declarations.match(/\w+(?=\([^)]*\) =)/g) ?? [];
+  expect(wordings.length).toBeGreaterThanOrEqual(argumentsByKey.size);
+  expect(wordings.filter((name) => !used.has(name))).toEqual([]);
 });
 
-it("prefers the specific phrase, and writes its values in words", () => {
-  expect(describeProblem("rule a: can never fire: there is no question nps")).toContain("“nps”");
-  expect(describeProblem("max_wait 9d is not within 30s to 7days")).toContain(
-    "30 seconds and 7 days",
-  );
+it("writes bounds in words, and names as they are", () => {
+  const range = { code: "out_of_range", arguments: { least: "30s", most: "7days" } };
+  const name = { code: "unknown_name", arguments: { name: "24h" } };
+  expect(describeProblem({ cause: range })).toContain("30 seconds and 7 days");
+  expect(describeProblem({ cause: name })).toContain("“24h”");
+});
+
+it("translates the reason of an error, and shows the server's text for an unknown code", () => {
+  const failure = (reason: string) =>
+    new HttpError(409, 0, { message: "no room", reason, details: { most: "64" } });
+  expect(describeFailure(failure("too_many"))).toBe("You can have at most 64 of these.");
+  expect(describeFailure(failure("newer_code"))).toBe("no room");
 });

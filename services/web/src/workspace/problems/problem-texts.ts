@@ -1,43 +1,33 @@
-// Translates the server's reasons. As with gettext, the key of a text is the server's English phrase.
-// A test compares these phrases with the server's code.
+// Translates the server's problems by their codes. A test compares the texts with the declarations.
 
-import { HttpError } from "@frontdesk/client/api";
+import { type FieldProblem, HttpError, type ProblemCause } from "@frontdesk/client/api";
 import { describeDuration, parseDuration } from "../document-durations";
 import { PAGE_LANGUAGE, TEXTS_LANGUAGE } from "../page-language";
+import { causeOfError } from "./problem-cause";
 import { requestErrorText } from "./request-error-texts";
 import { t } from "./texts";
-import english from "./texts/en.json";
-
-/** The longest comes first, because it says the most. */
-export const REASON_PHRASES = Object.keys(english)
-  .flatMap((key) => /^reason\.(.*)/.exec(key)?.slice(1) ?? [])
-  .sort((a, b) => b.length - a.length);
 
 function describeBound(bound: string): string {
   const seconds = parseDuration(bound);
   return seconds === undefined ? bound : describeDuration(seconds, PAGE_LANGUAGE);
 }
 
-export function translateReason(reason: string): string | undefined {
-  for (const phrase of REASON_PHRASES) {
-    const pattern = phrase.replace(/[.*+()]/g, "\\$&").replace(/\{(\w+)\}/g, "(?<$1>\\S+)");
-    const match = reason.match(pattern);
-    const values = Object.entries(match?.groups ?? {}).map(([name, text]) => [
-      name,
-      describeBound(text),
-    ]);
-    if (match) return t.optional(`reason.${phrase}`, Object.fromEntries(values));
-  }
-  return undefined;
+/** Undefined without a code, and for a code of a newer server. */
+export function translateCause(cause: ProblemCause | undefined): string | undefined {
+  const values = Object.entries(cause?.arguments ?? {}).map(([name, value]) => [
+    name,
+    name === "least" || name === "most" ? describeBound(value) : value,
+  ]);
+  return t.optional(`code.${cause?.code}`, Object.fromEntries(values));
 }
 
-export function describeProblem(reason: string): string {
-  return translateReason(reason) ?? (TEXTS_LANGUAGE === "en" ? reason : t("notAccepted"));
+export function describeProblem({ cause, reason = "" }: FieldProblem): string {
+  return translateCause(cause) ?? (TEXTS_LANGUAGE === "en" ? reason : t("notAccepted"));
 }
 
 export function describeFailure(error: unknown): string {
   const isRefused = error instanceof HttpError && [400, 409, 413].includes(error.status);
   return isRefused
-    ? describeProblem(error.problems[0]?.reason ?? error.message)
+    ? describeProblem(error.problems[0] ?? { reason: error.message, cause: causeOfError(error) })
     : requestErrorText(error);
 }

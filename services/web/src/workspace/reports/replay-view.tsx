@@ -135,7 +135,7 @@ function ReplayResult({ request }: { request: ApiRequest<"ReplayChats"> }) {
         {t(error.problems[0] ? "badScenario" : "tooManyChats")}
         {error.problems.map((problem) => (
           <p key={problem}>
-            <code>{problem.field}</code> {describeProblem(problem.reason ?? "")}
+            <code>{problem.field}</code> {describeProblem(problem)}
           </p>
         ))}
       </Notice>

@@ -12,18 +12,18 @@ mod tests;
 pub use local_day::day_bounds;
 pub use named_time_zone::NamedTimeZone;
 pub use open_times::OpeningState;
-pub use shift::{OpeningHoursError, OpeningShift};
+pub use shift::OpeningShift;
 
 pub(crate) use shift::parse_day_shifts;
-pub(crate) use stored_format::{CalendarList, parse_weekdays};
+pub(crate) use stored_format::{CalendarList, StoredOpeningHours, parse_weekdays};
 
+use crate::problem::{self, Problem};
 use jiff::civil::{Date, Weekday};
 use jiff::tz::{TimeZone, TimeZoneDatabase};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
-use stored_format::StoredOpeningHours;
 
 /// For one day.
 pub const MAX_SHIFTS: usize = 12;
@@ -56,10 +56,8 @@ impl OpeningHours {
     ///
     /// # Errors
     /// The time zone does not exist.
-    pub fn new(zone: &str) -> Result<Self, OpeningHoursError> {
-        let zone = TIME_ZONES
-            .get(zone)
-            .map_err(|_| OpeningHoursError::UnknownTimeZone(zone.to_owned()))?;
+    pub fn new(zone: &str) -> Result<Self, Problem> {
+        let zone = TIME_ZONES.get(zone).map_err(|_| problem::unknown_time_zone(zone))?;
         Ok(Self { time_zone: zone, ..Self::new_always_closed() })
     }
 
@@ -71,14 +69,12 @@ impl OpeningHours {
         &mut self,
         days: &str,
         shifts: &[impl AsRef<str>],
-    ) -> Result<(), OpeningHoursError> {
+    ) -> Result<(), Problem> {
         let shifts = parse_day_shifts(shifts)?;
         for day in parse_weekdays(days)? {
             let slot = &mut self.weekday_shifts[weekday_index(day)];
             if !slot.is_empty() {
-                return Err(OpeningHoursError::DuplicateDay(
-                    stored_format::weekday_name(day).to_owned(),
-                ));
+                return Err(problem::listed_twice(stored_format::weekday_name(day)));
             }
             slot.clone_from(&shifts);
         }
@@ -94,15 +90,15 @@ impl OpeningHours {
         &mut self,
         date: &str,
         shifts: &[impl AsRef<str>],
-    ) -> Result<(), OpeningHoursError> {
+    ) -> Result<(), Problem> {
         let day: Date =
-            date.parse().map_err(|_| OpeningHoursError::InvalidDate(date.to_owned()))?;
+            date.parse().map_err(|_| problem::invalid_date().with_prefix(&format!("{date:?} ")))?;
         if self.holiday_shifts.len() >= MAX_HOLIDAYS {
-            return Err(OpeningHoursError::TooManyHolidays);
+            return Err(problem::too_many_holidays(MAX_HOLIDAYS));
         }
         match self.holiday_shifts.insert(day, parse_day_shifts(shifts)?) {
             None => Ok(()),
-            Some(_) => Err(OpeningHoursError::DuplicateDay(date.to_owned())),
+            Some(_) => Err(problem::listed_twice(date)),
         }
     }
 

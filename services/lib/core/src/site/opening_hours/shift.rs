@@ -1,32 +1,11 @@
-//! Shifts of a day, and the errors of invalid hours.
+//! Shifts of a day.
 
+use crate::problem::{self, Problem};
 use std::fmt;
 use std::str::FromStr;
 
 /// In minutes.
 const MINUTES_PER_DAY: u16 = 24 * 60;
-
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum OpeningHoursError {
-    #[error("unknown time zone {0:?}: use a name of the IANA database, such as Europe/Berlin")]
-    UnknownTimeZone(String),
-    #[error("{0:?} is not a weekday (mon) or a range of weekdays (mon-fri)")]
-    InvalidDay(String),
-    #[error("{0:?} is not a date such as 2026-12-24")]
-    InvalidDate(String),
-    #[error("{0:?} is not a shift such as 09:00-17:30")]
-    InvalidShift(String),
-    #[error("{0} ends before it begins. Split a shift that passes midnight into two.")]
-    EndsBeforeStart(String),
-    #[error("the shifts {0} and {1} overlap")]
-    OverlappingShifts(OpeningShift, OpeningShift),
-    #[error("{0} is listed twice")]
-    DuplicateDay(String),
-    #[error("a day may have at most {} shifts", super::MAX_SHIFTS)]
-    TooManyShifts,
-    #[error("there may be at most {} holidays", super::MAX_HOLIDAYS)]
-    TooManyHolidays,
-}
 
 /// A shift within one day, in local time. `to_minute` is not included.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -38,10 +17,10 @@ pub struct OpeningShift {
 }
 
 impl FromStr for OpeningShift {
-    type Err = OpeningHoursError;
+    type Err = Problem;
 
-    fn from_str(text: &str) -> Result<Self, OpeningHoursError> {
-        let invalid_shift = || OpeningHoursError::InvalidShift(text.to_owned());
+    fn from_str(text: &str) -> Result<Self, Problem> {
+        let invalid_shift = || problem::invalid_shift(text);
         let (from, to) = text.split_once('-').ok_or_else(invalid_shift)?;
         let from_minute = parse_minute_of_day(from).ok_or_else(invalid_shift)?;
         let to_minute = parse_minute_of_day(to).ok_or_else(invalid_shift)?;
@@ -49,7 +28,7 @@ impl FromStr for OpeningShift {
             return Err(invalid_shift());
         }
         if from_minute >= to_minute {
-            return Err(OpeningHoursError::EndsBeforeStart(text.to_owned()));
+            return Err(problem::shift_ends_too_early(text));
         }
         Ok(Self { from_minute, to_minute })
     }
@@ -75,11 +54,9 @@ fn parse_minute_of_day(text: &str) -> Option<u16> {
 }
 
 /// The shifts of one day, sorted.
-pub(crate) fn parse_day_shifts(
-    texts: &[impl AsRef<str>],
-) -> Result<Vec<OpeningShift>, OpeningHoursError> {
+pub(crate) fn parse_day_shifts(texts: &[impl AsRef<str>]) -> Result<Vec<OpeningShift>, Problem> {
     if texts.len() > super::MAX_SHIFTS {
-        return Err(OpeningHoursError::TooManyShifts);
+        return Err(problem::too_many_shifts(super::MAX_SHIFTS));
     }
     let shifts: Result<Vec<OpeningShift>, _> =
         texts.iter().map(|text| text.as_ref().parse()).collect();
@@ -87,7 +64,7 @@ pub(crate) fn parse_day_shifts(
     shifts.sort();
     let overlap = shifts.windows(2).find(|pair| pair[1].from_minute < pair[0].to_minute);
     match overlap {
-        Some(pair) => Err(OpeningHoursError::OverlappingShifts(pair[0], pair[1])),
+        Some(pair) => Err(problem::shifts_overlap(pair[0], pair[1])),
         None => Ok(shifts),
     }
 }

@@ -1,8 +1,9 @@
 //! The text form of opening hours, in settings and in storage.
 
-use super::shift::{OpeningHoursError, OpeningShift};
+use super::shift::OpeningShift;
 use super::{MAX_HOLIDAYS, OpeningHours, weekday_index};
 use crate::ids::CalendarId;
+use crate::problem::{self, Problem};
 use crate::site::schema::{Format, MapKeys};
 use jiff::civil::Weekday;
 use schemars::{JsonSchema, Schema};
@@ -23,7 +24,7 @@ const WEEKDAYS: [(&str, Weekday); 7] = [
 type ShiftsByDay = BTreeMap<String, Vec<String>>;
 
 #[derive(Serialize, Deserialize, JsonSchema)]
-pub(super) struct StoredOpeningHours {
+pub(crate) struct StoredOpeningHours {
     /// A name of the IANA database, such as `Europe/Berlin`.
     #[schemars(transform = Format::TimeZone)]
     zone: String,
@@ -80,9 +81,9 @@ impl CalendarList {
 }
 
 impl TryFrom<StoredOpeningHours> for OpeningHours {
-    type Error = OpeningHoursError;
+    type Error = Problem;
 
-    fn try_from(stored: StoredOpeningHours) -> Result<Self, OpeningHoursError> {
+    fn try_from(stored: StoredOpeningHours) -> Result<Self, Problem> {
         let mut hours = Self::new(&stored.zone)?;
         for (days, shifts) in &stored.week {
             hours.set_weekday_shifts(days, shifts)?;
@@ -113,8 +114,8 @@ impl From<OpeningHours> for StoredOpeningHours {
 }
 
 /// Reads `mon` or `mon-fri`. A range may go past Sunday.
-pub(crate) fn parse_weekdays(text: &str) -> Result<Vec<Weekday>, OpeningHoursError> {
-    let invalid_day = || OpeningHoursError::InvalidDay(text.to_owned());
+pub(crate) fn parse_weekdays(text: &str) -> Result<Vec<Weekday>, Problem> {
+    let invalid_day = || problem::unknown_weekday(text);
     let index =
         |name: &str| WEEKDAYS.iter().position(|(known, _)| *known == name).ok_or_else(invalid_day);
     let (first, last) = text.split_once('-').unwrap_or((text, text));

@@ -80,31 +80,31 @@ fn invalid_hours_are_refused() {
     let mut hours = OpeningHours::new("UTC").unwrap();
     let mut refused =
         |days: &str, shifts: &[&str]| hours.set_weekday_shifts(days, shifts).unwrap_err();
-    assert_eq!(refused("mo", &["09:00-10:00"]), OpeningHoursError::InvalidDay("mo".into()));
+    assert_eq!(refused("mo", &["09:00-10:00"]), problem::unknown_weekday("mo"));
     for bad in
         ["9-17", "09:00", "25:00-26:00", "09:60-10:00", "24:00-24:00", "09:00–10:00", "+9:00-10:00"]
     {
-        assert_eq!(refused("mon", &[bad]), OpeningHoursError::InvalidShift(bad.into()));
+        assert_eq!(refused("mon", &[bad]), problem::invalid_shift(bad));
     }
     for bad in ["22:00-06:00", "09:00-09:00"] {
-        assert_eq!(refused("mon", &[bad]), OpeningHoursError::EndsBeforeStart(bad.into()));
+        assert_eq!(refused("mon", &[bad]), problem::shift_ends_too_early(bad));
     }
     let overlap = refused("mon", &["12:00-14:00", "09:00-12:01"]);
     assert_eq!(overlap.to_string(), "the shifts 09:00-12:01 and 12:00-14:00 overlap");
-    assert_eq!(refused("mon", &["09:00-10:00"; 13]), OpeningHoursError::TooManyShifts);
+    assert_eq!(refused("mon", &["09:00-10:00"; 13]), problem::too_many_shifts(super::MAX_SHIFTS));
     hours.set_weekday_shifts("fri-mon", &["09:00-10:00"]).unwrap();
     let again = hours.set_weekday_shifts("sun", &["11:00-12:00"]).unwrap_err();
-    assert_eq!(again, OpeningHoursError::DuplicateDay("sun".into()));
+    assert_eq!(again, problem::listed_twice("sun"));
     let none: &[&str] = &[];
     assert!(hours.set_holiday_shifts("2026-02-30", none).is_err());
     hours.set_holiday_shifts("2026-02-28", none).unwrap();
     assert_eq!(
         hours.set_holiday_shifts("2026-02-28", none),
-        Err(OpeningHoursError::DuplicateDay("2026-02-28".into()))
+        Err(problem::listed_twice("2026-02-28"))
     );
     assert_eq!(
         OpeningHours::new("Mars/Olympus").unwrap_err(),
-        OpeningHoursError::UnknownTimeZone("Mars/Olympus".into())
+        problem::unknown_time_zone("Mars/Olympus")
     );
 }
 

@@ -8,11 +8,14 @@ use crate::identity::sign_in_settings::IdentityPublicKey;
 use crate::ids::slug_problem;
 use crate::mail::MailAddress;
 use crate::matching::skills::SkillRequirements;
+use crate::problem::{self, Problem};
 use crate::rules::{NumberRange, PriorityChange};
 use crate::site::agents::{normalize_email, normalize_name};
 use crate::site::images::ImageId;
 use crate::site::language::Language;
-use crate::site::opening_hours::{OpeningHours, parse_day_shifts, parse_weekdays};
+use crate::site::opening_hours::{
+    OpeningHours, StoredOpeningHours, parse_day_shifts, parse_weekdays,
+};
 use crate::webhooks::parse_webhook_url;
 use jiff::civil::Date;
 use schemars::Schema;
@@ -76,7 +79,7 @@ impl Transform for Format {
 
 impl Format {
     /// Returns the stored form of a text if it may differ, or what is wrong with the value.
-    pub fn check_value(self, value: &Value) -> Result<Option<String>, String> {
+    pub fn check_value(self, value: &Value) -> Result<Option<String>, Problem> {
         let text = value.as_str().unwrap_or_default();
         let checked = match self {
             Self::AccountEmail => return normalize_email(text).map(Some),
@@ -85,56 +88,53 @@ impl Format {
             Self::Domain => {
                 let domain = url::Host::parse(text).map(|host| host.to_string()).ok();
                 let domain = domain.filter(|domain| check_characters(domain, ".-").is_ok());
-                return Ok(Some(domain.ok_or("is not a domain such as help.shop.example")?));
+                return Ok(Some(domain.ok_or_else(problem::invalid_domain)?));
             }
             Self::FileExtension => {
                 return check_characters(text, "").map(|()| Some(text.to_ascii_lowercase()));
             }
             Self::MailAddress => {
-                let address = text.trim().parse::<MailAddress>().map_err(|e| e.to_string())?;
+                let address =
+                    text.trim().parse::<MailAddress>().map_err(|_| problem::invalid_email())?;
                 return Ok(Some(address.into()));
             }
             Self::Calendar => {
-                require(!read::<OpeningHours>(value)?.is_always_closed(), "never opens")
+                let hours = OpeningHours::try_from(read::<StoredOpeningHours>(value)?)?;
+                require(!hours.is_always_closed(), problem::never_opens())
             }
-            Self::Channel => {
-                require(is_valid_channel_name(text), "must have 1 to 32 characters: a-z, 0-9 and -")
-            }
-            Self::Date => require(text.parse::<Date>().is_ok(), "is not a date such as 2026-12-24"),
+            Self::Channel => require(is_valid_channel_name(text), problem::invalid_channel_name()),
+            Self::Date => require(text.parse::<Date>().is_ok(), problem::invalid_date()),
             Self::Duration | Self::DurationOrNever => accept(DurationText::parse(text)),
-            Self::Id => slug_problem(text).map_or(Ok(()), |problem| Err(problem.into())),
-            Self::ImageId => accept(text.parse::<ImageId>()),
+            Self::Id => slug_problem(text).map_or(Ok(()), |why| Err(problem::invalid_slug(why))),
+            Self::ImageId => accept(text.parse::<ImageId>().map_err(Problem::without_code)),
             Self::KnownLanguageTag => {
                 accept(text.split('-').next().unwrap_or(text).to_lowercase().parse::<Language>())
             }
             Self::Language => accept(text.parse::<Language>()),
-            Self::LanguageCode => accept(read::<Language>(value)),
-            Self::LanguageTag => {
-                require(is_language_tag(text), "is not a language tag such as en or de-AT")
+            Self::LanguageCode => {
+                accept(read::<Language>(value).map_err(|_| problem::unknown_language(text)))
             }
-            Self::Line => require(!text.contains(char::is_control), "must be one line"),
-            Self::Link => require(
-                text.is_empty() || is_web_address(text),
-                "must begin with https:// or http:// and have at most 500 bytes",
-            ),
+            Self::LanguageTag => require(is_language_tag(text), problem::invalid_language_tag()),
+            Self::Line => require(!text.contains(char::is_control), problem::not_one_line()),
+            Self::Link => require(text.is_empty() || is_web_address(text), problem::invalid_link()),
             Self::Message => require(
                 text.matches("{name}").count() <= MAX_NAMES_IN_TEXT,
-                &format!("{{name}} may appear only {MAX_NAMES_IN_TEXT} times"),
+                problem::too_many_names(MAX_NAMES_IN_TEXT),
             ),
             Self::Minutes => accept(MinutesText::parse(text)),
-            Self::NumberRange => accept(read::<NumberRange>(value)),
+            Self::NumberRange => accept(NumberRange::try_from(text.to_owned())),
             Self::Origin => accept(text.parse::<OriginRule>()),
             Self::PageParameter => check_characters(text, "_-.[]"),
             Self::Snooze => accept(SnoozeText::parse(text)),
             Self::Percent => accept(PercentText::parse(text)),
-            Self::Priority => accept(read::<PriorityChange>(value)),
-            Self::PublicKey => accept(read::<IdentityPublicKey>(value)),
+            Self::Priority => accept(PriorityChange::try_from(text.to_owned())),
+            Self::PublicKey => accept(IdentityPublicKey::try_from(text.to_owned())),
             Self::Shifts => accept(parse_day_shifts(&read::<Vec<String>>(value)?)),
-            Self::SkillSteps => accept(read::<SkillRequirements>(value)),
+            Self::SkillSteps => accept(SkillRequirements::new(read(value)?)),
             Self::TimeZone => accept(OpeningHours::new(text)),
             Self::TrimmedLine => require(
                 text.trim() == text && !text.contains(char::is_control),
-                "must be one line without outer spaces",
+                problem::not_trimmed_line(),
             ),
             Self::WebhookUrl => accept(parse_webhook_url(text)),
             Self::Weekdays => accept(parse_weekdays(text)),
@@ -160,29 +160,29 @@ impl Format {
     }
 }
 
-fn read<T: DeserializeOwned>(value: &Value) -> Result<T, String> {
-    T::deserialize(value).map_err(|error| error.to_string())
+fn read<T: DeserializeOwned>(value: &Value) -> Result<T, Problem> {
+    T::deserialize(value).map_err(Problem::without_code)
 }
 
-fn accept<T>(parsed: Result<T, impl ToString>) -> Result<(), String> {
-    parsed.map(drop).map_err(|error| error.to_string())
+fn accept<T>(parsed: Result<T, impl Into<Problem>>) -> Result<(), Problem> {
+    parsed.map(drop).map_err(Into::into)
 }
 
-fn require(holds: bool, problem: &str) -> Result<(), String> {
-    if holds { Ok(()) } else { Err(problem.into()) }
+fn require(holds: bool, problem: Problem) -> Result<(), Problem> {
+    if holds { Ok(()) } else { Err(problem) }
 }
 
-fn check_color(text: &str) -> Result<(), String> {
+fn check_color(text: &str) -> Result<(), Problem> {
     let digits = text.strip_prefix('#').unwrap_or_default();
     let is_color = digits.len() == 6 && digits.bytes().all(|digit| digit.is_ascii_hexdigit());
-    require(is_color, "must look like \"#7a1fa2\", with the quotes")
+    require(is_color, problem::invalid_color())
 }
 
-fn check_characters(text: &str, punctuation: &str) -> Result<(), String> {
+fn check_characters(text: &str, punctuation: &str) -> Result<(), Problem> {
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || punctuation.contains(c);
     require(
         (1..=64).contains(&text.len()) && text.chars().all(is_allowed),
-        &format!("{text:?} must have 1 to 64 characters of a-zA-Z0-9{punctuation}"),
+        problem::invalid_characters(text, punctuation),
     )
 }
 

@@ -2,6 +2,7 @@
 //! `#[serde(with = "…")]`, which also gives the field its schema.
 
 use super::Format;
+use crate::problem::{self, Problem};
 use crate::time::Millis;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::de::Error as _;
@@ -46,9 +47,9 @@ pub struct DurationText;
 text_form!(DurationText, Millis, Duration);
 
 impl DurationText {
-    pub fn parse(text: &str) -> Result<Millis, String> {
+    pub fn parse(text: &str) -> Result<Millis, Problem> {
         let parsed = humantime::parse_duration(text).map(Millis::from);
-        parsed.map_err(|error| format!("{text:?} is not a duration such as 30s ({error})"))
+        parsed.map_err(|error| problem::invalid_duration(text, error))
     }
 
     pub fn print(time: Millis) -> String {
@@ -86,7 +87,7 @@ pub(crate) struct DurationOrNever;
 text_form!(DurationOrNever, Option<Millis>, DurationOrNever);
 
 impl DurationOrNever {
-    fn parse(text: &str) -> Result<Option<Millis>, String> {
+    fn parse(text: &str) -> Result<Option<Millis>, Problem> {
         Ok(Some(DurationText::parse(text)?).filter(|time| *time != Millis::ZERO))
     }
 
@@ -100,9 +101,9 @@ pub(crate) struct SnoozeText;
 text_form!(SnoozeText, Option<Millis>, Snooze);
 
 impl SnoozeText {
-    pub(super) fn parse(text: &str) -> Result<Option<Millis>, String> {
+    pub(super) fn parse(text: &str) -> Result<Option<Millis>, Problem> {
         let time = (text != "reply").then(|| DurationText::parse(text)).transpose();
-        time.map_err(|_| "expected a duration such as 3d, or reply".into())
+        time.map_err(|_| problem::invalid_snooze())
     }
 
     fn print(time: Option<Millis>) -> String {
@@ -115,10 +116,10 @@ pub(crate) struct MinutesText;
 text_form!(MinutesText, u32, Minutes);
 
 impl MinutesText {
-    pub(crate) fn parse(text: &str) -> Result<u32, String> {
+    pub(crate) fn parse(text: &str) -> Result<u32, Problem> {
         let millis = DurationText::parse(text)?.get();
         if !millis.is_multiple_of(MINUTE_MILLIS) {
-            return Err(format!("{text} must be in whole minutes"));
+            return Err(problem::not_whole_minutes(text));
         }
         Ok(u32::try_from(millis / MINUTE_MILLIS).unwrap_or(u32::MAX))
     }
@@ -133,9 +134,9 @@ pub(crate) struct PercentText;
 text_form!(PercentText, u32, Percent);
 
 impl PercentText {
-    pub(super) fn parse(text: &str) -> Result<u32, String> {
+    pub(super) fn parse(text: &str) -> Result<u32, Problem> {
         let percent = text.strip_suffix('%').and_then(|number| number.trim().parse().ok());
-        percent.filter(|percent| *percent <= 90).ok_or("must be a share from 0% to 90%".into())
+        percent.filter(|percent| *percent <= 90).ok_or_else(problem::invalid_share)
     }
 
     fn print(percent: u32) -> String {

@@ -201,9 +201,9 @@ export class DocumentStore {
       return { ...(await this.#host.call("ApplyConfiguration", request)), problems: [] };
     } catch (error) {
       if (!(error instanceof HttpError) || error.problems.length === 0) throw error;
-      const problems = error.problems.map(({ field = "", reason = "" }) => ({
-        field,
-        reason: describeProblem(reason),
+      const problems = error.problems.map((problem) => ({
+        field: problem.field ?? "",
+        reason: describeProblem(problem),
       }));
       return { problems };
     }

@@ -3,7 +3,8 @@
 import "./mail.css";
 import { HttpError } from "@frontdesk/client/staff";
 import { useState } from "preact/hooks";
-import { describeFailure, translateReason } from "../../problems/problem-texts";
+import { causeOfError } from "../../problems/problem-cause";
+import { describeFailure, translateCause } from "../../problems/problem-texts";
 import { ProblemText } from "../kit";
 import { t } from "./texts";
 
@@ -24,7 +25,7 @@ export function useMailSending() {
     } catch (error) {
       const hasReason = error instanceof HttpError && error.status === 409;
       const reason = hasReason
-        ? (translateReason(error.message) ?? error.message)
+        ? (translateCause(causeOfError(error)) ?? error.message)
         : describeFailure(error);
       setSending({ problem: t("notSent", { reason }) });
     }

@@ -2,6 +2,9 @@
 
 import type { ApiResponse } from "@frontdesk/client/api";
 import { useState } from "preact/hooks";
+import { causeOfError, hasCode } from "../../problems/problem-cause";
+import { translateCause } from "../../problems/problem-texts";
+import { t as problemText } from "../../problems/texts";
 import { useQuery, useStaffStore } from "../../store/use-workspace";
 import {
   Badge,
@@ -24,15 +27,6 @@ interface ModelsProps {
   models: ApiResponse<"GetModels">;
   reload(): void;
 }
-
-/** Recognises the server's reasons. The first pattern that matches decides. */
-const PROBLEMS = {
-  key: /status 40[13]|key/,
-  name: /status 40[04]|wrong form|must look like/,
-  private: /not public/,
-  away: /cannot reach|did not answer/,
-  budget: /budget/,
-};
 
 export default function ModelsPage() {
   const query = useQuery("GetModels", {});
@@ -99,9 +93,15 @@ function ModelCard({ job, models, reload }: ModelsProps & { job: ModelJob }) {
   );
 }
 
-function describeProblem({ message }: Error): string {
-  const [kind] = Object.entries(PROBLEMS).find(([, pattern]) => pattern.test(message)) ?? [];
-  return t.optional(`problem.${kind}`) ?? message;
+function describeProblem(error: Error): string {
+  const cause = causeOfError(error);
+  const status = Number(cause?.arguments?.status);
+  if ([401, 403].includes(status)) return problemText("code.invalid_model_key");
+  if ([400, 404].includes(status) || hasCode(cause, "unusable_answer", "invalid_url"))
+    return t("problem.name");
+  if (hasCode(cause, "receiver_not_public")) return t("problem.private");
+  if (hasCode(cause, "receiver_unreachable", "receiver_timed_out")) return t("problem.away");
+  return translateCause(cause) ?? error.message;
 }
 
 function BudgetCard({ models: { dailyCalls: saved = 0, callsToday = 0 }, reload }: ModelsProps) {

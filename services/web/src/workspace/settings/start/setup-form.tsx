@@ -85,6 +85,6 @@ export default function SetupForm({ token, session, onDone }: LinkFormProps) {
 
 function setupErrorText(error: unknown): string {
   if (error instanceof HttpError && error.status === 404) return t("setup.ended");
-  const isOrigin = error instanceof HttpError && error.message.includes("origins");
+  const isOrigin = error instanceof HttpError && error.problems[0]?.field?.startsWith("origins");
   return isOrigin ? t("setup.wrongOrigin") : accountErrorText(error);
 }

@@ -1,6 +1,6 @@
 // The actions on a saved webhook: test, retry, skip, replay and a new secret. They apply at once.
 
-import type { WebhookStatus } from "@frontdesk/client/api";
+import type { TestWebhookResponse, WebhookStatus } from "@frontdesk/client/api";
 import { CheckIcon } from "lucide-preact";
 import { useState } from "preact/hooks";
 import { type DocumentWebhook, isCard } from "../document/site-document";
@@ -13,7 +13,7 @@ import { describeDeliveryError, hasIssuedSecret } from "./webhook-document";
 
 type OpenDialog = "enter" | "rotate" | "replay" | "skip";
 /** `error` is empty after a success. */
-type TestResult = "running" | { error: string };
+type TestResult = "running" | TestWebhookResponse;
 
 interface DialogProps {
   name: string;
@@ -43,7 +43,7 @@ export function WebhookActions(props: {
     if (test === "running") return;
     setTest("running");
     const result = await settings.tryCall("TestWebhook", { name });
-    setTest(result && { error: result.error ?? "" });
+    setTest(result);
   };
   const retry = async () => {
     if (await settings.tryCall("RetryWebhook", { name })) settings.staff.showToast(t("retried"));
@@ -87,7 +87,8 @@ export function WebhookActions(props: {
 
 function TestOutcome({ test }: { test: TestResult }) {
   if (test === "running") return <p class="muted">{t("testing")}</p>;
-  if (test.error) return <ProblemText>{describeDeliveryError(test.error)}</ProblemText>;
+  if (test.error)
+    return <ProblemText>{describeDeliveryError(test.error, test.errorCause)}</ProblemText>;
   return (
     <p class="webhook-test-passed">
       <CheckIcon /> {t("testPassed")}

@@ -82,7 +82,7 @@ function DeliveryState({ status }: { status: WebhookStatus }) {
       {state === undefined && <p class="muted">{t("courierAway")}</p>}
       {failing + stuck > 0 && (
         <div class="webhook-failure" data-stuck={isStuck}>
-          <strong>{describeDeliveryError(status.lastError ?? "")}</strong>
+          <strong>{describeDeliveryError(status.lastError ?? "", status.lastErrorCause)}</strong>
           <p>
             {t("failingSince", { count: failing + stuck, time: describeTime(status.failingSince) })}{" "}
             {t(isStuck ? "stuckText" : "failingText")}

@@ -1,5 +1,7 @@
 // A webhook in the site's document, and the server's errors in plain words.
 
+import type { ProblemCause } from "@frontdesk/client/api";
+import { translateCause } from "../../problems/problem-texts";
 import type { DocumentWebhook, SiteDocument } from "../document/site-document";
 import { t } from "./texts";
 
@@ -18,14 +20,9 @@ export function isWebhookUrl(text: string): boolean {
   return /^https?:\/\/[^\s/@#]+(\/[^\s#]*)?$/i.test(text);
 }
 
-/** An error that no pattern knows is shown as it is. */
-export function describeDeliveryError(error: string): string {
-  const [, status] = /^the receiver answered with status (\d+)$/.exec(error) ?? [];
-  if (status) return t(status.startsWith("3") ? "error.redirect" : "error.status", { status });
-  if (error.startsWith("the receiver did not answer")) return t("error.timeout");
-  if (error.startsWith("the address is not public")) return t("error.private");
-  if (error.startsWith("the answer is too long")) return t("error.unusable");
-  if (error.endsWith("ACCESS_DENIED")) return t("error.scopes");
-  const [, cause] = /^cannot reach the receiver: (.*)$/.exec(error) ?? [];
-  return cause ? t("error.unreachable", { cause }) : error;
+/** An error without a known code is shown as it is. */
+export function describeDeliveryError(error: string, cause: ProblemCause | undefined): string {
+  const status = cause?.arguments?.status;
+  if (status?.startsWith("3")) return t("error.redirect", { status });
+  return translateCause(cause) ?? error;
 }

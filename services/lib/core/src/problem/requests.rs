@@ -1,0 +1,51 @@
+//! Problems of the staff's requests, and of requests to other servers.
+
+problems! {
+    in_use(object) {
+        in_use(object) = "{object} is already in use";
+    }
+    stale_version() {
+        stale_configuration(current, expected) =
+            "the configuration has version {current}, not {expected}; read it again";
+        stale_article(current) = "the article now has version {current}; read it again";
+    }
+    not_in_past() {
+        not_in_past() = "must be a past time";
+    }
+    webhook_without_secret() {
+        webhook_without_secret() = "the webhook has no secret; create one first";
+    }
+    not_a_bot() {
+        not_a_bot(email) =
+            "{email} is not a bot; only an account with `bot: true` can have an API key";
+    }
+    invalid_image() {
+        invalid_image(reason) = "the image {reason}";
+    }
+    invalid_model_key() {
+        unreadable_model_key() = "cannot read the model's key: enter it again";
+        invalid_model_key() = "must be at most 4 KiB of ASCII";
+    }
+    model_budget_used_up() {
+        model_budget_used_up() = "today's budget of model calls is used up";
+    }
+    receiver_status(status) {
+        receiver_status(status) = "the receiver answered with status {status}";
+    }
+    receiver_timed_out() {
+        receiver_timed_out() = "the receiver did not answer within the time limit";
+    }
+    receiver_not_public() {
+        receiver_not_public() =
+            "the address is not public, and courier.webhook_allowed_networks does not allow it";
+    }
+    receiver_unreachable(cause) {
+        receiver_unreachable(cause) = "cannot reach the receiver: {cause}";
+    }
+    unusable_answer() {
+        unusable_answer() = "the answer is too long or has the wrong form";
+    }
+    shopify_access_denied() {
+        shopify_access_denied() = "Shopify has refused the query: ACCESS_DENIED";
+    }
+}
