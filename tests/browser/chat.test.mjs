@@ -174,3 +174,12 @@ test("a chat from start to rating", async (t) => {
     assert.deepEqual(agent.problems, []);
   });
 });
+
+test("the demo's address sets the widget's language", async () => {
+  const guest = await openPage(browser);
+  await guest.page.goto(`${frontdesk.demo}?language=zh`);
+  await guest.page.getByRole("button", { name: "打开聊天" }).click();
+  await guest.page.getByRole("button", { name: "开始聊天" }).waitFor();
+  assert.deepEqual(guest.problems, []);
+  await guest.context.close();
+});

@@ -1,4 +1,4 @@
-//! Tests invalid bytes and batches without valid requests.
+//! Tests invalid bytes, batches without valid requests, and requests of a later version.
 
 use crate::{expect_invalid, wait_for_error_push};
 use bytes::{Buf as _, Bytes};
@@ -10,10 +10,12 @@ use frontdesk_proto::v1::{
 };
 use frontdesk_tests::deadline::with_step_timeout;
 use frontdesk_tests::server::TestServer;
-use frontdesk_tests::test_connection::new_message;
+use frontdesk_tests::test_connection::{TestConnection, message_texts, new_message, new_uuid};
 use http_body_util::{BodyExt as _, Full};
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use prost::Message as _;
+use prost::encoding::{WireType, encode_key, encode_varint};
+use serde_json::json;
 use tokio::net::TcpStream;
 
 const PROTOCOL_ERROR_CLOSE_CODE: u32 = 4202;
@@ -140,6 +142,71 @@ fn message_for_batch_size(
     let text = "x".repeat(batch_bytes - 1_000);
     let text = "x".repeat(text.len() + batch_bytes - encoded_batch_length(&text));
     SendMessage { client_msg_id: "x".into(), ..new_message(conversation_id, &text) }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn unknown_requests_are_refused_and_unknown_fields_ignored() {
+    let server = TestServer::start().await;
+    let (mut json_connection, id) = server.start_chat(Transport::WebSocketJson, "first").await;
+    let later_version_batch = json!({
+        "frames": [
+            { "id": 71, "danceTango": { "steps": 8 } },
+            { "id": 72, "mood": "sunny", "send": {
+                "conversationId": id, "clientMsgId": new_uuid(), "text": "second",
+                "sticker": { "name": "cat" }, "priority": [1, 2]
+            } },
+        ],
+        "trace": "abc",
+    });
+    check_later_version_batch(&mut json_connection, &id, later_version_batch.to_string().into())
+        .await;
+
+    let (mut protobuf_connection, id) =
+        server.start_chat(Transport::WebSocketProtobuf, "first").await;
+    let batch = [
+        encode_later_version_frame(71, 999, b"tango"),
+        encode_later_version_frame(72, 30, &encode_with_unknown_field(new_message(&id, "second"))),
+        append_unknown_field(Vec::new()),
+    ]
+    .concat();
+    check_later_version_batch(&mut protobuf_connection, &id, batch).await;
+}
+
+/// Frame 71 of the batch is an unknown request, and frame 72 sends the text "second".
+async fn check_later_version_batch(connection: &mut TestConnection, id: &str, batch: Vec<u8>) {
+    connection.send_raw_message(batch).await;
+    let unknown = connection.wait_for_reply(71).await;
+    assert_eq!(unknown.map_err(|e| e.code()), Err(ErrorCode::Unimplemented));
+    assert!(matches!(connection.wait_for_reply(72).await, Ok(Frame::Sent(_))));
+    connection.send_message(id, "third").await;
+    assert_eq!(message_texts(&connection.read_history(id).await), ["first", "second", "third"]);
+}
+
+/// A frame with a request in this field and one additional unknown field.
+fn encode_later_version_frame(id: u32, field_number: u32, request: &[u8]) -> Vec<u8> {
+    let mut frame = Vec::new();
+    encode_key(1, WireType::Varint, &mut frame);
+    encode_varint(id.into(), &mut frame);
+    encode_bytes_field(field_number, request, &mut frame);
+    let mut batch = Vec::new();
+    encode_bytes_field(1, &append_unknown_field(frame), &mut batch);
+    batch
+}
+
+fn encode_bytes_field(field_number: u32, bytes: &[u8], out: &mut Vec<u8>) {
+    encode_key(field_number, WireType::LengthDelimited, out);
+    encode_varint(bytes.len() as u64, out);
+    out.extend_from_slice(bytes);
+}
+
+fn encode_with_unknown_field(message: SendMessage) -> Vec<u8> {
+    append_unknown_field(message.encode_to_vec())
+}
+
+fn append_unknown_field(mut bytes: Vec<u8>) -> Vec<u8> {
+    encode_key(1_234, WireType::Varint, &mut bytes);
+    encode_varint(5, &mut bytes);
+    bytes
 }
 
 #[tokio::test(flavor = "multi_thread")]

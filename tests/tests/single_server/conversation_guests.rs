@@ -1,6 +1,6 @@
 //! Tests colleagues who join an agent's conversation: by invitation, by mention or by transfer.
 
-use crate::wait_for_agent_state;
+use crate::{wait_for_agent_load, wait_for_agent_state};
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::server_frame::Frame;
@@ -12,7 +12,9 @@ use frontdesk_proto::v1::{
 };
 use frontdesk_tests::deadline::with_step_timeout;
 use frontdesk_tests::server::{ServerOptions, TestServer};
-use frontdesk_tests::test_connection::{TestConnection, message_texts, new_message, new_uuid};
+use frontdesk_tests::test_connection::{
+    TestConnection, message_text, message_texts, new_message, new_uuid,
+};
 use std::time::Duration;
 use tokio::time::sleep;
 
@@ -212,4 +214,51 @@ async fn transfer_to_a_skill_reaches_a_skilled_agent() {
     fixture.visitor.wait_for_message("Tax department, hello.").await;
     let transfer = fixture.agent.wait_for_event_type("transferred").await;
     assert!(matches!(transfer, Body::Transferred(to) if to.to_skills.get("tax") == Some(&4)));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn dismissed_guest_receives_no_more_events() {
+    let mut fixture = ConversationGuestFixture::start(Transport::WebSocketJson).await;
+    let id = fixture.conversation_id.clone();
+    fixture.agent.request_or_panic(fixture.invite_request()).await;
+    fixture.colleague.request_or_panic(fixture.join_request()).await;
+    let agent_id = fixture.colleague_id.clone();
+    let dismiss = LeaveConversation { agent_id, ..fixture.leave_request() };
+    fixture.agent.request_or_panic(dismiss).await;
+    fixture.colleague.wait_for_event_type("guest_left").await;
+    fixture.visitor.send_message(&id, "Just between us").await;
+    fixture.agent.wait_for_message("Just between us").await;
+    let join = fixture.join_request();
+    assert_eq!(fixture.colleague.request_refusal(join).await, ErrorCode::NotFound);
+    let is_private_message = |frame: &Frame| match frame {
+        Frame::Event(push) => push.event.as_ref().and_then(message_text) == Some("Just between us"),
+        _ => false,
+    };
+    assert!(
+        !fixture.colleague.unread_frames().any(is_private_message),
+        "a dismissed guest received a later message"
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn warm_transfer_keeps_both_agents() {
+    let mut fixture = ConversationGuestFixture::start(Transport::WebSocketJson).await;
+    let id = fixture.conversation_id.clone();
+    fixture.colleague.set_status(AgentStatus::Online).await;
+    let target = Target::AgentId(fixture.colleague_id.clone());
+    let transfer = TransferConversation { warm: true, ..fixture.transfer_request(target) };
+    fixture.agent.request_or_panic(transfer.clone()).await;
+    fixture.agent.request_or_panic(transfer).await;
+    let offer = fixture.colleague.wait_for_offer(&id).await;
+    assert_eq!(offer.transfer_note, "over to you");
+    let state = fixture.colleague.accept_offer(&offer).await;
+    assert_eq!(state.guests.len(), 1, "Alex must stay as a guest");
+    fixture.visitor.wait_for_event_type("guest_joined").await;
+    fixture.agent.send_message(&id, "This is Bea.").await;
+    fixture.colleague.wait_for_message("This is Bea.").await;
+    wait_for_agent_load(&mut fixture.agent, 0).await;
+    fixture.agent.request_or_panic(fixture.leave_request()).await;
+    fixture.visitor.wait_for_event_type("guest_left").await;
+    fixture.colleague.send_message(&id, "Now, where were we?").await;
+    fixture.visitor.wait_for_message("Now, where were we?").await;
 }

@@ -1,4 +1,4 @@
-//! Tests files and the gateway's static pages over HTTP.
+//! Tests files, transcripts and the gateway's static pages over HTTP.
 
 use frontdesk_client::{Transport, UploadError};
 use frontdesk_tests::server::TestServer;
@@ -51,4 +51,24 @@ async fn gateway_serves_health_api_description_and_pages() {
         );
     }
     assert_eq!(http.get("/no/such/page").await.status, 404);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn transcript_is_available_as_json_and_text() {
+    let server = TestServer::start().await;
+    let token = server.request_visitor_token().await.token;
+    let mut visitor = server.connect_with_token(Transport::WebSocketJson, &token).await;
+    let id = visitor.start_conversation("Ein erstes Wort — 你好").await.conversation_id;
+    visitor.send_message(&id, "line one\nline two").await;
+    let path = |format| format!("/v1/conversations/{id}/transcript?format={format}");
+    let json = server.http_client().get_with_token(&token, &path("json")).await.expect_ok();
+    assert!(json.header("content-type").starts_with("application/json"));
+    let json: Value = json.parse_json_body();
+    assert!(json.to_string().contains("Ein erstes Wort — 你好"));
+    let text = server.http_client().get_with_token(&token, &path("text")).await.expect_ok();
+    assert!(text.header("content-type").starts_with("text/plain"));
+    assert!(text.body_text().contains("Ein erstes Wort — 你好"));
+    let stranger = server.request_visitor_token().await.token;
+    assert_eq!(server.http_client().get_with_token(&stranger, &path("json")).await.status, 404);
+    assert_eq!(server.http_client().get_with_token(&token, &path("pdf")).await.status, 400);
 }

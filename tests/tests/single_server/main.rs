@@ -60,6 +60,7 @@ mod terminal_consent;
 mod tickets;
 mod tls;
 mod traces;
+mod unanswered_offers;
 mod unserved_visitors;
 mod visitor_blocks;
 mod visitor_data;
@@ -70,7 +71,7 @@ mod widget_home;
 
 use frontdesk_proto::v1::event::Body;
 use frontdesk_proto::v1::server_frame::Frame;
-use frontdesk_proto::v1::{AgentState, QueuePosition, QueuedReason};
+use frontdesk_proto::v1::{AgentState, OfferOutcome, QueuePosition, QueuedReason};
 use frontdesk_tests::server::{ServerOptions, TestServer};
 use frontdesk_tests::test_connection::TestConnection;
 
@@ -101,6 +102,12 @@ async fn wait_until_queued(connection: &mut TestConnection, reason: QueuedReason
         _ => None,
     };
     connection.wait_for_push(&format!("a queue because of {reason:?}"), select_queue).await
+}
+
+async fn wait_for_offer_end(connection: &mut TestConnection, id: &str) -> OfferOutcome {
+    let select =
+        pick_frame!(Frame::OfferRemoved(end) if end.conversation_id == id => end.outcome());
+    connection.wait_for_push(&format!("the end of the offer of {id}"), select).await
 }
 
 async fn wait_for_agent_state(

@@ -1,10 +1,13 @@
-//! Tests clients that resume from cursors, on other devices and after a restart.
+//! Tests clients that page through the history, resume from cursors, and renew their tokens.
 
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::client_frame::Request;
-use frontdesk_proto::v1::{AgentStatus, ClientFrame, Cursor, ErrorCode, ListConversations, Typing};
+use frontdesk_proto::v1::{
+    AgentStatus, ClientFrame, Cursor, ErrorCode, EventPush, GetHistory, ListConversations,
+    RefreshToken, Typing,
+};
 use frontdesk_tests::server::TestServer;
-use frontdesk_tests::test_connection::{message_text, new_uuid};
+use frontdesk_tests::test_connection::{message_text, message_texts, new_uuid};
 
 const MESSAGE_COUNT: u32 = 30;
 
@@ -87,4 +90,77 @@ async fn refused_hint_does_not_look_like_the_end_of_a_subscription() {
     visitor.send_frames(vec![ClientFrame { id: 0, request: Some(typing) }]).await;
     let error = visitor.wait_for_reply(0).await.expect_err("the conversation does not exist");
     assert_eq!((error.code(), error.conversation_id.as_str()), (ErrorCode::NotFound, ""));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn history_can_be_paged_in_both_directions() {
+    let server = TestServer::start().await;
+    let (mut visitor, id) = server.start_chat(Transport::WebSocketJson, "message 0").await;
+    for n in 1..MESSAGE_COUNT {
+        visitor.send_message(&id, &format!("message {n}")).await;
+    }
+    let full_history = visitor.read_history(&id).await;
+    assert_eq!(
+        message_texts(&full_history),
+        (0..MESSAGE_COUNT).map(|n| format!("message {n}")).collect::<Vec<_>>()
+    );
+
+    let mut forwards = Vec::new();
+    let page_request = |after_seq, backwards| GetHistory {
+        conversation_id: id.clone(),
+        after_seq,
+        limit: 7,
+        backwards,
+    };
+    let mut page = visitor.request_or_panic(page_request(0, false)).await;
+    loop {
+        assert!(page.events.len() <= 7);
+        forwards.extend(page.events);
+        if !page.has_more {
+            break;
+        }
+        page = visitor.request_or_panic(page_request(last_event_seq(&forwards), false)).await;
+    }
+    assert_eq!(forwards, full_history);
+
+    let mut backwards = Vec::new();
+    let mut first_seq = 0;
+    loop {
+        let page = visitor.request_or_panic(page_request(first_seq, true)).await;
+        first_seq = page.events.first().and_then(|p| p.event.as_ref()).map_or(0, |e| e.seq);
+        backwards.splice(0..0, page.events);
+        if !page.has_more {
+            break;
+        }
+    }
+    assert_eq!(backwards, full_history);
+}
+
+fn last_event_seq(events: &[EventPush]) -> u32 {
+    events.last().and_then(|p| p.event.as_ref()).map_or(0, |e| e.seq)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn token_is_renewed_on_an_open_connection() {
+    let server = TestServer::start().await;
+    for transport in Transport::ALL {
+        let old_token = server.request_visitor_token().await.token;
+        let mut visitor = server.connect_with_token(transport, &old_token).await;
+        let id = visitor.start_conversation("before").await.conversation_id;
+        let refresh_request = |token: &str| RefreshToken { token: token.to_owned() };
+        let renewed_token = visitor.request_or_panic(refresh_request("")).await;
+        assert!(renewed_token.expires_at.is_some());
+        let (mut second_connection, welcome) =
+            server.connect_and_resume(transport, &renewed_token.token, Vec::new()).await;
+        assert!(welcome.token_expires_at.is_some());
+        second_connection.subscribe_to_conversation(&id).await;
+        second_connection.wait_for_message("before").await;
+
+        visitor.request_or_panic(refresh_request(&renewed_token.token)).await;
+        let other_token = server.request_visitor_token().await.token;
+        let code = visitor.request_refusal(refresh_request(&other_token)).await;
+        assert_eq!(code, ErrorCode::Unauthenticated, "another person's token must be refused");
+        visitor.send_message(&id, "after").await;
+        second_connection.wait_for_message("after").await;
+    }
 }

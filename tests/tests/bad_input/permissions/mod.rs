@@ -67,13 +67,18 @@ impl AccessResult {
     }
 }
 
-/// Sends every request about a conversation that the table hides from this caller.
+/// Sends every request about a conversation for which the table expects this refusal.
 pub(crate) async fn expect_refusals(
     connection: &mut TestConnection,
     (role, scope): (CallerRole, ConversationScope),
+    access: AccessResult,
     id: &str,
 ) {
-    let (access, code) = (AccessResult::NotFound, ErrorCode::NotFound);
+    let code = if access == AccessResult::Denied {
+        ErrorCode::PermissionDenied
+    } else {
+        ErrorCode::NotFound
+    };
     let rules: Vec<_> = permission_table::request_rules()
         .filter(|rule| rule.expected_access(role, scope) == access)
         .collect();

@@ -283,6 +283,10 @@ proptest! {
             prop_assert_eq!(first.agent.id, assigned.agent);
             *taken.entry(assigned.agent).or_default() += assigned.weight;
         }
+
+        let verdicts = decision.traces.iter().flat_map(|trace| &trace.candidates);
+        let chosen = verdicts.filter(|(_, verdict)| *verdict == AgentVerdict::Chosen);
+        prop_assert_eq!(chosen.count(), decision.assignments.len());
     }
 
     /// No capacity and no limit is ever exceeded.

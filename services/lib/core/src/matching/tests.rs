@@ -196,6 +196,26 @@ fn unfulfillable_skill_step_is_skipped() {
 }
 
 #[test]
+fn best_proficiency_policy_prefers_experts() {
+    let candidates =
+        [skilled_candidate(1, 0, &[("tax", 3)]), skilled_candidate(2, 2, &[("tax", 5)])];
+    let first = |policy| agents_chosen_for(&[tax_request(1_000, policy)], &candidates);
+    assert_eq!(first(SelectionPolicy::BestProficiency), [agent_id(2)]);
+    assert_eq!(first(SelectionPolicy::LeastLoaded), [agent_id(1)]);
+}
+
+#[test]
+fn agents_who_list_the_queue_first_are_preferred() {
+    let serving = |id, load, queues: &[&str]| {
+        let mut agent = agent_view(id, 3, load, AgentStatus::Online);
+        agent.profile.queues = queues.iter().map(|name| queue_id(name)).collect();
+        candidate_from_view(agent)
+    };
+    let candidates = [serving(1, 0, &["support", "sales"]), serving(2, 2, &["sales", "support"])];
+    assert_eq!(agents_chosen_for(&[waiting_request(1, 1)], &candidates), [agent_id(2)]);
+}
+
+#[test]
 fn transfer_waits_for_named_agent_until_timeout() {
     let mut meant = waiting_request(1, 1);
     meant.entry.reserved_for = Some((agent_id(2), at_secs(1_060)));

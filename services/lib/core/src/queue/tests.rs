@@ -93,6 +93,18 @@ fn longest_wait_is_first_and_offer_keeps_place() {
 }
 
 #[test]
+fn priority_is_a_head_start_in_minutes() {
+    let mut site_queues = queues_with(&[waiting(1, 0)]);
+    let urgent = PriorityAndWeight { priority_minutes: 10, weight: 1 };
+    site_queues.apply_summary(&waiting(2, 599), urgent);
+    site_queues.apply_summary(&waiting(3, 601), urgent);
+    assert_eq!(
+        queued_ids(&site_queues, "sales"),
+        [conversation(2), conversation(1), conversation(3)]
+    );
+}
+
+#[test]
 fn supervisor_priority_reorders_the_queue() {
     let mut site_queues = queues_with(&[waiting(1, 10), waiting(2, 20)]);
     let urgent = ConversationSummary { extra_priority_minutes: 1, ..waiting_at_version(2, 2, 20) };

@@ -7,8 +7,9 @@ use crate::matching::skills::{SkillRequirementStep, SkillRequirements, Skills};
 use crate::matching::{
     AgentCandidate, EligibilityCache, MatchRequest, MatchingRules, RequirementKey, estimate_wait,
 };
+use crate::presence::AgentStatus;
 use crate::queue::{HandlingTimes, QueueChatSlots, SharedCapacity, WaitEstimate};
-use crate::test_support::skills;
+use crate::test_support::{agent_view, skills};
 use crate::time::{Millis, Timestamp};
 use std::collections::HashMap;
 
@@ -246,4 +247,20 @@ fn rare_skill_lengthens_estimate() {
         assert!(accuracy.share_within_upper() >= 0.88, "{accuracy:?}");
         assert!(accuracy.error_secs < accuracy.simple_error_secs);
     }
+}
+
+#[test]
+fn no_estimate_without_online_agents() {
+    let mut strategy = EstimatingStrategy::default();
+    strategy.on_chat_ended(&queue_id(0), Timestamp::ZERO, Millis::from_secs(60));
+    let estimate = |status| {
+        let mut agent = agent_view(1, 2, 0, status);
+        agent.profile.queues = vec![queue_id(0)];
+        let capacity =
+            SharedCapacity::from_agent_counts(&[(queue_id(0), 1)], &[&agent].into_iter().collect());
+        let handling = &strategy.handling[&queue_id(0)].0;
+        handling.estimate_wait(3.0, capacity.queue_chat_slots(&queue_id(0)), Timestamp::ZERO)
+    };
+    assert_eq!(estimate(AgentStatus::Away), None);
+    assert!(estimate(AgentStatus::Online).is_some());
 }
