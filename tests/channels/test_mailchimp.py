@@ -2,7 +2,6 @@
 
 from contextlib import closing
 from hashlib import md5
-from itertools import groupby
 
 import pytest
 from fake_platform import Platform, Response, new_secret
@@ -69,8 +68,10 @@ def test_requests_are_those_of_the_official_client(frontdesk, mailchimp, sub, st
         tags = {"tags": [{"name": "tea", "status": "active"}]}
         client.lists.update_list_member_tags("a1", member, tags)
         put, post = reference.describe_calls()
-    # A courier that lags may repeat the PUT, which changes nothing.
-    assert [call for call, _ in groupby(mailchimp.describe_calls())] == [put, post]
+    # The agreement and the rule cause one PUT each. The sign-in causes a third if the courier
+    # reads it only after the customer has agreed.
+    put_counts = [2, 3] if sub else [2]
+    assert mailchimp.describe_calls() in [[put] * count + [post] for count in put_counts]
     assert b"mailing_list" in frontdesk.send("POST", f"/v1/customers/{visitor.id}:export", {}).body
 
 
@@ -86,7 +87,7 @@ def test_nothing_is_sent_without_consent_and_one_address(frontdesk, mailchimp):
     bob.wait_for("Mailing list news: no address")
     bob.request("provideContact", email="bob@customer.example")
     bob.wait_for("Mailing list news: pending")
-    assert {call.json()["email_address"] for call in mailchimp.calls} == {"bob@customer.example"}
+    assert [call.json()["email_address"] for call in mailchimp.calls] == ["bob@customer.example"]
 
 
 def test_outage_is_retried_but_the_refusal_of_a_former_member_is_final(frontdesk, mailchimp):

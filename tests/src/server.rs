@@ -53,6 +53,7 @@ pub fn default_limit_settings() -> Vec<(String, String)> {
         settings.push(("gateway.limits.network_message_bytes_per_second", "5000000"));
         // A gateway with one thread could never reach a limit of a second or more.
         settings.push(("gateway.limits.network_busy_microseconds_per_second", "500000"));
+        // Lower than the default, so that a slow attacker uses it up within the time of a test.
         settings.push(("gateway.limits.person_api_write_bytes_per_hour", "64000000"));
         settings.push(("gateway.overload_delay_ms", "600"));
     }

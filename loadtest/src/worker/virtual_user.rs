@@ -208,7 +208,8 @@ impl VirtualUser {
                 self.count_event(CountedEvent::AttachmentUploaded);
                 self.send_message(key, message, vec![attachment.id]);
             }
-            // The chat ended during the upload. The status 409 may say so before the event does.
+            // The chat ended during the upload. The gateway answers 409 for no other reason, and
+            // that answer can overtake the event, which comes over another connection.
             Err(UploadError::Refused(status))
                 if status == 409
                     || self.conversations.get(&key).is_none_or(|chat| !chat.is_sending) => {}

@@ -11,6 +11,7 @@ use prost::Message as _;
 use serde_json::json;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 use tokio::net::TcpListener;
 use tokio::time::Instant;
 use tonic::Code;
@@ -21,6 +22,9 @@ const DEVICE_KEY: &str =
 /// The default of `person_pushes_per_minute`, and one push a minute for the waiting chats.
 const MAX_PUSHES_AT_ONCE: u64 = 22;
 const SECONDS_PER_PUSH: u64 = 12;
+/// A 429 does not name its limit. The rates of requests ask for a pause of 1/30 s at most, and the
+/// budget of rooms for up to 1 s.
+const MAX_REQUEST_RATE_PAUSE: Duration = Duration::from_millis(100);
 
 /// Alternates the longest note with the largest request. Only a budget's refusal counts as one.
 pub(super) async fn flood_with_writes(attacker: &Attacker) -> Result<(), Refusal> {
@@ -41,13 +45,19 @@ pub(super) async fn flood_with_writes(attacker: &Attacker) -> Result<(), Refusal
     attacker.repeat(Pace { at_once: 1, per_second: 200 }, write).await
 }
 
+/// Only rejections by the budget of rooms count, so that no other limit can stand in for it.
 pub(super) async fn flood_team_room(attacker: &Attacker) -> Result<(), Refusal> {
     let client = &attacker.client;
     let token = client.sign_in(&attacker.site.stolen_agent).await?;
     let room = client.post_json("/v1/rooms", &token, json!({ "name": "Team" })).await?;
     let path = format!("/v1/rooms/{}/messages", room["roomId"].as_str().unwrap_or_default());
     let message = json!({ "text": "a".repeat(4_096) });
-    let post = async |_| client.post_json(&path, &token, message.clone()).await.map(drop);
+    client.post_json(&path, &token, message.clone()).await?;
+
+    let post = async |_| match client.post_json(&path, &token, message.clone()).await {
+        Err(refusal) if refusal.rate_limit_pause() > Some(MAX_REQUEST_RATE_PAUSE) => Err(refusal),
+        _ => Ok(()),
+    };
     attacker.repeat(Pace { at_once: 10, per_second: 200 }, post).await
 }
 

@@ -4,6 +4,7 @@ use frontdesk_client::DisconnectReason;
 use frontdesk_proto::v1::Error;
 use http::StatusCode;
 use std::fmt;
+use std::time::Duration;
 
 #[derive(Debug, derive_more::From)]
 pub(crate) enum Refusal {
@@ -22,6 +23,13 @@ impl Refusal {
 
     pub(crate) fn is_disconnect(&self) -> bool {
         matches!(self, Self::Disconnected(_))
+    }
+
+    /// The pause that an HTTP 429 asks for.
+    pub(crate) fn rate_limit_pause(&self) -> Option<Duration> {
+        let Self::Http(StatusCode::TOO_MANY_REQUESTS, body) = self else { return None };
+        let pause = serde_json::from_str::<Error>(body).ok()?.retry_after?;
+        Some(Duration::new(pause.seconds.try_into().ok()?, pause.nanos.try_into().ok()?))
     }
 
     /// Short, and the same for all refusals of a kind.

@@ -136,8 +136,12 @@ mod tests {
             let name = metric.name;
             assert!(metric.help.ends_with('.') && !metric.help.contains(['|', '\n']), "{name}");
             let series: usize = metric.labels.iter().map(|label| label.values.len()).product();
-            // One label grows only with the code, but several multiply.
-            assert!(metric.labels.len() == 1 || series <= 80, "{name} would have {series} series");
+            // Operators must see which limit rejects requests, so that metric has a series for each.
+            let max_series = match name {
+                "frontdesk_refused_total" => labels::LIMIT.values.len(),
+                _ => 80,
+            };
+            assert!(series <= max_series, "{name} would have {series} series");
             for label in metric.labels {
                 assert!(!["role", "job", "instance", "pod", "le"].contains(&label.name), "{name}");
                 let distinct: BTreeSet<_> = label.values.iter().collect();
