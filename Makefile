@@ -82,6 +82,8 @@ verify: pages ## Check format, lints, dependencies and the rules of the reposito
 	RUSTC_WORKSPACE_WRAPPER=clippy-driver cargo test --locked -q --test tidy
 	target/debug/frontdesk schema | node $(WEB)/scripts/document-types.mjs
 	npm run check
+	@if [ -e target/skipped-checks.txt ]; then echo "verify: passed, but not every check ran"; cat target/skipped-checks.txt; \
+	  else echo "verify: all checks passed"; fi
 
 fix: ## Format the code and apply the fixes of the linters.
 	cargo clippy --workspace --all-targets --fix --allow-dirty --allow-staged
