@@ -9,14 +9,13 @@ use crate::process::TestProcess;
 use crate::program_paths;
 use crate::ready_message::StaffAccount;
 use crate::server::with_lifted_limits;
+use reqwest::Client;
+use rustls::{ClientConfig, RootCertStore};
 use serde::Deserialize;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 use tempfile::TempDir;
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::TcpStream;
-use tokio::time::timeout;
 
 /// Time limit for the start of a debug build on a busy machine.
 const START_TIMEOUT: Duration = Duration::from_secs(180);
@@ -245,12 +244,11 @@ impl Drop for TestCluster {
 
 /// Whether a process reports that it is ready.
 pub(crate) async fn is_process_ready(health_address: &str) -> bool {
-    let call = async {
-        let mut stream = TcpStream::connect(health_address).await?;
-        stream.write_all(b"GET /readyz HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n").await?;
-        let mut status = [0; 12];
-        stream.read_exact(&mut status).await?;
-        Ok::<_, std::io::Error>(status.ends_with(b"200"))
-    };
-    matches!(timeout(Duration::from_secs(2), call).await, Ok(Ok(true)))
+    // reqwest needs TLS settings even for plain HTTP. These read no certificates from the machine.
+    let tls = ClientConfig::builder().with_root_certificates(RootCertStore::empty());
+    let client = Client::builder().tls_backend_preconfigured(tls.with_no_client_auth());
+    let client = client.no_proxy().timeout(Duration::from_secs(2)).build().expect("no HTTP client");
+
+    let answer = client.get(format!("http://{health_address}/readyz")).send().await;
+    answer.is_ok_and(|answer| answer.status() == 200)
 }

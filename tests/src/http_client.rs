@@ -1,5 +1,5 @@
 //! A small HTTP client. It sends exactly the given request and never follows redirects or corrects
-//! anything.
+//! anything. reqwest would normalise the malformed paths that tests send on purpose.
 
 use crate::deadline::with_step_timeout;
 use bytes::Bytes;

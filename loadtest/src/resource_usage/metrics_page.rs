@@ -2,16 +2,15 @@
 //! each reading uses a new connection.
 
 use super::{ResourceUsage, invalid_data_error};
-use http_body_util::{BodyExt, Empty, Limited};
-use hyper::body::Bytes;
-use hyper::client::conn::http1;
-use hyper::header::{ACCEPT, CONNECTION, HOST};
-use hyper::{Request, StatusCode, Uri};
-use hyper_util::rt::TokioIo;
+use http::header::ACCEPT;
+use http::{StatusCode, Uri};
+use http_body_util::{BodyExt as _, Limited};
+use reqwest::{Body, Client};
+use rustls::{ClientConfig, RootCertStore};
+use std::error::Error;
 use std::io;
 use std::str::FromStr;
 use std::time::Duration;
-use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 /// Time limit for one reading.
@@ -77,29 +76,27 @@ impl MetricsPage {
     }
 
     async fn fetch_page_text(&self) -> io::Result<String> {
-        // URLs put IPv6 addresses in brackets, but the resolver expects them without.
-        let host = self.host.trim_start_matches('[').trim_end_matches(']');
-        let stream = TcpStream::connect((host, self.port)).await?;
-        let (mut sender, connection) =
-            http1::handshake(TokioIo::new(stream)).await.map_err(io::Error::other)?;
-        let request = Request::get(&self.path)
-            .header(HOST, format!("{}:{}", self.host, self.port))
-            .header(ACCEPT, "text/plain;version=0.0.4")
-            .header(CONNECTION, "close")
-            .body(Empty::<Bytes>::new())
-            .map_err(io::Error::other)?;
-        let exchange = async move {
-            let response = sender.send_request(request).await.map_err(io::Error::other)?;
-            if response.status() != StatusCode::OK {
-                return Err(io::Error::other(format!("the server answered {}", response.status())));
-            }
-            let body = Limited::new(response.into_body(), MAX_METRICS_PAGE_BYTES);
-            Ok(body.collect().await.map_err(io::Error::other)?.to_bytes())
-        };
-        // Connection errors also appear in the request itself.
-        let (page, _) = futures::future::join(exchange, connection).await;
-        String::from_utf8(page?.into()).map_err(|_| invalid_data_error("the page is not UTF-8"))
+        let response = self.request_page().await.map_err(|error| root_cause(&error))?;
+        if response.status() != StatusCode::OK {
+            return Err(io::Error::other(format!("the server answered {}", response.status())));
+        }
+
+        let body = Limited::new(Body::from(response), MAX_METRICS_PAGE_BYTES);
+        let page = body.collect().await.map_err(io::Error::other)?.to_bytes();
+        String::from_utf8(page.into()).map_err(|_| invalid_data_error("the page is not UTF-8"))
     }
+
+    async fn request_page(&self) -> reqwest::Result<reqwest::Response> {
+        // reqwest needs TLS settings even for plain HTTP. These read no certificates from disk.
+        let tls = ClientConfig::builder().with_root_certificates(RootCertStore::empty());
+        let client = Client::builder().tls_backend_preconfigured(tls.with_no_client_auth());
+        let request = client.no_proxy().build()?.get(self.to_string());
+        request.header(ACCEPT, "text/plain;version=0.0.4").send().await
+    }
+}
+
+fn root_cause(error: &dyn Error) -> io::Error {
+    error.source().map_or_else(|| io::Error::other(error.to_string()), root_cause)
 }
 
 /// Finds CPU time and memory in a page.

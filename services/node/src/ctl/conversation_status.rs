@@ -5,6 +5,7 @@ use super::health_requests::fetch_rows_of_role;
 use super::{CtlError, print_answer, table};
 use crate::cli::{HealthListenerArgs, OutputFormat};
 use crate::health_listener::format_cell;
+use comfy_table::Table;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::presence::NodeRole;
@@ -55,11 +56,9 @@ pub(super) async fn print_conversation_status(
 }
 
 fn print_status_lines(status: &Value, readers: &[Value]) {
-    let width = OWNER_LINES.iter().map(|(label, _)| label.len()).max().unwrap_or_default();
-    for (label, field) in OWNER_LINES {
-        println!("{label:<width$}  {}", format_cell(&status[field]));
-    }
-    println!();
+    let lines = OWNER_LINES.map(|(label, field)| [label.to_owned(), format_cell(&status[field])]);
+    println!("{}\n", table::format_table(Table::new().add_rows(lines)));
+
     if readers.is_empty() {
         return println!("No reader is connected.");
     }

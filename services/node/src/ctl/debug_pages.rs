@@ -31,7 +31,8 @@ pub(super) async fn print_debug_page(
     let mut answers = Vec::new();
     for (name, address) in names.iter().zip(&addresses) {
         let token = &args.health_listener.admin_token;
-        let answer = request_health_listener(token, address, "GET", &path, "").await?;
+        let answer =
+            request_health_listener(token, address, reqwest::Method::GET, &path, "").await?;
         answers.push((name.clone(), serde_json::from_str(&answer)?));
     }
     match output {

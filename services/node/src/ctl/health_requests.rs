@@ -5,16 +5,19 @@ use crate::cli::{HealthListenerArgs, LogLevelArgs, OutputFormat};
 use crate::settings;
 use frontdesk_core::presence::NodeRole;
 use futures::future::join_all;
+use http_body_util::{BodyExt as _, Limited};
+use reqwest::header::CONTENT_TYPE;
+use reqwest::redirect::Policy;
+use reqwest::{Body, Client, Method};
+use rustls::{ClientConfig, RootCertStore};
 use serde_json::{Value, json};
-use std::io;
+use std::error::Error;
 use std::path::PathBuf;
 use std::time::Duration;
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::TcpStream;
 
 /// Limit for an answer.
 const HEALTH_REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
-const MAX_ANSWER_BYTES: u64 = 16 * 1024 * 1024;
+const MAX_ANSWER_BYTES: usize = 16 * 1024 * 1024;
 
 /// Prints or changes the log levels of processes.
 pub(super) async fn show_or_change_log_levels(
@@ -22,17 +25,18 @@ pub(super) async fn show_or_change_log_levels(
     output: OutputFormat,
 ) -> Result<(), CtlError> {
     let (method, body) = match args.level.as_deref() {
-        None => ("GET", String::new()),
-        Some("default") => ("DELETE", String::new()),
+        None => (Method::GET, String::new()),
+        Some("default") => (Method::DELETE, String::new()),
         Some(level) => {
             let body = json!({ "level": level, "seconds": args.duration.as_secs() });
-            ("PUT", body.to_string())
+            (Method::PUT, body.to_string())
         }
     };
     let HealthListenerArgs { health_addresses, admin_token } = &args.health_listener;
     for address in health_addresses {
         let answer =
-            request_health_listener(admin_token, address, method, "/admin/log", &body).await?;
+            request_health_listener(admin_token, address, method.clone(), "/admin/log", &body)
+                .await?;
         let answer: Value = serde_json::from_str(&answer)?;
         match output {
             OutputFormat::Json => print_json(&answer)?,
@@ -77,7 +81,7 @@ pub(super) async fn fetch_rows_of_role(
     let (token, path) = (&token, &path);
     let requests = processes.into_iter().map(|(name, address)| async move {
         let rows = async {
-            let page = request_health_listener(token, &address?, "GET", path, "").await?;
+            let page = request_health_listener(token, &address?, Method::GET, path, "").await?;
             Ok::<Vec<Value>, CtlError>(serde_json::from_str(&page)?)
         };
         (name, rows.await)
@@ -103,31 +107,42 @@ pub(super) async fn fetch_rows_of_role(
 pub(crate) async fn request_health_listener(
     token: &str,
     address: &str,
-    method: &str,
+    method: Method,
     path: &str,
     body: &str,
 ) -> Result<String, CtlError> {
-    let exchange = async {
-        let mut stream = TcpStream::connect(address).await?;
-        let length = body.len();
-        let request = format!(
-            "{method} {path} HTTP/1.0\r\nhost: {address}\r\nauthorization: Bearer {token}\r\n\
-             content-type: application/json\r\ncontent-length: {length}\r\n\r\n{body}"
-        );
-        stream.write_all(request.as_bytes()).await?;
-        let mut answer = String::new();
-        stream.take(MAX_ANSWER_BYTES).read_to_string(&mut answer).await?;
-        Ok::<_, io::Error>(answer)
+    let unreachable = |error: &dyn Error| CtlError::Unreachable {
+        address: address.to_owned(),
+        cause: describe_root_cause(error),
     };
-    let result = tokio::time::timeout(HEALTH_REQUEST_TIMEOUT, exchange).await;
-    let result = result.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()));
-    let answer =
-        result.map_err(|source| CtlError::Unreachable { address: address.to_owned(), source })?;
-    let (head, body) = answer.split_once("\r\n\r\n").unwrap_or((&answer, ""));
-    let status = head.split(' ').nth(1).unwrap_or_default();
-    if status.starts_with('2') {
-        return Ok(body.to_owned());
+    let client = build_health_client().map_err(|error| unreachable(&error))?;
+    let request = client
+        .request(method, format!("http://{address}{path}"))
+        .bearer_auth(token)
+        .header(CONTENT_TYPE, "application/json")
+        .body(body.to_owned());
+    let response = request.send().await.map_err(|error| unreachable(&error))?;
+
+    let status = response.status();
+    let answer = Limited::new(Body::from(response), MAX_ANSWER_BYTES).collect().await;
+    let answer = answer.map_err(|error| unreachable(&*error))?.to_bytes();
+    let answer = String::from_utf8_lossy(&answer);
+    if status.is_success() {
+        return Ok(answer.into_owned());
     }
-    let refusal = format!("{status}: {}", body.trim());
-    Err(CtlError::Denied { address: address.to_owned(), answer: refusal })
+
+    let answer = format!("{}: {}", status.as_u16(), answer.trim());
+    Err(CtlError::Denied { address: address.to_owned(), answer })
+}
+
+/// The admin token must reach no proxy and no other address.
+fn build_health_client() -> reqwest::Result<Client> {
+    // reqwest needs TLS settings even for plain HTTP. These read no certificates from the machine.
+    let tls = ClientConfig::builder().with_root_certificates(RootCertStore::empty());
+    let client = Client::builder().tls_backend_preconfigured(tls.with_no_client_auth());
+    client.no_proxy().redirect(Policy::none()).timeout(HEALTH_REQUEST_TIMEOUT).build()
+}
+
+fn describe_root_cause(error: &dyn Error) -> String {
+    error.source().map_or_else(|| error.to_string(), describe_root_cause)
 }

@@ -73,8 +73,8 @@ pub(crate) enum CtlError {
     /// This command needs a data folder, which a cluster does not have.
     #[error("{0}")]
     Cluster(String),
-    #[error("cannot reach {address}: {source}")]
-    Unreachable { address: String, source: std::io::Error },
+    #[error("cannot reach {address}: {cause}")]
+    Unreachable { address: String, cause: String },
     #[error("{address} refused the request: {answer}")]
     Denied { address: String, answer: String },
     #[error("{file}: {source}")]

@@ -1,23 +1,20 @@
 //! Prints tables for people, with columns as wide as their content.
 
 use crate::chat::terminal;
+use comfy_table::{Table, presets};
 use frontdesk_proto::v1::{AgentState, ConversationState, QueueState};
 
-/// Prints rows under a heading. Each character counts as one column.
 pub(crate) fn print_table(heading: &[&str], rows: Vec<Vec<String>>) {
-    let mut width: Vec<usize> = heading.iter().map(|h| h.len()).collect();
-    for row in &rows {
-        for (w, cell) in width.iter_mut().zip(row) {
-            *w = (*w).max(cell.chars().count());
-        }
+    println!("{}", format_table(Table::new().set_header(heading).add_rows(rows)));
+}
+
+/// Two spaces separate the columns. There are no borders, so that scripts can split the lines.
+pub(super) fn format_table(table: &mut Table) -> String {
+    table.load_style(presets::NOTHING);
+    for column in table.column_iter_mut() {
+        column.set_padding((0, 2));
     }
-    let line = |cells: Vec<String>| {
-        let padded: Vec<String> =
-            cells.iter().zip(&width).map(|(c, w)| format!("{c:<w$}")).collect();
-        println!("{}", padded.join("  ").trim_end());
-    };
-    line(heading.iter().map(ToString::to_string).collect());
-    rows.into_iter().for_each(line);
+    table.trim_fmt()
 }
 
 /// A share from 0 to 1 as a whole percentage, or a dash.
@@ -80,4 +77,19 @@ pub(super) fn print_conversations(conversation_states: &[ConversationState]) {
         &["CONVERSATION", "PHASE", "QUEUE", "VISITOR", "AGENT", "EVENTS", "TAGS"],
         rows.collect(),
     );
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn columns_are_as_wide_as_their_text_on_a_terminal() {
+        let mut table = Table::new();
+        table.set_header(["NAME", "ID"]);
+        assert_eq!(format_table(&mut table), "NAME  ID");
+
+        table.add_rows([["王小明", "1"], ["Al", ""]]);
+        assert_eq!(format_table(&mut table), "NAME    ID\n王小明  1\nAl");
+    }
 }

@@ -228,6 +228,6 @@ pub(super) async fn fetch_metric(address: SocketAddr, name: &str) -> Option<f64>
 
 pub(super) async fn fetch_health_page(address: SocketAddr, path: &str) -> Option<String> {
     let address = address.to_string();
-    let request = request_health_listener("", &address, "GET", path, "");
+    let request = request_health_listener("", &address, reqwest::Method::GET, path, "");
     tokio::time::timeout(HEALTH_REQUEST_TIMEOUT, request).await.ok()?.ok()
 }
