@@ -7,6 +7,7 @@
 
 mod assignment;
 mod assistant;
+mod backoff;
 mod budgets;
 mod cards;
 mod channels;

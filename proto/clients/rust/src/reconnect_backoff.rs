@@ -2,6 +2,7 @@
 //! thousands of clients never reconnect at the same moment.
 
 use super::disconnect::ReconnectAdvice;
+use backon::{BackoffBuilder as _, ExponentialBuilder};
 use std::time::Duration;
 
 /// The upper bound of the first pause after a normal disconnect.
@@ -14,7 +15,7 @@ const MAX_PAUSE_LIMIT: Duration = Duration::from_secs(30);
 /// Counts consecutive failed connection attempts.
 #[derive(Debug, Default)]
 pub(super) struct ReconnectBackoff {
-    failed_attempts: u32,
+    failed_attempts: usize,
 }
 
 impl ReconnectBackoff {
@@ -36,8 +37,12 @@ impl ReconnectBackoff {
             ReconnectAdvice::Later => (OVERLOAD_PAUSE, OVERLOAD_PAUSE),
             ReconnectAdvice::Never => return None,
         };
-        let pause_limit =
-            first_limit.saturating_mul(1 << self.failed_attempts.min(8)).min(MAX_PAUSE_LIMIT);
+
+        let limits = ExponentialBuilder::new()
+            .with_min_delay(first_limit)
+            .with_max_delay(MAX_PAUSE_LIMIT)
+            .without_max_times();
+        let pause_limit = limits.build().nth(self.failed_attempts)?;
         self.failed_attempts += 1;
         Some(min_pause + pause_limit.mul_f64(random_fraction))
     }

@@ -4,6 +4,7 @@ use crate::api_client::{ApiClient, CALL_DEADLINE};
 use crate::connection::ConnectError;
 use crate::gateway_address::{GatewayAddress, GatewayAddressError};
 use crate::{http_post, proof_of_work};
+use backon::{BackoffBuilder as _, ExponentialBuilder};
 use bytes::Bytes;
 use frontdesk_schema::grpc_error::{error_of_status, status_with_error};
 use frontdesk_schema::grpc_retry::{OVERLOADED_REASON, RETRY_DELAY_METADATA, grpc_retry_delay};
@@ -17,10 +18,9 @@ use serde::de::DeserializeOwned;
 use std::time::Duration;
 use tonic::{Code, Status};
 
-/// The maximum number of attempts per call while the server is unavailable or busy.
-const MAX_CALL_ATTEMPTS: u32 = 6;
-/// The pause after the first try; doubled after each.
-const FIRST_RETRY_PAUSE: Duration = Duration::from_millis(100);
+/// The pauses between the six attempts of a call while the server is unavailable or busy.
+const RETRY_BACKOFF: ExponentialBuilder =
+    ExponentialBuilder::new().with_min_delay(Duration::from_millis(100)).with_max_times(5);
 /// A call fails when the server asks for a longer pause, so that the caller can tell the person.
 const MAX_REQUESTED_PAUSE: Duration = Duration::from_secs(10);
 
@@ -150,10 +150,8 @@ impl TokenClient {
     where
         R: UnaryRequest<Answer: DeserializeOwned> + Serialize + Clone,
     {
-        let mut pause = FIRST_RETRY_PAUSE;
-        let mut attempts = 0;
+        let mut pauses = RETRY_BACKOFF.build();
         loop {
-            attempts += 1;
             // Boxed, so that a task that signs in once does not keep this memory.
             let answer = match &self.0 {
                 TokenTransport::Grpc(api) => Box::pin(api.call(request.clone())).await,
@@ -162,18 +160,16 @@ impl TokenClient {
                 }
             };
             let status = match answer {
-                Err(status) if attempts < MAX_CALL_ATTEMPTS && is_temporary(status.code()) => {
-                    status
-                }
+                Err(status) if is_temporary(status.code()) => status,
                 answer => return answer,
             };
             let requested = grpc_retry_delay(&status).unwrap_or_default();
             if requested > MAX_REQUESTED_PAUSE || is_turned_away(&status) {
                 return Err(status);
             }
+            let Some(pause) = pauses.next() else { return Err(status) };
             let jitter = pause.mul_f64(0.5 + rand::random::<f64>());
             tokio::time::sleep(requested + jitter).await;
-            pause *= 2;
         }
     }
 }

@@ -4,6 +4,7 @@
 use super::conversations::hash_fields;
 use super::{Adapter, ChannelSetup, Platform, PlatformError, PlatformResult, SettingType};
 use crate::CourierContext;
+use crate::backoff::Backoff;
 use frontdesk_core::channels::{ChannelConfig, clean_reason};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_proto::convert::timestamp_to_proto;
@@ -285,7 +286,7 @@ impl Channel {
         loop {
             let result = self.pull_all_pages(&std::mem::take(&mut hint)).await;
             failures = if result.is_ok() { 0 } else { (failures + 1).min(7) };
-            let growing = Millis::new(500 << failures);
+            let growing = Backoff::USUAL.pause(failures.max(1) - 1);
             let pause = match result {
                 Ok(()) => usual_pause.max(MIN_PULL_PAUSE),
                 Err(PlatformError::Later(_, asked)) if failures < 7 => {

@@ -10,6 +10,7 @@ use super::{
     Button, ChannelEngine, ChannelTemplate, OutgoingFile, OutgoingPart, PartContent, PlatformError,
     PlatformResult, TemplateParameter,
 };
+use crate::backoff::Backoff;
 use crate::event_pages::read_events;
 use crate::follow::{
     BatchOutcome, EventBatch, NextCall, Pace, Subscriber, SubscriberProfile, SubscriberStart,
@@ -182,7 +183,8 @@ impl Channel {
         error: PlatformError,
     ) -> Result<Option<NextCall>, ApiError> {
         let (words, now) = (error.to_string(), self.context.clock.now());
-        let growing = Millis::new(rand::random_range(1_000..1_250_u64) << batch.attempts.min(6));
+        let shortest = Backoff::USUAL.pause(batch.attempts);
+        let growing = Millis::new(rand::random_range(shortest.get()..shortest.get() * 5 / 4));
         let (problem, pause) = match error {
             PlatformError::Later(_, asked) => ("platform_away", asked.max(Some(growing))),
             PlatformError::Broken(_) | PlatformError::RenewToken(_) => {

@@ -4,6 +4,7 @@
 #[cfg(test)]
 mod tests;
 
+use crate::backoff::Backoff;
 use crate::follow::{
     BatchOutcome, EventBatch, NextCall, Pace, Subject, Subscriber, SubscriberProfile,
     SubscriberStart,
@@ -16,7 +17,7 @@ use frontdesk_core::principal::Origin;
 use frontdesk_core::problem::Problem;
 use frontdesk_core::rules::{DelayState, Rule, SiteRules};
 use frontdesk_core::site::SiteConfig;
-use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{ApiError, Sessions, count_visitor_chats, with_deadline};
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,8 +25,8 @@ use std::time::Duration;
 const SESSIONS_DEADLINE: Duration = Duration::from_secs(10);
 /// Follow-ups are not urgent, and each one loads a conversation.
 const MAX_CONCURRENT_PROPOSALS: usize = 4;
-/// The pause doubles from 1 s to about a minute. Retries end when the rule is outdated.
-const MAX_RETRY_DOUBLINGS: u32 = 6;
+/// These take about a minute. Retries end when the rule is outdated.
+const FAILURES_UNTIL_WARNING: u32 = 6;
 
 pub(crate) struct DelayedRuleService(pub(crate) Arc<dyn Sessions>);
 
@@ -104,7 +105,7 @@ fn retry_after_failure(
     attempts: u32,
     now: Timestamp,
 ) -> NextCall {
-    if attempts == MAX_RETRY_DOUBLINGS {
+    if attempts == FAILURES_UNTIL_WARNING {
         tracing::warn!(
             event = "courier.delayed_rule_failed",
             site = %summary.site,
@@ -113,12 +114,10 @@ fn retry_after_failure(
             "failed to fire a delayed rule, retrying until it is outdated"
         );
     }
-    NextCall::Retry { at: now + retry_pause(attempts), error: Problem::without_code(error) }
-}
-
-fn retry_pause(attempts: u32) -> Millis {
-    let longest_ms = 1_000_u64 << attempts.min(MAX_RETRY_DOUBLINGS);
-    Millis::new(rand::random_range(longest_ms / 2..=longest_ms))
+    NextCall::Retry {
+        at: now + Backoff::USUAL.pause_with_jitter(attempts),
+        error: Problem::without_code(error),
+    }
 }
 
 #[async_trait]

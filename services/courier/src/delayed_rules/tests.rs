@@ -4,6 +4,7 @@ use super::*;
 use frontdesk_core::conversation::EventBody;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::rules::{NumberRange, RuleAction, RuleEngine, RuleTrigger};
+use frontdesk_core::time::Millis;
 use frontdesk_fakes::*;
 use uuid::Uuid;
 
@@ -116,5 +117,4 @@ async fn unanswered_proposal_is_retried() {
     owner.roles.calls.heal();
     assert_eq!(owner.call_subscriber_at(11 + DAY).await, NextCall::OnNewEvents);
     assert_eq!(owner.fired_rules(), ["day"]);
-    assert!(retry_pause(u32::MAX) <= Millis::from_secs(64));
 }

@@ -1,11 +1,12 @@
 //! The interface between the follower and the subjects of the courier.
 
+use crate::backoff::Backoff;
 use async_trait::async_trait;
 use frontdesk_core::conversation::{ConversationSummary, Event};
 use frontdesk_core::ids::{Seq, SiteId};
 use frontdesk_core::problem::Problem;
 use frontdesk_core::site::SiteConfig;
-use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::ApiError;
 use std::sync::Arc;
 use tokio_util::sync::CancellationToken;
@@ -137,11 +138,9 @@ impl BatchOutcome {
         Self { cursor: batch.cursor_after_plain_messages(), next: NextCall::OnNewEvents }
     }
 
-    /// The pause after a failure doubles from 1 s to 64 s.
     pub(crate) fn done_or_retried(batch: &EventBatch, result: Result<(), ApiError>) -> Self {
         let Err(error) = result else { return Self::done(batch) };
-        let pause_millis = 1_000_u64 << batch.attempts.min(6);
-        let at = batch.now + Millis::new(rand::random_range(pause_millis / 2..=pause_millis));
+        let at = batch.now + Backoff::USUAL.pause_with_jitter(batch.attempts);
         Self {
             cursor: batch.cursor,
             next: NextCall::Retry { at, error: Problem::without_code(error) },

@@ -2,6 +2,7 @@
 //! give the same mails, so a repeated mail has the same Message-ID.
 
 use super::conversation_mails::asked_scale;
+use crate::backoff::Backoff;
 use crate::mail::MAIL_CHANNEL;
 use crate::mail::status::{MailKind, MailState, MailStatus, finished_mail};
 use frontdesk_core::channels::is_messenger;
@@ -19,8 +20,8 @@ use std::sync::Arc;
 
 /// Collects the lines of one answer to a visitor who has written by mail or in a form.
 const REPLY_DELAY: Millis = Millis::from_secs(3);
-const FIRST_RETRY_DELAY: Millis = Millis::from_secs(5);
-const LONGEST_RETRY_DELAY: Millis = Millis::from_mins(10);
+const RETRY_BACKOFF: Backoff =
+    Backoff { first: Millis::from_secs(5), longest: Millis::from_mins(10) };
 /// A mail fails for good if it cannot be sent for this long.
 pub(super) const MAIL_PATIENCE: Millis = Millis::from_mins(3 * 24 * 60);
 
@@ -87,7 +88,7 @@ pub(super) fn plan_mails(
 
 /// The time after `attempts` earlier failures. `jitter` is a random number.
 pub(super) fn mail_retry_delay(attempts: u32, jitter: u64) -> Millis {
-    let delay = (FIRST_RETRY_DELAY.get() << attempts.min(16)).min(LONGEST_RETRY_DELAY.get());
+    let delay = RETRY_BACKOFF.pause(attempts).get();
     Millis::new(delay - jitter % (delay / 4))
 }
 
