@@ -92,7 +92,8 @@ async fn update_changes_only_its_fields_and_outlasts_a_replay() {
 async fn merges_in_a_circle_leave_one_record_and_an_erasure_refuses_them() {
     let (api, site) = (TestApi::start().await, demo_site_id());
     let create = async |note: &str| {
-        let (note, request_id) = (note.into(), note.into());
+        let request_id = note.into();
+        let note = note.into();
         let request = v1::CreateCustomerRequest { note, request_id, ..Default::default() };
         api.call(request).await.unwrap().customer_id
     };

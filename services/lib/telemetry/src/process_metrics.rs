@@ -26,7 +26,8 @@ pub(crate) fn append_process_metrics(page: &mut String) {
 
 fn append_metric<T: ToString>(page: &mut String, metric: Metric, value: Option<T>) {
     if let Some(value) = value {
-        let (Metric { name, kind, help, .. }, value) = (metric, value.to_string());
+        let Metric { name, kind, help, .. } = metric;
+        let value = value.to_string();
         // Writing to a String cannot fail.
         let _ = write!(page, "# HELP {name} {help}\n# TYPE {name} {kind}\n{name} {value}\n\n");
     }

@@ -159,7 +159,8 @@ impl Conversation {
             label: built_in_text(&TALK_TO_A_PERSON, &self.language),
         });
         let choices = own_choices.chain(person).collect();
-        let (question, kind) = (question.name.clone(), question.kind);
+        let kind = question.kind;
+        let question = question.name.clone();
         AskedQuestion { question, kind, prompt, choices, before_queue }
     }
 
