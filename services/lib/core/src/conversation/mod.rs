@@ -27,6 +27,7 @@ pub mod page_input;
 mod permissions;
 mod questions;
 mod recent_messages;
+mod rule_actions;
 mod rule_reaction;
 mod rule_state;
 mod snooze;

@@ -4,40 +4,28 @@
 //! events of all other actions never are, so rules cannot form a loop.
 
 use super::alarm::LocalizedText;
-use super::command::{AcceptedInvitation, Command, CommandError, TransferTarget};
+use super::command::{AcceptedInvitation, Command, CommandError};
 use super::delayed_rules::find_delayed_rule;
-use super::event::{Event, EventBody, QueuedReason, ResolvedReason};
-use super::limits::{ABSENT_VISITOR_SNOOZE_TIME, MAX_EXTRA_PRIORITY_MINUTES, MAX_TAGS};
+use super::event::{Event, EventBody, ResolvedReason};
 use super::questions::{GivenAnswer, QuestionPart};
+use super::rule_actions::ActionSource;
 use super::rule_state::FiredRule;
-use super::snooze::WakesOn;
 use super::state::{Conversation, ConversationPhase};
 use super::unserved::ContactStatus;
 use crate::assistant::is_only_hello;
 use crate::assistant::texts::HANDING_OVER;
-use crate::ids::{ClientMsgId, QueueId, Seq};
+use crate::ids::{ClientMsgId, Seq};
 use crate::messages::escape_markdown;
 use crate::principal::Participant;
 use crate::rules::{
     ANYTHING_ELSE, PERSON_CHOICE, PriorityChange, Question, QuestionKind, Rule, RuleAction,
     RuleActionKind, RuleCause, RuleEngine, RuleTrigger, built_in_text, fill_in_name,
 };
-use crate::time::{Millis, Timestamp};
+use crate::time::Timestamp;
 use std::sync::Arc;
 
 /// The id of a rule's message is this and the position of its event, so no other message has it.
 const RULE_MESSAGE_PREFIX: &str = "rule-";
-
-/// The origin of an action.
-#[derive(Clone, Copy)]
-enum ActionSource<'a> {
-    Alarm,
-    Rule(RuleTrigger),
-    /// The choice or question that the visitor has answered.
-    Answer,
-    /// The agent who runs the macro is the author of its events.
-    Macro(&'a Participant),
-}
 
 /// The reaction to one command.
 pub(super) struct RuleReaction<'a> {
@@ -408,77 +396,5 @@ impl Conversation {
     ) -> EventBody {
         let ask = self.localize_question(question, prompt, before_queue);
         self.event_for_rule_message(ask.plain_text(), Some(QuestionPart::Ask(ask)))
-    }
-
-    fn event_for_added_tag(&self, tag: &Arc<str>) -> Option<EventBody> {
-        let position = self.tags.binary_search(tag).err().filter(|_| self.tags.len() < MAX_TAGS)?;
-        let mut tags = self.tags.to_vec();
-        tags.insert(position, tag.clone());
-        Some(EventBody::TagsChanged { tags })
-    }
-
-    fn event_for_raised_priority(
-        &self,
-        minutes: u32,
-        source: ActionSource<'_>,
-    ) -> Option<EventBody> {
-        let minutes = i32::try_from(minutes).unwrap_or(i32::MAX);
-        let raised_minutes = match source {
-            // A visitor can repeat these causes, and would overtake everybody if they added up.
-            ActionSource::Answer
-            | ActionSource::Rule(RuleTrigger::Message | RuleTrigger::Answered) => {
-                self.extra_priority_minutes.max(minutes)
-            }
-            _ => self.extra_priority_minutes.saturating_add(minutes),
-        };
-        let extra_priority_minutes = raised_minutes.min(MAX_EXTRA_PRIORITY_MINUTES);
-        (extra_priority_minutes != self.extra_priority_minutes && !self.is_resolved())
-            .then_some(EventBody::PriorityChanged { extra_priority_minutes })
-    }
-
-    /// Only an agent may decide that an unanswered message needs no answer, or that a conversation
-    /// stays snoozed without an end.
-    fn events_for_snooze_action(
-        &self,
-        time: Option<Millis>,
-        source: ActionSource<'_>,
-        now: Timestamp,
-    ) -> Vec<EventBody> {
-        match (time, source) {
-            (Some(time), _) => self.events_for_snooze(WakesOn::Time, Some(now + time)),
-            (None, ActionSource::Macro(_)) => self.events_for_snooze(WakesOn::Reply, None),
-            (None, _) if self.alarm_tracker.unanswered_since.is_some() => vec![],
-            (None, _) => {
-                self.events_for_snooze(WakesOn::Reply, Some(now + ABSENT_VISITOR_SNOOZE_TIME))
-            }
-        }
-    }
-
-    /// Only a macro takes a live chat from its agent. Other conversations also leave their
-    /// assignee for a missed SLA target.
-    fn events_for_move(&self, queue: &QueueId, source: ActionSource<'_>) -> Vec<EventBody> {
-        let queued = |reason| EventBody::Queued { queue: queue.clone(), reason };
-        let in_inbox = EventBody::MovedToInbox { queue: queue.clone(), reason: QueuedReason::Rule };
-        match (&self.phase, source) {
-            (ConversationPhase::Assigned { .. }, ActionSource::Macro(_)) => {
-                let target = TransferTarget::Queue(queue.clone());
-                self.events_for_transfer(&target, &Arc::from(""), false).unwrap_or_default()
-            }
-            (_, ActionSource::Answer) if self.is_in_quick_replies() => {
-                vec![queued(QueuedReason::QuickReplies)]
-            }
-            _ if *queue == self.queue => vec![],
-            (
-                ConversationPhase::Inbox | ConversationPhase::Snoozed(_),
-                ActionSource::Macro(_) | ActionSource::Rule(RuleTrigger::Due),
-            ) => [vec![in_inbox], self.events_for_assignee(None)].concat(),
-            (ConversationPhase::Inbox, _) if self.assignee().is_none() => vec![in_inbox],
-            (ConversationPhase::Waiting, ActionSource::Alarm) => vec![queued(QueuedReason::Alarm)],
-            (ConversationPhase::Waiting, _) => vec![queued(QueuedReason::Rule)],
-            (ConversationPhase::Offered(_), ActionSource::Rule(_) | ActionSource::Answer) => {
-                self.withdraw_offer_before(queued(QueuedReason::Rule))
-            }
-            _ => vec![],
-        }
     }
 }
