@@ -3,10 +3,10 @@
 
 mod crate_dependencies;
 mod document_links;
-mod gateway_rooms;
 mod json_calls;
 mod log_event_names;
 mod metric_catalog;
+mod module_layers;
 mod repository_layout;
 mod rust_packages;
 mod schema_comments;
