@@ -9,10 +9,12 @@
 pub mod coordinator;
 pub mod fault_injection;
 pub mod load_plan;
+pub mod measurements;
 pub mod message_audit;
 pub mod message_payload;
 pub mod number_format;
 pub mod progress_view;
+pub mod random;
 pub mod resource_usage;
 pub mod results;
 pub mod run_requirements;

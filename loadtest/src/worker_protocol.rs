@@ -1,9 +1,9 @@
 //! The messages between the coordinator and its workers. Both sides always have the same version,
 //! so the messages travel between processes as the JSON of these types.
 
+use crate::measurements::MeasurementBucket;
 use crate::message_audit::{AuditFindings, ParticipantRecord};
 use crate::results::latency::SerializableHistogram;
-use crate::worker::MeasurementBucket;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::net::IpAddr;

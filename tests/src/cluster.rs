@@ -4,11 +4,10 @@
 use crate::deadline::{wait_until, with_timeout};
 use crate::gateway::TestGateway;
 use crate::http_client::TestHttpClient;
-use crate::log_warnings;
 use crate::process::TestProcess;
-use crate::program_paths;
 use crate::ready_message::StaffAccount;
-use crate::server::with_lifted_limits;
+use crate::server::{settings_as_env_variables, with_lifted_limits};
+use crate::{log_warnings, program_paths};
 use reqwest::Client;
 use rustls::{ClientConfig, RootCertStore};
 use serde::Deserialize;
@@ -61,15 +60,6 @@ pub struct TestCluster {
     /// The test makes processes fail, so certain warnings are allowed in the logs.
     allows_fault_warnings: bool,
     expected_events: Vec<String>,
-}
-
-/// Converts settings to environment variables. Each name is the one in the settings file.
-pub fn settings_as_env_variables(
-    settings: &[(String, String)],
-) -> impl Iterator<Item = (String, &str)> {
-    let variable_name =
-        |name: &str| format!("FRONTDESK_{}", name.to_uppercase().replace('.', "__"));
-    settings.iter().map(move |(name, value)| (variable_name(name), value.as_str()))
 }
 
 impl TestCluster {

@@ -1,11 +1,11 @@
 //! Starts a second cluster on an existing database: voters with empty disks, one process of each
 //! other role and its own Redis. It uses the settings of a running cluster.
 
-use crate::cluster::{ClusterReadyMessage, is_process_ready, settings_as_env_variables};
+use crate::cluster::{ClusterReadyMessage, is_process_ready};
 use crate::deadline::wait_until;
 use crate::process::{TestProcess, free_addresses};
 use crate::program_paths;
-use crate::server::with_lifted_limits;
+use crate::server::{settings_as_env_variables, with_lifted_limits};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};

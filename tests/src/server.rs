@@ -1,6 +1,5 @@
 //! Starts a separate Frontdesk server for a test: the real binary with its own data folder.
 
-use crate::cluster::settings_as_env_variables;
 use crate::deadline::{STEP_TIMEOUT, wait_until, with_timeout};
 use crate::fake_clock::FakeClock;
 use crate::gateway::TestGateway;
@@ -271,4 +270,13 @@ impl Drop for TestServer {
             self.check_log();
         }
     }
+}
+
+/// Converts settings to environment variables. Each name is the one in the settings file.
+pub fn settings_as_env_variables(
+    settings: &[(String, String)],
+) -> impl Iterator<Item = (String, &str)> {
+    let variable_name =
+        |name: &str| format!("FRONTDESK_{}", name.to_uppercase().replace('.', "__"));
+    settings.iter().map(move |(name, value)| (variable_name(name), value.as_str()))
 }

@@ -12,9 +12,9 @@ use frontdesk_core::search::{
 };
 use frontdesk_core::time::Timestamp;
 use frontdesk_store::desk::DeskDatabase;
+use frontdesk_store::desk::search_index::SearchIndexStore;
 use frontdesk_store::postgres::PostgresSettings;
 use frontdesk_store::postgres::test_server::TestPostgresServer;
-use frontdesk_store::search_index::SearchIndexStore;
 use frontdesk_store::sqlite::DataFolder;
 use rand::random_range;
 use std::error::Error;

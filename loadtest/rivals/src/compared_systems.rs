@@ -1,10 +1,5 @@
 //! The systems that are compared.
 
-use crate::ComparisonResult;
-use crate::adapters::{centrifugo, frontdesk, nats, relay, socketio};
-use crate::arguments::ComparisonArgs;
-use crate::load_driver::DriverResult;
-use crate::server_group::ServerGroup;
 use clap::ValueEnum;
 use serde::Serialize;
 
@@ -80,25 +75,6 @@ pub fn with_baselines(systems: &[ComparedSystem]) -> Vec<ComparedSystem> {
         _ => None,
     };
     systems.iter().flat_map(|&system| baseline(system).into_iter().chain([system])).collect()
-}
-
-pub(crate) async fn start_and_drive_system(
-    system: ComparedSystem,
-    arguments: &ComparisonArgs,
-    servers: &mut ServerGroup,
-) -> ComparisonResult<DriverResult> {
-    use ComparedSystem::*;
-    match system {
-        Relay => relay::measure_relay(arguments, servers).await,
-        SocketIo | SocketIoRedis => socketio::measure_socketio(system, arguments, servers).await,
-        Centrifugo | CentrifugoRedis | CentrifugoRedisHistory | CentrifugoPostgresHistory => {
-            centrifugo::measure_centrifugo(system, arguments, servers).await
-        }
-        NatsJetstream => nats::measure_jetstream(arguments, servers).await,
-        Frontdesk | FrontdeskCluster | BaselineFrontdesk | BaselineFrontdeskCluster => {
-            frontdesk::measure_frontdesk(system, arguments, servers).await
-        }
-    }
 }
 
 #[cfg(test)]

@@ -2,8 +2,9 @@
 //! of them equally.
 
 use crate::ComparisonResult;
+use crate::adapters::start_and_drive_system;
 use crate::arguments::ComparisonArgs;
-use crate::compared_systems::{ComparedSystem, start_and_drive_system};
+use crate::compared_systems::ComparedSystem;
 use crate::load_driver::DriverResult;
 use crate::server_group::ServerGroup;
 use serde::Serialize;

@@ -1,11 +1,12 @@
 //! Compares Frontdesk with other systems: one generator sends the same messages to each system and
 //! measures the server CPU time for each delivered message.
 //!
-//! [`load_driver`] knows a system only as an [`adapters::ClientProtocol`]. [`compared_systems`]
-//! starts the servers, and [`comparison`] runs them in turn.
+//! [`load_driver`] knows a system only as a [`client_protocol::ClientProtocol`]. The [`adapters`]
+//! start the servers, and [`comparison`] runs them in turn.
 
 pub mod adapters;
 pub mod arguments;
+pub mod client_protocol;
 pub mod compared_systems;
 pub mod comparison;
 pub mod comparison_report;

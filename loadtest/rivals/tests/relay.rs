@@ -4,7 +4,7 @@
 use bytes::Bytes;
 use frontdesk_loadtest::message_payload::ChatSide;
 use frontdesk_rivals::adapters::relay::RelayClient;
-use frontdesk_rivals::adapters::{ClientEvent, ClientProtocol, PlannedClient};
+use frontdesk_rivals::client_protocol::{ClientEvent, ClientProtocol, PlannedClient};
 use frontdesk_rivals::load_driver::{self, ComparisonLoad, DeliveryErrors};
 use frontdesk_rivals::message_label::MessageLabel;
 use frontdesk_rivals::{ComparisonResult, relay_server};

@@ -1,10 +1,10 @@
 //! Combines the workers' reports: sums, latency distributions, phases, the series over time, and
 //! the audit's conversations. Histograms are merged, never averaged.
 
+use crate::measurements::MeasurementBucket;
 use crate::message_audit::{AuditFindings, ConversationAudit, ParticipantRecord};
 use crate::results::{CountedEvent, LatencyDistribution, MeasuredLatency, ResultTimeSeries};
 use crate::scenario::Scenario;
-use crate::worker::MeasurementBucket;
 use crate::worker_protocol::{ProgressReport, WorkerTotals};
 use hdrhistogram::Histogram;
 use std::collections::{BTreeMap, BTreeSet};

@@ -9,6 +9,7 @@ use crate::fault_injection::{
     FaultCommandResult, PlannedFault, measure_recovery, peak_rate_after_fault,
 };
 use crate::load_plan::LoadPlan;
+use crate::measurements::MeasurementBucket;
 use crate::resource_usage::{self, ResourceUsageSource};
 use crate::results::{
     AuditResult, CountedEvent, FaultResult, GeneratorStatistics, LatencyDistribution,
@@ -16,7 +17,6 @@ use crate::results::{
     ScenarioInfo, ThresholdResult, VerdictReason, determine_verdict,
 };
 use crate::scenario::Scenario;
-use crate::worker::MeasurementBucket;
 use chrono::{DateTime, SecondsFormat, Utc};
 use std::collections::BTreeMap;
 use std::time::SystemTime;

@@ -2,11 +2,11 @@
 //! generator.
 
 use super::report_aggregator::ResourceSample;
+use crate::measurements::MeasurementBucket;
 use crate::resource_usage::{
     MachineCpuTime, MemoryPerConnectionEstimator, ResourceUsage, ResourceUsageSource,
 };
 use crate::results::{ConnectionMemoryPoint, CountedEvent, ServerResourceUsage};
-use crate::worker::MeasurementBucket;
 use std::time::{Duration, Instant};
 
 /// All measurements at one time.

@@ -1,6 +1,7 @@
 //! Converts the load levels of the phases into exact times.
 
-use super::{ReproducibleRandom, RunTimeRange};
+use super::RunTimeRange;
+use crate::random::ReproducibleRandom;
 use crate::results::PhaseKind;
 use crate::scenario::{ArrivalPattern, LoadLevel};
 use std::time::Duration;

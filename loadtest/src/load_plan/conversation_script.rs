@@ -1,7 +1,7 @@
 //! The script of one conversation: who sends which message when.
 
-use super::ReproducibleRandom;
 use crate::message_payload::ChatSide;
+use crate::random::ReproducibleRandom;
 use crate::scenario::{ConversationSettings, MessagePace};
 use std::time::Duration;
 

@@ -1,6 +1,6 @@
 //! Message times of one side of a conversation that sends at a rate.
 
-use super::ReproducibleRandom;
+use crate::random::ReproducibleRandom;
 use crate::scenario::ArrivalPattern;
 use std::time::Duration;
 

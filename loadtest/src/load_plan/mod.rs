@@ -5,13 +5,12 @@
 mod arrival_planning;
 mod conversation_script;
 mod message_schedule;
-mod random;
 
 pub use conversation_script::{ConversationScript, ScriptedEnding, ScriptedMessage};
 pub use message_schedule::MessageSchedule;
-pub use random::ReproducibleRandom;
 
 use crate::message_payload::ChatSide;
+use crate::random::ReproducibleRandom;
 use crate::scenario::{LoadLevel, LoadPhase, MessagePace, Scenario};
 use arrival_planning::{plan_arrival_times, plan_connection_periods};
 use std::time::Duration;

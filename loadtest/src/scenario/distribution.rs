@@ -1,7 +1,7 @@
 //! Random distributions: fixed, uniform, log-normal or measured. Values are drawn with the plan's
 //! random numbers, so that the same seed gives the same run.
 
-use crate::load_plan::ReproducibleRandom;
+use crate::random::ReproducibleRandom;
 use serde::Serialize;
 
 /// Lengths of 19,871 chat lines in 20 languages, in bytes of UTF-8. The quantiles 0, 0.05 … 0.95

@@ -4,7 +4,8 @@
 use super::action_schedule::{ActionSchedule, UserAction};
 use super::session_factory::VirtualUserId;
 use super::worker_context::WorkerContext;
-use crate::load_plan::{ReproducibleRandom, RunTimeRange};
+use crate::load_plan::RunTimeRange;
+use crate::random::ReproducibleRandom;
 
 /// Schedules when a visitor who stays for this period leaves, and when the connection is cut.
 pub(super) fn schedule_leaving_and_disconnects(

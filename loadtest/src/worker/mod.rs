@@ -7,7 +7,6 @@ mod disconnect_times;
 mod idle_visitor;
 mod inbox_work;
 mod lag_probe;
-mod measurements;
 mod precise_timer;
 mod progress_reporter;
 mod received_events;
@@ -20,8 +19,6 @@ mod user_group;
 mod virtual_user;
 mod visitor;
 mod worker_context;
-
-pub use measurements::MeasurementBucket;
 
 use crate::load_plan::LoadPlan;
 use crate::scenario::{Scenario, ScenarioError};

@@ -2,11 +2,10 @@
 //! acknowledged or received.
 
 use super::worker_context::WorkerContext;
-use crate::load_plan::{
-    ConversationScript, LoadPlan, MessageSchedule, ReproducibleRandom, ScriptedMessage,
-};
+use crate::load_plan::{ConversationScript, LoadPlan, MessageSchedule, ScriptedMessage};
 use crate::message_audit::{ParticipantRecord, ReceivedMessageAuditor, SentMessages};
 use crate::message_payload::{ChatSide, MessagePayload, MessageSender};
+use crate::random::ReproducibleRandom;
 use crate::scenario::MessagePace;
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;

@@ -1,9 +1,9 @@
 //! State shared by all simulated users of one worker.
 
-use super::measurements::MeasurementRecorder;
 use super::precise_timer::PreciseTimer;
 use super::send_to_coordinator;
 use crate::load_plan::LoadPlan;
+use crate::measurements::MeasurementRecorder;
 use crate::message_audit::{AuditFindings, ParticipantRecord};
 use crate::results::{CountedEvent, MeasuredLatency};
 use crate::scenario::Scenario;

@@ -4,7 +4,7 @@ use super::timestamp_to_proto;
 use crate::v1;
 use frontdesk_core::articles::{Article, ArticleText};
 use frontdesk_core::ids::ArticleId;
-use frontdesk_core::site::language::InvalidLanguage;
+use frontdesk_core::language::InvalidLanguage;
 
 /// Without `with_content`, the texts have only what a list shows.
 pub fn article_to_proto(article: &Article, with_content: bool) -> v1::Article {

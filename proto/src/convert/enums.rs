@@ -4,13 +4,13 @@
 use super::ConvertError;
 use crate::v1;
 use frontdesk_core::conversation::{
-    AlarmKind, CustomerState, ErasedReason, OfferOutcome, QueuedReason, ReleasedReason,
-    ResolvedReason, SenderCheck, UnservedReason, WakeReason, WakesOn,
+    CustomerState, ErasedReason, OfferOutcome, QueuedReason, ReleasedReason, ResolvedReason,
+    SenderCheck, UnservedReason, WakeReason, WakesOn,
 };
 use frontdesk_core::identity::sign_in_settings::ApiKeyScope;
 use frontdesk_core::presence::AgentStatus;
 use frontdesk_core::principal::{Audience, ParticipantKind};
-use frontdesk_core::rules::QuestionKind;
+use frontdesk_core::rules::{AlarmKind, QuestionKind};
 use frontdesk_core::tickets::{FieldKind, Target};
 
 /// An enum of `core` that the public schema has too.

@@ -3,13 +3,13 @@
 
 use super::*;
 use frontdesk_core::conversation::{
-    Activity, AlarmKind, Consent, ErasedReason, OfferOutcome, QueuedReason, RaisedAlarm,
-    ReleasedReason, ResolvedReason, UnservedReason, WakesOn,
+    Activity, Consent, ErasedReason, OfferOutcome, QueuedReason, RaisedAlarm, ReleasedReason,
+    ResolvedReason, UnservedReason, WakesOn,
 };
 use frontdesk_core::ids::{AgentId, ConversationId, VisitorId};
-use frontdesk_core::matching::skills::{SkillLevel, Skills};
 use frontdesk_core::principal::Audience;
-use frontdesk_core::rules::RuleActionKind;
+use frontdesk_core::rules::{AlarmKind, RuleActionKind};
+use frontdesk_core::skills::{SkillLevel, Skills};
 use frontdesk_core::tickets::{DueTime, Target};
 use frontdesk_core::time::{Millis, Timestamp};
 use uuid::Uuid;

@@ -5,11 +5,10 @@ use super::event::parse_field;
 use super::{ConvertError, timestamp_from_proto, timestamp_to_proto};
 use crate::v1;
 use frontdesk_core::conversation::{
-    AcceptedInvitation, AnswerInput, AskedQuestion, FiredRule, GivenAnswer, OfferedChoice,
-    QuestionPart,
+    AcceptedInvitation, AskedQuestion, FiredRule, OfferedChoice, QuestionPart,
 };
 use frontdesk_core::ids::{ClientMsgId, Seq};
-use frontdesk_core::rules::{RuleActionKind, RuleTrigger};
+use frontdesk_core::rules::{AnswerInput, GivenAnswer, RuleActionKind, RuleTrigger};
 
 /// A message with only its fields `ask` and `answer`.
 pub(super) fn question_part_to_proto(part: Option<&QuestionPart>) -> v1::Message {

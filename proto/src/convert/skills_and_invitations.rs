@@ -4,8 +4,8 @@ use super::{ConvertError, participant_to_proto};
 use crate::v1;
 use frontdesk_core::conversation::{ConversationSummary, MAX_PREVIEW_BYTES};
 use frontdesk_core::ids::Seq;
-use frontdesk_core::matching::skills::{SkillLevel, Skills};
 use frontdesk_core::principal::Participant;
+use frontdesk_core::skills::{SkillLevel, Skills};
 use std::collections::HashMap;
 
 /// To the wire.

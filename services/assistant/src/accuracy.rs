@@ -1,24 +1,15 @@
 //! Tests the matcher with a site's sorted questions. The result counts only until the examples or the
 //! model for embeddings change.
 
-use crate::site_matchers::{SiteMatchers, task_failure};
+use crate::site_matchers::{MatcherTest, SiteMatchers, task_failure};
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::sorted_questions::{Accuracy, TestedQuestion};
+use frontdesk_core::sorted_questions::Accuracy;
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::tasks;
 use std::sync::Arc;
 use tokio::time::{Duration, Instant};
 
 const RETRY_AFTER_MODEL_FAILURE: Duration = Duration::from_secs(5 * 60);
-
-#[derive(Default)]
-pub(crate) struct MatcherTest {
-    revision: Option<u64>,
-    /// The address and the name of the model for embeddings.
-    model: Option<(String, String)>,
-    questions: Vec<TestedQuestion>,
-    retry_at: Option<Instant>,
-}
 
 pub(crate) async fn measure_accuracy(
     matchers: Arc<SiteMatchers>,

@@ -2,9 +2,9 @@
 
 use crate::AssistantService;
 use crate::matcher::tests::{article, shop_examples};
+use frontdesk_core::article_matcher::MIN_OFFER_CONFIDENCE;
 use frontdesk_core::articles::ArticleText;
 use frontdesk_core::assistant::AnswerWording;
-use frontdesk_core::matcher::MIN_OFFER_CONFIDENCE;
 use frontdesk_core::models::{ChatPrompt, ModelEndpoint};
 use frontdesk_fakes::{FakeDesk, demo_site};
 use frontdesk_rpc::Assistant as _;

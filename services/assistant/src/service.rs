@@ -3,8 +3,8 @@
 use crate::models::Models;
 use crate::site_matchers::SiteMatchers;
 use async_trait::async_trait;
+use frontdesk_core::article_matcher::ArticleMatch;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::matcher::ArticleMatch;
 use frontdesk_core::models::{ChatPrompt, ModelJob};
 use frontdesk_core::sorted_questions::Accuracy;
 use frontdesk_rpc::{ApiError, Assistant, Desk};

@@ -2,22 +2,22 @@
 
 use crate::articles::ArticleCache;
 use crate::error::DeskError;
+use frontdesk_core::article_matcher::{ArticleMatcherExamples, collect_examples};
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::matcher::{MatcherExamples, collect_examples};
 
 pub(crate) async fn collect_matcher_examples(
     articles: &ArticleCache,
     site: &SiteId,
     known_revision: Option<u64>,
-) -> Result<MatcherExamples, DeskError> {
+) -> Result<ArticleMatcherExamples, DeskError> {
     // Read first, so that a change in between causes another load.
     let revision = articles.store.find_examples_revision(site).await?;
     if known_revision == Some(revision) {
-        return Ok(MatcherExamples { revision, examples: Vec::new() });
+        return Ok(ArticleMatcherExamples { revision, examples: Vec::new() });
     }
     let loaded = articles.load_site_articles(site).await?;
     let sorted = articles.store.list_sorted_examples(site).await?;
     let examples = tokio::task::spawn_blocking(move || collect_examples(&loaded.articles, sorted));
     let examples = examples.await.map_err(|error| DeskError::Internal(error.to_string()))?;
-    Ok(MatcherExamples { revision, examples })
+    Ok(ArticleMatcherExamples { revision, examples })
 }

@@ -8,10 +8,10 @@ use crate::settings::RelaySettings;
 use crate::statistics::StatisticsService;
 use crate::visitor_data::VisitorDataService;
 use async_trait::async_trait;
-use frontdesk_core::calls::CallState;
 use frontdesk_core::identity::open_sign_ins::TokenOrigin;
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
+use frontdesk_core::voice_calls::VoiceCallState;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{
     ApiError, ApiHandlers, Assistant, CourierCalls, DeskApi, ForwardedAnswer, ForwardedCall,
@@ -72,7 +72,7 @@ impl DeskApi for DeskApiService {
         conversation: ConversationId,
         new_agent: Option<(AgentId, TokenOrigin)>,
         now: Timestamp,
-    ) -> Result<CallState, ApiError> {
+    ) -> Result<VoiceCallState, ApiError> {
         Ok(self.calls_at(now).open_call(site, conversation, new_agent).await?)
     }
 

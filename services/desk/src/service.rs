@@ -14,6 +14,7 @@ use crate::service_parts::DeskService;
 use crate::sign_in::without_site::MAX_TRIED_ACCOUNTS;
 use crate::validate;
 use async_trait::async_trait;
+use frontdesk_core::article_matcher::ArticleMatcherExamples;
 use frontdesk_core::articles::Article;
 use frontdesk_core::audit::{AuditAuthor, AuditEntry};
 use frontdesk_core::help::{HelpContent, HelpQuery};
@@ -22,10 +23,9 @@ use frontdesk_core::identity::open_sign_ins::SignInId;
 use frontdesk_core::identity::password_link::{LinkPurpose, LinkTokenHash};
 use frontdesk_core::identity::sign_in_settings::IdentitySecretRecord;
 use frontdesk_core::ids::{AgentId, ArticleId, AttachmentId, ConversationId, SiteId, VisitorId};
-use frontdesk_core::matcher::MatcherExamples;
+use frontdesk_core::images::ImageKey;
 use frontdesk_core::models::{ModelAccess, ModelCaller, ModelJob};
 use frontdesk_core::push::{PushRecipients, PushSubscription};
-use frontdesk_core::site::images::ImageKey;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{
@@ -378,7 +378,7 @@ impl Desk for DeskService {
         &self,
         site: &SiteId,
         known_revision: Option<u64>,
-    ) -> Result<MatcherExamples, ApiError> {
+    ) -> Result<ArticleMatcherExamples, ApiError> {
         Ok(collect_matcher_examples(&self.articles, site, known_revision).await?)
     }
 

@@ -14,6 +14,7 @@ pub use crate::routes::fuzzing::{
 };
 
 use crate::identity::auth::parse_bearer_token;
+use crate::identity::fuzzing_keys::{SAMPLE_KID, SAMPLE_SECRET, sample_token_keys};
 use crate::identity::identity_token::{IdentityKeys, verify_identity_token};
 use crate::identity::session_basis::SessionBasis;
 use crate::identity::tokens::{TokenContent, TokenIssuer};
@@ -21,7 +22,6 @@ use crate::live::frames::codec::{
     MAX_BATCH_BYTES, MAX_BATCH_FRAMES, SharedEventEncoder, SharedPushEncoder, WireFormat,
     append_encoded_frame, decode_client_batch, write_batch_end, write_batch_start,
 };
-use crate::settings::{TokenAlgorithm, TokenKey};
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use frontdesk_core::audit::AuditPosition;
@@ -37,14 +37,6 @@ use uuid::Uuid;
 const FORMATS: [WireFormat; 2] = [WireFormat::Protobuf, WireFormat::Json];
 /// The time at which tokens are checked.
 const NOW: Timestamp = Timestamp::from_millis(1_800_000_000_000);
-const SECRET: [u8; 32] = [7; 32];
-const KID: &str = "fuzz";
-
-/// The keys that signed the samples.
-pub(crate) fn sample_token_keys() -> Vec<TokenKey> {
-    let (secret, algorithm) = (STANDARD.encode(SECRET), TokenAlgorithm::Hs256);
-    vec![TokenKey { kid: KID.into(), algorithm, secret, public_key: String::new() }]
-}
 
 /// Decodes a client's Protobuf batch. JSON must give the same result.
 pub fn fuzz_protobuf_batch(bytes: &[u8]) -> bool {
@@ -149,9 +141,9 @@ pub fn fuzz_token(bytes: &[u8]) -> bool {
 
 /// Verifies a correctly signed token with these claims.
 pub fn fuzz_token_claims(bytes: &[u8]) -> bool {
-    let head = format!(r#"{{"alg":"HS256","kid":"{KID}"}}"#);
+    let head = format!(r#"{{"alg":"HS256","kid":"{SAMPLE_KID}"}}"#);
     let signed_part = format!("{}.{}", URL_SAFE_NO_PAD.encode(head), URL_SAFE_NO_PAD.encode(bytes));
-    let key = hmac::Key::new(hmac::HMAC_SHA256, &SECRET);
+    let key = hmac::Key::new(hmac::HMAC_SHA256, &SAMPLE_SECRET);
     let signature = URL_SAFE_NO_PAD.encode(hmac::sign(&key, signed_part.as_bytes()));
     fuzz_token(format!("{signed_part}.{signature}").as_bytes())
 }
@@ -159,8 +151,8 @@ pub fn fuzz_token_claims(bytes: &[u8]) -> bool {
 /// Verifies a customer's JWT, and then a correctly signed one with these bytes as its claims.
 pub fn fuzz_identity_token(bytes: &[u8]) -> bool {
     let site: SiteId = "demo".parse().expect("the site id is valid");
-    let secrets = [STANDARD.encode(SECRET)];
-    let keys = IdentityKeys { site: &site, secrets: &secrets, public_keys: &[SECRET] };
+    let secrets = [STANDARD.encode(SAMPLE_SECRET)];
+    let keys = IdentityKeys { site: &site, secrets: &secrets, public_keys: &[SAMPLE_SECRET] };
     let forged = verify_identity_token(&String::from_utf8_lossy(bytes), &keys, NOW);
     assert!(forged.is_err(), "a JWT without a signature was accepted");
     let signed_part = format!(

@@ -5,9 +5,10 @@
 //! conversations and stores nothing important: a client that reconnects to another gateway misses
 //! nothing.
 //!
-//! It has five rooms: `api`, `pages`, `live`, `identity` and `admission`. Each uses only those after
-//! it, and `settings` and `deps`. A room's state holds the state of the next room and dereferences
-//! to it, so it reaches all lower rooms and no higher one. `server` and `routes` assemble the rooms.
+//! It has five layers: `api`, `pages`, `live`, `identity` and `admission`. Each uses only those
+//! after it, and `settings` and `deps`. A layer's state holds the state of the next layer and
+//! dereferences to it, so it reaches all lower layers and no higher one. `server` and `routes`
+//! assemble the layers.
 
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "tasks of tests need no names"))]
 

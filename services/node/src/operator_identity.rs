@@ -1,7 +1,7 @@
 //! Identifies the person who runs a command, for the audit log. Operators have no account, so this
 //! uses the names of the user and the machine.
 
-use crate::ctl::now;
+use crate::clock::now;
 use frontdesk_core::audit::{AuditAuthor, MAX_NETWORK_ADDRESS_BYTES};
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::principal::UserRole;

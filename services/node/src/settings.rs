@@ -2,7 +2,7 @@
 //! between section and key), then flags.
 
 use crate::cli::{RoleProcessArgs, SettingsArgs};
-use crate::cluster::settings::ClusterSettingsSection;
+use crate::cluster_settings::ClusterSettingsSection;
 use crate::secrets::{find_misplaced_secret, hide_secrets, is_secret_key, seems_to_contain_secret};
 use figment::Figment;
 use figment::error::{Actual, Kind};
@@ -21,7 +21,7 @@ pub(crate) struct FrontdeskSettings {
     /// The folder for data. In a cluster, only `presence` processes need one.
     pub(crate) data: PathBuf,
     /// The domain and the certificate of `frontdesk serve`.
-    pub(crate) serve: crate::single_server::serve::ServeSettings,
+    pub(crate) serve: crate::serve_settings::ServeSettings,
     /// The level and the format of the log.
     pub(crate) log: LogSettings,
     /// Debug pages and traces.
@@ -33,7 +33,7 @@ pub(crate) struct FrontdeskSettings {
     /// The message broker of a cluster.
     pub(crate) redis: frontdesk_bus::RedisSettings,
     /// Where a cluster keeps uploaded files.
-    pub(crate) attachments: frontdesk_store::attachments::AttachmentsSettings,
+    pub(crate) attachments: frontdesk_store::s3::AttachmentsSettings,
     /// The key that encrypts the secrets in the database.
     pub(crate) encryption: crate::keys::encryption::EncryptionSettings,
     /// The scheduled backups of one machine.

@@ -9,9 +9,11 @@
 mod abandoned_scan;
 mod alarm_checks;
 mod calls;
+mod deps;
 mod due_actions;
 mod error;
 mod finished_chats;
+mod mailboxes;
 mod metrics;
 mod overflow;
 mod position_updates;
@@ -23,7 +25,7 @@ mod site_group;
 mod site_state;
 #[cfg(test)]
 mod tests;
-mod wait_estimates;
 
-pub use service::{QueueingDeps, QueueingService, SiteGroupStatus, start_queueing};
+pub use deps::QueueingDeps;
+pub use service::{QueueingService, SiteGroupStatus, start_queueing};
 pub use settings::QueueingSettings;

@@ -4,16 +4,16 @@
 
 use crate::abandoned_scan::AbandonedConversationScan;
 use crate::calls::call_with_deadline;
+use crate::deps::QueueingDeps;
 use crate::finished_chats::FinishedChatReader;
-use crate::service::{QueueingDeps, SiteGroupMailboxes};
+use crate::mailboxes::SiteGroupMailboxes;
 use crate::site_configs::SiteConfigCache;
 use crate::site_group::{SiteGroupMessage, SummariesWithConfigs};
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::conversation::{ConversationSummary, TicketFilter};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::presence::AgentView;
 use frontdesk_core::queue::SNOOZED_TIMER_HORIZON;
-use frontdesk_core::tickets::TicketFilter;
 use frontdesk_rpc::{ApiError, OpenConversationPager, PresenceChange};
 use frontdesk_runtime::changes::{ChangeTopic, ChangeWatch};
 use frontdesk_telemetry::metric_catalog;

@@ -1,6 +1,8 @@
 //! The role's service: it passes each request to the group of its site.
 
+use crate::deps::QueueingDeps;
 use crate::error::QueueingError;
+use crate::mailboxes::SiteGroupMailboxes;
 use crate::reconciler::{QueueingReconciler, ReconcileRequest};
 use crate::settings::QueueingSettings;
 use crate::site_configs::SiteConfigCache;
@@ -11,31 +13,18 @@ use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch, SiteId};
 use frontdesk_core::queue::WaitingConversation;
 use frontdesk_rpc::{
-    AcquireError, ApiError, Clock, ConversationObserver, Desk, FairSender, Presence, QueueChange,
-    QueueChangeSource, QueueKey, QueuePosition, QueueView, Queueing, Sessions, ShardHost,
-    ShardOwnership, fair_channel,
+    AcquireError, ApiError, ConversationObserver, FairSender, QueueChange, QueueChangeSource,
+    QueueKey, QueuePosition, QueueView, Queueing, ShardHost, ShardOwnership, fair_channel,
 };
 use frontdesk_runtime::Supervisor;
 use frontdesk_telemetry::metric_catalog;
 use serde::Serialize;
 use std::collections::BTreeMap;
-use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::sync::Arc;
 use tokio::sync::{broadcast, mpsc, oneshot};
 
 /// Changes that a listener may lag behind before it must read all queues again.
 const QUEUE_CHANGE_BUFFER: usize = 1_024;
-
-/// The other roles and parts that this role needs.
-#[derive(Clone)]
-pub struct QueueingDeps {
-    pub sessions: Arc<dyn Sessions>,
-    pub presence: Arc<dyn Presence>,
-    pub desk: Arc<dyn Desk>,
-    /// The shards of sites whose queues this node keeps.
-    pub owned_shards: ShardOwnership,
-    pub clock: Arc<dyn Clock>,
-}
 
 pub struct QueueingService {
     groups: SiteGroupMailboxes,
@@ -81,28 +70,6 @@ pub fn start_queueing(
     let service =
         QueueingService { groups, site_configs, queue_changes, owned_shards, reconcile_sender };
     (Arc::new(service), tasks)
-}
-
-/// The mailboxes of the groups. A site always belongs to the same group.
-#[derive(Clone)]
-pub(crate) struct SiteGroupMailboxes {
-    /// For the reconciler and for changes of ownership.
-    pub(crate) mailboxes: Arc<[mpsc::Sender<SiteGroupMessage>]>,
-    /// For notifications and requests of other roles. The sites take turns.
-    site_mailboxes: Arc<[FairSender<SiteGroupMessage>]>,
-}
-
-impl SiteGroupMailboxes {
-    pub(crate) fn group_index(&self, site: &SiteId) -> usize {
-        let mut hasher = DefaultHasher::new();
-        site.hash(&mut hasher);
-        // The remainder is less than a length, so it fits into a `usize`.
-        (hasher.finish() % self.mailboxes.len() as u64) as usize
-    }
-
-    fn mailbox_of_site(&self, site: &SiteId) -> &FairSender<SiteGroupMessage> {
-        &self.site_mailboxes[self.group_index(site)]
-    }
 }
 
 async fn ask_group<T>(

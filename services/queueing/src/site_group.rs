@@ -1,12 +1,12 @@
 //! A group: the task that owns the queues of some sites.
 
+use crate::deps::QueueingDeps;
 use crate::due_actions::DueActionRunner;
 use crate::error::QueueingError;
 use crate::finished_chats::FinishedChat;
 use crate::metrics;
 use crate::overflow::UnservedCommandSender;
 use crate::position_updates;
-use crate::service::QueueingDeps;
 use crate::site_configs::queue_priority_and_weight;
 use crate::site_state::SiteState;
 use frontdesk_core::cluster::shard::ShardId;

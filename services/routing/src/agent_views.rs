@@ -1,8 +1,8 @@
 //! The last known state of all agents. It may be outdated: presence decides whether an agent has
 //! capacity.
 
-use frontdesk_core::ids::{AgentId, NodeId, SiteId};
-use frontdesk_core::presence::{AgentStatus, AgentView};
+use frontdesk_core::ids::{AgentId, ConversationId, NodeId, SiteId};
+use frontdesk_core::presence::{AgentStatus, AgentView, ReservationState};
 use std::collections::HashMap;
 use std::sync::Arc;
 
@@ -52,4 +52,9 @@ impl AgentViews {
         let view = self.find_agent(site, agent);
         view.map(|v| v.gateways.iter().map(|(node, _)| node.clone()).collect()).unwrap_or_default()
     }
+}
+
+pub(crate) fn has_active_reservation(view: &AgentView, conversation: ConversationId) -> bool {
+    let mut reservations = view.reservations.iter();
+    reservations.any(|r| r.conversation == conversation && r.state == ReservationState::Active)
 }

@@ -59,8 +59,8 @@ impl RecentExplanations {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use frontdesk_core::matching::skills::Skills;
-    use frontdesk_core::matching::{AgentVerdict, MatchTrace};
+    use frontdesk_core::agent_matching::{AgentVerdict, MatchTrace};
+    use frontdesk_core::skills::Skills;
     use frontdesk_core::time::Timestamp;
     use frontdesk_fakes::{agent_id, conversation_id};
 

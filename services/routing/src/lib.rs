@@ -11,6 +11,7 @@
 mod agent_notices;
 mod agent_views;
 mod calls;
+mod deps;
 mod error;
 mod explanations;
 mod matching_input;
@@ -26,5 +27,6 @@ mod site_matcher;
 #[cfg(test)]
 mod tests;
 
-pub use service::{RoutingDeps, RoutingService, start_routing};
+pub use deps::RoutingDeps;
+pub use service::{RoutingService, start_routing};
 pub use settings::RoutingSettings;

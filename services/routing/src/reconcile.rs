@@ -1,5 +1,6 @@
 //! Finds unfinished operations by comparing the conversations with presence.
 
+use crate::agent_views::has_active_reservation;
 use crate::calls;
 use crate::saga::SagaRunner;
 use frontdesk_core::cluster::shard::ShardId;
@@ -110,11 +111,6 @@ pub(crate) fn find_inconsistencies(
 /// The agent is offline after the grace period, or unknown to presence.
 pub(crate) fn is_offline_or_unknown(view: Option<&AgentView>) -> bool {
     view.is_none_or(|view| view.status == AgentStatus::Offline)
-}
-
-pub(crate) fn has_active_reservation(view: &AgentView, conversation: ConversationId) -> bool {
-    let mut reservations = view.reservations.iter();
-    reservations.any(|r| r.conversation == conversation && r.state == ReservationState::Active)
 }
 
 fn get_or_insert_inconsistency<'a>(

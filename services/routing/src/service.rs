@@ -1,38 +1,24 @@
 //! The role's service: it passes requests to the router's task and waits for the answers.
 
+use crate::deps::RoutingDeps;
 use crate::error::RoutingError;
 use crate::operations::{ConversationOperation, OperationReplySender};
 use crate::router::{MAILBOX_CAPACITY, Router, RouterMessage, start_router};
 use crate::settings::RoutingSettings;
 use async_trait::async_trait;
-use frontdesk_bus::Bus;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{AssignRequest, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId, Epoch, OfferId, SiteId};
 use frontdesk_core::principal::{Participant, Principal};
 use frontdesk_rpc::{
-    AcquireError, ApiError, Clock, ConversationObserver, Desk, FairSender, Presence, Queueing,
-    Routing, RoutingExplanation, Sessions, ShardHost, ShardOwnership, fair_channel,
+    AcquireError, ApiError, ConversationObserver, FairSender, Routing, RoutingExplanation,
+    ShardHost, ShardOwnership, fair_channel,
 };
 use frontdesk_runtime::Supervisor;
 use frontdesk_telemetry::metric_catalog;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use tokio::sync::{mpsc, oneshot};
-
-/// The other roles and parts that this role needs.
-#[derive(Clone)]
-pub struct RoutingDeps {
-    pub sessions: Arc<dyn Sessions>,
-    pub presence: Arc<dyn Presence>,
-    pub queueing: Arc<dyn Queueing>,
-    pub desk: Arc<dyn Desk>,
-    /// Connects to the agents' gateways.
-    pub bus: Arc<dyn Bus>,
-    /// The shards of sites that this node matches.
-    pub owned_shards: ShardOwnership,
-    pub clock: Arc<dyn Clock>,
-}
 
 pub struct RoutingService {
     mailbox: FairSender<RouterMessage>,

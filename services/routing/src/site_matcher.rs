@@ -8,10 +8,10 @@ use crate::metrics;
 use crate::operations::OperationRunner;
 use crate::routed_conversations::{HeldCapacity, RoutedConversations};
 use crate::saga::{OfferPlan, build_agent_queue_limit};
-use frontdesk_core::ids::{AgentId, ConversationId, QueueId, SiteId};
-use frontdesk_core::matching::{
+use frontdesk_core::agent_matching::{
     self, AgentCandidate, MatchOutcome, MatchRequest, MatchingRules, ProposedAssignment,
 };
+use frontdesk_core::ids::{AgentId, ConversationId, QueueId, SiteId};
 use frontdesk_core::presence::AgentView;
 use frontdesk_core::principal::Participant;
 use frontdesk_core::time::Timestamp;
@@ -157,7 +157,8 @@ impl SiteMatcher {
         let started_at = Instant::now();
         let candidates = build_agent_candidates(site, agent_views, conversations, operations);
         let max_offers = MAX_OFFERS_PER_ROUND.min(operations.max_new_offers(site));
-        let outcome = matching::run_limited_matching_round(&requests, &candidates, now, max_offers);
+        let outcome =
+            agent_matching::run_limited_matching_round(&requests, &candidates, now, max_offers);
         metrics::record_matching_round(
             requests.len(),
             outcome.assignments.len(),

@@ -1,9 +1,12 @@
 //! Gives calls to the journal a time limit, and turns their errors into those of the role.
 
-use crate::service::ANSWER_TIMEOUT;
 use frontdesk_rpc::{ApiError, with_deadline};
 use frontdesk_store::journal::JournalError;
 use futures::TryFutureExt as _;
+use std::time::Duration;
+
+/// The time limit for an answer of a shard or of the journal.
+pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub(crate) async fn with_journal_timeout<T>(
     journal_call: impl Future<Output = Result<T, JournalError>>,

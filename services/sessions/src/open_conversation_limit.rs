@@ -3,7 +3,7 @@
 
 use crate::journal_calls::with_journal_timeout;
 use frontdesk_core::conversation::{
-    ConversationOpening, MAX_OPEN_CONVERSATIONS, PendingOpenings, has_room_to_open,
+    ConversationOpening, MAX_OPEN_CONVERSATIONS, PendingOpenings, may_open_conversation,
 };
 use frontdesk_rpc::ApiError;
 use frontdesk_store::journal::{ConversationListQuery, Journal};
@@ -33,7 +33,8 @@ impl OpenConversationLimit {
         let query = ConversationListQuery::OpenOfVisitor(opening.site.clone(), opening.visitor);
         let open = journal.list_conversation_summaries(query, MAX_COUNTED_CONVERSATIONS);
         let open = with_journal_timeout(open).await.inspect_err(|_| self.end_opening(opening))?;
-        if has_room_to_open(opening.conversation, open.iter().map(|row| row.id).chain(pending)) {
+        if may_open_conversation(opening.conversation, open.iter().map(|row| row.id).chain(pending))
+        {
             return Ok(());
         }
         self.end_opening(opening);

@@ -6,11 +6,12 @@ use crate::journal_calls::{journal_error_to_api_error, with_journal_timeout};
 use crate::service::SessionsService;
 use async_trait::async_trait;
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::conversation::{ConversationOpening, ConversationSummary};
+use frontdesk_core::conversation::{
+    ConversationOpening, ConversationSummary, TicketFilter, TicketPosition,
+};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
 use frontdesk_core::principal::{Audience, Principal};
 use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
-use frontdesk_core::tickets::{TicketFilter, TicketPosition};
 use frontdesk_rpc::{
     ApiError, ConversationFilter, ConversationPageStart, ConversationSummaryPage,
     FollowedEventPage, ScannedEventPage, Sessions, StatisticsRecordPage, TicketPage,

@@ -4,6 +4,7 @@ use crate::change_notifier::ChangeNotifier;
 use crate::courier_notifier::CourierNotifier;
 use crate::error::SessionsStartError;
 use crate::first_records::FirstRecords;
+use crate::journal_calls::ANSWER_TIMEOUT;
 use crate::mailboxes::{MailboxRequest as _, PostError, ShardMailboxes};
 use crate::metrics::SessionsMetrics;
 use crate::open_conversation_limit::OpenConversationLimit;
@@ -40,8 +41,6 @@ use std::time::Duration;
 use tokio::sync::{oneshot, watch};
 use tokio::time::Instant;
 
-/// The time limit for an answer of a shard or of the journal.
-pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 /// A stopping shard empties its mailbox, and then waits for the journal a few times, 5 s each.
 const SHARD_STOP_GRACE: Duration = Duration::from_secs(30);
 /// The pause between attempts to put a detach into a full mailbox.

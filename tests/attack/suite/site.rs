@@ -1,7 +1,7 @@
 //! The site that attackers and bystanders share: its queues, rules and accounts.
 
 use crate::clients::NetworkClient;
-use frontdesk_core::queue::routes::MAX_ROUTES;
+use frontdesk_core::queue_routes::MAX_ROUTES;
 use frontdesk_proto::v1::{ApplyConfigurationRequest, SignInRequest};
 use frontdesk_tests::gateway::TestGateway;
 use serde_json::json;

@@ -2,10 +2,10 @@
 
 use crate::{Calls, PASSWORD, TestSite};
 use async_trait::async_trait;
+use frontdesk_core::article_matcher::ArticleMatcherExamples;
 use frontdesk_core::audit::AuditEntry;
 use frontdesk_core::identity::open_sign_ins::SignInId;
 use frontdesk_core::ids::{AgentId, AttachmentId, ConversationId, SiteId};
-use frontdesk_core::matcher::MatcherExamples;
 use frontdesk_core::models::{ModelAccess, ModelCaller, ModelJob};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{
@@ -33,7 +33,7 @@ pub struct FakeDesk {
     pub exported_conversations: Mutex<Vec<ConversationId>>,
     /// Each of these calls of the public API has got an empty answer.
     pub forwarded_calls: Mutex<Vec<ForwardedCall>>,
-    pub matcher_examples: Mutex<MatcherExamples>,
+    pub matcher_examples: Mutex<ArticleMatcherExamples>,
     audit_log: Mutex<Vec<AuditEntry>>,
     feed: ChangeFeed,
 }
@@ -103,7 +103,7 @@ impl Desk for FakeDesk {
         &self,
         _: &SiteId,
         _: Option<u64>,
-    ) -> Result<MatcherExamples, ApiError> {
+    ) -> Result<ArticleMatcherExamples, ApiError> {
         Ok(self.matcher_examples.lock().clone())
     }
 

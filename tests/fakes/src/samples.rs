@@ -1,8 +1,7 @@
 //! Ids, people and commands that many tests need.
 
-use crate::demo_site;
 use frontdesk_core::conversation::{Command, StartRequest};
-use frontdesk_core::ids::{AgentId, ConversationId, NodeId, QueueId};
+use frontdesk_core::ids::{AgentId, ConversationId, NodeId, QueueId, SiteId};
 use frontdesk_core::presence::build_node_id;
 use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_core::time::Timestamp;
@@ -46,4 +45,8 @@ pub fn start_request(queue: &str) -> StartRequest {
 /// A message with an id of its own.
 pub fn new_message(text: &str) -> Command {
     Command::send_text(Uuid::now_v7().to_string().parse().unwrap(), text.into())
+}
+
+pub fn demo_site() -> SiteId {
+    "demo".parse().unwrap()
 }

@@ -5,13 +5,13 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::{
-    ConversationOpening, ConversationSummary, Event, has_room_to_open,
+    ConversationOpening, ConversationSummary, Event, TicketFilter, TicketPosition,
+    may_open_conversation,
 };
 use frontdesk_core::ids::{ConversationId, NodeId, Seq, SiteId, VisitorId};
 use frontdesk_core::principal::{Audience, Principal, UserRole};
 use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
 use frontdesk_core::statistics::RecordBuilder;
-use frontdesk_core::tickets::{TicketFilter, TicketPosition};
 use frontdesk_proto::convert::{encode_event, event_to_proto};
 use frontdesk_proto::v1::ServerFrame;
 use frontdesk_rpc::*;
@@ -227,7 +227,7 @@ impl Sessions for FakeSessions {
     ) -> Result<(), ApiError> {
         self.admit("begin_conversation_opening").await?;
         let open = self.list(|s| s.visitor.id == opening.visitor.as_uuid() && s.phase.is_live());
-        match has_room_to_open(opening.conversation, open.iter().map(|summary| summary.id)) {
+        match may_open_conversation(opening.conversation, open.iter().map(|summary| summary.id)) {
             true => Ok(()),
             false => Err(ApiError::InvalidState("too many open conversations".into())),
         }

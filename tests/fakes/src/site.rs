@@ -1,7 +1,8 @@
 //! Builds a site for a test: its configuration, queues and accounts.
 
+use crate::samples::demo_site;
 use crate::{agent_id, queue_id};
-use frontdesk_core::ids::{AgentId, SiteId};
+use frontdesk_core::ids::AgentId;
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
 use frontdesk_rpc::{AgentAccount, QueueConfig, SiteConfig};
@@ -11,10 +12,6 @@ pub const SITE_KEY: &str = "pk_0123456789abcdef01234567";
 pub const AGENT_EMAIL: &str = "ana@example.com";
 /// The password of every account.
 pub const PASSWORD: &str = "correct horse";
-
-pub fn demo_site() -> SiteId {
-    "demo".parse().unwrap()
-}
 
 pub fn test_agent_id() -> AgentId {
     agent_id(0xA)

@@ -1,6 +1,6 @@
 //! The requests of the messengers' platforms. `samples/KIND.txt` has one valid input on each line.
 
-use crate::{FuzzTarget, new_fuzz_target};
+use crate::fuzz_target::{FuzzTarget, new_fuzz_target};
 use frontdesk_courier::{fuzz_channel_request, list_channel_kinds};
 
 macro_rules! targets_of_kinds {

@@ -1,8 +1,9 @@
 //! Decoders for data that the processes of a cluster send each other, directly or through Redis.
 
 use crate::client_decoders::SAMPLE_ID;
+use crate::fuzz_target::{FuzzTarget, new_fuzz_target};
 use crate::round_trip::fuzz_protobuf;
-use crate::{FuzzTarget, new_fuzz_target, storage_decoders};
+use crate::storage_decoders;
 use frontdesk_bus::fuzzing as bus;
 use frontdesk_core::conversation::{self, CommandEnvelope};
 use frontdesk_core::presence::PresenceCommand;

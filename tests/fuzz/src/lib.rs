@@ -5,6 +5,7 @@
 mod channel_decoders;
 mod client_decoders;
 mod cluster_decoders;
+mod fuzz_target;
 mod loadtest_decoders;
 mod mail_decoders;
 mod openid_decoders;
@@ -13,16 +14,8 @@ mod round_trip;
 mod saved_inputs;
 mod storage_decoders;
 
+pub use fuzz_target::FuzzTarget;
 pub use saved_inputs::{InvalidSavedInput, escape_input, read_saved_inputs, unescape_input};
-
-pub struct FuzzTarget {
-    /// Lower case with `-`. Also the name of the file with saved inputs.
-    pub name: &'static str,
-    /// Valid inputs.
-    pub samples: Vec<Vec<u8>>,
-    /// Returns whether the input was valid. Panics when the decoded value breaks a rule.
-    pub decode: fn(&[u8]) -> bool,
-}
 
 pub fn all_fuzz_targets() -> Vec<FuzzTarget> {
     [
@@ -38,12 +31,4 @@ pub fn all_fuzz_targets() -> Vec<FuzzTarget> {
     .into_iter()
     .flatten()
     .collect()
-}
-
-fn new_fuzz_target(
-    name: &'static str,
-    samples: impl IntoIterator<Item = impl Into<Vec<u8>>>,
-    decode: fn(&[u8]) -> bool,
-) -> FuzzTarget {
-    FuzzTarget { name, samples: samples.into_iter().map(Into::into).collect(), decode }
 }

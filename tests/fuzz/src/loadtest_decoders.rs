@@ -1,8 +1,8 @@
 //! Decoders of the load-test program: scenarios, accounts, results, and data from its workers and
 //! the tested server.
 
+use crate::fuzz_target::{FuzzTarget, new_fuzz_target};
 use crate::round_trip::{fuzz_json, fuzz_protobuf, fuzz_text, parse_bytes};
-use crate::{FuzzTarget, new_fuzz_target};
 use frontdesk_client::GatewayAddress;
 use frontdesk_loadtest::message_audit::ParticipantRecord;
 use frontdesk_loadtest::message_payload::{MessagePayload, MessageSender};

@@ -1,6 +1,6 @@
 //! The parser of incoming mail, with everything that reads its results.
 
-use crate::{FuzzTarget, new_fuzz_target};
+use crate::fuzz_target::{FuzzTarget, new_fuzz_target};
 
 const REPLY: &str = "Authentication-Results: mx; spf=pass (\"a\") smtp.mailfrom=a; dmarc=pass\r
 From: =?iso-8859-1?q?L=F6w?= <ada@customer.example>\r

@@ -1,6 +1,6 @@
 //! Decoders for answers of an OpenID provider and for browsers that return from it.
 
-use crate::{FuzzTarget, new_fuzz_target};
+use crate::fuzz_target::{FuzzTarget, new_fuzz_target};
 use frontdesk_gateway::fuzzing as gateway;
 
 pub(crate) fn openid_fuzz_targets() -> Vec<FuzzTarget> {

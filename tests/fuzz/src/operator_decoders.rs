@@ -1,11 +1,11 @@
 //! Decoders for data from operators and supervisors: configuration documents, settings, addresses
 //! and key files.
 
+use crate::fuzz_target::{FuzzTarget, new_fuzz_target};
 use crate::round_trip::{fuzz_json, fuzz_text, parse_bytes};
-use crate::{FuzzTarget, new_fuzz_target};
 use frontdesk_bus::RedisSettings;
 use frontdesk_core::audit::AuditAction;
-use frontdesk_core::site::opening_hours::{OpeningHours, OpeningShift};
+use frontdesk_core::opening_hours::{OpeningHours, OpeningShift};
 use frontdesk_core::statistics::Dimension;
 use frontdesk_core::time::Timestamp;
 use frontdesk_runtime::outbound::NetworkRange;

@@ -1,7 +1,7 @@
 //! Decoders for data in the journal, the desk's tables and backups.
 
+use crate::fuzz_target::{FuzzTarget, new_fuzz_target};
 use crate::round_trip::fuzz_json;
-use crate::{FuzzTarget, new_fuzz_target};
 use frontdesk_core::conversation::{Command, Conversation, StartRequest};
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::presence::AgentProfile;

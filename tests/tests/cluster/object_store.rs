@@ -4,9 +4,10 @@
 use frontdesk_client::Transport;
 use frontdesk_proto::v1::{AgentStatus, Attachment};
 use frontdesk_store::s3::test_server::TestS3Server;
-use frontdesk_tests::cluster::{TestCluster, settings_as_env_variables};
+use frontdesk_tests::cluster::TestCluster;
 use frontdesk_tests::http_client::TestHttpResponse;
 use frontdesk_tests::program_paths;
+use frontdesk_tests::server::settings_as_env_variables;
 use frontdesk_tests::test_connection::new_message;
 use http::header::RETRY_AFTER;
 use serde_json::Value;

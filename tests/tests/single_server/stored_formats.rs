@@ -18,7 +18,7 @@ test_stored_samples! {
     attachment_state: model::site::AttachmentState,
     backup_status: frontdesk_desk::BackupStatus,
     block_details: model::limits::visitor_block::VisitorBlockDetails,
-    call: model::calls::CallState,
+    call: model::voice_calls::VoiceCallState,
     config_version: model::site::history::ConfigVersion,
     counted_step: model::rules::counts::CountedStep,
     customer: model::customers::CustomerRecord,

@@ -1,9 +1,9 @@
 //! Frontdesk over WebSocket with Protobuf. Visitors start conversations and agents accept them
 //! before the first measured message.
 
-use super::{ClientEvent, ClientProtocol, PlannedClient};
 use crate::ComparisonResult;
 use crate::arguments::ComparisonArgs;
+use crate::client_protocol::{ClientEvent, ClientProtocol, PlannedClient};
 use crate::compared_systems::ComparedSystem;
 use crate::load_driver::{DriverResult, drive_load};
 use crate::message_label::MessageLabel;

@@ -1,8 +1,8 @@
 //! The bare relay, which has its own small binary protocol.
 
-use super::{ClientEvent, ClientProtocol, PlannedClient};
 use crate::ComparisonResult;
 use crate::arguments::{ComparisonArgs, binary_folder};
+use crate::client_protocol::{ClientEvent, ClientProtocol, PlannedClient};
 use crate::load_driver::{DriverResult, drive_load};
 use crate::message_label::MessageLabel;
 use crate::relay_server::{PairSideId, RelayFrame};

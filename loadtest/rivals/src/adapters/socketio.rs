@@ -1,9 +1,9 @@
 //! Socket.IO 5 inside Engine.IO 4, with one room for each conversation. A packet is text: one digit
 //! for the type in each layer, an id where an answer is expected, and JSON.
 
-use super::{ClientEvent, ClientProtocol, PlannedClient};
 use crate::ComparisonResult;
 use crate::arguments::{ComparisonArgs, RedisAdapter};
+use crate::client_protocol::{ClientEvent, ClientProtocol, PlannedClient};
 use crate::compared_systems::ComparedSystem;
 use crate::load_driver::{DriverResult, drive_load};
 use crate::message_label::MessageLabel;

@@ -5,7 +5,7 @@
 use super::pair_side::PairSide;
 use super::{ComparisonLoad, DriverCounters, DriverPhase};
 use crate::ComparisonResult;
-use crate::adapters::{ClientEvent, ClientProtocol};
+use crate::client_protocol::{ClientEvent, ClientProtocol};
 use crate::message_label::MessageLabel;
 use frontdesk_loadtest::message_payload::ChatSide;
 use futures::{FutureExt as _, SinkExt as _, StreamExt as _};

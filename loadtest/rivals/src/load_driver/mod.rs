@@ -10,7 +10,7 @@ pub use pair_side::DeliveryErrors;
 use self::driver_connection::DriverConnection;
 use self::pair_side::PairSide;
 use crate::ComparisonResult;
-use crate::adapters::{ClientProtocol, PlannedClient};
+use crate::client_protocol::{ClientProtocol, PlannedClient};
 use frontdesk_loadtest::message_payload::ChatSide;
 use frontdesk_loadtest::resource_usage::{self, CpuTimeShares, MachineCpuTime};
 use serde::Serialize;

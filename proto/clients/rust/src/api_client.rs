@@ -1,6 +1,6 @@
 //! Makes any call of the API over gRPC. The type of the request selects the method.
 
-use crate::connection::ConnectError;
+use crate::connect_error::ConnectError;
 use crate::gateway_address::GatewayAddress;
 use bytes::Bytes;
 use frontdesk_schema::method::{StreamRequest, UnaryRequest};

@@ -1,50 +1,20 @@
 //! A raw connection that sends and receives batches. It never answers a frame by itself, not even a
 //! ping.
 
-use super::codec::{FrameEncodeError, Transport};
+use super::codec::Transport;
 use super::disconnect::DisconnectReason;
 use super::gateway_address::GatewayAddress;
 use super::{grpc, websocket};
+use crate::connect_error::{CONNECT_TIMEOUT, ConnectError};
 use bytes::Bytes;
 use frontdesk_schema::v1::client_frame::Request;
 use frontdesk_schema::v1::server_frame::Frame;
 use frontdesk_schema::v1::{ClientBatch, ClientFrame, Hello, ServerBatch};
 use std::future::poll_fn;
 use std::task::{Context, Poll, ready};
-use std::time::Duration;
 
-/// The timeout for opening a connection.
-pub(super) const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// The request id of the Hello that opens a connection.
 pub(super) const HELLO_REQUEST_ID: u32 = 1;
-
-/// The reason why a connection could not be opened.
-#[derive(Debug, thiserror::Error)]
-pub enum ConnectError {
-    /// The DNS lookup, the TCP connection or the TLS handshake failed.
-    #[error("cannot connect: {0}")]
-    Unreachable(#[from] std::io::Error),
-    /// The gRPC channel could not connect.
-    #[error("cannot connect: {}", root_cause_message(.0))]
-    GrpcTransport(tonic::transport::Error),
-    /// The server rejected the handshake, or the address or token cannot be used. Holds the reason.
-    #[error("refused: {0}")]
-    Refused(String),
-    /// The Hello cannot be encoded in the transport's format.
-    #[error(transparent)]
-    Encode(#[from] FrameEncodeError),
-    /// The connection ended while the client was sending the first batch.
-    #[error(transparent)]
-    Disconnected(#[from] DisconnectReason),
-    /// The connection did not open within this time (10 s).
-    #[error("no connection within {0:?}")]
-    Timeout(Duration),
-}
-
-/// Returns the message of the innermost error, because tonic's own is only "transport error".
-fn root_cause_message(error: &dyn std::error::Error) -> String {
-    error.source().map_or_else(|| error.to_string(), root_cause_message)
-}
 
 /// An open connection.
 pub struct GatewayConnection {

@@ -1,6 +1,6 @@
 //! Parses and validates a gateway's address, and opens connections to it.
 
-use crate::connection::ConnectError;
+use crate::connect_error::{CONNECT_TIMEOUT, ConnectError, GatewayAddressError};
 use crate::source_address;
 use crate::tls::{self, AlpnProtocol, PlainOrTlsStream, TlsServerName};
 use hyper_util::rt::TokioIo;
@@ -58,26 +58,6 @@ impl PartialEq for GrpcConnector {
 }
 
 impl Eq for GrpcConnector {}
-
-/// The reason why a gateway's address or TLS server name is invalid.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum GatewayAddressError {
-    /// The text is not an `http://` or `https://` URL with a host.
-    #[error("{0} is not an address such as http://127.0.0.1:8080")]
-    InvalidAddress(String),
-    /// The address contains `@` or `?`. The error omits it, because it may contain a password.
-    #[error("a gateway's address must not contain a login or a query")]
-    LoginOrQuery,
-    /// The address has a path, which gRPC does not support.
-    #[error("{0} has a path, but gRPC needs the gateway at the root of its address")]
-    GrpcBelowPath(String),
-    /// The text is not a DNS name. IP addresses, wildcards and ports are not allowed.
-    #[error("{0:?} is not a name such as chat.example")]
-    InvalidTlsServerName(String),
-    /// A TLS server name was given for an `http://` address.
-    #[error("{0} has no certificate whose name could be known: it is not https://")]
-    TlsNameWithoutHttps(String),
-}
 
 impl FromStr for GatewayAddress {
     type Err = GatewayAddressError;
@@ -251,7 +231,7 @@ impl GatewayAddress {
             .origin(origin.parse().map_err(|_| error())?);
         Ok(endpoint
             .local_address(self.source_ip)
-            .connect_timeout(super::connection::CONNECT_TIMEOUT)
+            .connect_timeout(CONNECT_TIMEOUT)
             .http2_keep_alive_interval(std::time::Duration::from_secs(15))
             .keep_alive_timeout(std::time::Duration::from_secs(10))
             .keep_alive_while_idle(true)

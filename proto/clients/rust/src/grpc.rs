@@ -1,9 +1,9 @@
 //! The gRPC transport. It carries batches as raw bytes, so that all transports share one codec and
 //! tests can send malformed batches.
 
-use super::connection::ConnectError;
 use super::disconnect::DisconnectReason;
 use super::gateway_address::GatewayAddress;
+use crate::connect_error::ConnectError;
 use bytes::Bytes;
 use frontdesk_schema::raw_codec::RawCodec;
 use futures::channel::mpsc;

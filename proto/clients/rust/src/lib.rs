@@ -17,6 +17,7 @@ mod api_client;
 mod attachment_upload;
 mod client;
 mod codec;
+mod connect_error;
 mod connection;
 mod disconnect;
 mod event_order;
@@ -41,11 +42,12 @@ pub use client::{
     QueuedMessage, StartBuilder,
 };
 pub use codec::{FrameEncodeError, Transport};
-pub use connection::{BatchReceiver, BatchSender, ConnectError, GatewayConnection};
+pub use connect_error::{ConnectError, GatewayAddressError};
+pub use connection::{BatchReceiver, BatchSender, GatewayConnection};
 pub use disconnect::{DisconnectReason, ReconnectAdvice};
 pub use event_order::EventOrderViolation;
 pub use frontdesk_schema::{grpc_error, method, protobuf_time, v1};
-pub use gateway_address::{GatewayAddress, GatewayAddressError, GrpcConnector};
+pub use gateway_address::{GatewayAddress, GrpcConnector};
 pub use login::Login;
 pub use session::{
     ClientSession, ClientSessionError, ClientSessionSettings, RequestError, SessionUpdate,

@@ -1,7 +1,7 @@
 //! Opens TLS connections to a gateway. It trusts the system's root certificates, or those in the
 //! file `SSL_CERT_FILE` and the folder `SSL_CERT_DIR` if these variables are set.
 
-use crate::gateway_address::GatewayAddressError;
+use crate::connect_error::GatewayAddressError;
 use rustls::pki_types::{DnsName, ServerName};
 use rustls::{ClientConfig, RootCertStore};
 use std::fmt;

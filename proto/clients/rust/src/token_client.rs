@@ -1,8 +1,8 @@
 //! Gets tokens for visitors and staff, over gRPC or HTTP.
 
 use crate::api_client::{ApiClient, CALL_DEADLINE};
-use crate::connection::ConnectError;
-use crate::gateway_address::{GatewayAddress, GatewayAddressError};
+use crate::connect_error::{ConnectError, GatewayAddressError};
+use crate::gateway_address::GatewayAddress;
 use crate::{http_post, proof_of_work};
 use backon::{BackoffBuilder as _, ExponentialBuilder};
 use bytes::Bytes;

@@ -1,10 +1,10 @@
 //! The WebSocket transport: performs the handshake, and carries one batch per message.
 
 use super::codec::Transport;
-use super::connection::ConnectError;
 use super::disconnect::DisconnectReason;
 use super::gateway_address::GatewayAddress;
 use super::tls::{AlpnProtocol, PlainOrTlsStream};
+use crate::connect_error::ConnectError;
 use bytes::Bytes;
 use futures::stream::{SplitSink, SplitStream};
 use futures::{Sink, Stream as _, StreamExt as _};

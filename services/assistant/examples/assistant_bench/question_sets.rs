@@ -2,8 +2,8 @@
 
 use crate::{percent, read_json_lines};
 use frontdesk_assistant::matcher::Matcher;
+use frontdesk_core::article_matcher::MIN_OFFER_CONFIDENCE;
 use frontdesk_core::ids::ArticleId;
-use frontdesk_core::matcher::MIN_OFFER_CONFIDENCE;
 use serde::Deserialize;
 use std::collections::HashMap;
 
@@ -43,7 +43,7 @@ pub(crate) struct JudgedMatch {
 }
 
 pub(crate) fn article_named(name: &str) -> ArticleId {
-    let hash = frontdesk_core::search::hash_bytes(name.as_bytes());
+    let hash = frontdesk_core::stable_hash::hash_bytes(name.as_bytes());
     uuid::Uuid::from_u128(hash.into()).to_string().parse().expect("a UUID is an id")
 }
 

@@ -1,7 +1,7 @@
 //! Multinomial logistic regression over sparse vectors. A class has weights only for the features of
 //! its own examples, so memory grows with the examples and not with features times classes.
 
-use frontdesk_core::search::hash_bytes;
+use frontdesk_core::stable_hash::hash_bytes;
 
 const ROUNDS: usize = 10;
 const LEARNING_RATE: f32 = 1.0;

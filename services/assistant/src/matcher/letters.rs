@@ -2,7 +2,7 @@
 //! and compound words, and need no knowledge of the language.
 
 use super::classifier::{FeatureVector, normalize};
-use frontdesk_core::matcher::cut_matched_text;
+use frontdesk_core::article_matcher::cut_matched_text;
 use frontdesk_core::search::is_unspaced;
 use frontdesk_core::text::fold_words;
 use std::collections::HashMap;

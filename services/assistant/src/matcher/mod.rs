@@ -11,8 +11,8 @@ mod letters;
 pub(crate) mod tests;
 
 use classifier::{Classifier, FeatureVector, normalize, softmax, squared_length};
+use frontdesk_core::article_matcher::ArticleMatch;
 use frontdesk_core::ids::ArticleId;
-use frontdesk_core::matcher::ArticleMatch;
 use letters::Vocabulary;
 
 const MAX_MATCHES: usize = 3;

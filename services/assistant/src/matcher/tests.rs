@@ -1,7 +1,7 @@
 //! Tests the matcher on a small shop.
 
 use super::*;
-use frontdesk_core::matcher::MIN_OFFER_CONFIDENCE;
+use frontdesk_core::article_matcher::MIN_OFFER_CONFIDENCE;
 
 pub(crate) fn article(number: u128) -> ArticleId {
     uuid::Uuid::from_u128(number).to_string().parse().unwrap()

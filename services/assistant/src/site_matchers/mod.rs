@@ -5,13 +5,13 @@ mod embeddings;
 #[cfg(test)]
 mod tests;
 
-use crate::accuracy::MatcherTest;
 use crate::matcher::Matcher;
 use crate::models::Models;
 use embeddings::{EmbeddedQuestions, EmbeddingCache};
+use frontdesk_core::article_matcher::{ArticleMatch, MAX_MATCHED_QUESTIONS, cut_matched_text};
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::matcher::{ArticleMatch, MAX_MATCHED_QUESTIONS, cut_matched_text};
-use frontdesk_core::search::hash_bytes;
+use frontdesk_core::sorted_questions::TestedQuestion;
+use frontdesk_core::stable_hash::hash_bytes;
 use frontdesk_core::text::fold_words;
 use frontdesk_rpc::{ApiError, Desk};
 use frontdesk_runtime::{Job, with_clone};
@@ -21,6 +21,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Mutex;
 use tokio::task::{JoinError, spawn_blocking};
+use tokio::time::Instant;
 
 const MAX_CACHED_SITES: usize = 32;
 const MAX_CACHED_BYTES: usize = 400 << 20;
@@ -207,4 +208,13 @@ impl QuestionBatch {
 
 pub(crate) fn task_failure(error: JoinError) -> ApiError {
     ApiError::Internal(format!("the matcher failed: {error}"))
+}
+
+#[derive(Default)]
+pub(crate) struct MatcherTest {
+    pub(crate) revision: Option<u64>,
+    /// The address and the name of the model for embeddings.
+    pub(crate) model: Option<(String, String)>,
+    pub(crate) questions: Vec<TestedQuestion>,
+    pub(crate) retry_at: Option<Instant>,
 }

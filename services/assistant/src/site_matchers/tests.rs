@@ -2,8 +2,8 @@
 
 use super::*;
 use crate::matcher::tests::{article, shop_examples};
+use frontdesk_core::article_matcher::ArticleMatcherExamples;
 use frontdesk_core::ids::ArticleId;
-use frontdesk_core::matcher::MatcherExamples;
 use frontdesk_core::models::ModelEndpoint;
 use frontdesk_fakes::{FakeRoles, ScriptedModel, demo_site};
 use frontdesk_rpc::SystemClock;
@@ -29,7 +29,8 @@ impl MatchedShop {
     }
 
     fn change_examples(&self, change: impl FnOnce(&mut Vec<(ArticleId, String)>)) {
-        let MatcherExamples { revision, examples } = &mut *self.roles.desk.matcher_examples.lock();
+        let ArticleMatcherExamples { revision, examples } =
+            &mut *self.roles.desk.matcher_examples.lock();
         *revision += 1;
         change(examples);
     }

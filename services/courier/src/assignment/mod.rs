@@ -7,7 +7,7 @@ use crate::store::store_error_to_api_error;
 use async_trait::async_trait;
 use frontdesk_core::conversation::CommandEnvelope;
 use frontdesk_core::ids::{ConversationId, SiteId};
-use frontdesk_core::matching::{InboxAssigner, InboxTeam};
+use frontdesk_core::inbox_assignment::{InboxAssigner, InboxTeam};
 use frontdesk_core::principal::Origin;
 use frontdesk_rpc::{ApiError, ConversationFilter, with_deadline};
 use frontdesk_store::desk::{Row, StoreResult};

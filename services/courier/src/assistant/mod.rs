@@ -9,8 +9,7 @@ use crate::follow::{
 };
 use crate::signed_requests::WebhookSender;
 use async_trait::async_trait;
-use frontdesk_core::assistant::AssistantReply;
-use frontdesk_core::conversation::{Command, CommandEnvelope};
+use frontdesk_core::conversation::{AssistantReply, Command, CommandEnvelope};
 use frontdesk_core::principal::Origin;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_rpc::with_deadline;

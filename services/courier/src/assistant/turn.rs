@@ -6,13 +6,14 @@ use crate::event_pages::read_events;
 use crate::signed_requests::{DeliveryError, WebhookSender, read_json_answer};
 use frontdesk_core::articles::{Article, ArticleText};
 use frontdesk_core::assistant::{
-    AnswerWording, AssistantOutcome, AssistantReply, CitedArticle, ProvenIdentity,
-    choose_answer_language, fill_look_up_template, is_only_hello,
+    AnswerWording, AssistantOutcome, choose_answer_language, fill_look_up_template,
 };
-use frontdesk_core::cards::shopify::{ShopifyOrders, build_order_queries};
 use frontdesk_core::conversation::{
-    ConversationSummary, Event, EventBody, MessageOrigin, QuestionPart,
+    AssistantReply, CitedArticle, ConversationSummary, Event, EventBody, MessageOrigin,
+    QuestionPart, is_only_hello,
 };
+use frontdesk_core::customer_cards::shopify::{ShopifyOrders, build_order_queries};
+use frontdesk_core::customers::ProvenIdentity;
 use frontdesk_core::help::article_url;
 use frontdesk_core::ids::{ArticleId, Seq};
 use frontdesk_core::principal::ParticipantKind;

@@ -3,8 +3,8 @@
 pub(crate) mod shopify;
 
 use crate::signed_requests::{DeliveryError, WebhookSender, read_json_answer};
-use frontdesk_core::cards::CardCustomer;
-use frontdesk_core::cards::shopify::{ShopifyOrders, build_order_queries};
+use frontdesk_core::customer_cards::CustomerCardIdentity;
+use frontdesk_core::customer_cards::shopify::{ShopifyOrders, build_order_queries};
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::text::cut_to_bytes;
 use frontdesk_core::webhooks::{WebhookConfig, WebhookFormat, parse_webhook_url};
@@ -26,7 +26,7 @@ pub(crate) async fn fetch_card(
     sender: &WebhookSender,
     site: &SiteId,
     webhook: &WebhookConfig,
-    customer: &CardCustomer,
+    customer: &CustomerCardIdentity,
     language: &str,
 ) -> Result<v1::CustomerCard, DeliveryError> {
     let url = parse_webhook_url(&webhook.url)?;
@@ -39,7 +39,7 @@ pub(crate) async fn fetch_card(
         }
         let data = ShopifyShop { sender, site, webhook }.find_orders(&queries).await?;
         ShopifyOrders { data: &data, language }.to_card(&url.origin().ascii_serialization())
-    } else if *customer == CardCustomer::default() {
+    } else if *customer == CustomerCardIdentity::default() {
         return Ok(unproven);
     } else {
         let body = json!({

@@ -2,7 +2,7 @@
 
 use super::CARD_DEADLINE;
 use crate::signed_requests::{DeliveryError, WebhookSender, read_json_answer, with_json_body};
-use frontdesk_core::cards::shopify::SHOPIFY_QUERY_PATH;
+use frontdesk_core::customer_cards::shopify::SHOPIFY_QUERY_PATH;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::text::cut_to_bytes;
 use frontdesk_core::webhooks::{WebhookConfig, parse_webhook_url};

@@ -8,7 +8,7 @@ use frontdesk_core::conversation::{
 };
 use frontdesk_core::ids::{ClientMsgId, ConversationId, QueueId, Seq, SiteId, VisitorId};
 use frontdesk_core::principal::{Origin, Principal, UserRole};
-use frontdesk_core::queue::routes::{VisitContext, choose_route};
+use frontdesk_core::queue_routes::{VisitContext, choose_route};
 use frontdesk_core::site::AttachmentState::{Sending, Sent, Uploaded};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{

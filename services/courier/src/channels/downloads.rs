@@ -6,9 +6,9 @@ use super::conversations::{hashed_message_id, visitor_origin};
 use super::files::{FileIntake, FileNeed, NewFile, StoredFiles};
 use super::store::SenderThread;
 use super::{FILE_TOO_LARGE, IncomingFile, PlatformError, PlatformResult, unsupported_text};
-use frontdesk_core::channels::{ChannelHistory, FILES_OF_KEY};
+use frontdesk_core::channels::ChannelHistory;
 use frontdesk_core::conversation::{
-    Command, MAX_ATTACHMENTS, MAX_TEXT_BYTES, MessageOrigin, ReceivedMessage,
+    Command, FILES_OF_KEY, MAX_ATTACHMENTS, MAX_TEXT_BYTES, MessageOrigin, ReceivedMessage,
 };
 use frontdesk_core::files::file_name::clean_file_name;
 use frontdesk_core::ids::{ClientMsgId, VisitorId};

@@ -8,11 +8,11 @@ use super::conversations::{
 use super::store::SenderThread;
 use super::{ChannelItem, IncomingMessage};
 use crate::store::store_error_to_api_error;
-use frontdesk_core::channels::{ALIAS_ACTIVITY, BUTTON_KEY, CHANNEL_PATIENCE, WRITTEN_AT_KEY};
+use frontdesk_core::channels::{ALIAS_ACTIVITY, CHANNEL_PATIENCE};
 use frontdesk_core::conversation::{
-    Activity, Command, ContactDetails, ConversationPhase, ConversationSummary, MAX_EMAIL_BYTES,
-    MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, MessageOrigin, ReceivedMessage, SenderCheck, StaffOpening,
-    StartRequest,
+    Activity, BUTTON_KEY, Command, ContactDetails, ConversationPhase, ConversationSummary,
+    MAX_EMAIL_BYTES, MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, MessageOrigin, ReceivedMessage,
+    SenderCheck, StaffOpening, StartRequest, WRITTEN_AT_KEY,
 };
 use frontdesk_core::customers::{CustomerAddress, CustomerFacts};
 use frontdesk_core::files::file_name::changes_text_direction;

@@ -7,8 +7,8 @@ use crate::CourierContext;
 use crate::event_pages::read_events;
 use crate::follow::EventBatch;
 use crate::store::store_error_to_api_error;
-use frontdesk_core::channels::{CHANNEL_PATIENCE, ChannelHistory, is_messenger};
-use frontdesk_core::conversation::EventBody;
+use frontdesk_core::channels::{CHANNEL_PATIENCE, ChannelHistory};
+use frontdesk_core::conversation::{EventBody, is_messenger};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_rpc::{ApiError, EventPageQuery, SiteConfig};
 

@@ -219,7 +219,7 @@ impl Channels for ChannelEngine {
         if history.recipient().is_empty() {
             return Err(ApiError::NotFound("channel".into()));
         }
-        let (room, limits) = (history.reply_room(is_person), history.limits);
+        let (room, limits) = (history.reply_allowance(is_person), history.limits);
         let (TextLimit::Chars(length) | TextLimit::Bytes(length)) = limits.text;
         Ok(v1::ReplyWindow {
             channel: name.into(),

@@ -1,8 +1,8 @@
 //! The status of a mail, as an activity for the staff.
 
 use super::MAIL_CHANNEL;
-use frontdesk_core::channels::{DELIVERY_ACTIVITY, clean_reason, delivery_activity};
-use frontdesk_core::conversation::{Activity, Event};
+use frontdesk_core::channels::{clean_reason, delivery_activity};
+use frontdesk_core::conversation::{Activity, DELIVERY_ACTIVITY, Event};
 use frontdesk_core::ids::{ClientMsgId, Seq};
 use strum::{Display, EnumString, IntoStaticStr};
 

@@ -12,11 +12,12 @@ use crate::follow::{
 };
 use crate::signed_requests::WebhookSender;
 use async_trait::async_trait;
-use frontdesk_core::customers::derive_visitor_id;
 use frontdesk_core::ids::{AgentId, QueueId, Seq, SiteId};
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::presence::AgentView;
-use frontdesk_core::push::{PlannedPush, PushKey, PushOccasion, PushPlanner, PushRecipients};
+use frontdesk_core::push::{PushKey, PushRecipients};
+use frontdesk_core::push_plan::{PlannedPush, PushOccasion, PushPlanner};
+use frontdesk_core::visitor_ids::derive_visitor_id;
 use frontdesk_rpc::{ApiError, SiteConfig, with_deadline};
 use parking_lot::Mutex;
 use std::collections::HashMap;

@@ -7,13 +7,14 @@ use crate::follow::EventBatch;
 use crate::signed_requests::{DeliveryError, send_request};
 use crate::store::store_error_to_api_error;
 use async_trait::async_trait;
+use frontdesk_core::email_address::MailAddress;
 use frontdesk_core::ids::{AgentId, SiteId, VisitorId};
-use frontdesk_core::mail::MailAddress;
-use frontdesk_core::push::{PUSH_LIFETIME, PlannedPush, PushKey, PushRecipients, PushSubscription};
+use frontdesk_core::push::{PushKey, PushRecipients, PushSubscription};
+use frontdesk_core::push_plan::{PUSH_LIFETIME, PlannedPush};
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::webhooks::parse_webhook_url;
-use frontdesk_runtime::outbound::OutboundError::{Status, Unreachable};
 use frontdesk_rpc::{ApiError, SiteConfig, StaffAlert, StaffPushes, with_deadline};
+use frontdesk_runtime::outbound::OutboundError::{Status, Unreachable};
 use frontdesk_telemetry::metric_catalog;
 use std::time::Duration;
 

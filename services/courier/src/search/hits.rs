@@ -3,9 +3,9 @@
 use crate::CourierContext;
 use crate::store::store_error_to_api_error;
 use frontdesk_core::conversation::ConversationSummary;
+use frontdesk_core::conversation::email_facts::{FOLDED, SUBJECT};
 use frontdesk_core::customers::CustomerFacts;
 use frontdesk_core::ids::{AgentId, ConversationId, Seq};
-use frontdesk_core::mail::facts::{FOLDED, SUBJECT};
 use frontdesk_core::principal::{Audience, Principal};
 use frontdesk_core::search::{
     ExcerptFinder, ExcerptPart, IndexPosition, IndexQuery, searchable_text,

@@ -11,7 +11,7 @@ use crate::follow::{Subject, Subscriber};
 use crate::signed_requests::{WebhookRequest, WebhookSender};
 use crate::{CourierContext, CourierStartError};
 use async_trait::async_trait;
-use frontdesk_core::cards::CardCustomer;
+use frontdesk_core::customer_cards::CustomerCardIdentity;
 use frontdesk_core::ids::{SiteId, WebhookId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::webhooks::{WebhookConfig, WebhookFormat};
@@ -87,7 +87,7 @@ impl Webhooks for WebhookService {
             }
             WebhookFormat::Card | WebhookFormat::Shopify => {
                 let email = Some("nobody@example.com".into());
-                let customer = CardCustomer { email, ..CardCustomer::default() };
+                let customer = CustomerCardIdentity { email, ..CustomerCardIdentity::default() };
                 fetch_card(sender, site, webhook, &customer, "en").await.map(drop)
             }
             WebhookFormat::Mailchimp => {
@@ -106,7 +106,7 @@ impl Webhooks for WebhookService {
         &self,
         site: &SiteId,
         card: WebhookConfig,
-        customer: CardCustomer,
+        customer: CustomerCardIdentity,
         language: String,
     ) -> Result<v1::CustomerCard, ApiError> {
         let loaded = fetch_card(&self.sender, site, &card, &customer, &language).await;

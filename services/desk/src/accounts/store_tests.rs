@@ -3,11 +3,11 @@
 use crate::store::{DeskStore, TestStore};
 use frontdesk_core::identity::password_link::{LinkPurpose, PasswordLinkRecord};
 use frontdesk_core::ids::AgentId;
-use frontdesk_core::matching::skills::SkillLevel;
+use frontdesk_core::language::Language;
 use frontdesk_core::presence::AgentProfile;
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::site::AgentAccount;
-use frontdesk_core::site::language::Language;
+use frontdesk_core::skills::SkillLevel;
 use frontdesk_core::time::Timestamp;
 use frontdesk_store::conformance::desk::{HARD_TO_ENCODE_TEXTS, add_sites, site_id};
 use frontdesk_store::desk::DeskStoreError::Missing;

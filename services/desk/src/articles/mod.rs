@@ -13,7 +13,7 @@ use crate::state::DeskState;
 use derive_more::Deref;
 use frontdesk_core::articles::Article;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::site::language::Language;
+use frontdesk_core::language::Language;
 use frontdesk_rpc::ApiError;
 use frontdesk_store::desk::FeatureTables;
 use frontdesk_store::schema;

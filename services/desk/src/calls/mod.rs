@@ -10,12 +10,12 @@ use crate::feature::Feature;
 use crate::passwords::random_characters;
 use crate::settings::RelaySettings;
 use crate::state::DeskState;
-use frontdesk_core::calls::{CallEndReason, CallReport, CallState};
 use frontdesk_core::conversation::Command;
 use frontdesk_core::identity::open_sign_ins::TokenOrigin;
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::principal::{Origin, UserRole};
 use frontdesk_core::time::Timestamp;
+use frontdesk_core::voice_calls::{VoiceCallEndReason, VoiceCallReport, VoiceCallState};
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, CommandEnvelope, Sessions, hash_secret, with_deadline};
 use frontdesk_runtime::Job;
@@ -83,14 +83,16 @@ impl CallKeeper<'_> {
         site: &SiteId,
         id: ConversationId,
         new_agent: Option<(AgentId, TokenOrigin)>,
-    ) -> Result<CallState, DeskError> {
+    ) -> Result<VoiceCallState, DeskError> {
         let store = &self.desk.store;
         if let Some(earlier) = store.find_open_call(site, id).await? {
             self.change_call(&earlier.agent.secret, |call| call.end_if_overdue(self.now)).await?;
         }
         if let Some(agent) = new_agent {
             let secrets = [SECRET_CHARACTERS; 2].map(random_characters);
-            store.insert_call(&CallState::new(site.clone(), id, agent, secrets, self.now)).await?;
+            store
+                .insert_call(&VoiceCallState::new(site.clone(), id, agent, secrets, self.now))
+                .await?;
         }
         store.find_open_call(site, id).await?.ok_or(DeskError::NotFound("call"))
     }
@@ -101,15 +103,16 @@ impl CallKeeper<'_> {
         relay: &RelaySettings,
     ) -> Result<v1::SyncCallResponse, DeskError> {
         let (secret, report) = (request.secret.as_str(), parse_report(request)?);
-        let apply_report = |call: &mut CallState| {
+        let apply_report = |call: &mut VoiceCallState| {
             let is_agent = call.agent.secret == secret;
-            call.apply_report(CallReport { is_agent, ..report }, self.now);
+            call.apply_report(VoiceCallReport { is_agent, ..report }, self.now);
         };
         let mut call = self.change_call(secret, apply_report).await?;
         let site = self.desk.find_site_config(&call.site).await?;
         let agent = self.desk.find_agent_account(&call.site, call.agent_id).await?;
         if agent.as_ref().is_none_or(|agent| !agent.accepts_token(call.agent_token)) {
-            let cancel = |call: &mut CallState| call.end_call(CallEndReason::Cancelled, self.now);
+            let cancel =
+                |call: &mut VoiceCallState| call.end_call(VoiceCallEndReason::Cancelled, self.now);
             call = self.change_call(secret, cancel).await?;
         }
         let (is_agent, accepted_at) = (call.agent.secret == secret, call.accepted_at);
@@ -145,8 +148,8 @@ impl CallKeeper<'_> {
     async fn change_call(
         &self,
         secret: &str,
-        change: impl Fn(&mut CallState) + Send,
-    ) -> Result<CallState, DeskError> {
+        change: impl Fn(&mut VoiceCallState) + Send,
+    ) -> Result<VoiceCallState, DeskError> {
         let store = &self.desk.store;
         for _ in 0..MAX_ATTEMPTS {
             let (old, version) =
@@ -168,7 +171,7 @@ impl CallKeeper<'_> {
         Err(DeskError::Unavailable("the call changes too often".into()))
     }
 
-    async fn record_activities(&self, call: &CallState) -> Result<(), ApiError> {
+    async fn record_activities(&self, call: &VoiceCallState) -> Result<(), ApiError> {
         for activity in call.list_activities().into_iter().skip(call.recorded) {
             let (origin, command) = (Origin::System, Command::RecordActivity(Box::new(activity)));
             let envelope = CommandEnvelope { conversation: call.conversation, origin, command };
@@ -183,15 +186,21 @@ impl CallKeeper<'_> {
     }
 }
 
-fn parse_report(request: &v1::SyncCallRequest) -> Result<CallReport<'_>, DeskError> {
-    let end_reason = CallEndReason::parse_reported(&request.end_reason);
+fn parse_report(request: &v1::SyncCallRequest) -> Result<VoiceCallReport<'_>, DeskError> {
+    let end_reason = VoiceCallEndReason::parse_reported(&request.end_reason);
     if end_reason.is_none() && !request.end_reason.is_empty() {
         return Err(DeskError::Invalid("end_reason is unknown".into()));
     } else if request.device_id.len() > MAX_DEVICE_BYTES {
         return Err(DeskError::Invalid("device_id must have at most 64 bytes".into()));
     }
     let v1::SyncCallRequest { device_id: device, description, is_connected, .. } = request;
-    Ok(CallReport { is_agent: false, device, description, is_connected: *is_connected, end_reason })
+    Ok(VoiceCallReport {
+        is_agent: false,
+        device,
+        description,
+        is_connected: *is_connected,
+        end_reason,
+    })
 }
 
 #[cfg(test)]

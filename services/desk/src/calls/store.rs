@@ -1,9 +1,9 @@
 //! The table of calls. Both sides change one row, so a change needs the version that it has read.
 
 use crate::store::DeskStore;
-use frontdesk_core::calls::CallState;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::time::Timestamp;
+use frontdesk_core::voice_calls::VoiceCallState;
 use frontdesk_rpc::hash_secret;
 use frontdesk_store::desk::{DataErasure, ErasureTarget, Row, Statement, StoreResult};
 use frontdesk_store::sql;
@@ -13,7 +13,7 @@ const SELECT_CALLS: &str = "SELECT agent_hash, state, version FROM calls";
 
 impl DeskStore {
     /// Does nothing if the conversation has an open call.
-    pub(super) async fn insert_call(&self, call: &CallState) -> StoreResult<()> {
+    pub(super) async fn insert_call(&self, call: &VoiceCallState) -> StoreResult<()> {
         let insert = sql!(
             "INSERT INTO calls (agent_hash, customer_hash, site, open_in, due_at, version, state)
             VALUES ($1, $2, $3, $4, $5, 0, $6) ON CONFLICT DO NOTHING",
@@ -28,7 +28,11 @@ impl DeskStore {
     }
 
     /// Returns whether the call still had this version.
-    pub(super) async fn replace_call(&self, call: &CallState, version: u64) -> StoreResult<bool> {
+    pub(super) async fn replace_call(
+        &self,
+        call: &VoiceCallState,
+        version: u64,
+    ) -> StoreResult<bool> {
         let update = sql!(
             "UPDATE calls SET open_in = $3, due_at = $4, state = $5, version = version + 1
             WHERE agent_hash = $1 AND version = $2",
@@ -41,7 +45,10 @@ impl DeskStore {
         Ok(self.count_changed_rows(update).await? > 0)
     }
 
-    pub(super) async fn find_call(&self, secret: &str) -> StoreResult<Option<(CallState, u64)>> {
+    pub(super) async fn find_call(
+        &self,
+        secret: &str,
+    ) -> StoreResult<Option<(VoiceCallState, u64)>> {
         let select =
             sql!("{SELECT_CALLS} WHERE agent_hash = $1 OR customer_hash = $1", hash_secret(secret));
         Ok(self.fetch_calls(select).await?.pop())
@@ -51,7 +58,7 @@ impl DeskStore {
         &self,
         site: &SiteId,
         id: ConversationId,
-    ) -> StoreResult<Option<CallState>> {
+    ) -> StoreResult<Option<VoiceCallState>> {
         let select = sql!("{SELECT_CALLS} WHERE site = $1 AND open_in = $2", site, id);
         Ok(self.fetch_calls(select).await?.pop().map(|(call, _)| call))
     }
@@ -59,7 +66,7 @@ impl DeskStore {
     pub(super) async fn list_due_calls(
         &self,
         now: Timestamp,
-    ) -> StoreResult<Vec<(CallState, u64)>> {
+    ) -> StoreResult<Vec<(VoiceCallState, u64)>> {
         let select = sql!("{SELECT_CALLS} WHERE due_at <= $1 LIMIT 500", now);
         self.fetch_calls(select).await
     }
@@ -79,16 +86,16 @@ impl DeskStore {
         self.execute(sql!("DELETE FROM calls WHERE site = $1 AND open_in = $2", site, id)).await
     }
 
-    fn encrypt_call(&self, call: &CallState) -> Vec<u8> {
+    fn encrypt_call(&self, call: &VoiceCallState) -> Vec<u8> {
         let json = serde_json::to_vec(call).expect("a call has no maps");
         self.encrypt_secret(ENCRYPTION_CONTEXT, &json)
     }
 
-    async fn fetch_calls(&self, select: Statement) -> StoreResult<Vec<(CallState, u64)>> {
+    async fn fetch_calls(&self, select: Statement) -> StoreResult<Vec<(VoiceCallState, u64)>> {
         let mut calls = Vec::new();
         for (hash, sealed, version) in self.fetch_all(select, read_columns).await? {
             let json = self.decrypt_secret(ENCRYPTION_CONTEXT, &sealed).unwrap_or_default();
-            match serde_json::from_slice::<CallState>(&json).ok() {
+            match serde_json::from_slice::<VoiceCallState>(&json).ok() {
                 Some(call) => calls.push((call, version)),
                 // The operator has replaced the key. The row would block its conversation for ever.
                 None => self.delete_call(hash).await?,
@@ -121,8 +128,9 @@ mod tests {
         let (site, uuid, now) = (site_id("one"), uuid::Uuid::now_v7(), Timestamp::ZERO);
         let (id, agent) =
             (ConversationId::from_uuid(uuid), (AgentId::from_uuid(uuid), Default::default()));
-        let [mut first, second] = [["a", "b"], ["c", "d"]]
-            .map(|secrets| CallState::new(site.clone(), id, agent, secrets.map(String::from), now));
+        let [mut first, second] = [["a", "b"], ["c", "d"]].map(|secrets| {
+            VoiceCallState::new(site.clone(), id, agent, secrets.map(String::from), now)
+        });
         desk.insert_call(&first).await.unwrap();
         desk.insert_call(&second).await.unwrap();
         assert!(desk.find_open_call(&site, id).await.unwrap() == Some(first.clone()));

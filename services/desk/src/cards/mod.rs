@@ -4,8 +4,8 @@ use crate::api::{Call, Handlers};
 use crate::customers::load_visible_customer;
 use crate::error::DeskError;
 use crate::feature::Feature;
-use frontdesk_core::cards::CardCustomer;
 use frontdesk_core::conversation::MAX_LANGUAGE_BYTES;
+use frontdesk_core::customer_cards::CustomerCardIdentity;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use frontdesk_store::desk::FeatureTables;
@@ -24,9 +24,9 @@ async fn get_card(call: Call, request: v1::GetCardRequest) -> Result<v1::Custome
     }
     let record = load_visible_customer(&call, &request.customer_id).await?;
     let site = call.desk.find_site_config(call.site()).await?.ok_or(DeskError::NotFound("site"))?;
-    let card = site.active_cards().find(|card| card.id.as_str() == request.name);
+    let card = site.active_customer_cards().find(|card| card.id.as_str() == request.name);
     call.audit(record.id, json!({ "card": card.map(|card| &card.id) })).await?;
     let card = card.ok_or(DeskError::NotFound("card"))?.clone();
-    let customer = CardCustomer::of_record(record);
+    let customer = CustomerCardIdentity::of_record(record);
     Ok(call.courier.webhooks.load_card(call.site(), card, customer, request.language).await?)
 }

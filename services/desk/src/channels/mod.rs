@@ -5,9 +5,9 @@ use crate::api::{Call, Handlers, parse_optional};
 use crate::customers::find_queue_limit;
 use crate::error::DeskError;
 use crate::feature::Feature;
-use frontdesk_core::channels::{ChannelConfig, MAX_CHANNELS, is_messenger};
+use frontdesk_core::channels::{ChannelConfig, MAX_CHANNELS};
 use frontdesk_core::conversation::{
-    ConversationSummary, MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, is_valid_channel_name,
+    ConversationSummary, MAX_LANGUAGE_BYTES, MAX_NAME_CHARS, is_messenger, is_valid_channel_name,
 };
 use frontdesk_core::principal::UserRole;
 use frontdesk_core::problem;

@@ -1,7 +1,7 @@
 //! A document as a tree that keeps the order and the positions of its values. It is read from and
 //! written as YAML or JSON.
 
-use frontdesk_core::site::schema::DurationText;
+use frontdesk_core::setting_schema::DurationText;
 use serde::de::{Error, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;

@@ -5,9 +5,8 @@ use super::document_tree::{DocumentNode, DocumentTree, scalar_text};
 use super::history::shorten_line;
 use super::problems::{MAX_QUOTED_BYTES, Problems};
 use frontdesk_core::problem::{self, Problem};
-use frontdesk_core::site::schema::{
-    DurationText, Format, SITE_SCHEMA, schema_variants, schema_words,
-};
+use frontdesk_core::setting_schema::{DurationText, Format};
+use frontdesk_core::site::schema::{SITE_SCHEMA, schema_variants, schema_words};
 use frontdesk_core::time::Millis;
 use serde::Deserialize as _;
 use serde_json::Value;

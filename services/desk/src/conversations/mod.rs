@@ -12,11 +12,11 @@ use frontdesk_core::conversation::{
     Command, ContactDetails, EMAIL_ATTRIBUTE, MAX_TEXT_BYTES, MessageOrigin, ReceivedMessage,
     SUBJECT_ATTRIBUTE, SenderCheck, SignedCustomer, StaffOpening, StartRequest,
 };
-use frontdesk_core::customers::mail_visitor_id;
+use frontdesk_core::email_address::MailAddress;
 use frontdesk_core::ids::{ConversationId, VisitorId};
-use frontdesk_core::mail::MailAddress;
 use frontdesk_core::principal::{Audience, Origin, Principal, UserRole};
-use frontdesk_core::queue::routes::{VisitContext, choose_route};
+use frontdesk_core::queue_routes::{VisitContext, choose_route};
+use frontdesk_core::visitor_ids::mail_visitor_id;
 use frontdesk_proto::convert::summary_to_conversation_state;
 use frontdesk_proto::v1::{self, CreateConversationRequest, FirstMessageKind};
 use frontdesk_rpc::{ApiError, CommandEnvelope, SiteConfig};

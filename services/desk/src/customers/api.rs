@@ -9,9 +9,10 @@ use super::{
 use crate::api::{Call, Handlers};
 use crate::error::DeskError;
 use crate::validate::check_filter_text;
-use frontdesk_core::customers::{CustomerRecord, derive_visitor_id};
+use frontdesk_core::customers::CustomerRecord;
 use frontdesk_core::ids::CustomerId;
-use frontdesk_core::messages::mask_card_numbers;
+use frontdesk_core::payment_cards::mask_card_numbers;
+use frontdesk_core::visitor_ids::derive_visitor_id;
 use frontdesk_proto::convert::customer_record_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, resolve_page_limit};

@@ -2,8 +2,8 @@
 
 use frontdesk_core::conversation::MAX_CHANNEL_BYTES;
 use frontdesk_core::customers::{CustomerAddress, CustomerAttribute, CustomerEdit, CustomerRecord};
+use frontdesk_core::email_address::MailAddress;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::mail::MailAddress;
 use frontdesk_proto::convert::timestamp_from_proto;
 use frontdesk_proto::v1::{self, customer_attribute::Value};
 use frontdesk_rpc::ApiError;

@@ -10,12 +10,11 @@ use crate::api::Call;
 use crate::error::DeskError;
 use crate::feature::Feature;
 use frontdesk_core::conversation::{ConversationSummary, SignedCustomer};
-use frontdesk_core::customers::{
-    CustomerAddress, CustomerFacts, CustomerRecord, customer_visitor_id, mail_visitor_id,
-};
+use frontdesk_core::customers::{CustomerAddress, CustomerFacts, CustomerRecord};
+use frontdesk_core::email_address::MailAddress;
 use frontdesk_core::ids::{AgentId, QueueId, SiteId, VisitorId};
-use frontdesk_core::mail::MailAddress;
 use frontdesk_core::site::queue_limit::ReadableQueues;
+use frontdesk_core::visitor_ids::{customer_visitor_id, mail_visitor_id};
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, ConversationFilter, Sessions};
 use frontdesk_store::desk::{DeskDatabase, FeatureTables, as_list, empty_customer_record};

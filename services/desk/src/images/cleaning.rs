@@ -2,8 +2,8 @@
 //! profile and its orientation stay. It never decodes pixels.
 
 use crate::error::DeskError;
+use frontdesk_core::images::MAX_IMAGE_BYTES;
 use frontdesk_core::problem;
-use frontdesk_core::site::images::MAX_IMAGE_BYTES;
 use img_parts::jpeg::{Jpeg, markers};
 use img_parts::{Bytes, DynImage, ImageEXIF as _};
 

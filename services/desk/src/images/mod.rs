@@ -11,7 +11,7 @@ use crate::feature::Feature;
 use crate::state::DeskState;
 use cleaning::clean_image;
 use frontdesk_core::ids::{AgentId, SiteId};
-use frontdesk_core::site::images::{ImageId, ImageKey};
+use frontdesk_core::images::{ImageId, ImageKey};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{Clock as _, SystemClock};
 use frontdesk_store::desk::FeatureTables;
@@ -84,7 +84,7 @@ mod tests {
     use super::*;
     use crate::configuration::tests::apply_document;
     use crate::tests::{demo_site_id, start_demo_desk, start_desk};
-    use frontdesk_core::site::images::MAX_IMAGE_BYTES;
+    use frontdesk_core::images::MAX_IMAGE_BYTES;
     use img_parts::png::PngChunk;
 
     /// The header of a square image.

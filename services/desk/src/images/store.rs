@@ -2,7 +2,7 @@
 
 use crate::store::DeskStore;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::site::images::{ImageId, ImageKey};
+use frontdesk_core::images::{ImageId, ImageKey};
 use frontdesk_core::time::Timestamp;
 use frontdesk_runtime::changes::ChangeTopic;
 use frontdesk_store::desk::{Row, Statement, StoreResult};

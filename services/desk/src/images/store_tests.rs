@@ -2,7 +2,7 @@
 
 use crate::accounts::store_tests::agent_id;
 use crate::store::TestStore;
-use frontdesk_core::site::images::{ImageId, ImageKey};
+use frontdesk_core::images::{ImageId, ImageKey};
 use frontdesk_core::time::Timestamp;
 use frontdesk_store::conformance::desk::{add_sites, site_id};
 

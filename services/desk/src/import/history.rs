@@ -4,11 +4,11 @@ use super::{Importer, derive_uuid};
 use crate::api::parse_optional;
 use crate::validate::normalize_name;
 use frontdesk_core::conversation::{
-    Activity, ConversationHistory, HistoricMessage, SUBJECT_ATTRIBUTE, StartRequest,
+    ASSISTANT_CONFIRMED, ASSISTANT_HANDED_OVER, ASSISTANT_REPLIED, Activity, ConversationHistory,
+    HistoricMessage, SUBJECT_ATTRIBUTE, StartRequest,
 };
 use frontdesk_core::ids::AgentId;
 use frontdesk_core::principal::{Participant, ParticipantKind};
-use frontdesk_core::statistics::{ASSISTANT_CONFIRMED, ASSISTANT_HANDED_OVER, ASSISTANT_REPLIED};
 use frontdesk_proto::convert::timestamp_from_proto;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{AgentAccount, ApiError};

@@ -11,7 +11,7 @@ use crate::error::DeskError;
 use crate::feature::Feature;
 use frontdesk_core::conversation::{
     Command, CommandEnvelope, ConversationHistory, EMAIL_ATTRIBUTE, MAX_IMPORTED_MESSAGES,
-    MAX_IMPORTS_PER_CALL, MAX_NAME_CHARS,
+    MAX_IMPORTS_PER_REQUEST, MAX_NAME_CHARS,
 };
 use frontdesk_core::customers::CustomerFacts;
 use frontdesk_core::ids::{AuditId, ConversationId, SiteId};
@@ -48,7 +48,7 @@ async fn import_conversations(
     v1::ImportConversationsRequest { conversations }: v1::ImportConversationsRequest,
 ) -> Result<v1::ImportConversationsResponse, DeskError> {
     let messages: usize = conversations.iter().map(|given| given.messages.len()).sum();
-    if conversations.len() > MAX_IMPORTS_PER_CALL || messages > MAX_IMPORTED_MESSAGES {
+    if conversations.len() > MAX_IMPORTS_PER_REQUEST || messages > MAX_IMPORTED_MESSAGES {
         return Err(DeskError::Invalid("more than 100 conversations or 5,000 messages".into()));
     }
     let mut ids = HashSet::new();

@@ -4,8 +4,8 @@ use super::store::ListPosition;
 use crate::api::parse_optional;
 use frontdesk_core::ids::{AgentId, PriorityId};
 use frontdesk_core::inbox::{InboxFilter, ListFact, ListTerm, ListedPhase};
-use frontdesk_core::search::hash_bytes;
 use frontdesk_core::site::SiteConfig;
+use frontdesk_core::stable_hash::hash_bytes;
 use frontdesk_proto::convert::timestamp_from_proto;
 use frontdesk_proto::v1::{
     ConversationPhase, ListConversationsRequest, ListOrder, ListedState, SlaState,

@@ -2,9 +2,9 @@
 //! It reads only the resolved ones with the list's rarest term.
 
 use crate::store::DeskStore;
+use frontdesk_core::conversation::NO_TIMER;
 use frontdesk_core::ids::{ConversationId, SiteId, VisitorId};
 use frontdesk_core::inbox::{InboxFilter, InboxReader, ListTerm, ListedPhase};
-use frontdesk_core::tickets::NO_TIMER;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::v1::ListOrder;
 use frontdesk_store::desk::{Row, StoreResult, as_json};

@@ -6,7 +6,7 @@ pub(crate) mod store;
 use crate::api::{Call, Handlers, parse_optional};
 use crate::error::DeskError;
 use crate::feature::Feature;
-use frontdesk_core::mail::MailAddress;
+use frontdesk_core::email_address::MailAddress;
 use frontdesk_proto::v1;
 use frontdesk_rpc::ApiError;
 use frontdesk_store::desk::{CustomerExport, FeatureTables, PersonalData};

@@ -1,9 +1,9 @@
 //! The tables of the mails that stayed out of the inbox, and of the agents' signatures.
 
 use crate::store::DeskStore;
-use frontdesk_core::customers::mail_visitor_id;
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_core::visitor_ids::mail_visitor_id;
 use frontdesk_proto::v1::{ExportCustomerPage, KeptOutMail};
 use frontdesk_store::desk::{
     DataErasure, ErasureTarget, ExportedCustomer, Row, StoreResult, as_json,

@@ -2,8 +2,9 @@
 
 use crate::api::Call;
 use crate::error::DeskError;
-use frontdesk_core::assistant::{AssistantOutcome, asks_for_person, choose_answer_language};
-use frontdesk_core::matcher::{ArticleMatch, cut_matched_text};
+use frontdesk_core::article_matcher::{ArticleMatch, cut_matched_text};
+use frontdesk_core::assistant::{AssistantOutcome, choose_answer_language};
+use frontdesk_core::conversation::asks_for_person;
 use frontdesk_core::sorted_questions::Accuracy;
 use frontdesk_proto::v1;
 use frontdesk_rpc::Desk as _;

@@ -6,7 +6,7 @@ use crate::error::DeskError;
 use crate::import::derive_uuid;
 use frontdesk_core::conversation::{Event, EventBody};
 use frontdesk_core::ids::{AgentId, ConversationId, Seq};
-use frontdesk_core::messages::mask_card_numbers;
+use frontdesk_core::payment_cards::mask_card_numbers;
 use frontdesk_core::principal::{Audience, Participant};
 use frontdesk_core::statistics::RecordBuilder;
 use frontdesk_core::time::Timestamp;

@@ -2,8 +2,8 @@
 
 use crate::store::DeskStore;
 use frontdesk_core::ids::{AgentId, ConversationId, Seq, SiteId};
-use frontdesk_core::statistics::{StatisticsTable, TimeRange, write_review_cell};
-use frontdesk_core::time::Timestamp;
+use frontdesk_core::statistics::{StatisticsTable, write_review_cell};
+use frontdesk_core::time::{TimeRange, Timestamp};
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
 use frontdesk_store::desk::{

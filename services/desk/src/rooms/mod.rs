@@ -11,7 +11,7 @@ use crate::feature::Feature;
 use crate::validate::normalize_name;
 use frontdesk_core::conversation::MAX_MENTIONS;
 use frontdesk_core::ids::AgentId;
-use frontdesk_core::messages::mask_card_numbers;
+use frontdesk_core::payment_cards::mask_card_numbers;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1::{self, Room};
 use frontdesk_rpc::{ApiError, StaffAlert};

@@ -5,7 +5,7 @@ use super::group_names::name_and_sort_groups;
 use crate::api::{CallTo, Handlers};
 use crate::error::DeskError;
 use frontdesk_core::ids::{AgentId, QueueId, SiteId};
-use frontdesk_core::site::opening_hours::day_bounds;
+use frontdesk_core::opening_hours::day_bounds;
 use frontdesk_core::statistics::{
     AgentConcurrency, CountStatistic, Dimension, DurationDistribution, DurationStatistic,
     HandlingTimeByConcurrency, StatisticsRow, StatisticsTable, UnknownDimensionError,

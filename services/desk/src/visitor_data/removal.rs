@@ -4,13 +4,14 @@
 use super::VisitorDataService;
 use crate::api::{Call, CallTo, Handlers};
 use crate::error::DeskError;
+use frontdesk_core::conversation::email_facts::ORIGINAL;
 use frontdesk_core::conversation::{Command, ConversationSummary, ErasedReason, EventBody};
 use frontdesk_core::ids::{AttachmentId, ConversationId, Seq, SiteId};
-use frontdesk_core::mail::facts::ORIGINAL;
 use frontdesk_core::principal::{Audience, Origin};
 use frontdesk_core::site::privacy::PendingErasure;
 use frontdesk_proto::convert::event_from_proto;
-use frontdesk_proto::v1::{self, event::Body};
+use frontdesk_proto::v1;
+use frontdesk_proto::v1::event::Body;
 use frontdesk_rpc::{ApiError, CommandEnvelope};
 use frontdesk_store::desk::{ErasureTarget, Row, as_json};
 use frontdesk_store::sql;

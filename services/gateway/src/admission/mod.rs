@@ -1,4 +1,4 @@
-//! The lowest room: the listener, the budgets, and the form of refusals.
+//! The lowest layer: the listener, the budgets, and the form of refusals.
 
 pub(crate) mod busy_time;
 pub(crate) mod call_refusal;

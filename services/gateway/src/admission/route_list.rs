@@ -1,4 +1,4 @@
-//! The HTTP routes of a room, with the list of their methods and paths.
+//! The HTTP routes of a layer, with the list of their methods and paths.
 
 use super::{call_traces, response_headers};
 use axum::Router;

@@ -13,9 +13,10 @@ use axum::Extension;
 use axum::extract::{Path, Request, State};
 use axum::http::{HeaderMap, Method, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
-use frontdesk_core::customers::{CustomerAddress, CustomerFacts, derive_visitor_id};
+use frontdesk_core::customers::{CustomerAddress, CustomerFacts};
 use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::limits::Resource;
+use frontdesk_core::visitor_ids::derive_visitor_id;
 use frontdesk_rpc::{ApiError, CHANNEL_DEADLINE, HookRequest};
 use std::sync::Arc;
 

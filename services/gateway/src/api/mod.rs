@@ -1,4 +1,4 @@
-//! The highest room: the methods of the schema, over gRPC and over HTTP. It applies the rules that
+//! The highest layer: the methods of the schema, over gRPC and over HTTP. It applies the rules that
 //! a method declares, and forwards the request unchanged to the desk, unless `handlers` has it.
 
 #[cfg(test)]
@@ -43,7 +43,7 @@ pub(crate) struct ApiState {
 }
 
 impl ApiState {
-    /// Starts the room's task. It ends when `stopping` is cancelled.
+    /// Starts the layer's task. It ends when `stopping` is cancelled.
     pub(crate) fn start(pages: Arc<PagesState>) -> Result<Arc<Self>, SchemaError> {
         let methods = api_methods()?;
         let handlers = Handlers::for_methods(methods)?;

@@ -11,10 +11,10 @@ use crate::identity::identity_token::{IdentityKeys, VerifiedIdentity, verify_ide
 use crate::identity::session_basis::SessionBasis;
 use crate::identity::tokens::TokenContent;
 use frontdesk_core::conversation::{Command, ConversationPhase, CustomerSignIn};
-use frontdesk_core::customers::customer_visitor_id;
 use frontdesk_core::ids::{SiteId, VisitorId};
 use frontdesk_core::limits::Resource;
 use frontdesk_core::principal::{Origin, Principal};
+use frontdesk_core::visitor_ids::customer_visitor_id;
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, CommandEnvelope, ConversationFilter, SiteConfig};
 use std::sync::Arc;

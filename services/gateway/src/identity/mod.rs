@@ -1,4 +1,4 @@
-//! The room that knows who calls: tokens, keys, sign-in, OpenID and the origins of pages.
+//! The layer that knows who calls: tokens, keys, sign-in, OpenID and the origins of pages.
 
 pub(crate) mod api_keys;
 pub(crate) mod audit;
@@ -6,6 +6,8 @@ pub(crate) mod auth;
 pub(crate) mod browser_tokens;
 pub(crate) mod conversation_links;
 pub(crate) mod customers;
+#[cfg(feature = "fuzzing")]
+pub(crate) mod fuzzing_keys;
 pub(crate) mod http_callers;
 pub(crate) mod identity_secrets;
 pub(crate) mod identity_token;

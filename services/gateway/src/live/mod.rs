@@ -1,4 +1,4 @@
-//! The room of open connections: transports, frames, requests, subscriptions and delivery.
+//! The layer of open connections: transports, frames, requests, subscriptions and delivery.
 
 pub(crate) mod agents;
 pub(crate) mod connection;
@@ -51,7 +51,7 @@ pub(crate) struct LiveState {
 }
 
 impl LiveState {
-    /// Starts the room's tasks. Each ends when `stopping` is cancelled.
+    /// Starts the layer's tasks. Each ends when `stopping` is cancelled.
     pub(crate) fn start(identity: Arc<IdentityState>) -> Arc<Self> {
         let live = Arc::new(Self {
             identity,

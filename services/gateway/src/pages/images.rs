@@ -8,7 +8,7 @@ use axum::http::{HeaderName, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use frontdesk_core::ids::{AgentId, SiteId};
-use frontdesk_core::site::images::{ImageId, ImageKey, image_media_type};
+use frontdesk_core::images::{ImageId, ImageKey, image_media_type};
 use frontdesk_rpc::ApiError;
 use frontdesk_runtime::ExpiringCache;
 use frontdesk_runtime::changes::{ChangeCache, ChangeFeed, ChangeTopic};

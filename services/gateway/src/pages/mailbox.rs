@@ -11,7 +11,7 @@ use axum::body::Body;
 use axum::extract::{Query, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, Uri, header};
 use axum::response::{IntoResponse, Redirect, Response};
-use frontdesk_core::mail::MailAddress;
+use frontdesk_core::email_address::MailAddress;
 use frontdesk_rpc::{ApiError, DevMailDraft, MAIL_CALL_DEADLINE, MailReceipt, RawMail};
 use ring::digest::{SHA256, digest};
 use serde::Deserialize;

@@ -1,4 +1,4 @@
-//! The room that serves the built pages, help centres, pictures, files and transcripts.
+//! The layer that serves the built pages, help centres, pictures, files and transcripts.
 
 pub(crate) mod built_pages;
 pub(crate) mod files;

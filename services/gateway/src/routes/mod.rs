@@ -1,4 +1,4 @@
-//! Assembles the HTTP routes of all rooms.
+//! Assembles the HTTP routes of all layers.
 
 #[cfg(feature = "fuzzing")]
 pub(crate) mod fuzzing;

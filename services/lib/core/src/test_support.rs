@@ -1,9 +1,9 @@
 //! Small values that the tests of several modules need.
 
 use crate::ids::{AgentId, QueueId};
-use crate::matching::skills::Skills;
 use crate::planning::staffing::ChatLoad;
 use crate::presence::{AgentProfile, AgentStatus, AgentView};
+use crate::skills::Skills;
 use crate::time::Timestamp;
 use uuid::Uuid;
 

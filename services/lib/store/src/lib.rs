@@ -11,13 +11,14 @@ mod commit_spans;
 #[cfg(any(test, feature = "conformance"))]
 pub mod conformance;
 pub mod desk;
+mod dialect;
 pub mod free_port;
 pub mod journal;
-mod migrations;
+pub mod migrations;
+mod open_desk;
 mod packed_records;
 pub mod postgres;
 pub mod s3;
-pub mod search_index;
 mod sql_common;
 pub mod sqlite;
 #[cfg(any(test, feature = "conformance"))]

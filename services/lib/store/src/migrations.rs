@@ -1,7 +1,7 @@
 //! Decides which migrations a database lacks, and whether this program may use it. The table
 //! `migrations` lists those that have run. A released migration must never change.
 
-use crate::desk::Dialect;
+use crate::dialect::{Dialect, split_sql_words};
 use frontdesk_core::format::{DataFormat, ProgramTooOld};
 use sha2::{Digest as _, Sha256};
 
@@ -40,12 +40,12 @@ pub struct Migration {
 #[macro_export]
 macro_rules! schema {
     ($name:literal $(, $file:literal => $oldest_format:expr)* $(,)?) => {
-        $crate::desk::Schema::new(
+        $crate::migrations::Schema::new(
             concat!(env!("CARGO_PKG_NAME"), "/", $name),
             include_str!("schema.sql"),
         )
         .with_migrations(const {
-            &[$($crate::desk::Migration {
+            &[$($crate::migrations::Migration {
                 sql: include_str!($file),
                 oldest_format: $oldest_format,
             }),*]
@@ -54,7 +54,7 @@ macro_rules! schema {
 }
 
 impl Schema {
-    /// For both databases, in the SQL that `desk/dialect.rs` describes.
+    /// For both databases, in the SQL that `dialect.rs` describes.
     pub const fn new(name: &'static str, first_sql: &'static str) -> Self {
         Self { name, first_sql, later_migrations: &[], is_translated: true }
     }
@@ -148,10 +148,4 @@ pub(crate) fn plan_migrations(
         }
     }
     Ok(pending)
-}
-
-/// Leaves out layout and comments that begin with `--`.
-pub(crate) fn split_sql_words(sql: &str) -> impl Iterator<Item = &str> {
-    let lines = sql.lines().map(|line| line.split_once("--").map_or(line, |(code, _)| code));
-    lines.flat_map(str::split_whitespace)
 }

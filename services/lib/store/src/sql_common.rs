@@ -2,9 +2,10 @@
 //! The codes belong to the stored format.
 
 use crate::journal::{Append, DedupKey, MAX_PAYLOAD_BYTES, RecordPageQuery, Snapshot};
-use frontdesk_core::conversation::{ConversationPhase, ConversationSummary, ErasedReason};
+use frontdesk_core::conversation::{
+    ConversationPhase, ConversationSummary, ErasedReason, NO_TIMER, TicketPosition,
+};
 use frontdesk_core::ids::{ConversationId, Seq};
-use frontdesk_core::tickets::{NO_TIMER, TicketPosition};
 use frontdesk_core::time::Timestamp;
 use uuid::Uuid;
 

@@ -3,6 +3,7 @@
 
 mod log_limit;
 mod logs;
+mod message_step;
 pub mod metric_catalog;
 mod metrics;
 mod process_metrics;

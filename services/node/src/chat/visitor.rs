@@ -3,7 +3,7 @@
 
 use super::{ChatAction, ChatError, ChatHandler, build_send_request, generate_uuid, terminal};
 use crate::cli::ChatArgs;
-use frontdesk_core::conversation::LocalizedText;
+use frontdesk_core::localized_text::LocalizedText;
 use frontdesk_proto::v1::client_frame::Request;
 use frontdesk_proto::v1::server_frame::Frame;
 use frontdesk_proto::v1::{

@@ -27,7 +27,7 @@ pub(crate) use staffing::StaffingArgs;
 pub(crate) use stored_data::{BackupArgs, CustomerCommand, RecoverCommand, RestoreArgs};
 pub(crate) use webhooks::WebhooksCommand;
 
-use crate::cluster::ProcessRole;
+use crate::process_role::ProcessRole;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use frontdesk_client::{GatewayAddress, GatewayAddressError, TlsServerName};
 use frontdesk_core::identity::page_origins::OriginRule;

@@ -7,7 +7,6 @@ mod assistant;
 mod backends;
 mod courier;
 mod desk;
-mod format_check;
 mod gateway;
 mod internal_listener;
 mod presence;
@@ -15,12 +14,10 @@ mod process_info;
 mod queueing_and_routing;
 mod role_process;
 mod sessions;
-pub(crate) mod settings;
 mod voter_identity;
 
-pub(crate) use format_check::check_format_with_voters;
-pub(crate) use role_process::load_cluster_tls;
-
+use crate::format_check::{check_format_with_voters, wait_until_too_old};
+use crate::process_role::ProcessRole;
 use crate::settings::FrontdeskSettings;
 use frontdesk_core::ids::InvalidId;
 use frontdesk_desk::DeskError;
@@ -31,32 +28,6 @@ use frontdesk_rpc::{ApiError, Clock as _, SystemClock};
 use frontdesk_sessions::SessionsStartError;
 use futures::FutureExt as _;
 use std::path::Path;
-
-/// In the order in which a local cluster starts them. The names are those on the command line.
-#[derive(
-    Debug, Clone, Copy, PartialEq, Eq, strum::Display, strum::IntoStaticStr, clap::ValueEnum,
-)]
-#[strum(serialize_all = "lowercase")]
-pub(crate) enum ProcessRole {
-    Presence,
-    Desk,
-    Sessions,
-    Queueing,
-    Routing,
-    Assistant,
-    Courier,
-    Gateway,
-}
-
-impl ProcessRole {
-    pub(crate) fn uses_postgres(self) -> bool {
-        matches!(self, Self::Sessions | Self::Desk | Self::Courier | Self::Gateway)
-    }
-
-    pub(crate) fn uses_redis(self) -> bool {
-        matches!(self, Self::Sessions | Self::Routing | Self::Gateway)
-    }
-}
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ClusterRoleError {
@@ -121,7 +92,7 @@ pub(crate) async fn run_cluster_role(
     };
     let result = tokio::select! {
         result = running_role => result,
-        error = format_check::wait_until_too_old() => Err(error.into()),
+        error = wait_until_too_old() => Err(error.into()),
     };
     process_tasks.stop().await;
     result

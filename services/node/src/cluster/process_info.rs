@@ -1,8 +1,8 @@
 //! Reports this process's version, clock and free resources to other processes.
 
-use super::ProcessRole;
-use crate::ctl::now;
+use crate::clock::now;
 use crate::health_listener::GatewayInspectorCell;
+use crate::process_role::ProcessRole;
 use crate::settings::FrontdeskSettings;
 use async_trait::async_trait;
 use frontdesk_bus::FallbackBus;

@@ -1,20 +1,21 @@
 //! The parts that every process of a cluster has: logs, metrics, signals, the internal listener,
 //! the health listener, and the connection to the cluster.
 
+use super::ClusterRoleError;
 use super::backends::cluster_joined_readiness_check;
 use super::internal_listener::InternalListener;
 use super::process_info::ProcessInfoService;
-use super::settings::ClusterSettingsSection;
-use super::{ClusterRoleError, ProcessRole};
+use crate::cluster_settings::load_cluster_tls;
 use crate::health_listener::{
     self, AdminToken, DebugPages, GatewayInspectorCell, HealthListenerState,
 };
 use crate::process::ServerProcess;
+use crate::process_role::ProcessRole;
 use crate::settings::FrontdeskSettings;
 use frontdesk_bus::FallbackBus;
 use frontdesk_core::presence::{NodeRole, build_node_id};
 use frontdesk_gateway::ReadinessCheck;
-use frontdesk_rpc::tls::{TlsError, TlsIdentity};
+use frontdesk_rpc::tls::TlsIdentity;
 use frontdesk_rpc::{ChannelPool, ClusterClient, ClusterSettings, LocalRoles};
 use frontdesk_rpc::{Desk, RemoteDesk, poll_change_log};
 use frontdesk_runtime::Supervisor;
@@ -187,17 +188,6 @@ impl RoleProcess {
     pub(super) fn drain_timeout(&self) -> Duration {
         Duration::from_secs(self.settings.cluster.drain_seconds)
     }
-}
-
-/// `None` if no certificates are configured for connections between processes.
-pub(crate) fn load_cluster_tls(
-    section: &ClusterSettingsSection,
-) -> Result<Option<TlsIdentity>, TlsError> {
-    let Some(files) = section.tls.clone() else { return Ok(None) };
-    if files.ca.is_none() {
-        return Err(TlsError::NoAuthority);
-    }
-    TlsIdentity::load_certificates(files).map(Some)
 }
 
 /// Leaves the cluster. If this fails, the group notices the missing heartbeats.

@@ -7,7 +7,7 @@
 use super::ClusterRoleError;
 use super::process_info::ProcessInfoService;
 use super::role_process::RoleProcess;
-use super::settings::{ClusterSettingsSection, VoterSettings};
+use crate::cluster_settings::{ClusterSettingsSection, VoterSettings};
 use crate::health_listener::DebugPages;
 use crate::private_folder::create_private_folder;
 use frontdesk_core::presence::{FoundingProgress, FoundingStep, next_founding_step};

@@ -3,7 +3,7 @@
 use super::CtlError;
 use frontdesk_core::articles::{Article, ArticleText, make_slug};
 use frontdesk_core::ids::ArticleId;
-use frontdesk_core::site::language::Language;
+use frontdesk_core::language::Language;
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;

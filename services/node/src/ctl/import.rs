@@ -3,7 +3,7 @@
 
 use super::{ApiClient, CtlError, print_answer};
 use crate::cli::OutputFormat;
-use frontdesk_core::conversation::MAX_IMPORTS_PER_CALL;
+use frontdesk_core::conversation::MAX_IMPORTS_PER_REQUEST;
 use frontdesk_proto::api_methods::api_methods;
 use frontdesk_proto::client_errors::grpc_retry_delay;
 use frontdesk_proto::v1::{ImportConversationsRequest, ImportOutcome, ImportedConversation};
@@ -66,7 +66,7 @@ pub(super) async fn import_file(
             Err(error) => import.refuse_line(number, &error.to_string().replace("line 1 ", "")),
         }
         let messages: usize = batch.iter().map(|(_, line)| line.messages.len()).sum();
-        if messages >= MESSAGES_PER_CALL || batch.len() == MAX_IMPORTS_PER_CALL {
+        if messages >= MESSAGES_PER_CALL || batch.len() == MAX_IMPORTS_PER_REQUEST {
             import.import_batch(&std::mem::take(&mut batch)).await?;
         }
     }

@@ -24,7 +24,7 @@ pub(crate) mod table;
 mod top;
 mod webhooks;
 
-pub(crate) use cluster::{ClusterLink, join_as_voter, now};
+pub(crate) use cluster::{ClusterLink, join_as_voter};
 pub(crate) use health_requests::request_health_listener;
 
 use crate::chat::terminal;

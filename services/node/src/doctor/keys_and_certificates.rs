@@ -1,8 +1,8 @@
 //! Checks keys and certificates without contacting other processes.
 
 use super::finding::{DoctorFinding, DoctorVerdict};
-use crate::cluster::load_cluster_tls;
-use crate::ctl::now;
+use crate::clock::now;
+use crate::cluster_settings::load_cluster_tls;
 use crate::keys;
 use crate::plural::format_count;
 use crate::settings::FrontdeskSettings;

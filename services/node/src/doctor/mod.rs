@@ -15,9 +15,9 @@ mod processes;
 mod secret_files;
 
 use crate::cli::{DoctorArgs, OutputFormat};
-use crate::cluster::ProcessRole;
 use crate::ctl::{ClusterLink, CtlError, print_json};
 use crate::plural::format_count;
+use crate::process_role::ProcessRole;
 use crate::settings::{self, FrontdeskSettings, SettingsError};
 use finding::{DoctorFinding, DoctorVerdict};
 use frontdesk_core::presence::NodeRole;

@@ -3,7 +3,7 @@
 use super::encryption::check_stored_secrets;
 use super::finding::DoctorFinding;
 use super::{keys_and_certificates, mail_servers, openid_provider};
-use crate::ctl::now;
+use crate::clock::now;
 use crate::plural::format_count;
 use crate::recover::open_desk_database;
 use crate::scheduled_backups::backup_name;

@@ -1,7 +1,7 @@
 //! Checks PostgreSQL and Redis from this machine.
 
 use super::finding::DoctorFinding;
-use crate::ctl::now;
+use crate::clock::now;
 use frontdesk_bus::{Bus as _, RedisBus, RedisServerStatus, RedisSettings, read_redis_status};
 use frontdesk_core::cluster::delivery_key::DeliveryKey;
 use frontdesk_core::ids::NodeId;

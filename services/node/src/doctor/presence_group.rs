@@ -1,7 +1,8 @@
 //! Checks the voters, the quorum, and the group's view of nodes and placement.
 
 use super::finding::{DoctorFinding, DoctorVerdict};
-use crate::ctl::{ClusterLink, now};
+use crate::clock::now;
+use crate::ctl::ClusterLink;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::presence::{NodeRole, node_name};
 use frontdesk_core::time::Timestamp;

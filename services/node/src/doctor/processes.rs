@@ -2,7 +2,8 @@
 //! connections.
 
 use super::finding::{DoctorFinding, DoctorVerdict};
-use crate::ctl::{ClusterLink, now};
+use crate::clock::now;
+use crate::ctl::ClusterLink;
 use frontdesk_core::presence::node_name;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{ApiError, ClusterView, ProcessCalls as _, ProcessInfo};

@@ -2,9 +2,9 @@
 
 use super::LocalClusterError;
 use super::layout::ClusterLayout;
-use crate::cluster::ProcessRole;
 use crate::keys::{self, encryption::EncryptionSettings};
 use crate::private_folder::create_private_folder;
+use crate::process_role::ProcessRole;
 use base64::Engine as _;
 use frontdesk_rpc::tls::create_local_ca_and_certificate;
 use std::fs::{self, OpenOptions, Permissions};

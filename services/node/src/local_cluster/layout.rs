@@ -5,7 +5,7 @@ use super::LocalClusterError;
 use super::namespaces::NamespaceNetwork;
 use super::process_list::NetworkNamespace;
 use crate::cli::ClusterUpArgs;
-use crate::cluster::ProcessRole;
+use crate::process_role::ProcessRole;
 use frontdesk_store::free_port::reserve_free_port;
 use std::net::{Ipv4Addr, SocketAddr};
 

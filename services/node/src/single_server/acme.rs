@@ -3,8 +3,8 @@
 
 use super::acme_challenge::build_challenge;
 use super::acme_http::AcmeHttpClient;
-use super::serve::ServeSettings;
-use crate::ctl::now;
+use crate::clock::now;
+use crate::serve_settings::ServeSettings;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::tls::{TlsError, TlsFiles, TlsIdentity, read_validities_in_file};
 use frontdesk_rpc::{encode_hex, hash_secret, write_file_durably};

@@ -41,7 +41,7 @@ pub(super) async fn connect_sample_card(
         gateway.set_ip(Ipv4Addr::LOCALHOST.into());
     }
     let url = format!("http://{gateway}{PATH}");
-    let stored = site.active_cards().find(|card| card.id.as_str() == NAME);
+    let stored = site.active_customer_cards().find(|card| card.id.as_str() == NAME);
     if is_new_sample || stored.is_some_and(|card| card.url.ends_with(PATH) && card.url != url) {
         let title = stored.map_or("Orders", |card| card.card_title());
         let card = json!({ "name": NAME, "format": "card", "title": title, "url": url });

@@ -4,7 +4,7 @@ use super::sample_questions::import_sample_questions;
 use super::sample_routine::generate_routine_conversations;
 use super::{SingleServer, SingleServerError, build_gateway_deps};
 use crate::operator_identity::current_operator;
-use frontdesk_core::conversation::MAX_IMPORTS_PER_CALL;
+use frontdesk_core::conversation::MAX_IMPORTS_PER_REQUEST;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::Principal;
 use frontdesk_proto::api_methods::api_methods;
@@ -54,7 +54,7 @@ page_parameters: [checkout]";
         conversations.push(sample);
     }
     conversations.extend(generate_routine_conversations(now)?);
-    for batch in conversations.chunks(MAX_IMPORTS_PER_CALL) {
+    for batch in conversations.chunks(MAX_IMPORTS_PER_REQUEST) {
         let import = ImportConversationsRequest { conversations: batch.to_vec() };
         let results = call_desk(server, site, import).await?.results;
         for review in batch.iter().zip(results).step_by(5).filter_map(review_by_rating) {

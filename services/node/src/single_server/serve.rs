@@ -11,39 +11,11 @@ use frontdesk_rpc::{Desk as _, encode_hex};
 use frontdesk_runtime::outbound::NetworkRange;
 use frontdesk_runtime::{Restartable, Supervisor};
 use rustls::pki_types::DnsName;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 use std::path::PathBuf;
 
 const HTTPS_PORT: u16 = 443;
-
-#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub(crate) struct ServeSettings {
-    /// The name at which people reach this server, such as `support.shop.example`.
-    pub(super) domain: String,
-    /// A proxy serves HTTPS. Frontdesk gets no certificate, and listens on 127.0.0.1:8080.
-    behind_proxy: bool,
-    /// The certificate authority. By using it, you agree to its terms of service.
-    pub(super) acme_directory: String,
-    /// An address to which the authority may write. It counts only at the first start.
-    pub(super) acme_email: Option<String>,
-    /// A PEM file with the root certificate for `acme_directory`, instead of the system's.
-    pub(super) acme_ca_file: Option<PathBuf>,
-}
-
-impl Default for ServeSettings {
-    fn default() -> Self {
-        Self {
-            domain: String::new(),
-            behind_proxy: false,
-            acme_directory: instant_acme::LetsEncrypt::Production.url().into(),
-            acme_email: None,
-            acme_ca_file: None,
-        }
-    }
-}
 
 /// Reads the settings twice, because the domain and the proxy decide the defaults of others.
 pub(crate) fn load_serve_settings(args: &ServeArgs) -> Result<FrontdeskSettings, SettingsError> {

@@ -34,7 +34,7 @@ pub(super) async fn back_up_before_upgrade(
     // neither fill the disk nor displace the backup from before the first migration.
     target.remove_backup(&format!("{name}.partial")).await?;
     target.remove_backup(&name).await?;
-    Ok(target.add_backup(&settings.data, &name, crate::ctl::now()).await?)
+    Ok(target.add_backup(&settings.data, &name, crate::clock::now()).await?)
 }
 
 pub(super) fn expiry_job(data: PathBuf) -> Job {

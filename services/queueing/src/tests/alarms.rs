@@ -1,11 +1,10 @@
 //! Tests alarms, from the settings to the conversation, with a paused clock.
 
 use super::fixture::*;
-use frontdesk_core::conversation::{
-    AlarmKind, ConversationPhase, LocalizedText, QueuedReason, VisitorConnection,
-};
+use frontdesk_core::conversation::{ConversationPhase, QueuedReason, VisitorConnection};
+use frontdesk_core::localized_text::LocalizedText;
 use frontdesk_core::queue::AlarmRule;
-use frontdesk_core::rules::{PriorityChange, RuleAction};
+use frontdesk_core::rules::{AlarmKind, PriorityChange, RuleAction};
 use frontdesk_core::time::Millis;
 use frontdesk_runtime::changes::ChangeTopic;
 

@@ -1,7 +1,8 @@
 //! Queueing between the fake roles. Conversation `n` belongs to visitor `n`, and times are seconds
 //! since the start of the test. Queueing learns of a change only from `notify` or by itself.
 
-use crate::service::{QueueingDeps, QueueingService, start_queueing};
+use crate::deps::QueueingDeps;
+use crate::service::{QueueingService, start_queueing};
 use crate::settings::QueueingSettings;
 use crate::site_group::{SiteGroup, SiteGroupMessage};
 use frontdesk_core::conversation::{

@@ -2,11 +2,11 @@
 
 use super::fixture::*;
 use frontdesk_core::conversation::{
-    AlarmKind, Command, ContactDetails, ConversationPhase, ConversationSummary, SnoozeRequest,
+    Command, ContactDetails, ConversationPhase, ConversationSummary, SnoozeRequest,
     VisitorConnection, WakesOn,
 };
 use frontdesk_core::queue::AlarmRule;
-use frontdesk_core::rules::RuleAction;
+use frontdesk_core::rules::{AlarmKind, RuleAction};
 use frontdesk_core::time::Millis;
 use std::sync::Arc;
 

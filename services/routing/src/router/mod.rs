@@ -9,11 +9,11 @@ pub(crate) use restart::start_router;
 
 use crate::agent_notices;
 use crate::agent_views::{AgentUpdateEffect, AgentViews};
+use crate::deps::RoutingDeps;
 use crate::operations::{ConversationOperation, OperationRunner, RoutingTaskResult};
 use crate::reconcile;
 use crate::routed_conversations::RoutedConversations;
 use crate::saga::{SagaReport, SagaRunner};
-use crate::service::RoutingDeps;
 use crate::site_matcher::SiteMatcher;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::conversation::ConversationSummary;

@@ -12,8 +12,8 @@ mod repair;
 pub(crate) use offer::{OfferPlan, build_agent_queue_limit};
 
 use crate::calls;
+use crate::deps::RoutingDeps;
 use crate::routed_conversations::HeldCapacity;
-use crate::service::RoutingDeps;
 use frontdesk_core::conversation::{Command, CommandOutcome, ConversationSummary};
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::presence::AgentView;

@@ -2,9 +2,9 @@
 
 use super::offer_answer::report_with_summary;
 use super::{SagaReport, SagaRunner, build_agent_queue_limit};
+use crate::agent_views::has_active_reservation;
 use crate::calls;
 use crate::metrics::{self, OfferResult};
-use crate::reconcile::has_active_reservation;
 use crate::routed_conversations::HeldCapacity;
 use frontdesk_core::conversation::{Command, ConversationPhase, ConversationSummary, OfferOutcome};
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};

@@ -1,7 +1,8 @@
 //! Routing between the fake roles. Agents and conversations are numbers, and conversation `n`
 //! belongs to visitor `n`.
 
-use crate::service::{RoutingDeps, RoutingService, start_routing};
+use crate::deps::RoutingDeps;
+use crate::service::{RoutingService, start_routing};
 use crate::settings::RoutingSettings;
 use frontdesk_bus::{Bus as _, Subscription, SubscriptionItem};
 use frontdesk_core::conversation::{

@@ -1,8 +1,8 @@
 //! Tests the rules of queues: automatic acceptance, counting and limits.
 
 use super::fixture::*;
+use frontdesk_core::agent_matching::{AcceptanceMode, LanguageRequirement, MatchingRules};
 use frontdesk_core::conversation::ConversationPhase;
-use frontdesk_core::matching::{AcceptanceMode, LanguageRequirement, MatchingRules};
 use frontdesk_core::presence::{AgentProfile, AgentStatus, ReservationState};
 use frontdesk_rpc::SiteConfig;
 use std::sync::Arc;

@@ -11,11 +11,12 @@ use crate::shard_requests::{DeferredReply, PendingCommand, ShardRequest};
 use crate::site_rules::SiteRulesReader;
 use frontdesk_core::cluster::trace_context::TraceContext;
 use frontdesk_core::conversation::{
-    AlarmKind, AppliedCommand, Command, CommandError, CommandOutcome, Conversation,
-    ConversationSummary, DueQueueAlarm, EventBody,
+    AppliedCommand, Command, CommandError, CommandOutcome, Conversation, ConversationSummary,
+    DueQueueAlarm, EventBody,
 };
 use frontdesk_core::ids::{ConversationId, Seq};
 use frontdesk_core::principal::{Audience, Origin, Principal, UserRole};
+use frontdesk_core::rules::AlarmKind;
 use frontdesk_core::tickets::ConversationReference;
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{ApiError, GatewayAttachReply, GatewayAttachRequest};

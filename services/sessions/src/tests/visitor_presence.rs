@@ -1,12 +1,10 @@
 //! Tests of the visitors' connection state, and of commands that depend on it.
 
 use crate::testing::*;
-use frontdesk_core::conversation::{
-    AlarmKind, Command, ConversationPhase, DueQueueAlarm, VisitorConnection,
-};
+use frontdesk_core::conversation::{Command, ConversationPhase, DueQueueAlarm, VisitorConnection};
 use frontdesk_core::ids::{ConversationId, NodeId, Seq};
 use frontdesk_core::principal::Origin;
-use frontdesk_core::rules::RuleAction;
+use frontdesk_core::rules::{AlarmKind, RuleAction};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{ApiError, ConversationOwner as _, GatewayAttachRequest, Sessions as _};
 use std::collections::BTreeSet;

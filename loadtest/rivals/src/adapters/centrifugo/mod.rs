@@ -4,9 +4,9 @@
 mod framing;
 
 use self::framing::{CentrifugoCommand, CentrifugoReply, ChannelPush};
-use super::{ClientEvent, ClientProtocol, PlannedClient};
 use crate::ComparisonResult;
 use crate::arguments::{CentrifugoCommandMode, ComparisonArgs};
+use crate::client_protocol::{ClientEvent, ClientProtocol, PlannedClient};
 use crate::compared_systems::ComparedSystem;
 use crate::load_driver::{DriverResult, drive_load};
 use crate::message_label::MessageLabel;

@@ -5,9 +5,9 @@
 mod framing;
 
 use self::framing::{NatsMessage, NatsOperation};
-use super::{ClientEvent, ClientProtocol, PlannedClient};
 use crate::ComparisonResult;
 use crate::arguments::ComparisonArgs;
+use crate::client_protocol::{ClientEvent, ClientProtocol, PlannedClient};
 use crate::load_driver::{DriverResult, drive_load};
 use crate::message_label::MessageLabel;
 use crate::server_group::ServerGroup;

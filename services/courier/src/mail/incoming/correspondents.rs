@@ -9,9 +9,10 @@ use super::threads::ThreadEvidence;
 use crate::event_pages::read_events_before;
 use crate::mail::outgoing::MailKey;
 use frontdesk_core::conversation::SenderCheck;
+use frontdesk_core::email_address::MailAddress;
 use frontdesk_core::ids::Seq;
+use frontdesk_core::mail::MailSettings;
 use frontdesk_core::mail::copies::{MAX_COPIES, was_in_copy};
-use frontdesk_core::mail::{MailAddress, MailSettings};
 use frontdesk_rpc::ApiError;
 
 /// Each costs several calls. "Reply to all" names the customer among the first.

@@ -10,7 +10,7 @@ use crate::mail::status::{MailKind, MailProblem, MailState, MailStatus, finished
 use crate::quoted_text::clean_mail_line;
 use frontdesk_core::conversation::{ConversationSummary, MAX_EMAIL_BYTES};
 use frontdesk_core::ids::{ConversationId, Seq};
-use frontdesk_core::messages::mask_card_numbers;
+use frontdesk_core::payment_cards::mask_card_numbers;
 use frontdesk_core::text::cut_to_bytes;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1::KeptOutMail;

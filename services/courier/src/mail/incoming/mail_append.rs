@@ -8,6 +8,9 @@ use super::threads::has_unanswered_starts;
 use crate::channels::conversations::{Arrival, visitor_origin};
 use crate::channels::files::{FileIntake, FileNeed, NewFile, store_file};
 use crate::mail::MAIL_CHANNEL;
+use frontdesk_core::conversation::email_facts::{
+    CC, COLLEAGUE, FOLDED, ORIGINAL, SENT_AT, SENT_BY, SUBJECT, TO,
+};
 use frontdesk_core::conversation::{
     CONTINUES_CONVERSATION, Command, ContactDetails, ConversationSummary, MAX_TEXT_BYTES,
     MAX_UNANSWERED_MESSAGES, MessageOrigin, ReceivedMessage, StartRequest,
@@ -15,7 +18,6 @@ use frontdesk_core::conversation::{
 use frontdesk_core::ids::{ConversationId, VisitorId};
 use frontdesk_core::limits::{Requester, Resource};
 use frontdesk_core::mail::copies::join_addresses;
-use frontdesk_core::mail::facts::{CC, COLLEAGUE, FOLDED, ORIGINAL, SENT_AT, SENT_BY, SUBJECT, TO};
 use frontdesk_core::text::cut_to_bytes;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{ApiError, AttachmentRecord, ConversationFilter, MailReceipt, with_deadline};

@@ -4,9 +4,9 @@
 use super::parsed_mail::ParsedMail;
 use crate::channels::conversations::hashed_message_id;
 use frontdesk_core::conversation::SenderCheck;
-use frontdesk_core::customers::{derive_visitor_id, mail_visitor_id};
+use frontdesk_core::email_address::MailAddress;
 use frontdesk_core::ids::{ClientMsgId, ConversationId, SiteId, VisitorId};
-use frontdesk_core::mail::MailAddress;
+use frontdesk_core::visitor_ids::{derive_visitor_id, mail_visitor_id};
 
 /// A forged mail neither joins the history of the address's owner nor uses their budgets.
 pub(super) fn sender_visitor_id(

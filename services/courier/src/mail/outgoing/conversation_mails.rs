@@ -12,18 +12,19 @@ use crate::channels::files::read_file;
 use crate::event_pages::read_events_before;
 use crate::mail::MAIL_CHANNEL;
 use crate::mail::status::{MailKind, MailProblem};
+use frontdesk_core::conversation::email_facts::{CC, COLLEAGUE, SENT_BY, SUBJECT, TO};
 use frontdesk_core::conversation::{
     Activity, Attachment, ConversationSummary, Event, EventBody, QuestionPart, SUBJECT_ATTRIBUTE,
 };
+use frontdesk_core::email_address::MailAddress;
 use frontdesk_core::ids::Seq;
+use frontdesk_core::mail::MailClass;
 use frontdesk_core::mail::copies::{recipients_of_copy, split_addresses};
-use frontdesk_core::mail::facts::{CC, COLLEAGUE, SENT_BY, SUBJECT, TO};
-use frontdesk_core::mail::{MailAddress, MailClass};
 use frontdesk_core::messages::escape_markdown;
+use frontdesk_core::opening_hours::NamedTimeZone;
 use frontdesk_core::principal::ParticipantKind;
 use frontdesk_core::rules::{QuestionKind, fill_in_name};
 use frontdesk_core::site::SiteConfig;
-use frontdesk_core::site::opening_hours::NamedTimeZone;
 use frontdesk_rpc::{ApiError, with_deadline};
 
 /// A page has at most 200 events and about 256 KiB.

@@ -2,8 +2,8 @@
 //! mails of a customer who answers them.
 
 use super::mime::{AnswerParts, ComposedMail, MailAuthor, reply_subject};
+use frontdesk_core::email_address::MailAddress;
 use frontdesk_core::ids::{ConversationId, SiteId};
-use frontdesk_core::mail::MailAddress;
 use frontdesk_core::mail::copies::join_addresses;
 use frontdesk_core::site::SiteConfig;
 use frontdesk_core::time::Timestamp;

@@ -3,8 +3,9 @@
 
 use crate::mail::status::MailKind;
 use crate::store::{CourierStore, store_error_to_api_error};
+use frontdesk_core::email_address::MailAddress;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
-use frontdesk_core::mail::{MailAddress, MailAddressHash};
+use frontdesk_core::mail::MailAddressHash;
 use frontdesk_rpc::ApiError;
 use ring::hmac;
 use uuid::Uuid;

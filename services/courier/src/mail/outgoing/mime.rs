@@ -2,7 +2,7 @@
 
 use crate::mail::is_usable_message_id;
 use frontdesk_core::conversation::Attachment;
-use frontdesk_core::mail::MailAddress;
+use frontdesk_core::email_address::MailAddress;
 use lettre::address::Envelope;
 use lettre::message::header::{ContentType, HeaderName, HeaderValue};
 use lettre::message::{Mailbox, MessageBuilder, MultiPart, SinglePart};

@@ -5,13 +5,12 @@ use super::conversation_mails::asked_scale;
 use crate::backoff::Backoff;
 use crate::mail::MAIL_CHANNEL;
 use crate::mail::status::{MailKind, MailState, MailStatus, finished_mail};
-use frontdesk_core::channels::is_messenger;
+use frontdesk_core::conversation::email_facts::CC;
 use frontdesk_core::conversation::{
-    Activity, ConversationSummary, Event, EventBody, OPENING_MESSAGE_SEQ,
+    Activity, ConversationSummary, Event, EventBody, OPENING_MESSAGE_SEQ, is_messenger,
 };
 use frontdesk_core::ids::Seq;
 use frontdesk_core::mail::copies::is_choice_of_copies;
-use frontdesk_core::mail::facts::CC;
 use frontdesk_core::mail::transcript::{may_mail_transcript, transcript_recipient};
 use frontdesk_core::mail::{MailClass, MailSettings};
 use frontdesk_core::principal::{Participant, ParticipantKind};

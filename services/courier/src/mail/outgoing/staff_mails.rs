@@ -7,9 +7,10 @@ use super::mailer::{AdmittedMail, MailDraft, MailFailure, Mailer, count_mail, se
 use super::texts::{fill_in_site, texts_for_language};
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use frontdesk_core::email_address::MailAddress;
 use frontdesk_core::identity::password_link::LinkPurpose;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::mail::{MailAddress, MailClass};
+use frontdesk_core::mail::MailClass;
 use frontdesk_core::site::{AgentAccount, SiteConfig};
 use frontdesk_rpc::{ApiError, PasswordLinkMail, SignInTimeAndAddress, with_deadline};
 use sha2::{Digest as _, Sha256};

@@ -12,10 +12,10 @@ use crate::follow::{
 use crate::mail::record_activity;
 use crate::mail::status::{MailProblem, MailState, MailStatus, mail_status_activity};
 use async_trait::async_trait;
+use frontdesk_core::conversation::email_facts::CC;
 use frontdesk_core::conversation::{ConversationSummary, Event};
 use frontdesk_core::ids::Seq;
 use frontdesk_core::mail::copies::join_addresses;
-use frontdesk_core::mail::facts::CC;
 use frontdesk_core::problem::Problem;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_rpc::{ApiError, with_deadline};

@@ -1,6 +1,6 @@
 //! The words that Frontdesk adds to mails. `{site}` stands for the site's title.
 
-use frontdesk_core::site::language::Language;
+use frontdesk_core::language::Language;
 
 pub(super) struct MailTexts {
     pub(super) language: &'static str,

@@ -10,8 +10,8 @@ mod triggers;
 
 use super::problems::Problems;
 use super::read_document::DocumentBase;
+use frontdesk_core::email_address::MailAddress;
 use frontdesk_core::ids::{CalendarId, QueueId, SiteId};
-use frontdesk_core::mail::MailAddress;
 use frontdesk_core::principal::Audience;
 use frontdesk_core::problem;
 use frontdesk_core::site::{SiteConfig, SiteDocument};

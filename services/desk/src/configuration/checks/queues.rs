@@ -4,11 +4,10 @@
 use super::actions::check_action;
 use super::triggers::{check_delay, ends_wait_before};
 use super::{Problems, check_calendar_exists, check_queue_exists};
-use frontdesk_core::conversation::AlarmKind;
 use frontdesk_core::ids::QueueId;
 use frontdesk_core::problem::{self, Problem};
 use frontdesk_core::queue::{AlarmRule, UnservedPolicy};
-use frontdesk_core::rules::RuleAction;
+use frontdesk_core::rules::{AlarmKind, RuleAction};
 use frontdesk_core::site::{QueueConfig, SiteConfig};
 use frontdesk_core::time::Millis;
 

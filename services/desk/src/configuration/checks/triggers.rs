@@ -5,7 +5,7 @@ use frontdesk_core::conversation::MAX_TAG_BYTES;
 use frontdesk_core::problem::{self, Problem};
 use frontdesk_core::queue::UnservedPolicy;
 use frontdesk_core::rules::{Question, QuestionKind, Rule, RuleAction, RuleTrigger};
-use frontdesk_core::site::schema::DurationText;
+use frontdesk_core::setting_schema::DurationText;
 use frontdesk_core::site::{QueueConfig, SiteConfig};
 use frontdesk_core::tickets::{QueueTargets, Target};
 use frontdesk_core::time::Millis;

@@ -31,10 +31,10 @@ fn issued_secret_does_not_follow_its_webhook_to_another_address() {
     let shop = |url: &str| preview(&format!("{{name: a, format: shopify, url: '{url}'}}")).unwrap();
     let (mut stored, now) = (shop("https://a"), Timestamp::ZERO);
     stored.webhooks[0].secrets.rotate(EncryptedWebhookKey(vec![9; 32]), now, now);
-    for (url, active_cards) in [("https://a", 1), ("https://b", 0)] {
+    for (url, active_customer_cards) in [("https://a", 1), ("https://b", 0)] {
         let mut applied = shop(url);
         applied.inherit_hidden_fields(&stored, now);
-        assert_eq!(applied.active_cards().count(), active_cards, "{url}");
+        assert_eq!(applied.active_customer_cards().count(), active_customer_cards, "{url}");
         assert!(!applied.has_prompt_subscribers());
     }
 }

@@ -4,7 +4,7 @@ use super::Handlers;
 use crate::api::calls::Call;
 use crate::deps::{CALL_DEADLINE, with_deadline};
 use frontdesk_core::principal::Participant;
-use frontdesk_core::queue::routes::{VisitContext, choose_route};
+use frontdesk_core::queue_routes::{VisitContext, choose_route};
 use frontdesk_proto::convert::{
     agent_view_to_agent_state, participant_to_proto, timestamp_from_proto, timestamp_to_proto,
 };

@@ -6,7 +6,7 @@ use super::provider::{DiscoveryDocument, ProviderKeySet};
 use super::provider_http::ProviderEndpoint;
 use super::sealed_cookies::CookieSealer;
 use super::{OidcSettings, PendingSignIn, admission};
-use crate::fuzzing::sample_token_keys;
+use crate::identity::fuzzing_keys::sample_token_keys;
 use axum::http::Uri;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;

@@ -10,9 +10,10 @@ use crate::live::delivery::following;
 use crate::live::delivery::history_budget::read_page_within_budget;
 use crate::live::requests::audit;
 use frontdesk_core::audit::AuditAction;
-use frontdesk_core::channels::ECHO_PREFIX;
 use frontdesk_core::cluster::trace_context::TraceContext;
-use frontdesk_core::conversation::{Attachment, Command, CommandOutcome, ConversationPhase};
+use frontdesk_core::conversation::{
+    Attachment, Command, CommandOutcome, ConversationPhase, ECHO_PREFIX,
+};
 use frontdesk_core::ids::{ClientMsgId, ConversationId, Seq, VisitorId};
 use frontdesk_core::principal::Origin;
 use frontdesk_proto::convert::MessageAcknowledgement;

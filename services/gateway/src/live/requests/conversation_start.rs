@@ -5,11 +5,11 @@ use super::conversation_opening::submit_opening_command;
 use crate::identity::customers::check_anonymous_visitors_allowed;
 use crate::live::connection::ConnectedClient;
 use crate::live::delivery::following;
-use frontdesk_core::conversation::page_input::PageInputCorrector;
 use frontdesk_core::conversation::{Command, StartRequest};
 use frontdesk_core::ids::{ClientMsgId, ConversationId, QueueId, Seq};
+use frontdesk_core::page_input::PageInputCorrector;
 use frontdesk_core::principal::Origin;
-use frontdesk_core::queue::routes::{self, VisitContext};
+use frontdesk_core::queue_routes::{self, VisitContext};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_core::visited_pages::visited_pages_activity;
 use frontdesk_proto::convert::accepted_invitation_from_proto;
@@ -183,7 +183,7 @@ fn check_accepted_consent(
 
 /// The queue that the site's routes select, and the minutes that the route adds to the priority.
 fn route_to_queue(site: &SiteConfig, visit: &VisitContext<'_>) -> (QueueId, i32) {
-    let Some(route) = routes::choose_route(&site.routes, visit).route else {
+    let Some(route) = queue_routes::choose_route(&site.routes, visit).route else {
         return (site.default_queue.clone(), 0);
     };
     // At most about 1,440.

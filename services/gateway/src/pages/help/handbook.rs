@@ -13,8 +13,8 @@ use axum::response::Response;
 use frontdesk_core::articles::{Article, ArticleText};
 use frontdesk_core::help::ArticleLibrary;
 use frontdesk_core::ids::ArticleId;
+use frontdesk_core::language::Language;
 use frontdesk_core::limits::Resource;
-use frontdesk_core::site::language::Language;
 use frontdesk_rpc::ApiError;
 use std::sync::{Arc, LazyLock};
 

@@ -1,8 +1,8 @@
 //! The role `assistant`: it matches questions with articles, and calls models.
 
 use crate::calls::{CallRoute, CallTarget, role_calls};
+use frontdesk_core::article_matcher::ArticleMatch;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::matcher::ArticleMatch;
 use frontdesk_core::models::{ChatPrompt, ModelJob};
 use frontdesk_core::presence::NodeRole;
 use frontdesk_core::sorted_questions::Accuracy;

@@ -5,6 +5,7 @@ use super::{
     PasswordSignIn, ProviderSignIn, SentApiKey, SignInTimeAndAddress, TokenRevocations,
 };
 use crate::calls::{CallRoute, CallTarget, role_calls};
+use frontdesk_core::article_matcher::ArticleMatcherExamples;
 use frontdesk_core::articles::Article;
 use frontdesk_core::audit::{AuditAuthor, AuditEntry};
 use frontdesk_core::help::{HelpContent, HelpQuery};
@@ -13,11 +14,11 @@ use frontdesk_core::identity::open_sign_ins::SignInId;
 use frontdesk_core::identity::password_link::LinkTokenHash;
 use frontdesk_core::identity::sign_in_settings::IdentitySecretRecord;
 use frontdesk_core::ids::{AgentId, ArticleId, AttachmentId, ConversationId, SiteId, VisitorId};
-use frontdesk_core::matcher::MatcherExamples;
+use frontdesk_core::images::ImageKey;
 use frontdesk_core::models::{ModelAccess, ModelCaller, ModelJob};
+use frontdesk_core::opening_hours::OpeningHours;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_core::push::{PushRecipients, PushSubscription};
-use frontdesk_core::site::images::ImageKey;
 use frontdesk_core::site::{AgentAccount, AttachmentRecord, AttachmentState, SiteConfig};
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::v1;
@@ -73,7 +74,7 @@ role_calls! {
         async fn load_matcher_examples(
             &site: SiteId,
             known_revision: Option<u64>,
-        ) -> MatcherExamples => any_desk_route();
+        ) -> ArticleMatcherExamples => any_desk_route();
 
         /// Uses the set-up link. A repeated call has the same id for the new `administrator`.
         async fn set_up_site(

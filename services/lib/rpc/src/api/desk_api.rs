@@ -6,11 +6,11 @@ use super::incoming_mail::{decode_base64, encode_base64};
 use crate::ApiError;
 use crate::calls::role_calls;
 use frontdesk_core::audit::{AuditAction, AuditAuthor};
-use frontdesk_core::calls::CallState;
 use frontdesk_core::identity::open_sign_ins::{SignInId, TokenOrigin};
 use frontdesk_core::ids::{AgentId, ConversationId, SiteId};
 use frontdesk_core::principal::Principal;
 use frontdesk_core::time::Timestamp;
+use frontdesk_core::voice_calls::VoiceCallState;
 use frontdesk_proto::method::UnaryRequest;
 use frontdesk_proto::v1;
 use frontdesk_runtime::changes::Spread;
@@ -90,7 +90,7 @@ role_calls! {
             conversation: ConversationId,
             new_agent: Option<(AgentId, TokenOrigin)>,
             now: Timestamp,
-        ) -> CallState => any_desk_route();
+        ) -> VoiceCallState => any_desk_route();
 
         /// Forgets a call whose link could not be sent.
         async fn withdraw_call(&agent_secret: str) -> () => any_desk_route();

@@ -4,9 +4,9 @@
 use super::SignInTimeAndAddress;
 use super::courier::{any_courier_route, courier_owner_route, courier_singleton_route};
 use crate::calls::role_calls;
+use frontdesk_core::email_address::MailAddress;
 use frontdesk_core::identity::password_link::LinkPurpose;
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::mail::MailAddress;
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::v1;
 use serde::{Deserialize, Serialize};

@@ -2,9 +2,9 @@
 
 use crate::ApiError;
 use async_trait::async_trait;
+use frontdesk_core::agent_matching::MatchTrace;
 use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{AgentId, ConversationId, OfferId, QueueId, SiteId};
-use frontdesk_core::matching::MatchTrace;
 use frontdesk_core::principal::{Participant, Principal};
 use frontdesk_core::time::Timestamp;
 use std::sync::Arc;

@@ -3,7 +3,7 @@
 
 use super::courier::{any_courier_route, courier_owner_route};
 use crate::calls::role_calls;
-use frontdesk_core::cards::CardCustomer;
+use frontdesk_core::customer_cards::CustomerCardIdentity;
 use frontdesk_core::ids::{SiteId, WebhookId};
 use frontdesk_core::problem::Problem;
 use frontdesk_core::time::Timestamp;
@@ -40,7 +40,7 @@ role_calls! {
             => any_courier_route().with_deadline(WEBHOOK_CALL_DEADLINE);
 
         /// The site's courier answers, because it has the token for Shopify.
-        async fn load_card(&site: SiteId, card: WebhookConfig, customer: CardCustomer, language: String)
+        async fn load_card(&site: SiteId, card: WebhookConfig, customer: CustomerCardIdentity, language: String)
             -> v1::CustomerCard => courier_owner_route(site).with_deadline(CARD_CALL_DEADLINE);
 
         /// Returns the number of conversations that were failing or stuck.

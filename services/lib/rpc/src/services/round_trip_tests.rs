@@ -3,11 +3,10 @@
 use super::presence::split_update;
 use crate::api::*;
 use crate::wire::Wire;
-use frontdesk_core::conversation::{ConversationOpening, ConversationSummary};
+use frontdesk_core::conversation::{ConversationOpening, ConversationSummary, TicketFilter};
 use frontdesk_core::ids::ConversationId;
 use frontdesk_core::presence::{PresenceAction, PresenceReply};
 use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
-use frontdesk_core::tickets::TicketFilter;
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_proto::internal;
 use frontdesk_proto::protobuf_time::{ProtoDuration, ProtoTimestamp};

@@ -10,12 +10,13 @@ use crate::calls::{CallRoute, CallTarget};
 use crate::commands::{RemoteSessions, accept_link};
 use crate::wire::{wire_enum, wire_oneof, wire_struct, wire_tuple, wire_wrapper};
 use frontdesk_core::cluster::shard::ShardId;
-use frontdesk_core::conversation::{ConversationOpening, ConversationSummary};
+use frontdesk_core::conversation::{
+    ConversationOpening, ConversationSummary, TicketFilter, TicketPosition,
+};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId, VisitorId};
 use frontdesk_core::presence::NodeRole;
 use frontdesk_core::principal::{Audience, Principal};
 use frontdesk_core::site::privacy::{ErasedDataRemnants, PendingErasure};
-use frontdesk_core::tickets::{TicketFilter, TicketPosition};
 use frontdesk_proto::internal;
 use frontdesk_proto::internal::sessions_service_server::SessionsService;
 use std::sync::Arc;

@@ -12,10 +12,10 @@ use frontdesk_core::ids::{
     AgentId, ClientMsgId, ConnectionId, ConversationId, Epoch, FieldId, NodeId, OfferId, QueueId,
     Seq, SiteId, SkillId, VisitorId,
 };
-use frontdesk_core::matching::skills::{SkillLevel, Skills};
+use frontdesk_core::language::Language;
 use frontdesk_core::presence::{AgentStatus, RequestId};
 use frontdesk_core::principal::{Audience, Participant, ParticipantKind, Principal};
-use frontdesk_core::site::language::Language;
+use frontdesk_core::skills::{SkillLevel, Skills};
 use frontdesk_core::tickets::{ConversationReference, DueTime, Target};
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_proto::convert::{self, WireEnum};

@@ -12,13 +12,10 @@ pub use local_folder::LocalAttachments;
 pub use migrating_store::MigratingAttachments;
 pub use operation_metrics::{measure_file_operation, report_failed_file_operation};
 
-use crate::s3::S3Settings;
 use async_trait::async_trait;
 use bytes::Bytes;
 use frontdesk_core::ids::{AttachmentId, SiteId};
 use futures::stream::BoxStream;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
 
 /// Why a file could not be stored or read.
 #[derive(Debug, thiserror::Error)]
@@ -37,15 +34,6 @@ pub struct AttachmentBody {
     pub size_bytes: u64,
     /// The content in pieces. It ends early only with an error.
     pub chunks: BoxStream<'static, std::io::Result<Bytes>>,
-}
-
-/// The `[attachments]` section of the settings.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub struct AttachmentsSettings {
-    /// Makes a cluster keep files in an object store. Without it, files are in the database.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub s3: Option<S3Settings>,
 }
 
 /// A store for uploaded files.

@@ -4,8 +4,10 @@ use super::JournalSubject;
 use super::desk::site_id;
 use super::sample_data::*;
 use crate::journal::{ConversationListQuery, Journal};
-use frontdesk_core::conversation::{ConversationPhase, ConversationSummary, Snooze, WakesOn};
-use frontdesk_core::tickets::{DueTime, Target, TicketFilter, TicketPosition};
+use frontdesk_core::conversation::{
+    ConversationPhase, ConversationSummary, Snooze, TicketFilter, TicketPosition, WakesOn,
+};
+use frontdesk_core::tickets::{DueTime, Target};
 use frontdesk_core::time::Timestamp;
 
 fn snoozed_phase(until_ms: Option<u64>) -> ConversationPhase {

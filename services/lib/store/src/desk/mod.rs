@@ -8,11 +8,11 @@
 mod change_attempts;
 mod changes;
 mod customers;
-mod dialect;
 mod encryption;
 mod feature_tables;
 mod inbox;
 mod reports;
+pub mod search_index;
 mod sent_mails;
 mod sites;
 mod statement;
@@ -20,10 +20,10 @@ mod statement;
 mod tests;
 mod value;
 
+pub use crate::dialect::SqlText;
 pub use crate::migrations::{Migration, MigrationError, Schema};
 pub use change_attempts::ChangeAttempts;
 pub use customers::empty_customer_record;
-pub use dialect::SqlText;
 pub use encryption::UnreadableSecret;
 pub use feature_tables::{
     CustomerExport, DataErasure, ErasureTarget, ExportedCustomer, FeatureTables, PersonalData,
@@ -36,13 +36,9 @@ pub use sites::Versioned;
 pub use statement::Statement;
 pub use value::{FromValue, Row, ToValue, Value, as_json, as_list, as_name};
 
-pub(crate) use dialect::Dialect;
 pub(crate) use statement::StatementOutcome;
 
-use crate::postgres::{PostgresDesk, PostgresOpenError, PostgresSettings};
-use crate::search_index::SearchIndexStore;
-use crate::sqlite::desk::SqliteDesk;
-use crate::sqlite::{DataFolder, SqliteOpenError};
+use crate::desk::search_index::SearchIndexStore;
 use async_trait::async_trait;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_runtime::changes::ChangeFeed;
@@ -110,25 +106,8 @@ pub struct DeskDatabase {
 }
 
 impl DeskDatabase {
-    /// Opens `desk.db` and runs the missing migrations. This function blocks.
-    pub fn open_sqlite(folder: &DataFolder, schemas: &[Schema]) -> Result<Self, SqliteOpenError> {
-        Ok(Self {
-            driver: Arc::new(SqliteDesk::open(folder, schemas)?),
-            key: Arc::default(),
-            change_feed: ChangeFeed::default(),
-        })
-    }
-
-    /// Runs the missing migrations.
-    pub async fn open_postgres(
-        settings: &PostgresSettings,
-        schemas: &[Schema],
-    ) -> Result<Self, PostgresOpenError> {
-        Ok(Self {
-            driver: Arc::new(PostgresDesk::open(settings, schemas).await?),
-            key: Arc::default(),
-            change_feed: ChangeFeed::default(),
-        })
+    pub(crate) fn with_driver(driver: impl DeskDriver) -> Self {
+        Self { driver: Arc::new(driver), key: Arc::default(), change_feed: ChangeFeed::default() }
     }
 
     /// Completes all waiting calls on SQLite. Later calls are `Unavailable`. This function blocks.

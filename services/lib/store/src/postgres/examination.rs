@@ -4,7 +4,7 @@ use super::error::PostgresOpenError;
 use super::pooler_check::connect_with_own_session;
 use super::schema_migration::{POSTGRES_SCHEMAS, read_applied_migrations, to_unreachable_error};
 use super::settings::PostgresSettings;
-use crate::desk::Dialect;
+use crate::dialect::Dialect;
 use crate::migrations::{MigrationError, plan_migrations};
 use frontdesk_core::time::Timestamp;
 

@@ -5,10 +5,10 @@ use super::connection_pool::PostgresConnection;
 use super::error::{PostgresOpenError, StatementError};
 use super::pooler_check::connect_with_own_session;
 use super::settings::PostgresSettings;
-use crate::desk::Dialect;
+use crate::dialect::{Dialect, split_sql_words};
 use crate::migrations::{
     AppliedMigration, PendingMigration, SELECT_APPLIED_MIGRATIONS, Schema, plan_migrations,
-    require_active_format, split_sql_words,
+    require_active_format,
 };
 use std::time::Duration;
 use tokio::time::{Instant, sleep};

@@ -2,8 +2,8 @@
 
 use super::desk::{PostgresDesk, unavailable};
 use crate::desk::DeskStoreError;
+use crate::desk::search_index::{IndexMatch, SearchIndexStore};
 use crate::postgres::connection_pool::{PostgresPool, QueryParams};
-use crate::search_index::{IndexMatch, SearchIndexStore};
 use async_trait::async_trait;
 use frontdesk_core::ids::{ConversationId, SiteId};
 use frontdesk_core::search::{IndexEntry, IndexPosition, IndexQuery, MatchFrequency, Term};

@@ -17,4 +17,4 @@ mod tests;
 pub use attachments::S3Attachments;
 pub use backups::BackupBucket;
 pub use examination::{BucketExamination, BucketStepResult, BucketVersioning, examine_bucket};
-pub use settings::{S3Settings, S3SettingsError};
+pub use settings::{AttachmentsSettings, S3Settings, S3SettingsError};

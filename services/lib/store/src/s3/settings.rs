@@ -177,6 +177,15 @@ impl S3Settings {
     }
 }
 
+/// The `[attachments]` section of the settings.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct AttachmentsSettings {
+    /// Makes a cluster keep files in an object store. Without it, files are in the database.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub s3: Option<S3Settings>,
+}
+
 #[cfg(test)]
 mod tests {
     use super::S3SettingsError::*;

@@ -5,7 +5,8 @@ use super::database_file::open_reader_connection;
 use super::desk::DESK_FILE_NAME;
 use super::error::SqliteOpenError;
 use super::journal::{JOURNAL_FILE_NAME, JOURNAL_FORMAT};
-use crate::desk::{Dialect, SHARED_SCHEMAS};
+use crate::desk::SHARED_SCHEMAS;
+use crate::dialect::Dialect;
 use crate::migrations::{
     AppliedMigration, PendingMigration, SELECT_APPLIED_MIGRATIONS, Schema, plan_migrations,
     require_known_format,

@@ -3,8 +3,8 @@
 
 use super::desk::{MAX_WAITING_CALLS, SqliteDesk, WAL_TRUNCATE_TIMEOUT, task_error_to_desk_error};
 use crate::desk::DeskStoreError;
+use crate::desk::search_index::{IndexMatch, SearchIndexStore};
 use crate::migrations::Schema;
-use crate::search_index::{IndexMatch, SearchIndexStore};
 use crate::sqlite::database_file::{
     DatabaseFormat, open_reader_connection, open_writer_connection, retry_wal_truncation,
     truncate_wal,

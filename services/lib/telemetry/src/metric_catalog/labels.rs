@@ -58,5 +58,5 @@ declare_labels! {
     EXPORT_OUTCOME: "outcome" = &["sent", "failed"];
     SPAN_DROP_REASON: "reason" = &["queue_full", "too_many_failures", "too_many_incoming"];
     RELOAD_OUTCOME: "outcome" = &["done", "failed"];
-    MESSAGE_STEP: "step" = crate::slow_steps::MessageStep::VARIANTS;
+    MESSAGE_STEP: "step" = crate::message_step::MessageStep::VARIANTS;
 }

@@ -14,13 +14,14 @@ pub(crate) use set_voters::join_as_voter;
 
 use super::CtlError;
 use crate::cli::{CtlClusterCommand, FormatCommand, OutputFormat, RaftCommand, ShardedRole};
-use crate::cluster::{check_format_with_voters, load_cluster_tls};
+use crate::clock::now;
+use crate::cluster_settings::load_cluster_tls;
+use crate::format_check::check_format_with_voters;
 use crate::settings::{self, FrontdeskSettings};
 use frontdesk_core::presence::{ClusterNode, NodeRole, PresenceAction, PresenceReply, node_name};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{
-    ApiError, ChannelPool, Clock as _, ClusterClient, ClusterSettings, ClusterView, SystemClock,
-    Voter as _,
+    ApiError, ChannelPool, ClusterClient, ClusterSettings, ClusterView, Voter as _,
 };
 use frontdesk_runtime::Supervisor;
 use recorded_actions::RecordedActions;
@@ -163,10 +164,6 @@ fn find_live_process<'v>(view: &'v ClusterView, name: &str) -> Result<&'v Cluste
             "there is no running process {name}: `frontdesk ctl nodes` lists them"
         ))
     })
-}
-
-pub(crate) fn now() -> Timestamp {
-    SystemClock.now()
 }
 
 /// Formats the time until `time` for people.

@@ -1,5 +1,5 @@
 // Shows and changes who gets a copy of the next answer. The server decides in the same way, in
-// `lib/core/src/mail/copies.rs`.
+// `lib/core/src/l3_features/mail/copies.rs`.
 
 import { PlusIcon, ReplyAllIcon, XIcon } from "lucide-preact";
 import { Button, Picker } from "../kit";

@@ -1,6 +1,7 @@
 //! Finds tables that name a customer or a conversation, and that no erasure covers.
 
-use crate::desk::{Dialect, FeatureTables, PersonalData, SHARED_TABLES};
+use crate::desk::{FeatureTables, PersonalData, SHARED_TABLES};
+use crate::dialect::Dialect;
 use crate::migrations::plan_migrations;
 use std::collections::BTreeMap;
 

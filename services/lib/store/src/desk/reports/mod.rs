@@ -12,10 +12,9 @@ use super::{
 use crate::sql;
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_core::statistics::{
-    SUM_SPANS, StatisticsTable, SumPeriod, SumSource, TimeRange, grouping_code, plan_reads,
-    stored_groupings,
+    SUM_SPANS, StatisticsTable, SumPeriod, SumSource, grouping_code, plan_reads, stored_groupings,
 };
-use frontdesk_core::time::{Millis, Timestamp};
+use frontdesk_core::time::{Millis, TimeRange, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 

@@ -62,7 +62,7 @@ interface ActionContext extends ChatProps {
   onDone(): void;
 }
 
-/** Follows the rules of `services/lib/core/src/conversation/permissions.rs`. */
+/** Follows the rules of `services/lib/core/src/l2_engine/conversation/permissions.rs`. */
 function findAllowedActions({ store, chat }: ChatProps): Partial<Record<ActionName, boolean>> {
   if (!chat.phase || chat.isErased) return {};
   if (chat.isInaccessible) return { pick: chat.needsPickToReply && chat.events.length === 0 };

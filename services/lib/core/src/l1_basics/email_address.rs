@@ -1,0 +1,136 @@
+//! An e-mail address that is safe in a header and in an SMTP command.
+
+use crate::problem;
+use crate::protocol_limits::MAX_EMAIL_BYTES;
+use crate::setting_schema::Format;
+use derive_more::Display;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::str::FromStr;
+use std::sync::Arc;
+
+const MAX_LOCAL_PART_BYTES: usize = 64;
+const MAX_LABEL_BYTES: usize = 63;
+
+/// ASCII in lower case, without quotes, comments or a display name.
+#[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema, Display)]
+#[serde(try_from = "String", into = "String")]
+#[schemars(transform = Format::MailAddress)]
+pub struct MailAddress(Arc<str>);
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("{}", problem::invalid_email())]
+pub struct InvalidMailAddress;
+
+impl MailAddress {
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
+
+    pub fn domain(&self) -> &str {
+        self.split_at_sign().1
+    }
+
+    /// The part between the first `+` and the `@`.
+    pub fn plus_tag(&self) -> Option<&str> {
+        self.split_at_sign().0.split_once('+').map(|(_, tag)| tag)
+    }
+
+    /// The mailbox to which most servers deliver this address.
+    pub fn without_plus_tag(&self) -> Self {
+        let (local_part, domain) = self.split_at_sign();
+        let name = local_part.split_once('+').map_or(local_part, |(name, _)| name);
+        format!("{name}@{domain}").parse().unwrap_or_else(|_| self.clone())
+    }
+
+    /// Replaces the tag. `None` if the result is too long.
+    pub fn with_plus_tag(&self, tag: &str) -> Option<Self> {
+        let mailbox = self.without_plus_tag();
+        let (name, domain) = mailbox.split_at_sign();
+        format!("{name}+{tag}@{domain}").parse().ok()
+    }
+
+    fn split_at_sign(&self) -> (&str, &str) {
+        self.0.split_once('@').unwrap_or_default()
+    }
+}
+
+impl FromStr for MailAddress {
+    type Err = InvalidMailAddress;
+
+    fn from_str(text: &str) -> Result<Self, InvalidMailAddress> {
+        let (local_part, domain) = text.split_once('@').ok_or(InvalidMailAddress)?;
+        // `%` and `!` are left out, because some servers read them as a route to another host.
+        let is_atom = |atom: &str| {
+            let is_allowed = |b: u8| b.is_ascii_alphanumeric() || b"#$&'*+-/=?^_`{|}~".contains(&b);
+            !atom.is_empty() && atom.bytes().all(is_allowed)
+        };
+        let is_label = |label: &str| {
+            (1..=MAX_LABEL_BYTES).contains(&label.len())
+                && label.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-')
+                && !label.starts_with('-')
+                && !label.ends_with('-')
+        };
+        let is_valid = text.len() <= MAX_EMAIL_BYTES
+            && local_part.len() <= MAX_LOCAL_PART_BYTES
+            && local_part.split('.').all(is_atom)
+            && domain.contains('.')
+            && domain.split('.').all(is_label);
+        is_valid.then(|| Self(text.to_ascii_lowercase().into())).ok_or(InvalidMailAddress)
+    }
+}
+
+impl TryFrom<String> for MailAddress {
+    type Error = InvalidMailAddress;
+
+    fn try_from(text: String) -> Result<Self, InvalidMailAddress> {
+        text.parse()
+    }
+}
+
+impl From<MailAddress> for String {
+    fn from(address: MailAddress) -> Self {
+        address.0.to_string()
+    }
+}
+
+/// Whether the whole text is one e-mail address.
+pub(crate) fn is_address_text(text: &str) -> bool {
+    let is_plain = |c: char| !c.is_whitespace() && !c.is_control() && !"/<>,;".contains(c);
+    text.len() <= MAX_EMAIL_BYTES
+        && text.chars().all(is_plain)
+        && text.split_once('@').is_some_and(|(local, domain)| {
+            !local.is_empty() && domain.contains('.') && !domain.contains('@')
+        })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn address_cannot_carry_a_header_or_a_second_recipient() {
+        for hostile in [
+            "a@b.example\r\nBcc: c@d.example",
+            "a@b.example, c@d.example",
+            "Ada <a@b.example>",
+            "a%d.example@b.example",
+            "\"a b\"@b.example",
+            "root@localhost",
+            "a@[127.0.0.1]",
+            "a..b@b.example",
+            "@b.example",
+        ] {
+            assert_eq!(hostile.parse::<MailAddress>(), Err(InvalidMailAddress), "{hostile}");
+        }
+    }
+
+    #[test]
+    fn plus_tag_is_read_and_replaced() {
+        let address: MailAddress = "O'Neil+Old@Shop.example".parse().unwrap();
+        assert_eq!((address.plus_tag(), address.domain()), (Some("old"), "shop.example"));
+        assert_eq!(address.without_plus_tag().as_str(), "o'neil@shop.example");
+        assert_eq!(address.with_plus_tag("new").unwrap().as_str(), "o'neil+new@shop.example");
+        assert_eq!(address.with_plus_tag(&"x".repeat(60)), None);
+    }
+}

@@ -1,0 +1,7 @@
+//! The texts of messages: Markdown for each channel.
+
+mod markdown;
+mod parser;
+
+pub use markdown::{escape_markdown, markdown_to_html, markdown_to_text};
+pub(crate) use parser::parse_within_limits;

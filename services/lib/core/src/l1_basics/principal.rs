@@ -1,0 +1,164 @@
+//! The participants of a conversation, and the callers who send commands.
+
+use crate::ids::{AgentId, SiteId, VisitorId};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+use uuid::Uuid;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ParticipantKind {
+    Visitor,
+    Agent,
+    Supervisor,
+    /// An agent that is a program.
+    Bot,
+    /// Frontdesk itself.
+    System,
+}
+
+const ASSISTANT_ID: Uuid = Uuid::from_u128(0xa551_57a7_0000_8000_8000_0000_0000_0000);
+
+/// A participant, as events name it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Participant {
+    pub kind: ParticipantKind,
+    /// The id of the visitor or agent; nil for the system.
+    pub id: Uuid,
+    /// Display name, at most 80 characters; may be empty.
+    pub name: Arc<str>,
+}
+
+impl Participant {
+    /// Frontdesk itself.
+    pub fn system_participant() -> Self {
+        Self { kind: ParticipantKind::System, id: Uuid::nil(), name: Arc::from("") }
+    }
+
+    /// A bot without an account. It is no agent, so its messages meet no SLA target.
+    pub fn assistant_participant(name: Arc<str>) -> Self {
+        Self { kind: ParticipantKind::Bot, id: ASSISTANT_ID, name }
+    }
+
+    pub fn is_assistant(&self) -> bool {
+        self.kind == ParticipantKind::Bot && self.id == ASSISTANT_ID
+    }
+
+    pub fn agent_participant(id: AgentId, name: impl Into<Arc<str>>) -> Self {
+        Self { kind: ParticipantKind::Agent, id: id.as_uuid(), name: name.into() }
+    }
+
+    pub fn visitor_participant(id: VisitorId, name: impl Into<Arc<str>>) -> Self {
+        Self { kind: ParticipantKind::Visitor, id: id.as_uuid(), name: name.into() }
+    }
+
+    /// The id of an agent, supervisor or bot; `None` for others.
+    pub fn agent_id(&self) -> Option<AgentId> {
+        matches!(
+            self.kind,
+            ParticipantKind::Agent | ParticipantKind::Supervisor | ParticipantKind::Bot
+        )
+        .then(|| AgentId::from_uuid(self.id))
+        .filter(|_| !self.is_assistant())
+    }
+}
+
+/// The rights that a token gives. A role of the staff includes those before it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum UserRole {
+    /// Sees public events of their own conversations.
+    Visitor,
+    /// Sees conversations that the agent has, had or is offered, and all resolved or snoozed ones.
+    Agent,
+    /// Sees every conversation of the site.
+    Supervisor,
+    /// Manages settings, accounts, secrets and visitors' data, and reads the audit log.
+    Administrator,
+}
+
+impl UserRole {
+    pub fn may_supervise(self) -> bool {
+        self >= Self::Supervisor
+    }
+
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Visitor => "visitor",
+            Self::Agent => "agent",
+            Self::Supervisor => "supervisor",
+            Self::Administrator => "administrator",
+        }
+    }
+}
+
+/// An authenticated caller, with its site and rights.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Principal {
+    /// Every lookup is limited to this site.
+    pub site: SiteId,
+    pub role: UserRole,
+    /// The id of the visitor or agent.
+    pub id: Uuid,
+    /// Display name.
+    pub name: Arc<str>,
+    /// Marks an agent as a program. It changes no rights.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_bot: bool,
+}
+
+impl Principal {
+    /// The caller, as events name it.
+    pub fn to_participant(&self) -> Participant {
+        let kind = match self.role {
+            UserRole::Visitor => ParticipantKind::Visitor,
+            _ if self.is_bot => ParticipantKind::Bot,
+            UserRole::Agent => ParticipantKind::Agent,
+            UserRole::Supervisor | UserRole::Administrator => ParticipantKind::Supervisor,
+        };
+        Participant { kind, id: self.id, name: self.name.clone() }
+    }
+
+    /// An API key in a call that a site-wide scope has opened. No bot's account has this role.
+    pub fn is_site_wide_key(&self) -> bool {
+        self.is_bot && self.role.may_supervise()
+    }
+
+    /// False for staff, even if the ids are equal.
+    pub fn is_visitor_with_id(&self, id: VisitorId) -> bool {
+        self.role == UserRole::Visitor && self.id == id.as_uuid()
+    }
+
+    /// `None` for a visitor.
+    pub fn agent_id(&self) -> Option<AgentId> {
+        (self.role != UserRole::Visitor).then(|| AgentId::from_uuid(self.id))
+    }
+}
+
+/// The sender of a command.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Origin {
+    Client(Principal),
+    /// Another role of Frontdesk, such as routing.
+    System,
+}
+
+/// The visibility of an event.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Audience {
+    /// The visitor and the staff.
+    Public,
+    /// The staff only.
+    Internal,
+}
+
+impl Audience {
+    /// Whether a reader of this audience may see an event of the other. Staff read as `Internal`
+    /// and see everything.
+    pub fn may_see_event(self, event_audience: Self) -> bool {
+        self == Self::Internal || event_audience == Self::Public
+    }
+}

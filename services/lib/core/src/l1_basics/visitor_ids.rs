@@ -1,0 +1,21 @@
+//! Derives the id of a visitor from an identity, so that all processes agree without a look-up.
+
+use crate::ids::{SiteId, VisitorId};
+use sha2::{Digest as _, Sha256};
+
+/// A UUIDv8 that depends on no key. A change would take their conversations from all customers.
+pub fn derive_visitor_id(text: &str) -> VisitorId {
+    let mut bytes = [0; 16];
+    bytes.copy_from_slice(&Sha256::digest(text)[..16]);
+    VisitorId::from_uuid(uuid::Builder::from_custom_bytes(bytes).into_uuid())
+}
+
+/// A signed-in customer has this id on every device.
+pub fn customer_visitor_id(site: &SiteId, external_id: &str) -> VisitorId {
+    derive_visitor_id(&format!("customer/{site}/{external_id}"))
+}
+
+/// The visitor of the conversations that begin with a mail from this address.
+pub fn mail_visitor_id(site: &SiteId, address: &str) -> VisitorId {
+    derive_visitor_id(&format!("mail\n{site}\n{}", address.trim().to_ascii_lowercase()))
+}

@@ -1,0 +1,99 @@
+//! Things that happened and change no state. The conversation stores an activity without looking at
+//! its kind, so a new kind needs no code here.
+
+use super::is_messenger;
+use super::state::Conversation;
+use crate::ids::{AttachmentId, ClientMsgId, ConversationId, Seq};
+use crate::principal::Audience;
+use crate::text::cut_to_bytes;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+pub const VISITED_PAGES_ACTIVITY: &str = "visited_pages";
+/// For one conversation.
+const MAX_PAGE_ACTIVITIES: u8 = 100;
+
+pub const DELIVERY_ACTIVITY: &str = "delivery";
+
+const TRANSCRIPTION: &str = "transcription";
+/// About eight minutes of speech.
+const MAX_TRANSCRIPTION_BYTES: usize = 8_000;
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Activity {
+    /// The journal stores an activity once for each author and id. An erasure keeps the id.
+    pub id: ClientMsgId,
+    /// Such as `delivery`. An erasure keeps it.
+    pub kind: Arc<str>,
+    pub audience: Audience,
+    pub data: BTreeMap<Arc<str>, Arc<str>>,
+    /// One line in English, for readers that do not know the kind.
+    pub text: Arc<str>,
+}
+
+impl Activity {
+    pub fn lists_visited_pages(&self) -> bool {
+        &*self.kind == VISITED_PAGES_ACTIVITY
+    }
+
+    /// An activity that only the staff sees. Empty values are left out of `data`.
+    pub fn for_staff(id: ClientMsgId, kind: &str, data: &[(&str, &str)], text: &str) -> Self {
+        let data = data.iter().filter(|(_, value)| !value.is_empty());
+        let data = data.map(|&(key, value)| (key.into(), value.into())).collect();
+        Self { id, kind: kind.into(), audience: Audience::Internal, data, text: text.into() }
+    }
+
+    /// The other conversation, if a mail continues one whose address is only claimed. It comes from
+    /// the id, which outlasts an erasure.
+    pub fn linked_conversation(&self) -> Option<ConversationId> {
+        self.id.as_str().strip_prefix("link:")?.parse().ok()
+    }
+
+    /// The words in a recording of this message. They are empty if the speech model gave none.
+    pub fn for_transcription(message: Seq, file: AttachmentId, words: &str) -> Self {
+        let id = format!("of:{}:{file}", message.get()).parse().expect("it has at most 60 bytes");
+        let (file, words) = (file.to_string(), cut_to_bytes(words, MAX_TRANSCRIPTION_BYTES));
+        let data = [("attachment_id", file.as_str()), ("words", words)];
+        Self::for_staff(id, TRANSCRIPTION, &data, &format!("Voice message: {words}"))
+    }
+
+    pub fn spoken_words(&self) -> Option<&str> {
+        (&*self.kind == TRANSCRIPTION).then(|| self.value("words"))
+    }
+
+    /// An activity with the id `of:SEQ:…` has content of that message, and is removed with it.
+    pub fn source_message(&self) -> Option<Seq> {
+        self.id.as_str().strip_prefix("of:")?.split_once(':')?.0.parse().ok().map(Seq::new)
+    }
+
+    /// The staff must then find another way to the customer, so the conversation opens again.
+    pub(super) fn reports_lost_answer(&self) -> bool {
+        let has_failed = self.value("state") == "failed" && is_messenger(self.value("channel"));
+        &*self.kind == DELIVERY_ACTIVITY
+            && self.value("content") == "answers"
+            && (has_failed || self.value("problem") == "rejected")
+    }
+
+    /// Empty if the key is absent.
+    pub fn value(&self, key: &str) -> &str {
+        self.data.get(key).map_or("", |value| value)
+    }
+}
+
+impl Conversation {
+    /// A conversation in the inbox may stay open for weeks, and must not follow its visitor so long.
+    pub(super) fn ignores_pages_in(&self, activity: &Activity) -> bool {
+        activity.lists_visited_pages()
+            && (!self.phase.is_live() || self.ticket.page_activities >= Some(MAX_PAGE_ACTIVITIES))
+    }
+
+    pub(super) fn count_activity(&mut self, activity: &Activity) {
+        if activity.lists_visited_pages() {
+            let count = self.ticket.page_activities.get_or_insert(0);
+            *count = count.saturating_add(1);
+        } else {
+            self.has_activities = true;
+        }
+    }
+}

@@ -1,0 +1,164 @@
+//! Turns a command into the events of one append: first its own, then those of the site's rules.
+
+use super::command::{Command, CommandError, CommandOutcome};
+use super::command_rules::events_for_start;
+use super::event::{Event, EventBody};
+use super::rule_reaction::RuleReaction;
+use super::state::Conversation;
+use crate::conversation::email_facts::{SUBJECT, subject_with_text};
+use crate::ids::{ConversationId, Seq};
+use crate::principal::{Audience, Origin, Participant};
+use crate::rules::{RuleActionKind, RuleEngine};
+use crate::tickets::ConversationReference;
+use crate::time::Timestamp;
+
+/// The result of a command. `outcome` may be sent only after `events` are durable.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct AppliedCommand {
+    /// To append, in this order. May be empty.
+    pub events: Vec<Event>,
+    /// For the sender.
+    pub outcome: CommandOutcome,
+}
+
+impl Conversation {
+    /// `start_with_rules` for tests: without rules, and always with the same reference.
+    pub fn start_conversation(
+        id: ConversationId,
+        origin: &Origin,
+        command: &Command,
+        now: Timestamp,
+    ) -> Result<(Self, AppliedCommand), CommandError> {
+        Self::start_with_rules(id, ConversationReference::default(), origin, command, None, now)
+    }
+
+    /// Opens a conversation. Checks the command, `Start` or a received message, and returns the new
+    /// state.
+    pub fn start_with_rules(
+        id: ConversationId,
+        reference: ConversationReference,
+        origin: &Origin,
+        command: &Command,
+        rules: Option<&RuleEngine>,
+        now: Timestamp,
+    ) -> Result<(Self, AppliedCommand), CommandError> {
+        let (start, received) = match command {
+            Command::WriteFirst(first) => {
+                return first.open_conversation(id, reference, origin, now);
+            }
+            Command::Start(start) => (&**start, None),
+            Command::ReceiveMessage(received) => {
+                (received.start.as_ref().ok_or(CommandError::NotFound)?, Some(&**received))
+            }
+            Command::Import(history) => return history.to_conversation(id, reference, origin, now),
+            _ => return Err(CommandError::NotFound),
+        };
+        let (by, mut event_bodies) = events_for_start(origin, start, reference, now)?;
+        if let Some(received) = received {
+            event_bodies.splice(1..1, received.events_for_opening()?);
+            if let Some(EventBody::Queued { queue, reason }) = event_bodies.pop() {
+                event_bodies.push(EventBody::MovedToInbox { queue, reason });
+            }
+        }
+        let mut event_bodies = event_bodies.into_iter();
+        let first = Event {
+            conversation: id,
+            seq: Seq::ZERO.next(),
+            previous_public_seq: Seq::ZERO,
+            at: now,
+            by: by.clone(),
+            body: event_bodies.next().ok_or(CommandError::NotFound)?,
+        };
+        let mut state = Self::from_started_event(&first).ok_or(CommandError::NotFound)?;
+        let (mut events, mut invitation) = (vec![first], start.invitation.as_deref());
+        for body in event_bodies {
+            let names_visitor = matches!(body, EventBody::CustomerIdentified(_));
+            if let Some(accepted) = invitation.take_if(|_| !names_visitor) {
+                let reaction = RuleReaction::new(&mut state, rules, now);
+                events.extend(reaction.greet_with_invitation(accepted));
+            }
+            // The visitor is never the author of an event that the visitor may not see.
+            let is_public = body.audience() == Audience::Public;
+            let author = if is_public { by.clone() } else { Participant::system_participant() };
+            events.push(state.create_and_apply_event(author, body, now));
+        }
+        let first_message = start.first_message.as_ref().map(|(_, text)| &**text);
+        let words = received.map(|r| subject_with_text(r.origin.fact(SUBJECT), &r.text));
+        let is_old = events.iter().any(|event| event.body.is_old_mail());
+        let reaction = RuleReaction::new(&mut state, rules.filter(|_| !is_old), now);
+        events.extend(reaction.react_to_start(first_message.or(words.as_deref()), &events));
+        events.extend(state.update_due_times(None, rules, now));
+        Ok((state, AppliedCommand { events, outcome: CommandOutcome::Done }))
+    }
+
+    /// `apply_with_rules` for a site without rules.
+    pub fn apply_command(
+        &mut self,
+        origin: &Origin,
+        command: &Command,
+        now: Timestamp,
+    ) -> Result<AppliedCommand, CommandError> {
+        self.apply_with_rules(origin, command, None, now)
+    }
+
+    /// Checks a command and applies the resulting events. After an `Err`, nothing has changed.
+    pub fn apply_with_rules(
+        &mut self,
+        origin: &Origin,
+        command: &Command,
+        rules: Option<&RuleEngine>,
+        now: Timestamp,
+    ) -> Result<AppliedCommand, CommandError> {
+        let decision = self.decide_command(origin, command, rules, now)?;
+        let clocks = self.target_clocks(rules);
+        let mut events: Vec<Event> = decision
+            .event_bodies
+            .into_iter()
+            .map(|body| self.create_and_apply_event(decision.by.clone(), body, now))
+            .collect();
+        let message = events.iter().find(|event| event.body.client_msg_id().is_some());
+        let sent = message.map(|e| CommandOutcome::Sent { seq: e.seq, at: e.at, duplicate: false });
+        let outcome = decision.outcome.or(sent).unwrap_or(CommandOutcome::Done);
+        if let Command::MarkRead { seq } = command {
+            self.advance_read_cursor(&decision.by, *seq);
+        }
+        RuleReaction::new(self, rules, now).react_to_command(command, &mut events);
+        if let Some(clocks) = clocks {
+            let before = (!self.directly_follows_import(&events)).then_some(&clocks);
+            events.extend(self.update_due_times(before, rules, now));
+        }
+        Ok(AppliedCommand { events, outcome })
+    }
+
+    pub(super) fn create_and_apply_event(
+        &mut self,
+        by: Participant,
+        mut body: EventBody,
+        now: Timestamp,
+    ) -> Event {
+        if let EventBody::Message { delivery: delivery @ None, .. } = &mut body
+            && by.id != self.visitor.id
+        {
+            *delivery = self.delivery_for_answer();
+        }
+        if let EventBody::RuleFired(fired) = &mut body
+            && by.agent_id().is_none()
+            && self.may_be_with_robot()
+        {
+            fired.mail_template = None;
+            fired
+                .actions
+                .retain(|a| !matches!(a, RuleActionKind::Mail | RuleActionKind::Transcript));
+        }
+        let event = Event {
+            conversation: self.id,
+            seq: self.head_seq.next(),
+            previous_public_seq: self.public_head_seq,
+            at: self.next_event_time(now),
+            by,
+            body,
+        };
+        self.apply_event(&event);
+        event
+    }
+}

@@ -1,0 +1,41 @@
+//! The replies that the assistant proposes to a conversation, and the activities that record them.
+
+use crate::ids::ArticleId;
+use crate::messages::escape_markdown;
+use serde::{Deserialize, Serialize};
+
+/// The kinds of the activities by which the assistant tells reports what happened.
+pub const ASSISTANT_ASKED: &str = "assistant_asked";
+pub const ASSISTANT_REPLIED: &str = "assistant_replied";
+pub const ASSISTANT_CONFIRMED: &str = "assistant_confirmed";
+pub const ASSISTANT_HANDED_OVER: &str = "assistant_handed_over";
+
+/// A proposal. The conversation drops it if the assistant's turn has ended.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum AssistantReply {
+    Answer {
+        /// Markdown.
+        text: String,
+        source: CitedArticle,
+        /// A model or a look-up has failed, so the text may not be enough.
+        needs_person: bool,
+    },
+    Offer(Vec<CitedArticle>),
+    /// The customer has only said hello.
+    AskForQuestion,
+    HandOver,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CitedArticle {
+    pub id: ArticleId,
+    pub title: String,
+    pub url: String,
+}
+
+impl CitedArticle {
+    pub(crate) fn markdown_link(&self) -> String {
+        format!("[{}]({})", escape_markdown(&self.title), self.url)
+    }
+}

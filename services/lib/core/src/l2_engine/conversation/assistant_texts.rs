@@ -1,0 +1,98 @@
+//! The assistant's own few sentences, and the few phrases that it understands without an article.
+
+use crate::rules::BuiltInText;
+use crate::text::fold_words;
+
+pub(crate) const NAME: BuiltInText = [
+    ("en", "Assistant"),
+    ("de", "Assistent"),
+    ("es", "Asistente"),
+    ("fr", "Assistant"),
+    ("zh", "智能助手"),
+];
+
+pub(crate) const WHAT_QUESTION: BuiltInText = [
+    ("en", "Hello! What is your question?"),
+    ("de", "Hallo! Wie lautet Ihre Frage?"),
+    ("es", "¡Hola! ¿Cuál es tu pregunta?"),
+    ("fr", "Bonjour ! Quelle est votre question ?"),
+    ("zh", "您好！请问您有什么问题？"),
+];
+
+pub(crate) const MAY_HELP: BuiltInText = [
+    ("en", "This may answer your question:"),
+    ("de", "Das könnte Ihre Frage beantworten:"),
+    ("es", "Esto podría responder a tu pregunta:"),
+    ("fr", "Ceci pourrait répondre à votre question :"),
+    ("zh", "以下内容也许能解答您的问题："),
+];
+
+pub(crate) const DID_IT_HELP: BuiltInText = [
+    ("en", "Did that help?"),
+    ("de", "Hat das geholfen?"),
+    ("es", "¿Te ha servido?"),
+    ("fr", "Cela vous a-t-il aidé ?"),
+    ("zh", "这个回答对您有帮助吗？"),
+];
+
+pub(crate) const IT_HELPED: BuiltInText = [
+    ("en", "Yes, thanks"),
+    ("de", "Ja, danke"),
+    ("es", "Sí, gracias"),
+    ("fr", "Oui, merci"),
+    ("zh", "有帮助，谢谢"),
+];
+
+pub(crate) const GLAD_TO_HELP: BuiltInText = [
+    ("en", "Glad I could help."),
+    ("de", "Gern geschehen."),
+    ("es", "Me alegra haber ayudado."),
+    ("fr", "Avec plaisir."),
+    ("zh", "很高兴能帮到您。"),
+];
+
+pub(crate) const HANDING_OVER: BuiltInText = [
+    ("en", "I am passing your question on to our team."),
+    ("de", "Ich gebe Ihre Frage an unser Team weiter."),
+    ("es", "Paso tu pregunta a nuestro equipo."),
+    ("fr", "Je transmets votre question à notre équipe."),
+    ("zh", "我已将您的问题转给客服团队。"),
+];
+
+pub(crate) const REPLY_FOR_PERSON: BuiltInText = [
+    ("en", "This is an automatic answer. Reply to it if you need a person."),
+    ("de", "Dies ist eine automatische Antwort. Antworten Sie darauf, um unser Team zu erreichen."),
+    ("es", "Esta es una respuesta automática. Contesta si necesitas hablar con una persona."),
+    ("fr", "Ceci est une réponse automatique. Répondez-y pour joindre un conseiller."),
+    ("zh", "这是自动回复。如需人工客服，请直接回复。"),
+];
+
+/// These lists have folded phrases without spaces.
+const HELLOS: &str = "hi hithere hey hello goodmorning hallo gutentag gutenmorgen hola \
+    buenosdias bonjour salut 你好 您好 在吗";
+pub(crate) const THANKS: &str = "yes thanks yesthanks thankyou ja danke jadanke vielendank si \
+    gracias oui merci 有 谢谢";
+const REQUESTS_FOR_PERSON: &str = "no agent human person nein mensch \
+    mitarbeiter agente persona non conseiller 没有 人工";
+/// These also count inside a sentence. A mistake only brings a person sooner.
+const WISHES_FOR_PERSON: &str = "talkto speakto talkwith speakwith ahuman realperson liveagent \
+    menschensprechen mitarbeitersprechen jemandemsprechen hablarcon parlera 转人工 人工客服";
+
+pub fn asks_for_person(text: &str) -> bool {
+    let letters = fold_letters(text);
+    is_one_of(text, REQUESTS_FOR_PERSON)
+        || WISHES_FOR_PERSON.split(' ').any(|wish| letters.contains(wish))
+}
+
+pub(crate) fn is_one_of(text: &str, phrases: &str) -> bool {
+    let letters = fold_letters(text);
+    phrases.split(' ').any(|phrase| phrase == letters)
+}
+
+fn fold_letters(text: &str) -> String {
+    fold_words(text).replace(|c: char| !c.is_alphanumeric(), "")
+}
+
+pub fn is_only_hello(text: &str) -> bool {
+    is_one_of(text, HELLOS)
+}

@@ -1,0 +1,180 @@
+//! Messages that the courier brings from a channel outside Frontdesk, and the answers that go back
+//! there. Rules must never keep answering a robot.
+
+mod answers;
+pub(super) mod write_first;
+
+use super::command::{CommandError, StartRequest};
+use super::event::{Attachment, ContactDetails, Event, EventBody};
+use super::input_checks::{check_contact_details, check_message_content};
+use super::is_messenger;
+use super::state::Conversation;
+use crate::ids::{ClientMsgId, Seq};
+use crate::principal::ParticipantKind;
+use crate::protocol_limits::MAX_UNANSWERED_MESSAGES;
+use crate::rules::RuleAction;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// Directly after `Started`, so it belongs to the command that has started the conversation.
+pub const OPENING_MESSAGE_SEQ: Seq = Seq::new(2);
+
+/// The evidence that a message comes from the sender that it names.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum SenderCheck {
+    Verified,
+    Unverified,
+    /// The channel says that the sender is forged.
+    Failed,
+}
+
+/// Where a message came from.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MessageOrigin {
+    pub channel: Arc<str>,
+    /// The channel's own id of the message. May be empty.
+    pub external_id: Arc<str>,
+    /// The sender's address on the channel. Empty for a form, which proves no address.
+    pub sender: Arc<str>,
+    pub sender_check: SenderCheck,
+    /// The sender has started several conversations in a row that no agent has taken.
+    pub may_be_robot: bool,
+    /// Facts that only this channel has.
+    pub data: BTreeMap<Arc<str>, Arc<str>>,
+}
+
+/// Where a message must go. An event never changes, so activities say whether it has arrived.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct MessageDelivery {
+    pub channel: Arc<str>,
+}
+
+/// A message of the conversation's visitor.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReceivedMessage {
+    pub client_msg_id: ClientMsgId,
+    pub text: Arc<str>,
+    /// Already stored.
+    pub attachments: Vec<Attachment>,
+    pub origin: MessageOrigin,
+    /// Set for the first message of a conversation. It has no first message of its own.
+    pub start: Option<StartRequest>,
+    /// The channel's facts about the sender. Used only with `start`.
+    pub contact: Option<ContactDetails>,
+}
+
+/// Only a conversation that has received a message has this state.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct ChannelState {
+    /// The sender of the message that has started the conversation. Nobody else can read it.
+    pub(super) opening_sender: Option<Arc<str>>,
+    /// The channel of the visitor's last message. `None` after a message in the chat.
+    pub(super) reply_channel: Option<Arc<str>>,
+    /// Received messages since the staff last wrote.
+    unanswered_messages: u8,
+    /// Anybody may have written it.
+    last_message: Seq,
+}
+
+impl ReceivedMessage {
+    fn to_message_event(&self) -> Result<EventBody, CommandError> {
+        check_message_content(&self.text, &self.attachments)?;
+        Ok(EventBody::Message {
+            client_msg_id: self.client_msg_id.clone(),
+            text: self.text.clone(),
+            attachments: self.attachments.clone(),
+            question: None,
+            origin: Some(Box::new(self.origin.clone())),
+            delivery: None,
+        })
+    }
+
+    /// The events between `Started` and `MovedToInbox`.
+    pub(super) fn events_for_opening(&self) -> Result<Vec<EventBody>, CommandError> {
+        self.contact.iter().try_for_each(check_contact_details)?;
+        let mut bodies = vec![self.to_message_event()?];
+        bodies.extend(self.contact.clone().map(EventBody::ContactProvided));
+        Ok(bodies)
+    }
+}
+
+impl Conversation {
+    pub(super) fn events_for_received_message(
+        &self,
+        received: &ReceivedMessage,
+    ) -> Result<Vec<EventBody>, CommandError> {
+        let answer = self.events_for_received_answer(received);
+        if self.is_resolved() && answer.is_none() {
+            let mut bodies = self.events_for_reopen_in_inbox();
+            bodies.push(received.to_message_event()?);
+            return Ok(bodies);
+        }
+        let ReceivedMessage { client_msg_id, text, attachments, .. } = received;
+        let mut bodies = match answer {
+            Some(bodies) => bodies,
+            None => self.events_for_message(&self.visitor, client_msg_id, text, attachments)?,
+        };
+        for body in &mut bodies {
+            if let EventBody::Message { origin, .. } = body {
+                *origin = Some(Box::new(received.origin.clone()));
+            }
+        }
+        Ok(bodies)
+    }
+
+    /// An answer goes where the visitor's last message came from.
+    pub(super) fn delivery_for_answer(&self) -> Option<MessageDelivery> {
+        let channel = self.channel_state.as_ref()?.reply_channel.clone()?;
+        Some(MessageDelivery { channel })
+    }
+
+    /// Whether the courier must learn of this event at once, because the visitor has probably left
+    /// and waits for it elsewhere. It finds other unread answers with its periodic check.
+    pub fn is_answer_for_absent_visitor(&self, event: &Event) -> bool {
+        let EventBody::Message { delivery, .. } = &event.body else { return false };
+        delivery.is_some() || self.contact_details.is_some() && event.by.id != self.visitor.id
+    }
+
+    pub(super) fn update_channel_state(&mut self, event: &Event) {
+        let EventBody::Message { origin, .. } = &event.body else { return };
+        self.remember_way_of_first_message(event);
+        self.channel_state.iter_mut().for_each(|state| state.last_message = event.seq);
+        if let Some(origin) = origin {
+            let state = self.channel_state.get_or_insert_default();
+            // A name in a messenger may look like the mail address of somebody else.
+            if event.seq == OPENING_MESSAGE_SEQ && !is_messenger(&origin.channel) {
+                state.opening_sender = Some(origin.sender.clone());
+            }
+            state.reply_channel = Some(origin.channel.clone());
+            // An automatic answer to a forged message would reach somebody who has not written.
+            let is_suspect = origin.may_be_robot || origin.sender_check == SenderCheck::Failed;
+            let added = if is_suspect { u8::MAX } else { 1 };
+            state.unanswered_messages = state.unanswered_messages.saturating_add(added);
+        } else if let Some(state) = &mut self.channel_state {
+            match event.by.kind {
+                ParticipantKind::Visitor => state.reply_channel = None,
+                ParticipantKind::Agent | ParticipantKind::Supervisor => {
+                    state.unanswered_messages = 0;
+                }
+                ParticipantKind::Bot | ParticipantKind::System => {}
+            }
+        }
+    }
+
+    /// A robot that does not declare itself can be recognised only by its persistence.
+    pub(super) fn may_be_with_robot(&self) -> bool {
+        let unanswered = self.channel_state.as_ref().map_or(0, |state| state.unanswered_messages);
+        // People write a line at a time in a messenger.
+        unanswered > MAX_UNANSWERED_MESSAGES * if self.is_in_messenger() { 4 } else { 1 }
+    }
+
+    pub(super) fn is_in_messenger(&self) -> bool {
+        self.delivery_for_answer().is_some_and(|way| is_messenger(&way.channel))
+    }
+
+    pub(super) fn must_not_write_automatically(&self, action: &RuleAction) -> bool {
+        self.may_be_with_robot() && matches!(action, RuleAction::Message(_) | RuleAction::Ask(_))
+    }
+}

@@ -1,0 +1,77 @@
+//! Starts a conversation with a message of the staff. Nobody waits for an answer yet, so no rule
+//! runs, and the conversation is snoozed until the customer replies.
+
+use super::{MessageDelivery, OPENING_MESSAGE_SEQ};
+use crate::conversation::command_rules::events_for_start;
+use crate::conversation::{
+    AppliedCommand, CommandError, CommandOutcome, Conversation, Event, EventBody, QueuedReason,
+    StartRequest, WakesOn,
+};
+use crate::ids::{ConversationId, Seq};
+use crate::principal::{Origin, Participant, ParticipantKind};
+use crate::tickets::ConversationReference;
+use crate::time::Timestamp;
+use crate::visitor_ids::mail_visitor_id;
+use serde::{Deserialize, Serialize};
+
+/// The attribute with the subject of a form, or of a mail that the staff has written first.
+pub const SUBJECT_ATTRIBUTE: &str = "subject";
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StaffOpening {
+    /// Has written `start.first_message`. A person becomes the assignee.
+    pub author: Participant,
+    /// With `customer` the message goes into the widget, otherwise to `channel`.
+    pub start: StartRequest,
+}
+
+impl StaffOpening {
+    pub(in crate::l2_engine::conversation) fn open_conversation(
+        &self,
+        id: ConversationId,
+        reference: ConversationReference,
+        origin: &Origin,
+        now: Timestamp,
+    ) -> Result<(Conversation, AppliedCommand), CommandError> {
+        let Self { author, start } = self;
+        let (visitor, mut bodies) = events_for_start(origin, start, reference, now)?;
+        let (seq, by, body) = (Seq::ZERO.next(), visitor.clone(), bodies.remove(0));
+        let first =
+            Event { conversation: id, seq, previous_public_seq: Seq::ZERO, at: now, by, body };
+        let mut state = Conversation::from_started_event(&first).ok_or(CommandError::NotFound)?;
+        let mut events = vec![first];
+
+        let assignee = Some(author.clone()).filter(|author| author.kind != ParticipantKind::Bot);
+        let (queue, reason) = (start.queue.clone(), QueuedReason::Started);
+        bodies.retain(|body| !matches!(body, EventBody::Queued { .. }));
+        bodies.push(EventBody::MovedToInbox { queue, reason });
+        if assignee.is_some() {
+            bodies.push(EventBody::AssigneeChanged { assignee: assignee.clone() });
+        }
+        bodies.push(EventBody::Snoozed { assignee, until: None, wakes_on: WakesOn::Reply });
+        for mut body in bodies {
+            if let (EventBody::Message { delivery, .. }, None) = (&mut body, &start.customer) {
+                *delivery = start.channel.clone().map(|channel| MessageDelivery { channel });
+            }
+            let by =
+                if matches!(body, EventBody::CustomerIdentified(_)) { &visitor } else { author };
+            events.push(state.create_and_apply_event(by.clone(), body, now));
+        }
+        Ok((state, AppliedCommand { events, outcome: CommandOutcome::Done }))
+    }
+}
+
+impl Conversation {
+    /// Later messages take the way of the first. The address counts as proven only if the visitor
+    /// is the one that nobody but its owner can be.
+    pub(super) fn remember_way_of_first_message(&mut self, event: &Event) {
+        if let EventBody::Message { delivery: Some(delivery), .. } = &event.body
+            && event.seq == OPENING_MESSAGE_SEQ
+        {
+            let address = self.visitor_address().cloned();
+            let proven = address.filter(|to| mail_visitor_id(&self.site, to) == self.visitor_id());
+            let state = self.channel_state.get_or_insert_default();
+            (state.opening_sender, state.reply_channel) = (proven, Some(delivery.channel.clone()));
+        }
+    }
+}

@@ -1,0 +1,87 @@
+//! The visitor's identity. A conversation moves from an anonymous visitor to a signed-in customer at
+//! most once, and never from one customer to another.
+
+use super::command::CommandError;
+use super::event::EventBody;
+use super::state::Conversation;
+use crate::email_address::MailAddress;
+use crate::ids::VisitorId;
+use crate::principal::Participant;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// The only pre-chat attribute that names the visitor's own address.
+pub const EMAIL_ATTRIBUTE: &str = "email";
+
+/// A visitor's identity, as the site's back end has signed it in a JWT.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SignedCustomer {
+    /// The site's own id of the customer.
+    pub id: Arc<str>,
+    /// May be empty, like `email`.
+    pub name: Arc<str>,
+    pub email: Arc<str>,
+    pub attributes: BTreeMap<Arc<str>, Arc<str>>,
+}
+
+/// An anonymous visitor has signed in. The gateway has verified both identities.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CustomerSignIn {
+    pub anonymous_visitor: VisitorId,
+    /// The customer's id as a visitor.
+    pub visitor: VisitorId,
+    pub customer: Arc<SignedCustomer>,
+}
+
+impl Conversation {
+    /// The visitor's e-mail address, as it was given. It can be parsed as a `MailAddress`.
+    pub(super) fn visitor_address(&self) -> Option<&Arc<str>> {
+        let candidates = [
+            self.contact_details.as_ref().map(|contact| &contact.email),
+            self.customer.as_ref().map(|customer| &customer.email),
+            self.attributes.get(EMAIL_ATTRIBUTE),
+        ];
+        candidates.into_iter().flatten().find(|text| text.parse::<MailAddress>().is_ok())
+    }
+
+    /// Whether a JWT has named this address, or the conversation began with a message from it.
+    /// `channel` proves nothing, because a client chooses it.
+    pub(super) fn is_proven_address(&self, address: &str) -> bool {
+        let signed = self.customer.as_ref().map(|customer| &customer.email);
+        let sender = self.channel_state.as_ref().and_then(|state| state.opening_sender.as_ref());
+        signed.into_iter().chain(sender).any(|proven| proven.eq_ignore_ascii_case(address))
+    }
+
+    /// The visitor after the sign-in. A customer without a name keeps the one that they have typed.
+    pub(super) fn visitor_after_sign_in(&self, sign_in: &CustomerSignIn) -> Participant {
+        let signed_name = &sign_in.customer.name;
+        let name = if signed_name.is_empty() { &self.visitor.name } else { signed_name };
+        Participant::visitor_participant(sign_in.visitor, name.clone())
+    }
+
+    /// A resolved conversation stays anonymous: on a shared computer it may be somebody else's.
+    pub(super) fn events_for_customer_sign_in(
+        &self,
+        sign_in: &CustomerSignIn,
+    ) -> Result<Vec<EventBody>, CommandError> {
+        if self.visitor_id() == sign_in.visitor {
+            return Ok(vec![]);
+        }
+        if self.visitor_id() != sign_in.anonymous_visitor || self.customer.is_some() {
+            return Err(CommandError::NotFound);
+        }
+        if self.is_resolved() {
+            return Err(CommandError::InvalidState("the conversation is resolved"));
+        }
+        Ok(vec![EventBody::CustomerIdentified(sign_in.customer.clone())])
+    }
+
+    pub(super) fn apply_customer(&mut self, visitor: &Participant, customer: &Arc<SignedCustomer>) {
+        // The customer's client may repeat messages that it has sent anonymously.
+        self.recent_messages.replace_sender(self.visitor.id, visitor.id);
+        self.visitor = visitor.clone();
+        self.attributes.retain(|key, _| !customer.attributes.contains_key(key));
+        self.customer = Some(customer.clone());
+    }
+}

@@ -1,0 +1,51 @@
+//! The keys of a mail's `MessageOrigin::data`, and the facts that rules and search take from them.
+
+use super::{EventBody, MessageOrigin};
+use std::borrow::Cow;
+use std::sync::Arc;
+
+pub const SUBJECT: &str = "subject";
+/// The end of the text, which looks like quoted history or a signature.
+pub const FOLDED: &str = "folded";
+/// The id of the file with the mail's source.
+pub const ORIGINAL: &str = "original";
+/// The site's address to which the sender has written.
+pub const TO: &str = "to";
+/// The other recipients, with spaces between them.
+pub const CC: &str = "cc";
+/// The writer's name, if somebody in Cc has written instead of the customer.
+pub const COLLEAGUE: &str = "colleague";
+/// The address in From, if the sender comes from Reply-To.
+pub const SENT_BY: &str = "sent_by";
+/// Milliseconds since 1970. Set only for a mail that is too old for rules.
+pub const SENT_AT: &str = "sent_at";
+
+impl MessageOrigin {
+    /// Empty if the key is absent.
+    pub fn fact(&self, key: &str) -> &str {
+        self.data.get(key).map_or("", |value| value)
+    }
+}
+
+impl EventBody {
+    /// Empty unless this is a received message with this key.
+    pub fn origin_fact(&self, key: &str) -> &str {
+        let Self::Message { origin: Some(origin), .. } = self else { return "" };
+        origin.fact(key)
+    }
+
+    pub(crate) fn is_old_mail(&self) -> bool {
+        !self.origin_fact(SENT_AT).is_empty()
+    }
+}
+
+/// The words that rules see of a first message. Replies repeat the subject, so it counts only once.
+pub(crate) fn subject_with_text<'t>(subject: &str, text: &'t str) -> Cow<'t, str> {
+    if subject.is_empty() { text.into() } else { format!("{subject}\n{text}").into() }
+}
+
+/// The attributes by which rules know the sender of a first mail.
+pub(crate) fn sender_attributes(sender: &str) -> Option<[(Arc<str>, Arc<str>); 2]> {
+    let (_, domain) = sender.split_once('@')?;
+    Some([("sender".into(), sender.into()), ("sender_domain".into(), domain.into())])
+}

@@ -1,0 +1,375 @@
+//! Staff members who may read a conversation besides the assigned agent, and those who take part as
+//! guests. A guest uses no slot of its capacity and is never the assigned agent.
+
+use super::command::CommandError;
+use super::event::{Event, EventBody};
+use super::input_checks::check_message_content;
+use super::state::{Conversation, ConversationPhase};
+use crate::ids::{AgentId, ClientMsgId, Seq};
+use crate::principal::Participant;
+use crate::protocol_limits::{
+    MAX_GUESTS, MAX_INVITATION_NOTE_BYTES, MAX_MENTIONS, MAX_STAFF_READERS,
+};
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+use uuid::Uuid;
+
+/// A colleague's request to an agent.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum AttentionRequestKind {
+    /// Asked by an invitation.
+    Invitation,
+    /// Asked by a mention in a note.
+    Mention,
+}
+
+/// A request to an agent that is still unanswered.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AttentionRequest {
+    pub agent: AgentId,
+    pub kind: AttentionRequestKind,
+    /// The event with the request. Its text is stored only there.
+    pub seq: Seq,
+}
+
+/// An agent who was invited or mentioned, or who takes part.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+struct StaffReader {
+    agent: AgentId,
+    /// The unanswered invitation.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    invitation: Option<Seq>,
+    /// The newest unanswered mention.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    mention: Option<Seq>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    was_mentioned: bool,
+}
+
+impl StaffReader {
+    fn new(agent: AgentId) -> Self {
+        Self { agent, invitation: None, mention: None, was_mentioned: false }
+    }
+
+    fn add_attention_request(&mut self, kind: AttentionRequestKind, seq: Seq) {
+        match kind {
+            AttentionRequestKind::Invitation => self.invitation = Some(seq),
+            AttentionRequestKind::Mention => (self.mention, self.was_mentioned) = (Some(seq), true),
+        }
+    }
+
+    fn clear_attention_requests(&mut self) {
+        (self.invitation, self.mention) = (None, None);
+    }
+
+    fn unanswered_attention_requests(&self) -> impl Iterator<Item = AttentionRequest> {
+        let requests = [
+            (AttentionRequestKind::Invitation, self.invitation),
+            (AttentionRequestKind::Mention, self.mention),
+        ];
+        let agent = self.agent;
+        requests
+            .into_iter()
+            .filter_map(move |(kind, seq)| Some(AttentionRequest { agent, kind, seq: seq? }))
+    }
+}
+
+/// All involved staff members except the assigned agent.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct InvolvedStaff {
+    /// In the order in which they joined; at most `MAX_GUESTS`.
+    guests: Vec<Participant>,
+    /// Oldest first; at most `MAX_STAFF_READERS`. All guests are among them.
+    readers: Vec<StaffReader>,
+    /// The agent of a warm transfer, who becomes a guest when another agent takes the conversation.
+    warm_transfer_sender: Option<Participant>,
+}
+
+static NO_INVOLVED_STAFF: InvolvedStaff =
+    InvolvedStaff { guests: Vec::new(), readers: Vec::new(), warm_transfer_sender: None };
+
+impl InvolvedStaff {
+    pub(super) fn guests(&self) -> &[Participant] {
+        &self.guests
+    }
+
+    pub(super) fn is_guest(&self, id: Uuid) -> bool {
+        self.guests.iter().any(|guest| guest.id == id)
+    }
+
+    pub(super) fn is_staff_reader(&self, id: Uuid) -> bool {
+        self.readers.iter().any(|reader| reader.agent.as_uuid() == id)
+    }
+
+    pub(super) fn staff_reader_ids(&self) -> impl Iterator<Item = AgentId> {
+        self.readers.iter().map(|reader| reader.agent)
+    }
+
+    pub(super) fn mentioned_agents(&self) -> Vec<AgentId> {
+        self.readers.iter().filter(|reader| reader.was_mentioned).map(|r| r.agent).collect()
+    }
+
+    pub(super) fn warm_transfer_sender(&self) -> Option<&Participant> {
+        self.warm_transfer_sender.as_ref()
+    }
+
+    fn has_unanswered_invitation(&self, id: Uuid) -> bool {
+        self.readers
+            .iter()
+            .any(|reader| reader.invitation.is_some() && reader.agent.as_uuid() == id)
+    }
+
+    fn is_empty(&self) -> bool {
+        *self == NO_INVOLVED_STAFF
+    }
+
+    /// Agents with an unanswered invitation or mention.
+    fn unanswered_attention_requests(&self) -> impl Iterator<Item = AttentionRequest> {
+        self.readers.iter().flat_map(StaffReader::unanswered_attention_requests)
+    }
+
+    fn add_attention_request(
+        &mut self,
+        participant: &Participant,
+        kind: AttentionRequestKind,
+        seq: Seq,
+    ) {
+        self.add_staff_reader(participant);
+        if let Some(reader) =
+            self.readers.last_mut().filter(|r| Some(r.agent) == participant.agent_id())
+        {
+            reader.add_attention_request(kind, seq);
+        }
+    }
+
+    /// Allows an agent to read the conversation, as the newest reader.
+    fn add_staff_reader(&mut self, participant: &Participant) {
+        let Some(agent) = participant.agent_id() else { return };
+        if let Some(at) = self.readers.iter().position(|reader| reader.agent == agent) {
+            let existing_reader = self.readers.remove(at);
+            self.readers.push(existing_reader);
+            return;
+        }
+        if self.readers.len() == MAX_STAFF_READERS {
+            let takes_part = |reader: &StaffReader| self.is_guest(reader.agent.as_uuid());
+            // There is always such a reader, because there are fewer guests than readers.
+            if let Some(oldest) = self.readers.iter().position(|reader| !takes_part(reader)) {
+                self.readers.remove(oldest);
+            }
+        }
+        self.readers.push(StaffReader::new(agent));
+    }
+
+    /// Clears the agent's unanswered requests.
+    fn clear_attention_requests(&mut self, id: Uuid) {
+        for reader in self.readers.iter_mut().filter(|reader| reader.agent.as_uuid() == id) {
+            reader.clear_attention_requests();
+        }
+    }
+
+    /// An agent who writes a note has read the note that mentions them.
+    fn clear_mention(&mut self, id: Uuid) {
+        for reader in self.readers.iter_mut().filter(|reader| reader.agent.as_uuid() == id) {
+            reader.mention = None;
+        }
+    }
+
+    fn remove_guest(&mut self, id: Uuid) {
+        self.guests.retain(|guest| guest.id != id);
+    }
+
+    fn update_from_event(&mut self, event: &Event) {
+        match &event.body {
+            EventBody::Note { mentions, .. } => {
+                self.clear_mention(event.by.id);
+                mentions.iter().for_each(|participant| {
+                    self.add_attention_request(
+                        participant,
+                        AttentionRequestKind::Mention,
+                        event.seq,
+                    )
+                });
+            }
+            EventBody::AgentInvited { agent, .. } => {
+                self.add_attention_request(agent, AttentionRequestKind::Invitation, event.seq)
+            }
+            EventBody::GuestJoined { agent } => {
+                self.remove_guest(agent.id);
+                self.guests.push(agent.clone());
+                self.add_staff_reader(agent);
+                self.clear_attention_requests(agent.id);
+            }
+            EventBody::GuestLeft { agent, dismissed } => {
+                self.remove_guest(agent.id);
+                self.clear_attention_requests(agent.id);
+                if *dismissed {
+                    self.readers.retain(|reader| reader.agent.as_uuid() != agent.id);
+                }
+            }
+            EventBody::Transferred { warm, .. } => {
+                let stays_as_guest = *warm && event.by.agent_id().is_some();
+                self.warm_transfer_sender = stays_as_guest.then(|| event.by.clone());
+                if stays_as_guest {
+                    self.add_staff_reader(&event.by);
+                }
+            }
+            EventBody::Assigned { agent } => {
+                self.remove_guest(agent.id);
+                self.clear_attention_requests(agent.id);
+                self.warm_transfer_sender = None;
+            }
+            EventBody::Resolved { .. }
+            | EventBody::Snoozed { .. }
+            | EventBody::MovedToInbox { .. } => {
+                self.guests.clear();
+                self.readers.iter_mut().for_each(StaffReader::clear_attention_requests);
+                self.warm_transfer_sender = None;
+            }
+            _ => {}
+        }
+    }
+}
+
+impl Conversation {
+    pub(super) fn involved_staff(&self) -> &InvolvedStaff {
+        self.involved_staff.as_deref().unwrap_or(&NO_INVOLVED_STAFF)
+    }
+
+    /// Agents who may read the conversation even after another agent is assigned.
+    pub fn staff_reader_ids(&self) -> Vec<AgentId> {
+        self.involved_staff().staff_reader_ids().collect()
+    }
+
+    pub(super) fn unanswered_attention_requests(&self) -> Vec<AttentionRequest> {
+        self.involved_staff().unanswered_attention_requests().collect()
+    }
+
+    /// Updates guests and readers after an event.
+    pub(super) fn update_involved_staff(&mut self, event: &Event) {
+        let may_change_staff = match &event.body {
+            EventBody::Note { mentions, .. } => {
+                !mentions.is_empty() || self.involved_staff.is_some()
+            }
+            EventBody::Transferred { warm, .. } => *warm || self.involved_staff.is_some(),
+            EventBody::Assigned { .. }
+            | EventBody::Resolved { .. }
+            | EventBody::Snoozed { .. }
+            | EventBody::MovedToInbox { .. }
+            | EventBody::GuestLeft { .. } => self.involved_staff.is_some(),
+            EventBody::AgentInvited { .. } | EventBody::GuestJoined { .. } => true,
+            _ => false,
+        };
+        if !may_change_staff {
+            return;
+        }
+        let involved_staff = self.involved_staff.get_or_insert_default();
+        involved_staff.update_from_event(event);
+        if involved_staff.is_empty() {
+            self.involved_staff = None;
+        }
+    }
+
+    pub(super) fn events_for_note(
+        &self,
+        id: &ClientMsgId,
+        text: &Arc<str>,
+        mentions: &[Participant],
+    ) -> Result<Vec<EventBody>, CommandError> {
+        check_message_content(text, &[])?;
+        if mentions.len() > MAX_MENTIONS {
+            return Err(CommandError::Invalid("more than 16 mentions"));
+        }
+        if mentions.iter().any(|mentioned| mentioned.agent_id().is_none()) {
+            return Err(CommandError::Invalid("only agents can be mentioned"));
+        }
+        let mut mentions = mentions.to_vec();
+        mentions.sort_by_key(|mentioned| mentioned.id);
+        mentions.dedup_by_key(|mentioned| mentioned.id);
+        Ok(vec![EventBody::Note { client_msg_id: id.clone(), text: text.clone(), mentions }])
+    }
+
+    pub(super) fn events_for_whisper(
+        &self,
+        id: &ClientMsgId,
+        text: &Arc<str>,
+    ) -> Result<Vec<EventBody>, CommandError> {
+        self.check_not_resolved()?;
+        check_message_content(text, &[])?;
+        Ok(vec![EventBody::Whisper { client_msg_id: id.clone(), text: text.clone() }])
+    }
+
+    pub(super) fn events_for_invitation(
+        &self,
+        invited: &Participant,
+        note: &Arc<str>,
+    ) -> Result<Vec<EventBody>, CommandError> {
+        self.check_live()?;
+        if invited.agent_id().is_none() {
+            return Err(CommandError::Invalid("only agents can be invited"));
+        }
+        if note.len() > MAX_INVITATION_NOTE_BYTES {
+            return Err(CommandError::Invalid("the note is longer than 1,000 bytes"));
+        }
+        let takes_part =
+            self.is_assigned_to_id(invited.id) || self.involved_staff().is_guest(invited.id);
+        if takes_part || self.involved_staff().has_unanswered_invitation(invited.id) {
+            return Ok(vec![]);
+        }
+        Ok(vec![EventBody::AgentInvited { agent: invited.clone(), note: note.clone() }])
+    }
+
+    pub(super) fn events_for_join(&self, by: &Participant) -> Result<Vec<EventBody>, CommandError> {
+        self.check_live()?;
+        if by.agent_id().is_none() {
+            return Err(CommandError::Invalid("only agents can join"));
+        }
+        if self.is_assigned_to_id(by.id) || self.involved_staff().is_guest(by.id) {
+            return Ok(vec![]);
+        }
+        if self.involved_staff().guests().len() >= MAX_GUESTS {
+            return Err(CommandError::InvalidState("the conversation already has 8 guests"));
+        }
+        Ok(vec![EventBody::GuestJoined { agent: by.clone() }])
+    }
+
+    pub(super) fn events_for_leave(
+        &self,
+        by: &Participant,
+        removed_agent: Option<AgentId>,
+    ) -> Vec<EventBody> {
+        let id = removed_agent.map_or(by.id, |agent| agent.as_uuid());
+        let guests = self.involved_staff().guests().iter();
+        let leaving = guests.filter(|guest| guest.id == id);
+        leaving
+            .map(|guest| EventBody::GuestLeft { agent: guest.clone(), dismissed: id != by.id })
+            .collect()
+    }
+
+    /// Ends the participation of a guest who went offline. The guest may still read and join again.
+    pub(super) fn event_for_lost_guest(&self, agent: AgentId) -> Option<EventBody> {
+        let mut guests = self.involved_staff().guests().iter();
+        let lost = guests.find(|guest| guest.id == agent.as_uuid())?;
+        Some(EventBody::GuestLeft { agent: lost.clone(), dismissed: false })
+    }
+
+    pub(super) fn check_not_resolved(&self) -> Result<(), CommandError> {
+        if self.is_resolved() {
+            Err(CommandError::InvalidState("the conversation is resolved"))
+        } else {
+            Ok(())
+        }
+    }
+
+    fn check_live(&self) -> Result<(), CommandError> {
+        self.check_not_resolved()?;
+        match self.phase.is_live() {
+            true => Ok(()),
+            false => Err(CommandError::InvalidState("the conversation is not live")),
+        }
+    }
+
+    fn is_assigned_to_id(&self, id: Uuid) -> bool {
+        matches!(&self.phase, ConversationPhase::Assigned { agent, .. } if agent.id == id)
+    }
+}

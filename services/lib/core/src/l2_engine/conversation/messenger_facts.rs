@@ -1,0 +1,15 @@
+//! The names under which a conversation records what happens in a messenger.
+
+/// Begins the client message id of an answer that was written in the platform's own app.
+pub const ECHO_PREFIX: &str = "echo:";
+/// Keys of `MessageOrigin::data`. The platform's time of the message, in milliseconds.
+pub const WRITTEN_AT_KEY: &str = "written_at";
+/// The `seq` of the question whose button was pressed, a space, and the button's value.
+pub const BUTTON_KEY: &str = "button";
+/// The message only brings the files of the message with this `seq`.
+pub const FILES_OF_KEY: &str = "files_of";
+
+/// False for the channels that Frontdesk has without an adapter.
+pub fn is_messenger(channel: &str) -> bool {
+    !matches!(channel, "" | "web" | "email" | "form")
+}

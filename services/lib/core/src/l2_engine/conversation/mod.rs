@@ -1,0 +1,88 @@
+//! One conversation as a state machine. It is responsible for promises P2, P3 and P6 of the README.
+//!
+//! `Conversation::apply_command` checks a command and applies the resulting events. It must never
+//! refuse the repetition of an accepted message with the same `client_msg_id`. It must never show
+//! an event to an audience that may not see it.
+
+mod activity;
+mod alarm;
+mod alarm_tracker;
+mod apply_command;
+mod assistant;
+mod assistant_reply;
+mod assistant_texts;
+mod channels;
+mod clock_jumps;
+mod command;
+mod command_rules;
+mod customer;
+mod delayed_rules;
+pub mod email_facts;
+mod erase;
+mod event;
+mod guests;
+mod import;
+mod inbox;
+mod input_checks;
+mod messenger_facts;
+mod openings;
+mod permissions;
+mod questions;
+mod recent_messages;
+mod rule_actions;
+mod rule_causes;
+mod rule_reaction;
+mod rule_state;
+mod snooze;
+mod state;
+mod summary;
+#[cfg(test)]
+mod tests;
+mod ticket;
+mod timer_list;
+mod transfer;
+mod unserved;
+
+pub use crate::protocol_limits::*;
+pub use activity::{Activity, DELIVERY_ACTIVITY, VISITED_PAGES_ACTIVITY};
+pub use alarm::{DueQueueAlarm, RaisedAlarm};
+pub use alarm_tracker::{
+    AlarmInputs, AlarmTracker, ConversationPhaseKind, PendingTransfer, RaisedAlarmWithTime,
+    VisitorConnection,
+};
+pub use apply_command::AppliedCommand;
+pub use assistant::{AssistantState, CONTINUES_CONVERSATION};
+pub use assistant_reply::{
+    ASSISTANT_ASKED, ASSISTANT_CONFIRMED, ASSISTANT_HANDED_OVER, ASSISTANT_REPLIED, AssistantReply,
+    CitedArticle,
+};
+pub use assistant_texts::{asks_for_person, is_only_hello};
+pub use channels::write_first::{SUBJECT_ATTRIBUTE, StaffOpening};
+pub use channels::{
+    MessageDelivery, MessageOrigin, OPENING_MESSAGE_SEQ, ReceivedMessage, SenderCheck,
+};
+pub use command::{
+    AcceptedInvitation, Command, CommandEnvelope, CommandError, CommandOutcome, StartRequest,
+    TransferTarget, UnservedAction,
+};
+pub use customer::{CustomerSignIn, EMAIL_ATTRIBUTE, SignedCustomer};
+pub use delayed_rules::count_chats_up_to;
+pub use erase::MessageRemovals;
+pub use event::{
+    Attachment, Consent, ContactDetails, ErasedReason, Event, EventBody, OfferOutcome,
+    QueuedReason, ReleasedReason, ResolvedReason, UnservedReason,
+};
+pub use guests::{AttentionRequest, AttentionRequestKind};
+pub use import::*;
+pub use inbox::{AssignRequest, MessagePreview, UNSEEN_MESSAGE};
+pub use input_checks::is_valid_channel_name;
+pub use messenger_facts::{BUTTON_KEY, ECHO_PREFIX, FILES_OF_KEY, WRITTEN_AT_KEY, is_messenger};
+pub use openings::{ConversationOpening, PendingOpenings, may_open_conversation};
+pub use questions::{AskedQuestion, OfferedChoice, QuestionPart};
+pub use rule_state::{FiredRule, QuickReplyHold};
+pub use snooze::{CustomerState, Snooze, SnoozeRequest, WakeReason, WakesOn};
+pub use state::{Conversation, ConversationPhase, Offer};
+pub use summary::ConversationSummary;
+pub use ticket::TicketState;
+pub use timer_list::{NO_TIMER, TicketFilter, TicketPosition};
+pub use unserved::{ContactStatus, QueueArrival};

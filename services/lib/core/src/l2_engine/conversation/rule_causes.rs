@@ -1,0 +1,29 @@
+//! Decides which events are causes for rules.
+
+use super::{Event, EventBody, QuestionPart, ResolvedReason};
+use crate::principal::ParticipantKind;
+use crate::rules::{ResolvingSide, RuleCause};
+
+impl<'e> RuleCause<'e> {
+    /// `None` for everything that rules and bots do. A start takes several events, so it is no
+    /// cause here.
+    pub(crate) fn from_event(event: &'e Event) -> Option<Self> {
+        use ParticipantKind::{Agent, Supervisor, Visitor};
+        match (&event.body, event.by.kind) {
+            (EventBody::Message { text, question, .. }, Visitor) => match question.as_deref() {
+                Some(QuestionPart::Answer(answer)) => Some(Self::Answered(answer)),
+                Some(QuestionPart::Ask(_)) | None => Some(Self::Message(text)),
+            },
+            (EventBody::Resolved { .. }, Visitor) => Some(Self::Resolved(ResolvingSide::Visitor)),
+            (EventBody::Resolved { reason: ResolvedReason::ByAgent }, Agent | Supervisor) => {
+                Some(Self::Resolved(ResolvingSide::Agent))
+            }
+            (EventBody::Rated { .. }, Visitor) => Some(Self::Rated),
+            (EventBody::TargetMissed { target }, _) => Some(Self::Due(*target)),
+            (EventBody::AlarmRaised(alarm), _) => {
+                Some(Self::Overdue { kind: alarm.kind, after: alarm.after })
+            }
+            _ => None,
+        }
+    }
+}

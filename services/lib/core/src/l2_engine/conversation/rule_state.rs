@@ -1,0 +1,272 @@
+//! The part of a conversation's state that rules and questions add: the open question, the quick
+//! replies, the mark on the board and the facts for delayed rules. It is computed from the events.
+
+use super::event::{Event, EventBody, QueuedReason};
+use super::questions::{AskedQuestion, QuestionPart};
+use super::rule_reaction::is_rule_message_id;
+use super::state::Conversation;
+use super::unserved::ContactStatus;
+use crate::conversation::email_facts::sender_attributes;
+use crate::ids::{ClientMsgId, QuestionId, Seq};
+use crate::protocol_limits::QUICK_REPLY_PATIENCE;
+use crate::rules::{
+    AGREEING_CHOICE, GivenAnswer, QuestionKind, ResolvingSide, Rule, RuleAction, RuleActionKind,
+    RuleCause, RuleFacts, RuleTrigger,
+};
+use crate::time::Timestamp;
+use serde::{Deserialize, Serialize};
+use std::borrow::Cow;
+use std::sync::Arc;
+
+/// A rule has fired. The events of its actions follow.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct FiredRule {
+    pub rule: Arc<str>,
+    pub trigger: RuleTrigger,
+    pub actions: Vec<RuleActionKind>,
+    /// Set for an invitation.
+    pub variant: Option<Arc<str>>,
+    /// Set for a macro, so that a repeated request runs it only once.
+    pub client_msg_id: Option<ClientMsgId>,
+    /// The argument of the action `mail`.
+    pub mail_template: Option<Arc<str>>,
+    /// The argument of the action `webhook`.
+    pub webhook: Option<Arc<str>>,
+    /// Set for a delayed rule: the end of the conversation that it follows up.
+    pub resolved_at: Option<Timestamp>,
+}
+
+impl FiredRule {
+    pub fn new(rule: Arc<str>, trigger: RuleTrigger, actions: &[RuleAction]) -> Self {
+        Self {
+            rule,
+            trigger,
+            actions: actions.iter().map(RuleAction::action_kind).collect(),
+            variant: None,
+            client_msg_id: None,
+            mail_template: actions.iter().find_map(|action| match action {
+                RuleAction::Mail(template) => Some(template.clone()),
+                _ => None,
+            }),
+            webhook: actions.iter().find_map(|action| match action {
+                RuleAction::Webhook(name) => Some(name.clone()),
+                _ => None,
+            }),
+            resolved_at: None,
+        }
+    }
+
+    pub(super) fn from_rule(rule: &Rule) -> Self {
+        Self::new(rule.name.clone(), rule.trigger, &rule.actions)
+    }
+
+    pub(super) fn into_event(self) -> EventBody {
+        EventBody::RuleFired(Box::new(self))
+    }
+
+    pub fn sends_transcript(&self) -> bool {
+        self.actions.contains(&RuleActionKind::Transcript)
+    }
+}
+
+/// How long a conversation stays in the quick replies. Meanwhile it is not in its queue.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum QuickReplyHold {
+    /// The visitor has asked nothing, so no agent is needed yet.
+    UntilVisitorActs,
+    /// The visitor expects a reply, and gets an agent even without a click.
+    Until(Timestamp),
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct RuleState {
+    open_question: Option<(Seq, AskedQuestion)>,
+    /// Each fires once in a wait. Otherwise two rules could pass a conversation back and forth.
+    fired_late_rules: Vec<Arc<str>>,
+    /// Set while the conversation is resolved, if a person has ended it.
+    pub(super) resolved_by: Option<ResolvingSide>,
+    /// Each fires once in a conversation, even if it ends again.
+    fired_delayed_rules: Vec<Arc<str>>,
+    /// Questions whose last answer is the choice `yes`.
+    agreed_questions: Vec<QuestionId>,
+}
+
+impl RuleState {
+    fn remember_agreement(&mut self, answer: &GivenAnswer) {
+        self.agreed_questions.retain(|question| *question != answer.question);
+        if answer.choice() == Some(AGREEING_CHOICE) {
+            self.agreed_questions.push(answer.question.clone());
+        }
+    }
+}
+
+/// A macro counts as written when it fires. Otherwise its messages would undo its own `notify`.
+fn removes_flag(event: &Event) -> bool {
+    match &event.body {
+        EventBody::Message { client_msg_id, .. } => !is_rule_message_id(client_msg_id, event.seq),
+        EventBody::RuleFired(fired) => fired
+            .actions
+            .iter()
+            .any(|kind| matches!(kind, RuleActionKind::Message | RuleActionKind::Ask)),
+        _ => false,
+    }
+}
+
+impl Conversation {
+    pub(super) fn open_question(&self) -> Option<(Seq, &AskedQuestion)> {
+        let (seq, ask) = self.rule_state.as_ref()?.open_question.as_ref()?;
+        Some((*seq, ask))
+    }
+
+    pub(super) fn close_open_question(&mut self) {
+        self.rule_state.iter_mut().for_each(|state| state.open_question = None);
+    }
+
+    pub(super) fn has_fired_late_rule(&self, name: &Arc<str>) -> bool {
+        self.rule_state.as_ref().is_some_and(|state| state.fired_late_rules.contains(name))
+    }
+
+    pub(super) fn has_fired_delayed_rule(&self, name: &Arc<str>) -> bool {
+        self.rule_state.as_ref().is_some_and(|state| state.fired_delayed_rules.contains(name))
+    }
+
+    pub(super) fn is_in_quick_replies(&self) -> bool {
+        self.alarm_tracker.quick_replies.is_some()
+    }
+
+    pub fn is_flagged_by_rule(&self) -> bool {
+        self.alarm_tracker.flagged_by_rule.is_some()
+    }
+
+    pub(crate) fn rule_facts(&self) -> RuleFacts<'_> {
+        let mut attributes = Cow::Borrowed(&self.attributes);
+        if let Some(customer) = &self.customer {
+            attributes.to_mut().extend(customer.attributes.clone());
+        }
+        let sender = self.channel_state.as_ref().and_then(|state| state.opening_sender.as_deref());
+        if let Some(of_sender) = sender.and_then(sender_attributes) {
+            attributes.to_mut().extend(of_sender);
+        }
+        RuleFacts {
+            page: &self.page,
+            language: &self.language,
+            channel: self.channel.as_deref().unwrap_or_default(),
+            attributes,
+            queue: &self.queue,
+            tags: &self.tags,
+            was_served: self.alarm_tracker.was_served,
+            stars: self.rating.as_ref().map(|rating| rating.0),
+            agreed_questions: self.rule_state.as_ref().map_or(&[][..], |s| &s.agreed_questions),
+        }
+    }
+
+    pub(super) fn event_for_joining_queue(&self) -> EventBody {
+        EventBody::Queued { queue: self.queue.clone(), reason: QueuedReason::QuickReplies }
+    }
+
+    pub(super) fn events_for_quick_reply_timeout(&self, now: Timestamp) -> Vec<EventBody> {
+        match self.alarm_tracker.quick_replies {
+            Some(QuickReplyHold::Until(end)) if end <= now => vec![self.event_for_joining_queue()],
+            _ => vec![],
+        }
+    }
+
+    /// Must be called after `update_alarm_tracker`.
+    pub(super) fn update_rule_state(&mut self, event: &Event) {
+        if event.by.agent_id().is_some() && removes_flag(event) {
+            self.alarm_tracker.flagged_by_rule = None;
+        }
+        match &event.body {
+            EventBody::Message { question: Some(part), .. } => {
+                self.apply_question_part(part, event)
+            }
+            EventBody::RuleFired(fired) => {
+                if fired.actions.contains(&RuleActionKind::Notify) {
+                    self.alarm_tracker.flagged_by_rule = Some(fired.rule.clone());
+                }
+                if fired.trigger == RuleTrigger::Late {
+                    let state = self.rule_state.get_or_insert_default();
+                    state.fired_late_rules.push(fired.rule.clone());
+                }
+                if fired.resolved_at.is_some() {
+                    let state = self.rule_state.get_or_insert_default();
+                    state.fired_delayed_rules.push(fired.rule.clone());
+                }
+            }
+            EventBody::MessageRemoved { seq, .. } => {
+                if let Some(state) = &mut self.rule_state {
+                    state.open_question.take_if(|(ask_seq, _)| *ask_seq == *seq);
+                }
+            }
+            EventBody::ContactProvided(_) if self.is_in_quick_replies() => {
+                let end = event.at + QUICK_REPLY_PATIENCE;
+                self.alarm_tracker.quick_replies = Some(QuickReplyHold::Until(end));
+            }
+            EventBody::Queued { reason: QueuedReason::QuickReplies, .. }
+            | EventBody::MovedToInbox { reason: QueuedReason::VisitorLeft, .. }
+            | EventBody::Assigned { .. } => {
+                self.alarm_tracker.quick_replies = None;
+                if let Some(state) = &mut self.rule_state {
+                    state.open_question.take_if(|(_, ask)| ask.kind == QuestionKind::Choice);
+                    state.fired_late_rules.clear();
+                }
+            }
+            EventBody::Resolved { .. }
+            | EventBody::Reopened
+            | EventBody::Queued { reason: QueuedReason::ContactProvided, .. }
+            | EventBody::Erased { .. } => {
+                self.rule_state = self.rule_state_for_next_phase(event);
+                self.alarm_tracker.quick_replies = None;
+                self.alarm_tracker.flagged_by_rule = None;
+            }
+            _ => {}
+        }
+    }
+
+    /// The state after the conversation has ended or opened again. An erasure keeps nothing.
+    fn rule_state_for_next_phase(&mut self, event: &Event) -> Option<Box<RuleState>> {
+        let is_erasure = matches!(event.body, EventBody::Erased { .. });
+        let previous = self.rule_state.take().filter(|_| !is_erasure);
+        let RuleState { fired_delayed_rules, agreed_questions, .. } =
+            previous.map(|state| *state).unwrap_or_default();
+        let resolved_by = match RuleCause::from_event(event) {
+            Some(RuleCause::Resolved(side)) => Some(side),
+            _ => None,
+        };
+        let next = RuleState {
+            resolved_by,
+            fired_delayed_rules,
+            agreed_questions,
+            ..RuleState::default()
+        };
+        (next != RuleState::default()).then(|| Box::new(next))
+    }
+
+    fn apply_question_part(&mut self, part: &QuestionPart, event: &Event) {
+        let tracker = &mut self.alarm_tracker;
+        let open_question = match part {
+            QuestionPart::Ask(ask) => {
+                if ask.before_queue {
+                    let expects_reply = tracker.unanswered_since.is_some()
+                        || ask.kind.has_written_answer()
+                        || self.contact_status == ContactStatus::Provided;
+                    tracker.quick_replies = Some(match expects_reply {
+                        true => QuickReplyHold::Until(event.at + QUICK_REPLY_PATIENCE),
+                        false => QuickReplyHold::UntilVisitorActs,
+                    });
+                }
+                Some((event.seq, ask.clone()))
+            }
+            QuestionPart::Answer(answer) => {
+                // A visitor who makes a choice has seen the way to a person.
+                if tracker.quick_replies.is_some() && answer.choice().is_some() {
+                    tracker.unanswered_since = None;
+                }
+                self.rule_state.get_or_insert_default().remember_agreement(answer);
+                None
+            }
+        };
+        self.rule_state.get_or_insert_default().open_question = open_question;
+    }
+}

@@ -1,0 +1,448 @@
+//! The state of a conversation, and how events change it.
+
+use super::alarm_tracker::AlarmTracker;
+use super::channels::ChannelState;
+use super::customer::SignedCustomer;
+use super::event::{
+    Consent, ContactDetails, Event, EventBody, OfferOutcome, QueuedReason, ReleasedReason,
+};
+use super::guests::InvolvedStaff;
+use super::inbox::LatestMessages;
+use super::recent_messages::RecentMessageIds;
+use super::rule_reaction::is_rule_message_id;
+use super::rule_state::RuleState;
+use super::snooze::Snooze;
+use super::ticket::TicketState;
+use super::unserved::{ContactStatus, QueueArrival};
+use crate::ids::{AgentId, ConversationId, OfferId, QueueId, Seq, SiteId, VisitorId};
+use crate::principal::{Audience, Participant};
+use crate::protocol_limits::{MAX_EXCLUDED_AGENTS, MAX_PREVIEW_BYTES, TRANSFER_RESERVATION_TIME};
+use crate::skills::Skills;
+use crate::tickets::ConversationReference;
+use crate::time::Timestamp;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Offer {
+    pub id: OfferId,
+    pub agent: Participant,
+    pub expires_at: Timestamp,
+}
+
+/// The current phase of a conversation.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ConversationPhase {
+    /// In its queue, without an open offer.
+    Waiting,
+    /// An agent has an open offer.
+    Offered(Offer),
+    /// An agent has had it since this time.
+    Assigned {
+        agent: Participant,
+        since: Timestamp,
+    },
+    /// Open, but the customer is not waiting in the widget. It takes no capacity and never rings.
+    Inbox,
+    /// Open, but put aside. Lists of open conversations leave it out.
+    Snoozed(Box<Snooze>),
+    Resolved {
+        at: Timestamp,
+    },
+}
+
+impl ConversationPhase {
+    /// Whether a plain message may be stored without a summary. The courier checks the heads of
+    /// live conversations regularly, and finds all other events by their summaries.
+    pub fn is_live(&self) -> bool {
+        matches!(self, Self::Waiting | Self::Offered(_) | Self::Assigned { .. })
+    }
+
+    /// Routing and queueing keep nothing about such a conversation, but its timers run.
+    pub fn is_open_and_not_live(&self) -> bool {
+        matches!(self, Self::Inbox | Self::Snoozed(_))
+    }
+
+    /// The agent who has the conversation or an open offer for it.
+    pub fn assigned_or_offered_agent(&self) -> Option<&Participant> {
+        match self {
+            Self::Offered(offer) => Some(&offer.agent),
+            Self::Assigned { agent, .. } => Some(agent),
+            Self::Waiting | Self::Inbox | Self::Snoozed(_) | Self::Resolved { .. } => None,
+        }
+    }
+}
+
+/// The state of a conversation. It is computed from the events, except for the read cursors.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Conversation {
+    pub(super) id: ConversationId,
+    pub(super) reference: ConversationReference,
+    pub(super) site: SiteId,
+    pub(super) visitor: Participant,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) customer: Option<Arc<SignedCustomer>>,
+    pub(super) attributes: BTreeMap<Arc<str>, Arc<str>>,
+    pub(super) page: Arc<str>,
+    pub(super) language: Arc<str>,
+    pub(super) channel: Option<Arc<str>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) consent: Option<Box<Consent>>,
+    pub(super) phase: ConversationPhase,
+    pub(super) queue: QueueId,
+    pub(super) waiting_since: Timestamp,
+    pub(super) arrival: QueueArrival,
+    pub(super) contact_status: ContactStatus,
+    pub(super) alarm_tracker: Box<AlarmTracker>,
+    pub(super) contact_details: Option<Box<ContactDetails>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) channel_state: Option<Box<ChannelState>>,
+    pub(super) excluded_agents: Vec<AgentId>,
+    pub(super) reserved_for: Option<Box<(Participant, Timestamp)>>,
+    pub(super) transfer_note: Option<Arc<str>>,
+    /// Skills that a transfer requires of the next agent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) transfer_skills: Option<Box<Skills>>,
+    /// `None`: nobody besides the assigned agent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) involved_staff: Option<Box<InvolvedStaff>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) rule_state: Option<Box<RuleState>>,
+    pub(super) ticket: Box<TicketState>,
+    pub(super) extra_priority_minutes: i32,
+    pub(super) last_agent: Option<Box<Participant>>,
+    pub(super) is_last_agent_assignee: bool,
+    pub(super) latest_messages: Box<LatestMessages>,
+    pub(super) tags: Box<[Arc<str>]>,
+    pub(super) rating: Option<Box<(u8, Arc<str>)>>,
+    pub(super) preview: Arc<str>,
+    pub(super) started_at: Timestamp,
+    pub(super) last_event_at: Timestamp,
+    pub(super) head_seq: Seq,
+    pub(super) public_head_seq: Seq,
+    pub(super) visitor_read_seq: Seq,
+    pub(super) agent_read_seq: Seq,
+    pub(super) recent_messages: RecentMessageIds,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) has_activities: bool,
+    /// An erased conversation accepts no more events.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) erased: bool,
+}
+
+impl Conversation {
+    /// The state after the first event. `None` if that is not `Started`.
+    pub fn from_started_event(event: &Event) -> Option<Self> {
+        let EventBody::Started {
+            site,
+            reference,
+            attributes,
+            page,
+            language,
+            channel,
+            consent,
+            ..
+        } = &event.body
+        else {
+            return None;
+        };
+        Some(Self {
+            id: event.conversation,
+            reference: *reference,
+            site: site.clone(),
+            visitor: event.by.clone(),
+            customer: None,
+            attributes: attributes.clone(),
+            page: page.clone(),
+            language: language.clone(),
+            channel: (!channel.is_empty()).then(|| channel.clone()),
+            consent: consent.clone(),
+            phase: ConversationPhase::Waiting,
+            // The `Queued` event that always follows in the same append replaces this.
+            queue: super::command_rules::placeholder_queue(),
+            waiting_since: event.at,
+            arrival: QueueArrival { at: event.at, reason: QueuedReason::Started },
+            contact_status: ContactStatus::default(),
+            alarm_tracker: AlarmTracker {
+                last_visitor_action_at: event.at,
+                ..AlarmTracker::default()
+            }
+            .into(),
+            ticket: Box::new(TicketState { opened_at: event.at, ..TicketState::default() }),
+            extra_priority_minutes: 0,
+            contact_details: None,
+            channel_state: None,
+            excluded_agents: Vec::new(),
+            reserved_for: None,
+            transfer_note: None,
+            transfer_skills: None,
+            involved_staff: None,
+            rule_state: None,
+            last_agent: None,
+            is_last_agent_assignee: false,
+            latest_messages: Box::default(),
+            tags: Box::default(),
+            rating: None,
+            preview: Arc::from(""),
+            started_at: event.at,
+            last_event_at: event.at,
+            head_seq: event.seq,
+            public_head_seq: event.seq,
+            visitor_read_seq: Seq::ZERO,
+            agent_read_seq: Seq::ZERO,
+            recent_messages: RecentMessageIds::default(),
+            has_activities: false,
+            erased: false,
+        })
+    }
+
+    /// Applies the event that directly follows the last one. It may come from the journal or from a
+    /// command.
+    pub fn apply_event(&mut self, event: &Event) {
+        debug_assert_eq!(event.seq, self.head_seq.next(), "events are applied in order");
+        if event.at < self.last_event_at {
+            self.set_time_back(event.at);
+        }
+        self.apply_import_mark(event);
+        self.head_seq = event.seq;
+        self.last_event_at = event.at;
+        if event.body.audience() == Audience::Public {
+            self.public_head_seq = event.seq;
+        }
+        // Rules and activities must not push out the ids of clients, which repeat messages often.
+        if let Some(id) = event.body.client_msg_id()
+            && !matches!(event.body, EventBody::Activity(_))
+            && (event.by.id == self.visitor.id || !is_rule_message_id(id, event.seq))
+        {
+            self.recent_messages.remember_message_id(event.by.id, id, event.seq, event.at);
+        }
+        self.latest_messages.remember_if_message(event);
+        self.update_contact_status(event);
+        self.update_channel_state(event);
+        self.update_involved_staff(event);
+        self.update_alarm_tracker(event);
+        self.update_rule_state(event);
+        self.update_assistant_state(event);
+        self.update_ticket_state(event);
+        self.update_message_removals(event);
+        self.apply_event_body(event);
+    }
+
+    fn apply_event_body(&mut self, event: &Event) {
+        match &event.body {
+            EventBody::Started { .. }
+            | EventBody::Note { .. }
+            | EventBody::FieldsChanged { .. }
+            | EventBody::DueTimesChanged { .. }
+            | EventBody::TargetMissed { .. }
+            | EventBody::Whisper { .. }
+            | EventBody::AgentInvited { .. }
+            | EventBody::GuestJoined { .. }
+            | EventBody::GuestLeft { .. }
+            | EventBody::ContactRequested { .. }
+            | EventBody::ContactProvided(_)
+            | EventBody::MessageRemoved { .. }
+            | EventBody::AlarmRaised(_) => {}
+            EventBody::Activity(activity) => self.count_activity(activity),
+            // An activity will report the fate of the rule's mail.
+            EventBody::RuleFired(fired) => {
+                self.has_activities |= fired.mail_template.is_some() || fired.sends_transcript();
+            }
+            EventBody::Message { text, .. } => {
+                if self.preview.is_empty() && event.by.id == self.visitor.id {
+                    self.preview = truncate_preview(text);
+                }
+            }
+            EventBody::Queued { queue, reason } => {
+                self.enter_queue(queue, QueueArrival { at: event.at, reason: *reason });
+                self.phase = ConversationPhase::Waiting;
+            }
+            EventBody::MovedToInbox { queue, reason } => {
+                self.enter_queue(queue, QueueArrival { at: event.at, reason: *reason });
+                self.phase = ConversationPhase::Inbox;
+                self.reserved_for = None;
+                // An agent who has missed the live chat may still get it in turn.
+                if *reason == QueuedReason::VisitorLeft {
+                    self.excluded_agents.clear();
+                }
+            }
+            EventBody::QueueChanged { queue } => self.queue = queue.clone(),
+            EventBody::AssigneeChanged { assignee: Some(agent) } => self.set_assignee(agent),
+            EventBody::AssigneeChanged { assignee: None } => self.clear_assignee(),
+            EventBody::Offered { offer, agent, expires_at } => {
+                let (id, agent, expires_at) = (*offer, agent.clone(), *expires_at);
+                self.phase = ConversationPhase::Offered(Offer { id, agent, expires_at });
+            }
+            EventBody::OfferEnded { agent, outcome, .. } => {
+                self.phase = ConversationPhase::Waiting;
+                self.exclude_agent_after_offer(agent, *outcome);
+            }
+            EventBody::Assigned { agent } => {
+                self.phase = ConversationPhase::Assigned { agent: agent.clone(), since: event.at };
+                self.set_assignee(agent);
+            }
+            EventBody::Released { reason, .. } => {
+                self.phase = ConversationPhase::Waiting;
+                if *reason != ReleasedReason::AgentLost {
+                    self.clear_assignee();
+                }
+            }
+            EventBody::Transferred { to_queue, to_agent, note, to_skills, .. } => {
+                self.queue = to_queue.clone();
+                let target = to_agent.clone().map(|a| (a, event.at + TRANSFER_RESERVATION_TIME));
+                self.reserved_for = target.map(Box::new);
+                self.transfer_note = (!note.is_empty()).then(|| note.clone());
+                self.transfer_skills = (!to_skills.is_empty()).then(|| Box::new(to_skills.clone()));
+                self.excluded_agents.clear();
+            }
+            EventBody::PriorityChanged { extra_priority_minutes: minutes } => {
+                self.extra_priority_minutes = *minutes
+            }
+            EventBody::TransferReturned { to_agent } => {
+                self.reserved_for =
+                    Some(Box::new((to_agent.clone(), event.at + TRANSFER_RESERVATION_TIME)));
+                self.excluded_agents.retain(|agent| Some(*agent) != to_agent.agent_id());
+            }
+            EventBody::TagsChanged { tags } => self.tags = tags.as_slice().into(),
+            EventBody::Resolved { .. } => {
+                self.phase = ConversationPhase::Resolved { at: event.at };
+                self.transfer_skills = None;
+            }
+            EventBody::Snoozed { until, wakes_on, .. } => {
+                let snooze = Snooze { since: event.at, until: *until, wakes_on: *wakes_on };
+                self.phase = ConversationPhase::Snoozed(Box::new(snooze));
+            }
+            EventBody::Reopened => {
+                // The next episode gets its own rating, even if it is the same.
+                self.rating = None;
+                self.phase = ConversationPhase::Waiting;
+                self.restart_wait(event.at);
+            }
+            EventBody::CustomerIdentified(customer) => self.apply_customer(&event.by, customer),
+            EventBody::Erased { .. } => self.erase_content(),
+            EventBody::Rated { score, comment } => {
+                self.rating = Some(Box::new((*score, comment.clone())));
+            }
+        }
+    }
+
+    fn enter_queue(&mut self, queue: &QueueId, arrival: QueueArrival) {
+        (self.queue, self.arrival) = (queue.clone(), arrival);
+        match arrival.reason {
+            QueuedReason::ContactProvided | QueuedReason::QuickReplies | QueuedReason::Woken(_) => {
+                self.restart_wait(arrival.at)
+            }
+            QueuedReason::Transferred | QueuedReason::VisitorLeft => {}
+            _ => self.transfer_skills = None,
+        }
+    }
+
+    fn set_assignee(&mut self, agent: &Participant) {
+        (self.last_agent, self.is_last_agent_assignee) = (Some(Box::new(agent.clone())), true);
+        self.excluded_agents.clear();
+        self.reserved_for = None;
+        self.transfer_skills = None;
+    }
+
+    fn clear_assignee(&mut self) {
+        // Otherwise the conversation would return to this agent at once.
+        if let Some(agent) = self.assignee().cloned() {
+            self.exclude_agent(&agent);
+        }
+        self.is_last_agent_assignee = false;
+    }
+
+    pub(super) fn restart_wait(&mut self, since: Timestamp) {
+        self.waiting_since = since;
+        self.excluded_agents.clear();
+        self.reserved_for = None;
+        self.transfer_skills = None;
+        self.transfer_note = None;
+    }
+
+    fn exclude_agent_after_offer(&mut self, agent: &Participant, outcome: OfferOutcome) {
+        if outcome == OfferOutcome::Withdrawn {
+            return;
+        }
+        if self.reserved_for.as_deref().is_some_and(|(t, _)| t.id == agent.id) {
+            self.reserved_for = None;
+        }
+        self.exclude_agent(agent);
+    }
+
+    fn exclude_agent(&mut self, agent: &Participant) {
+        let Some(id) = agent.agent_id() else { return };
+        self.excluded_agents.retain(|a| *a != id);
+        if self.excluded_agents.len() == MAX_EXCLUDED_AGENTS {
+            self.excluded_agents.remove(0);
+        }
+        self.excluded_agents.push(id);
+    }
+
+    pub(super) fn advance_read_cursor(&mut self, by: &Participant, seq: Seq) {
+        let cursor = if by.id == self.visitor.id {
+            &mut self.visitor_read_seq
+        } else {
+            &mut self.agent_read_seq
+        };
+        *cursor = seq.max(*cursor);
+    }
+
+    /// Restores the read cursors, which are stored separately from the events.
+    pub fn restore_read_cursors(&mut self, visitor: Seq, agent: Seq) {
+        self.visitor_read_seq = visitor.max(self.visitor_read_seq);
+        self.agent_read_seq = agent.max(self.agent_read_seq);
+    }
+
+    pub fn id(&self) -> ConversationId {
+        self.id
+    }
+
+    pub fn site(&self) -> &SiteId {
+        &self.site
+    }
+
+    pub fn visitor_id(&self) -> VisitorId {
+        VisitorId::from_uuid(self.visitor.id)
+    }
+
+    pub fn phase(&self) -> &ConversationPhase {
+        &self.phase
+    }
+
+    /// `seq` of the last event.
+    pub fn head_seq(&self) -> Seq {
+        self.head_seq
+    }
+
+    pub fn last_event_at(&self) -> Timestamp {
+        self.last_event_at
+    }
+
+    pub fn has_preview(&self) -> bool {
+        !self.preview.is_empty()
+    }
+
+    /// The `seq` up to which the visitor and the staff have read.
+    pub fn read_cursors(&self) -> (Seq, Seq) {
+        (self.visitor_read_seq, self.agent_read_seq)
+    }
+
+    /// `seq` of the last event that a reader of `audience` may see.
+    pub fn visible_head_seq(&self, audience: Audience) -> Seq {
+        match audience {
+            Audience::Public => self.public_head_seq,
+            Audience::Internal => self.head_seq,
+        }
+    }
+}
+
+/// A short text is shared, so that a chat message costs no allocation here.
+pub(super) fn truncate_preview(text: &Arc<str>) -> Arc<str> {
+    match text.len() <= MAX_PREVIEW_BYTES {
+        true => text.clone(),
+        false => Arc::from(crate::text::cut_to_bytes(text, MAX_PREVIEW_BYTES)),
+    }
+}

@@ -1,0 +1,184 @@
+//! The assistant's turns in chats and mails, and every way in which they end.
+
+use super::channels::{mail_command, received_mail};
+use super::questions::{due_actions, is_queued};
+use super::rule_fixture::*;
+use super::*;
+use crate::conversation::{AssistantReply, CitedArticle};
+use crate::customers::ProvenIdentity;
+use crate::queue::DueAction;
+use crate::rules::{Rule, RuleEngine, RuleTrigger};
+
+const HAND_OVER: [&str; 3] =
+    ["I am passing your question on to our team.", "assistant_handed_over", "sales: QuickReplies"];
+const ANSWER: &str = "In 5 days.\n\n[Refunds](https://a.example/r)";
+
+fn start_chat(rules: Vec<Rule>) -> ChatWithRules {
+    ChatWithRules::start_with_assistant(rules, Some("My money?"))
+}
+
+fn start_mail(change: impl FnOnce(&mut MessageOrigin)) -> ChatWithRules {
+    let mut mail = ReceivedMessage { start: Some(start_request()), ..received_mail("first") };
+    change(&mut mail.origin);
+    let command = Command::ReceiveMessage(Box::new(mail));
+    ChatWithRules::start_with_command(engine_with_assistant(vec![]), &command)
+}
+
+fn refunds() -> CitedArticle {
+    let id = Uuid::from_u128(7).to_string().parse().unwrap();
+    CitedArticle { id, title: "Refunds".into(), url: "https://a.example/r".into() }
+}
+
+fn reply_command(chat: &ChatWithRules, reply: AssistantReply) -> Command {
+    let turn = chat.conversation.alarm_tracker.assistant.as_ref().and_then(|state| state.open_turn);
+    Command::ReplyAsAssistant { turn: turn.unwrap_or_default(), reply: Box::new(reply) }
+}
+
+pub(super) fn assistant_answer(chat: &ChatWithRules) -> Command {
+    let (text, source) = ("In 5 days.".into(), refunds());
+    reply_command(chat, AssistantReply::Answer { text, source, needs_person: false })
+}
+
+fn answer(chat: &mut ChatWithRules) -> Vec<String> {
+    chat.run_command(&Origin::System, &assistant_answer(chat))
+}
+
+fn offer(chat: &mut ChatWithRules) -> Vec<String> {
+    chat.run_command(&Origin::System, &reply_command(chat, AssistantReply::Offer(vec![refunds()])))
+}
+
+#[test]
+fn confirmed_answer_resolves_the_chat_and_a_reopening_gets_a_person() {
+    let menu = vec![asking_rule(RuleTrigger::Started, "topic")];
+    let mut chat = ChatWithRules::start_with_assistant(menu, None);
+    assert_eq!(chat.send_as_visitor("My money?"), ["My money?", "assistant_asked"]);
+    assert!(offer(&mut chat)[1].ends_with("\n1. Refunds\n2. Talk to a person"));
+    assert_eq!(chat.send_as_visitor("1"), ["Refunds", "assistant_asked"]);
+    assert_eq!(answer(&mut chat)[1], ANSWER);
+    assert!(!is_queued(&chat) && due_actions(&chat, 300).is_empty());
+    assert_eq!(chat.send_as_visitor("Thanks!").last().unwrap(), "resolved ByRule");
+    assert_eq!(chat.episodes()[0].assistant_step.as_deref(), Some("assistant_confirmed"));
+
+    chat.run_command(&visitor_origin(), &Command::Reopen);
+    assert_eq!(chat.send_as_visitor("My money?"), ["My money?"]);
+    assert!(is_queued(&chat));
+}
+
+#[test]
+fn silent_assistant_calls_a_person_within_20_seconds() {
+    let mut chat = start_chat(vec![]);
+    let outdated = assistant_answer(&chat);
+    chat.now_secs = 110;
+    chat.send_as_visitor("It was 20 EUR");
+    assert!(chat.run_command(&Origin::System, &outdated).is_empty() && !is_queued(&chat));
+    let late = assistant_answer(&chat);
+    chat.now_secs = 118;
+    assert_eq!(due_actions(&chat, 118), [DueAction::EndQuickReplies]);
+    assert_eq!(chat.run_command(&Origin::System, &Command::EndQuickReplies)[1..], HAND_OVER[..2]);
+    assert!(chat.run_command(&Origin::System, &late).is_empty() && is_queued(&chat));
+}
+
+#[test]
+fn customer_or_rule_gets_a_person_who_still_owes_the_first_answer() {
+    for text in ["Talk to a person", "转人工", "my lawyer"] {
+        let mut chat = start_chat(vec![keyword_rule("lawyer", vec![RuleAction::Notify])]);
+        answer(&mut chat);
+        chat.now_secs = 200;
+        assert_eq!(chat.send_as_visitor(text)[1..4], HAND_OVER);
+        let (summary, episodes) = (chat.conversation.summary(), chat.episodes());
+        assert!(summary.is_unread() && summary.alarm_tracker.answered_at.is_none());
+        assert_eq!((episodes[0].left_bots_at, episodes[0].requeues.len()), (Some(at_secs(200)), 0));
+    }
+    assert!(is_queued(&start_chat(vec![keyword_rule("money", vec![ask_action("code")])])));
+}
+
+#[test]
+fn seventh_question_gets_a_person() {
+    let mut chat = start_chat(vec![]);
+    for _ in 0..6 {
+        assert!(!offer(&mut chat).is_empty());
+        chat.send_as_visitor("My money?");
+    }
+    assert!(is_queued(&chat));
+}
+
+#[test]
+fn assistant_never_speaks_after_a_person_has_joined() {
+    for (by, joining) in
+        [(supervisor_origin(), Command::Join), (Origin::System, take_over_command())]
+    {
+        let mut chat = start_chat(vec![]);
+        let late = assistant_answer(&chat);
+        chat.run_command(&by, &joining);
+        chat.run_command(&Origin::System, &late);
+        assert_eq!(chat.send_as_visitor("My money?"), ["My money?"]);
+        assert!(!chat.events.iter().any(|event| event.by.is_assistant()));
+    }
+}
+
+#[test]
+fn answered_mail_reaches_the_team_unless_silence_follows() {
+    let bounce = Activity::for_staff("b".parse().unwrap(), "delivery", &[("state", "bounced")], "");
+    for (by, command, is_resolved) in [
+        (visitor_origin(), mail_command("second"), false),
+        (Origin::System, Command::RecordActivity(Box::new(bounce)), false),
+        (Origin::System, Command::CheckTimers, true),
+    ] {
+        let mut mail = start_mail(|_| {});
+        let in_turn = Command::AssignInTurn { assignee: agent_participant(ANN) };
+        assert!(mail.run_command(&Origin::System, &in_turn).is_empty());
+        assert_eq!(answer(&mut mail).last().unwrap(), "Snoozed");
+        mail.now_secs += 3 * 24 * 3_600;
+        mail.run_command(&by, &command);
+        assert_eq!(mail.run_command(&Origin::System, &in_turn).is_empty(), is_resolved);
+        assert_eq!(mail.conversation.is_resolved(), is_resolved);
+    }
+}
+
+#[test]
+fn mail_gets_links_and_robots_or_replies_get_nothing() {
+    let events = offer(&mut start_mail(|_| {}));
+    assert!(events[1].ends_with("\n- [Refunds](https://a.example/r)"));
+    assert_eq!(events[2..], HAND_OVER[..2]);
+    let reply = [(CONTINUES_CONVERSATION.into(), "true".into())].into();
+    assert!(answer(&mut start_mail(|origin| origin.data = reply)).is_empty());
+    assert!(answer(&mut start_mail(|origin| origin.may_be_robot = true)).is_empty());
+    let mut late = ChatWithRules { now_secs: 120, ..start_mail(|_| {}) };
+    assert_eq!(answer(&mut late), ["assistant_handed_over"]);
+}
+
+#[test]
+fn only_a_verified_sender_has_an_identity_for_look_ups() {
+    let (summary, mut origin) =
+        (start_mail(|_| {}).conversation.summary(), received_mail("a").origin);
+    assert_eq!(ProvenIdentity::of_asker(&summary, None), None);
+    assert_eq!(ProvenIdentity::of_asker(&summary, Some(&origin)), None);
+    origin.sender_check = SenderCheck::Verified;
+    assert!(ProvenIdentity::of_asker(&summary, Some(&origin)).is_some());
+    origin.channel = "forum".into();
+    assert_eq!(ProvenIdentity::of_asker(&summary, Some(&origin)), None);
+    assert!(!start_mail(|first| *first = origin).conversation.summary().is_address_proven);
+}
+
+#[test]
+fn settings_limit_the_queues_and_channels() {
+    let first_message = Some(("first".parse().unwrap(), "My money?".into()));
+    let chat = Command::Start(Box::new(StartRequest { first_message, ..start_request() }));
+    let mail = ReceivedMessage { start: Some(start_request()), ..received_mail("first") };
+    let mail = Command::ReceiveMessage(Box::new(mail));
+    for (queue, chat_only, expected) in [
+        ("sales", false, [true, true]),
+        ("sales", true, [true, false]),
+        ("support", false, [false, false]),
+    ] {
+        let mut rules = rules_with_questions(vec![]);
+        let settings = &mut Arc::make_mut(&mut rules).assistant;
+        (settings.enabled, settings.chat_only) = (true, chat_only);
+        settings.queues = vec![queue_id(queue)];
+        let is_taken = [&chat, &mail].map(|start| {
+            let engine = RuleEngine::new(rules.clone(), BTreeMap::new());
+            ChatWithRules::start_with_command(engine, start).conversation.is_with_assistant()
+        });
+        assert_eq!(is_taken, expected, "{queue}, {chat_only}");
+    }
+}

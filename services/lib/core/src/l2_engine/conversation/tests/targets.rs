@@ -1,0 +1,146 @@
+//! Due times, missed targets, and the rules that react to them.
+
+use super::random_commands::any_command_sequence;
+use super::rule_fixture::*;
+use super::*;
+use crate::opening_hours::OpeningHours;
+use crate::rules::{Rule, RuleEngine, RuleTrigger};
+use crate::tickets::{QueueTargets, Target, TicketPolicy};
+use crate::time::Millis;
+use proptest::prelude::*;
+
+const HOUR: u64 = 3_600;
+
+/// It starts at 100 s in `sales`, which has these targets in seconds. `support` allows ten times as
+/// long. With `shift`, both are open only then, every day.
+fn chat_with_targets(secs: [u64; 3], shift: Option<&str>, rules: Vec<Rule>) -> ChatWithRules {
+    let calendars: BTreeMap<_, _> = BTreeMap::from_iter(shift.map(|shift| {
+        let mut hours = OpeningHours::new("UTC").unwrap();
+        hours.set_weekday_shifts("mon-sun", &[shift]).unwrap();
+        ("office".parse().unwrap(), Arc::new(hours))
+    }));
+    let targets = [("sales", 1), ("support", 10)].map(|(queue, factor)| {
+        let [answer_within, reply_within, resolve_within] =
+            secs.map(|secs| Some(Millis::from_secs(secs * factor)));
+        let hours = shift.map(|_| "office".parse().unwrap());
+        (queue_id(queue), QueueTargets { answer_within, reply_within, resolve_within, hours })
+    });
+    let policy = TicketPolicy { targets: targets.into(), ..TicketPolicy::default() };
+    let engine = RuleEngine::new(rules_with_questions(rules), calendars).with_ticket_policy(policy);
+    ChatWithRules::start_with_engine(engine, start_request())
+}
+
+fn due_secs(chat: &ChatWithRules) -> Vec<(Target, u64)> {
+    let due_times = chat.conversation.summary().ticket.due_times;
+    due_times.iter().map(|due| (due.target, due.at.as_millis() / 1_000)).collect()
+}
+
+fn answer_as_ann(chat: &mut ChatWithRules) -> Vec<String> {
+    chat.run_command(&agent_origin(ANN), &send_command(&format!("a{}", chat.events.len()), "Yes"))
+}
+
+#[test]
+fn due_times_follow_the_turns() {
+    let mut chat = chat_with_targets([10, 60, 900], None, vec![]);
+    assert_eq!(due_secs(&chat), [(Target::Answer, 110), (Target::Resolve, 1_000)]);
+    assert_eq!(chat.send_as_visitor("Hello"), ["Hello"]);
+    chat.assign_to_agent(ANN);
+    assert_eq!(answer_as_ann(&mut chat), ["Yes", "DueTimesChanged"]);
+    assert_eq!(due_secs(&chat), [(Target::Resolve, 1_000)]);
+    assert_eq!(answer_as_ann(&mut chat), ["Yes"]);
+    chat.now_secs = 200;
+    chat.send_as_visitor("And then?");
+    chat.now_secs = 210;
+    assert_eq!(chat.send_as_visitor("Well?"), ["Well?"]);
+    assert_eq!(due_secs(&chat), [(Target::Reply, 260), (Target::Resolve, 1_000)]);
+    assert_eq!(chat.run_command(&agent_origin(ANN), &Command::Resolve), ["resolved ByAgent"]);
+    assert_eq!(due_secs(&chat), []);
+    chat.now_secs = 5_000;
+    chat.run_command(&visitor_origin(), &Command::Reopen);
+    assert_eq!(due_secs(&chat), [(Target::Answer, 5_010), (Target::Resolve, 5_900)]);
+}
+
+#[test]
+fn resolve_target_stands_still_only_in_the_customers_turn() {
+    let mut chat = chat_with_targets([10, 60, 900], None, vec![]);
+    chat.assign_to_agent(ANN);
+    answer_as_ann(&mut chat);
+    chat.run_command(&agent_origin(ANN), &snooze_command(WakesOn::Time, Some(9_000)));
+    assert_eq!(chat.conversation.summary().next_timer_at(), Some(at_secs(1_000)));
+    chat.now_secs = 300;
+    chat.run_command(&agent_origin(ANN), &snooze_command(WakesOn::Reply, None));
+    assert_eq!(due_secs(&chat), []);
+    chat.now_secs = 1_300;
+    chat.run_command(&agent_origin(ANN), &snooze_command(WakesOn::Reply, Some(9_000)));
+    chat.now_secs = 2_300;
+    chat.send_as_visitor("Here it is");
+    assert_eq!(due_secs(&chat), [(Target::Reply, 2_360), (Target::Resolve, 3_000)]);
+}
+
+#[test]
+fn only_opening_hours_count() {
+    let mut chat = chat_with_targets([HOUR, HOUR, 10 * HOUR], Some("09:00-17:00"), vec![]);
+    assert_eq!(due_secs(&chat), [(Target::Answer, 10 * HOUR), (Target::Resolve, (24 + 11) * HOUR)]);
+    chat.now_secs = 16 * HOUR;
+    chat.assign_to_agent(ANN);
+    answer_as_ann(&mut chat);
+    chat.run_command(&agent_origin(ANN), &snooze_command(WakesOn::Reply, None));
+    chat.now_secs = 22 * HOUR;
+    chat.send_as_visitor("Good night");
+    let next_day = [(Target::Reply, (24 + 10) * HOUR), (Target::Resolve, (24 + 12) * HOUR)];
+    assert_eq!(due_secs(&chat), next_day);
+}
+
+#[test]
+fn due_rule_fires_once_per_target_also_after_a_move() {
+    let move_to = |queue| vec![RuleAction::MoveToQueue(queue_id(queue))];
+    let mut escalate = Rule::new("escalate", RuleTrigger::Due, move_to("support"));
+    escalate.conditions.target = vec![Target::Answer];
+    let mut chat = chat_with_targets([10, 60, 900], None, vec![escalate]);
+    let mut check_at = |secs| {
+        chat.now_secs = secs;
+        chat.run_command(&Origin::System, &Command::CheckTimers)
+    };
+    assert!(check_at(109).is_empty());
+    assert_eq!(
+        check_at(110),
+        ["TargetMissed", "rule escalate", "support: Rule", "DueTimesChanged"]
+    );
+    assert!(check_at(9_099).is_empty());
+    assert_eq!(check_at(9_100), ["TargetMissed"]);
+    assert_eq!(chat.conversation.summary().next_timer_at(), None);
+}
+
+#[test]
+fn each_late_reply_is_missed_again() {
+    let mut chat = chat_with_targets([10, 60, 9_000], None, vec![]);
+    chat.assign_to_agent(ANN);
+    for _ in 0..2 {
+        answer_as_ann(&mut chat);
+        chat.send_as_visitor("And?");
+        chat.now_secs += 60;
+        assert_eq!(chat.run_command(&Origin::System, &Command::CheckTimers), ["TargetMissed"]);
+    }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(64))]
+
+    #[test]
+    fn due_times_are_events_and_fit_the_phase(commands in any_command_sequence()) {
+        let mut chat = chat_with_targets([905, 5, 930], None, vec![]);
+        for (origin, command, time) in &commands {
+            chat.now_secs = 1_000 + time;
+            if chat.try_command(origin, command).is_ok() && *command == Command::CheckTimers {
+                prop_assert!(chat.conversation.summary().ticket.missed_targets.len() <= 3);
+            }
+            let is_running = chat.conversation.phase().customer_state() == CustomerState::InProgress;
+            let has_resolve_target = due_secs(&chat).iter().any(|due| due.0 == Target::Resolve);
+            let has_targets = ["sales", "support"].contains(&chat.conversation.summary().queue.as_str());
+            prop_assert_eq!(has_resolve_target, is_running && has_targets);
+            prop_assert!(is_running || due_secs(&chat).is_empty());
+        }
+        let replayed = replay_events(&chat.events);
+        prop_assert_eq!(replayed.summary().ticket, chat.conversation.summary().ticket);
+    }
+}

@@ -1,0 +1,142 @@
+//! Computes when the queue's targets are due, and notices when one is missed.
+//!
+//! Due times are events, so that readers and lists need no configuration. A change of the
+//! configuration therefore reaches a conversation when its clocks next change. On a site without
+//! targets a command must cost nothing here.
+
+use crate::conversation::event::{Event, EventBody, ResolvedReason};
+use crate::conversation::snooze::{WakeReason, WakesOn};
+use crate::conversation::state::Conversation;
+use crate::ids::QueueId;
+use crate::opening_hours::{OpeningHours, open_time_since};
+use crate::principal::Participant;
+use crate::rules::RuleEngine;
+use crate::tickets::{DueTime, QueueTargets, Target};
+use crate::time::{Millis, Timestamp};
+
+/// Everything in a conversation on which its due times depend.
+#[derive(Debug, PartialEq, Eq)]
+pub(in crate::l2_engine::conversation) struct TargetClocks {
+    queue: QueueId,
+    /// `None` while the conversation is resolved or in the quick replies.
+    opened_at: Option<Timestamp>,
+    is_answered: bool,
+    unanswered_since: Option<Timestamp>,
+    customer_turn_since: Option<Timestamp>,
+}
+
+impl TargetClocks {
+    fn compute_due_times(
+        &self,
+        targets: &QueueTargets,
+        hours: Option<&OpeningHours>,
+        paused_for: Millis,
+    ) -> Vec<DueTime> {
+        let Some(opened_at) = self.opened_at.filter(|_| self.customer_turn_since.is_none()) else {
+            return Vec::new();
+        };
+        let awaits_first_answer = !self.is_answered && targets.answer_within.is_some();
+        let due_time = |target| {
+            let allowed = targets.allowed_time(target)?;
+            let (since, allowed) = match target {
+                Target::Answer if awaits_first_answer => (opened_at, allowed),
+                Target::Reply if !awaits_first_answer => {
+                    (self.unanswered_since?.max(opened_at), allowed)
+                }
+                Target::Answer | Target::Reply => return None,
+                Target::Resolve => (opened_at, Millis::new(allowed.get() + paused_for.get())),
+            };
+            let at = match hours {
+                Some(hours) => hours.time_after_open_time(since, allowed)?,
+                None => since + allowed,
+            };
+            Some(DueTime { at, target })
+        };
+        let mut due_times: Vec<_> = Target::ALL.into_iter().filter_map(due_time).collect();
+        due_times.sort_unstable();
+        due_times
+    }
+}
+
+impl Conversation {
+    /// `None` if no due time can change.
+    pub(in crate::l2_engine::conversation) fn target_clocks(
+        &self,
+        engine: Option<&RuleEngine>,
+    ) -> Option<TargetClocks> {
+        let has_targets = engine.is_some_and(|engine| !engine.ticket_policy().targets.is_empty());
+        (has_targets || !self.ticket.due_times.is_empty()).then(|| self.current_clocks())
+    }
+
+    fn current_clocks(&self) -> TargetClocks {
+        let is_running = !self.is_resolved() && !self.is_in_quick_replies();
+        let customer_turn = self.phase.snooze().filter(|now| now.wakes_on == WakesOn::Reply);
+        TargetClocks {
+            queue: self.queue.clone(),
+            opened_at: is_running.then_some(self.ticket.opened_at),
+            is_answered: self.alarm_tracker.answered_at.is_some(),
+            unanswered_since: self.alarm_tracker.unanswered_since,
+            customer_turn_since: customer_turn.map(|snooze| snooze.since),
+        }
+    }
+
+    /// Appends `DueTimesChanged` if a command has changed the clocks. `before` is `None` for a start.
+    pub(in crate::l2_engine::conversation) fn update_due_times(
+        &mut self,
+        before: Option<&TargetClocks>,
+        engine: Option<&RuleEngine>,
+        now: Timestamp,
+    ) -> Option<Event> {
+        let clocks = self.current_clocks();
+        if before == Some(&clocks) || self.is_resolved() {
+            return None;
+        }
+        let targets = engine.and_then(|engine| engine.ticket_policy().targets.get(&self.queue));
+        let hours = targets.and_then(|targets| engine?.calendars().get(targets.hours.as_ref()?));
+        let hours = hours.map(|hours| &**hours);
+        let finished_turn = before
+            .and_then(|before| before.customer_turn_since)
+            .filter(|since| clocks.customer_turn_since != Some(*since))
+            .map_or(Millis::ZERO, |since| open_time_since(hours, since, now));
+        let paused_for = Millis::new(self.ticket.paused_for.get() + finished_turn.get());
+        let due_times = targets.map(|targets| clocks.compute_due_times(targets, hours, paused_for));
+        let due_times = due_times.unwrap_or_default();
+        if due_times == self.ticket.due_times && paused_for == self.ticket.paused_for {
+            return None;
+        }
+        let body = EventBody::DueTimesChanged { due_times, paused_for };
+        Some(self.create_and_apply_event(Participant::system_participant(), body, now))
+    }
+
+    pub(in crate::l2_engine::conversation) fn events_for_ended_timers(
+        &self,
+        now: Timestamp,
+    ) -> Vec<EventBody> {
+        let wake_time = self.phase.snooze().and_then(|snooze| snooze.until);
+        let woken = wake_time.filter(|at| *at <= now).and(self.event_for_waking(WakeReason::Time));
+        if woken.is_some() && self.is_with_assistant() {
+            return self.events_for_resolve(ResolvedReason::VisitorLost);
+        }
+        let missed = self.ticket.unmissed_due_times().filter(|due| due.at <= now);
+        let missed = missed.map(|due| EventBody::TargetMissed { target: due.target });
+        woken.into_iter().chain(missed).chain(self.events_for_done_bot(now)).collect()
+    }
+}
+
+impl DueTime {
+    /// Whether the event meets this running target or shows that it was missed. `None` if neither.
+    /// Lists and reports both judge by this.
+    pub(crate) fn judge_event(self, event: &Event) -> Option<bool> {
+        let is_for_resolving = self.target == Target::Resolve;
+        match &event.body {
+            // The timer may come after a late answer.
+            _ if event.at > self.at => Some(false),
+            EventBody::TargetMissed { target } if *target == self.target => Some(false),
+            EventBody::Message { .. } if !is_for_resolving => event.by.agent_id().map(|_| true),
+            EventBody::Resolved { reason: ResolvedReason::ByAgent | ResolvedReason::ByRule } => {
+                is_for_resolving.then_some(true)
+            }
+            _ => None,
+        }
+    }
+}

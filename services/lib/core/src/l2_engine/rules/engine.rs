@@ -1,0 +1,82 @@
+//! A site's rules, prepared for the owner of its conversations. A message must not cost more with
+//! each rule about words that it does not contain.
+
+use super::conditions::{RuleCause, RuleFacts};
+use super::{Rule, RuleTrigger, SiteRules};
+use crate::ids::CalendarId;
+use crate::opening_hours::OpeningHours;
+use crate::queue_routes::WordFilter;
+use crate::tickets::TicketPolicy;
+use crate::time::Timestamp;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+#[derive(Debug)]
+pub struct RuleEngine {
+    site_rules: Arc<SiteRules>,
+    calendars: BTreeMap<CalendarId, Arc<OpeningHours>>,
+    ticket_policy: TicketPolicy,
+    /// The positions of the message rules without a condition about words.
+    rules_for_any_text: Vec<usize>,
+    /// Finds the positions of the other message rules.
+    rules_by_word: WordFilter,
+}
+
+impl RuleEngine {
+    pub fn new(
+        site_rules: Arc<SiteRules>,
+        calendars: BTreeMap<CalendarId, Arc<OpeningHours>>,
+    ) -> Self {
+        let (mut rules_for_any_text, mut rules_by_word) = (Vec::new(), WordFilter::default());
+        for (position, rule) in site_rules.rules.iter().enumerate() {
+            if rule.trigger != RuleTrigger::Message || rule.disabled {
+                continue;
+            }
+            let phrases = &rule.conditions.visit.text;
+            if phrases.is_empty() {
+                rules_for_any_text.push(position);
+            }
+            phrases.iter().for_each(|phrase| rules_by_word.add_phrase(phrase, position));
+        }
+        let ticket_policy = TicketPolicy::default();
+        Self { site_rules, calendars, ticket_policy, rules_for_any_text, rules_by_word }
+    }
+
+    pub fn with_ticket_policy(self, ticket_policy: TicketPolicy) -> Self {
+        Self { ticket_policy, ..self }
+    }
+
+    pub fn ticket_policy(&self) -> &TicketPolicy {
+        &self.ticket_policy
+    }
+
+    pub fn site_rules(&self) -> &SiteRules {
+        &self.site_rules
+    }
+
+    pub fn calendars(&self) -> &BTreeMap<CalendarId, Arc<OpeningHours>> {
+        &self.calendars
+    }
+
+    /// The rules that fire for this cause, in their order. Most messages need no facts.
+    pub(crate) fn select_rules<'c>(
+        &self,
+        cause: RuleCause<'_>,
+        collect_facts: impl FnOnce() -> RuleFacts<'c>,
+        now: Timestamp,
+    ) -> Vec<&Rule> {
+        let RuleCause::Message(text) = cause else {
+            let candidates = self.site_rules.enabled_rules();
+            return cause.select_rules(candidates, &collect_facts(), &self.calendars, now);
+        };
+        let mut positions = self.rules_by_word.find_candidates(text);
+        positions.extend(&self.rules_for_any_text);
+        if positions.is_empty() {
+            return Vec::new();
+        }
+        positions.sort_unstable();
+        positions.dedup();
+        let candidates = positions.into_iter().map(|position| &self.site_rules.rules[position]);
+        cause.select_rules(candidates, &collect_facts(), &self.calendars, now)
+    }
+}

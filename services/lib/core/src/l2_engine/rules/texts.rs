@@ -1,0 +1,86 @@
+//! Puts the visitor's name into a text, and holds the texts that Frontdesk adds by itself.
+
+use crate::localized_text::LocalizedText;
+use crate::queue_routes::matches_language;
+use std::sync::Arc;
+
+const NAME_PLACEHOLDER: &str = "{name}";
+
+/// By language, English first.
+pub(crate) type BuiltInText = [(&'static str, &'static str); 5];
+
+pub(crate) const TALK_TO_A_PERSON: BuiltInText = [
+    ("en", "Talk to a person"),
+    ("de", "Mit einem Menschen sprechen"),
+    ("es", "Hablar con una persona"),
+    ("fr", "Parler à un conseiller"),
+    ("zh", "转人工客服"),
+];
+
+pub(crate) const ANYTHING_ELSE: BuiltInText = [
+    ("en", "Can we help with anything else?"),
+    ("de", "Können wir sonst noch helfen?"),
+    ("es", "¿Podemos ayudarle con algo más?"),
+    ("fr", "Pouvons-nous vous aider pour autre chose ?"),
+    ("zh", "还有什么可以帮您的吗？"),
+];
+
+const VISITOR_LOST: BuiltInText = [
+    (
+        "en",
+        "You have been away for a while, so this chat has ended. You can continue it at any time.",
+    ),
+    ("de", "Da Sie länger nicht da waren, ist dieser Chat beendet. Sie können ihn fortsetzen."),
+    ("es", "Este chat ha terminado porque no estabas. Puedes continuarlo cuando quieras."),
+    ("fr", "Cette discussion a pris fin en votre absence. Vous pouvez la reprendre à tout moment."),
+    ("zh", "您已离开一段时间，本次对话已结束。您可以随时继续。"),
+];
+
+pub(crate) fn visitor_lost_text() -> Option<LocalizedText> {
+    LocalizedText::new(VISITOR_LOST.map(|(tag, text)| (tag.into(), text.into())).into())
+}
+
+pub(crate) fn built_in_text(texts: &BuiltInText, language: &str) -> Arc<str> {
+    texts.iter().find(|(tag, _)| matches_language(tag, language)).unwrap_or(&texts[0]).1.into()
+}
+
+/// Replaces `{name}`. Without a name, the comma and space that set it apart are removed too.
+pub fn fill_in_name(text: &Arc<str>, name: &str) -> Arc<str> {
+    let Some((first_part, rest)) = text.split_once(NAME_PLACEHOLDER) else { return text.clone() };
+    if !name.trim().is_empty() {
+        return text.replace(NAME_PLACEHOLDER, name.trim()).into();
+    }
+    let is_separator = |c: char| matches!(c, ' ' | ',' | '，');
+    let mut filled = first_part.to_owned();
+    for part in rest.split(NAME_PLACEHOLDER) {
+        filled.truncate(filled.trim_end_matches(is_separator).len());
+        if filled.is_empty() {
+            let mut letters = part.trim_start_matches(is_separator).chars();
+            filled.extend(letters.next().into_iter().flat_map(char::to_uppercase));
+            filled.extend(letters);
+        } else {
+            filled.push_str(part);
+        }
+    }
+    // A message is never empty.
+    if filled.is_empty() { "…".into() } else { filled.into() }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn text_reads_well_with_and_without_a_name() {
+        for (text, with_name, without_name) in [
+            ("Hi {name}, welcome", "Hi Ada, welcome", "Hi, welcome"),
+            ("Thank you, {name}!", "Thank you, Ada!", "Thank you!"),
+            ("{name}, it is on its way", "Ada, it is on its way", "It is on its way"),
+            ("{name}，您好", "Ada，您好", "您好"),
+            ("Hello", "Hello", "Hello"),
+        ] {
+            assert_eq!(&*fill_in_name(&text.into(), "Ada"), with_name);
+            assert_eq!(&*fill_in_name(&text.into(), " "), without_name);
+        }
+    }
+}

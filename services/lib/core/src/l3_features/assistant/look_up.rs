@@ -1,0 +1,23 @@
+//! Puts the result of a look-up into the team's template.
+
+use crate::messages::escape_markdown;
+use serde_json::Value;
+
+const MAX_VALUE_BYTES: usize = 500;
+const MAX_FILLED_BYTES: usize = 8_000;
+
+/// Replaces `{number}` or `{order.number}`. `None` unless each value is a short text or a number.
+pub fn fill_look_up_template(template: &str, values: &Value) -> Option<String> {
+    let mut parts = template.split('{');
+    let mut filled = parts.next()?.to_owned();
+    for part in parts {
+        let (name, rest) = part.split_once('}')?;
+        let value = match values.pointer(&format!("/{}", name.trim().replace('.', "/")))? {
+            Value::String(text) if (1..=MAX_VALUE_BYTES).contains(&text.len()) => text.clone(),
+            Value::Number(number) => number.to_string(),
+            _ => return None,
+        };
+        filled.extend([&escape_markdown(&value), rest]);
+    }
+    (filled.len() <= MAX_FILLED_BYTES).then_some(filled)
+}

@@ -1,0 +1,56 @@
+//! The assistant's choice between an answer, an offer and a person.
+//! `conversation/assistant.rs` decides when it may speak.
+
+mod look_up;
+#[cfg(test)]
+mod tests;
+mod wording;
+
+pub use look_up::fill_look_up_template;
+pub use wording::{AnswerWording, is_backed_by_source};
+
+use crate::article_matcher::{ArticleMatch, MIN_OFFER_CONFIDENCE, cut_matched_text};
+use crate::articles::{Article, ArticleText};
+use crate::text::fold_words;
+use std::collections::BTreeSet;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
+pub enum AssistantOutcome {
+    Answer,
+    Offer,
+    HandOver,
+}
+
+impl AssistantOutcome {
+    /// `threshold` is `None` until the site has earned one.
+    pub fn of_matches(matches: &[ArticleMatch], threshold: Option<ArticleMatch>) -> Self {
+        let is_comparable = |least: &ArticleMatch| {
+            matches.iter().all(|m| m.uses_embeddings == least.uses_embeddings)
+        };
+        let threshold = threshold.filter(is_comparable).map(|least| least.confidence);
+        let reaches = |least: f32| matches.first().is_some_and(|best| best.confidence >= least);
+        match (reaches(MIN_OFFER_CONFIDENCE), threshold.is_some_and(reaches)) {
+            (false, _) => Self::HandOver,
+            (true, false) => Self::Offer,
+            (true, true) => Self::Answer,
+        }
+    }
+}
+
+/// The conversation's language, unless the question is much more like another translation. A page
+/// tells only its own language, and most mails tell none.
+pub fn choose_answer_language<'a>(article: &'a Article, question: &str, own: &'a str) -> &'a str {
+    // A short word, or two Chinese characters.
+    const RUN_BYTES: usize = 5;
+    let question = fold_words(cut_matched_text(question));
+    let likeness = |text: &ArticleText| {
+        let words = [text.title.as_str(), text.chat_answer(), &text.examples.join(" ")].join(" ");
+        let words = fold_words(&words);
+        let runs: BTreeSet<_> = words.as_bytes().windows(RUN_BYTES).collect();
+        question.as_bytes().windows(RUN_BYTES).filter(|run| runs.contains(run)).count()
+    };
+    let needed = 2 * article.public_text(own).map_or(0, likeness) + 2;
+    let best = article.public_texts().map(|text| (likeness(text), text.language.as_str())).max();
+    best.filter(|(runs, _)| *runs >= needed).map_or(own, |(_, language)| language)
+}

@@ -1,0 +1,119 @@
+//! Reads the state of a channel from a conversation's events. The journal is its only store.
+
+use super::parts::{QuestionButton, question_buttons};
+use super::{ChannelLimits, DeliveryRecord, DeliveryState, delivery_activity};
+use crate::conversation::{Event, EventBody, FILES_OF_KEY, MessageOrigin, WRITTEN_AT_KEY};
+use crate::ids::{ClientMsgId, Seq};
+use crate::time::Timestamp;
+
+/// Its `address` gets the answers from now on.
+pub const ALIAS_ACTIVITY: &str = "channel_alias";
+/// The end of an allowance, which rules, bots and the assistant leave to people.
+const PARTS_FOR_PEOPLE: u32 = 2;
+
+/// The latest events of a conversation, without a gap.
+pub struct ChannelHistory {
+    pub channel: String,
+    pub limits: ChannelLimits,
+    pub events: Vec<Event>,
+}
+
+/// The window and the allowance for one author. `None` is no limit.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ReplyAllowance {
+    pub closes_at: Option<Timestamp>,
+    pub parts_left: Option<u32>,
+}
+
+#[derive(Clone, Copy, Default)]
+pub(super) struct CustomerMessage<'h> {
+    pub(super) seq: Seq,
+    pub(super) written_at: Timestamp,
+    pub(super) external_id: &'h str,
+    sender: &'h str,
+}
+
+impl ChannelHistory {
+    /// The messages that have come from this channel.
+    pub fn received_messages(&self) -> impl Iterator<Item = (&Event, &MessageOrigin)> {
+        self.events.iter().filter_map(|event| match &event.body {
+            EventBody::Message { origin: Some(origin), .. } if *origin.channel == self.channel => {
+                Some((event, &**origin))
+            }
+            _ => None,
+        })
+    }
+
+    pub(super) fn customer_messages(&self) -> impl Iterator<Item = CustomerMessage<'_>> {
+        let own = self.received_messages().filter(|(_, o)| !o.data.contains_key(FILES_OF_KEY));
+        own.map(|(event, origin)| {
+            let told = origin.data.get(WRITTEN_AT_KEY).and_then(|millis| millis.parse().ok());
+            let written_at = told.map_or(event.at, Timestamp::from_millis).min(event.at);
+            let (external_id, sender) = (&*origin.external_id, &*origin.sender);
+            CustomerMessage { seq: event.seq, written_at, external_id, sender }
+        })
+    }
+
+    /// By the platform's time, because an old message may arrive late.
+    pub(super) fn last_customer_message(&self) -> CustomerMessage<'_> {
+        self.customer_messages().max_by_key(|message| message.written_at).unwrap_or_default()
+    }
+
+    pub fn recipient(&self) -> &str {
+        let last = self.last_customer_message();
+        let mut later = self.events.iter().rev().take_while(|event| event.seq > last.seq);
+        let alias = later.find_map(|event| match &event.body {
+            EventBody::Activity(alias) if &*alias.kind == ALIAS_ACTIVITY => Some(alias),
+            _ => None,
+        });
+        alias.map_or(last.sender, |alias| alias.value("address"))
+    }
+
+    pub fn find_event(&self, id: &ClientMsgId) -> Option<&Event> {
+        self.events.iter().find(|event| event.body.client_msg_id() == Some(id))
+    }
+
+    pub fn find_button(&self, data: &str) -> Option<QuestionButton> {
+        self.events.iter().flat_map(question_buttons).find(|button| button.data == data)
+    }
+
+    pub fn delivery_records(&self, after: Seq) -> Vec<DeliveryRecord> {
+        let later = self.events.iter().filter(|event| event.seq > after);
+        let activities = later.filter_map(|event| delivery_activity(event, &self.channel));
+        activities.filter_map(DeliveryRecord::from_activity).collect()
+    }
+
+    pub(super) fn window_end(&self, opened_at: Timestamp, is_person: bool) -> Option<Timestamp> {
+        let window = self.limits.window_for_people.filter(|_| is_person).or(self.limits.window);
+        window.map(|window| opened_at + window)
+    }
+
+    pub fn reply_allowance(&self, is_person: bool) -> ReplyAllowance {
+        let last = self.last_customer_message();
+        let parts_left = self.limits.allowance.map(|allowance| {
+            let records = self.delivery_records(last.seq);
+            let used = records.iter().filter(|record| record.sent_at.is_some()).count() as u32;
+            allowance.saturating_sub(used + if is_person { 0 } else { PARTS_FOR_PEOPLE })
+        });
+        ReplyAllowance { closes_at: self.window_end(last.written_at, is_person), parts_left }
+    }
+
+    /// The records for a receipt about the sent parts that `is_meant` selects. Any part can fail a
+    /// message, but only its last part completes it.
+    pub fn records_for_receipt(
+        &self,
+        state: DeliveryState,
+        reason: &str,
+        is_meant: impl Fn(&DeliveryRecord) -> bool,
+    ) -> Vec<DeliveryRecord> {
+        let (records, has_failed) =
+            (self.delivery_records(Seq::ZERO), state == DeliveryState::Failed);
+        let rises = |part: &&DeliveryRecord| {
+            (has_failed || part.state == DeliveryState::Sent)
+                && records.iter().all(|known| known.seq != part.seq || known.state < state)
+        };
+        let parts = records.iter().filter(|part| part.sent_at.is_some() && is_meant(part));
+        let problem = if has_failed { "rejected" } else { "" };
+        parts.filter(rises).map(|part| part.with_state(state, problem, reason)).collect()
+    }
+}

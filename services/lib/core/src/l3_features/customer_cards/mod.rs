@@ -1,0 +1,32 @@
+//! Decides what the server of a customer card learns. A claimed address must never pass.
+
+pub mod shopify;
+
+use crate::customers::CustomerRecord;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// The proven identity of a customer. The default stands for a customer without one.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct CustomerCardIdentity {
+    pub external_id: Option<String>,
+    /// The first of the mail addresses.
+    pub email: Option<String>,
+    /// By channel.
+    pub addresses: BTreeMap<String, Vec<String>>,
+}
+
+impl CustomerCardIdentity {
+    pub fn of_record(record: CustomerRecord) -> Self {
+        let external_id = Some(record.external_id).filter(|id| !id.is_empty());
+        let mut customer = Self { external_id, ..Self::default() };
+        for proven in record.addresses.into_iter().filter(|address| address.is_proven) {
+            if proven.is_email() && customer.email.is_none() {
+                customer.email = Some(proven.address.clone());
+            }
+            customer.addresses.entry(proven.channel).or_default().push(proven.address);
+        }
+        customer
+    }
+}

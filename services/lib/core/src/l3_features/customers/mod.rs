@@ -1,0 +1,199 @@
+//! Customers as records. Each proven identity is a visitor id, and a record is a set of them, so a
+//! merge rewrites no conversation. A record must never give one visitor the rights of another.
+
+mod identity;
+mod learning;
+
+pub use identity::{ProvenIdentity, VisitorAddress, visitor_addresses};
+pub use learning::CustomerFacts;
+
+use crate::conversation::MAX_PHONE_BYTES;
+use crate::conversation::{MAX_ATTRIBUTE_KEY_BYTES, MAX_EMAIL_BYTES, MAX_NAME_CHARS};
+use crate::ids::{CustomerId, SiteId, VisitorId};
+use crate::time::Timestamp;
+use crate::visitor_ids::{customer_visitor_id, derive_visitor_id, mail_visitor_id};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+const EMAIL_CHANNEL: &str = "email";
+/// A page of 100 records stays below gRPC's 4 MiB.
+const MAX_RECORD_BYTES: usize = 32 * 1024;
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct CustomerRecord {
+    pub id: CustomerId,
+    /// Another number after each change; 0 if the record is not stored.
+    pub version: u64,
+    pub created_at: Timestamp,
+    pub changed_at: Timestamp,
+    /// Such a record refuses every change.
+    pub is_being_erased: bool,
+    pub name: String,
+    /// The shop's own id.
+    pub external_id: String,
+    pub phone: String,
+    pub note: String,
+    /// The proven ones come first.
+    pub addresses: Vec<CustomerAddress>,
+    pub attributes: BTreeMap<String, CustomerAttribute>,
+    /// Includes the record's own id, so that id still finds the customer after a merge.
+    pub visitors: BTreeSet<VisitorId>,
+    /// No conversation may undo these.
+    pub edits: BTreeSet<CustomerEdit>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CustomerAddress {
+    pub channel: String,
+    pub address: String,
+    pub is_proven: bool,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum CustomerAttribute {
+    Text(String),
+    Number(f64),
+    Flag(bool),
+    Time(Timestamp),
+}
+
+/// A part of a record that the staff or a program has set.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum CustomerEdit {
+    Name,
+    ExternalId,
+    Phone,
+    Note,
+    RemovedAddress(VisitorId),
+}
+
+impl CustomerAddress {
+    pub fn email(address: &str, is_proven: bool) -> Self {
+        let address = address.trim().to_ascii_lowercase();
+        Self { channel: EMAIL_CHANNEL.into(), address, is_proven }
+    }
+
+    pub fn is_email(&self) -> bool {
+        self.channel == EMAIL_CHANNEL
+    }
+
+    /// The visitor who writes from this address.
+    pub fn visitor_id(&self, site: &SiteId) -> VisitorId {
+        if self.is_email() {
+            return mail_visitor_id(site, &self.address);
+        }
+        derive_visitor_id(&format!("channel/{site}/{}/{}", self.channel, self.address))
+    }
+}
+
+impl CustomerRecord {
+    pub fn new(id: CustomerId, created_at: Timestamp) -> Self {
+        Self {
+            id,
+            version: 0,
+            created_at,
+            changed_at: created_at,
+            is_being_erased: false,
+            name: String::new(),
+            external_id: String::new(),
+            phone: String::new(),
+            note: String::new(),
+            addresses: Vec::new(),
+            attributes: BTreeMap::new(),
+            visitors: [VisitorId::from_uuid(id.as_uuid())].into(),
+            edits: BTreeSet::new(),
+        }
+    }
+
+    /// The one name that the staff sees everywhere. May be empty.
+    pub fn display_name(&self) -> &str {
+        let address = self.addresses.first().map_or("", |first| &first.address);
+        let names = [self.name.as_str(), address, &self.phone, &self.external_id];
+        names.into_iter().find(|name| !name.is_empty()).unwrap_or_default()
+    }
+
+    /// The visitors of the external id and of the proven addresses.
+    pub fn proven_visitors(&self, site: &SiteId) -> BTreeSet<VisitorId> {
+        let proven = self.addresses.iter().filter(|address| address.is_proven);
+        let signed_in = Some(&self.external_id).filter(|id| !id.is_empty());
+        let signed_in = signed_in.map(|id| customer_visitor_id(site, id));
+        proven.map(|address| address.visitor_id(site)).chain(signed_in).collect()
+    }
+
+    /// A proven address stays proven.
+    pub fn add_address(&mut self, site: &SiteId, added: CustomerAddress) {
+        let visitor = added.visitor_id(site);
+        if added.is_proven {
+            self.visitors.insert(visitor);
+            self.edits.remove(&CustomerEdit::RemovedAddress(visitor));
+        }
+        match self.addresses.iter_mut().find(|known| known.visitor_id(site) == visitor) {
+            Some(known) => known.is_proven |= added.is_proven,
+            None => self.addresses.push(added),
+        }
+        self.addresses.sort_by_key(|address| !address.is_proven);
+    }
+
+    /// Its visitor stays, because it may have conversations.
+    pub fn remove_address(&mut self, site: &SiteId, removed: &CustomerAddress) {
+        let visitor = removed.visitor_id(site);
+        self.addresses.retain(|known| known.visitor_id(site) != visitor);
+        self.edits.insert(CustomerEdit::RemovedAddress(visitor));
+    }
+
+    /// This record's values win, unless only the other's were edited.
+    pub fn merge_with(&mut self, site: &SiteId, other: Self) {
+        for (field, own, others) in [
+            (CustomerEdit::Name, &mut self.name, other.name),
+            (CustomerEdit::ExternalId, &mut self.external_id, other.external_id),
+            (CustomerEdit::Phone, &mut self.phone, other.phone),
+        ] {
+            let is_better = other.edits.contains(&field) && !self.edits.contains(&field);
+            if own.is_empty() || is_better && !others.is_empty() {
+                *own = others;
+            }
+        }
+        self.note = format!("{}\n\n{}", self.note, other.note).trim().to_owned();
+        self.created_at = self.created_at.min(other.created_at);
+        for (key, value) in other.attributes {
+            self.attributes.entry(key).or_insert(value);
+        }
+        self.visitors.extend(other.visitors);
+        self.edits.extend(other.edits);
+        other.addresses.into_iter().for_each(|address| self.add_address(site, address));
+    }
+
+    /// The first field that is too large, and its limit.
+    pub fn find_exceeded_limit(&self) -> Option<(&'static str, String)> {
+        let longest_key = self.attributes.keys().map(String::len).max().unwrap_or(0);
+        let longest_address = self.addresses.iter().map(|a| a.address.len()).max().unwrap_or(0);
+        let bytes = serde_json::to_vec(self).map_or(usize::MAX, |json| json.len());
+        let limits = [
+            ("name", self.name.chars().count(), MAX_NAME_CHARS, "characters"),
+            ("external_id", self.external_id.len(), 255, "bytes"),
+            ("phone", self.phone.len(), MAX_PHONE_BYTES, "bytes"),
+            ("addresses", self.addresses.len(), 32, "entries"),
+            ("addresses", longest_address, MAX_EMAIL_BYTES, "bytes in an address"),
+            ("attributes", self.attributes.len(), 64, "entries"),
+            ("attributes", longest_key, MAX_ATTRIBUTE_KEY_BYTES, "bytes in a key"),
+            ("customer", self.visitors.len(), 200, "visitor ids"),
+            ("customer", bytes, MAX_RECORD_BYTES, "bytes"),
+        ];
+        let (field, _, limit, unit) = limits.into_iter().find(|(_, size, max, _)| size > max)?;
+        Some((field, format!("has at most {limit} {unit}")))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn visitor_id_is_derived_from_site_and_subject() {
+        let id = |site: &str, sub| customer_visitor_id(&site.parse().unwrap(), sub).to_string();
+        assert_eq!(id("demo", "4711"), "22d2b866-daa8-8312-9535-5e9c6deff8e2");
+        assert_ne!(id("bank", "4711"), id("demo", "4711"));
+    }
+}

@@ -1,0 +1,14 @@
+//! The settings and decisions of single features. None of them knows a whole site.
+
+pub mod article_matcher;
+pub mod articles;
+pub mod assistant;
+pub mod channels;
+pub mod customer_cards;
+pub mod customers;
+pub mod identity;
+pub mod mail;
+pub mod push;
+pub mod reviews;
+pub mod voice_calls;
+pub mod webhooks;

@@ -1,0 +1,3 @@
+//! A site, whose configuration assembles the settings of all lower layers.
+
+pub mod site;

@@ -1,0 +1,262 @@
+//! Decides about conversations that are not live: hands them out in turn, and takes them from
+//! assignees who are gone. It only proposes: the conversation checks each command again.
+
+use crate::agent_matching::requirements::{
+    ConversationRequirements, CurrentRequirements, current_requirements,
+};
+use crate::conversation::{Command, ConversationSummary};
+use crate::ids::{AgentId, ConversationId, QueueId};
+use crate::presence::{AgentStatus, AgentView};
+use crate::principal::Participant;
+use crate::queue::{PriorityAndWeight, WaitingConversation};
+use crate::site::{QueueConfig, SiteConfig};
+use crate::time::{Millis, Timestamp};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+/// The next round does the rest.
+const MAX_COMMANDS_PER_ROUND: usize = 100;
+/// Enough for a restart. A bot has no nights and no holidays.
+const MAX_BOT_ABSENCE: Millis = Millis::from_mins(1);
+
+/// A site and its agents at the time of a round.
+pub struct InboxTeam<'t> {
+    pub site: &'t SiteConfig,
+    pub enabled_accounts: BTreeSet<AgentId>,
+    /// Only those who have ever connected.
+    pub agents: BTreeMap<AgentId, Arc<AgentView>>,
+    pub now: Timestamp,
+}
+
+struct InboxEntry {
+    queue: QueueId,
+    assignee: Option<AgentId>,
+    is_snoozed: bool,
+    /// The last event, unless it has brought the conversation back. An absence counts only from
+    /// here, so that staff can assign a conversation to a colleague who returns tomorrow.
+    worked_on_at: Timestamp,
+    wait: WaitingConversation,
+}
+
+/// Knows a site's open and snoozed conversations that are not live.
+pub struct InboxAssigner {
+    /// An agent who has not connected yet counts as away since this time.
+    started_at: Timestamp,
+    entries: BTreeMap<ConversationId, InboxEntry>,
+    turn: u64,
+    last_turns: BTreeMap<AgentId, u64>,
+}
+
+impl InboxAssigner {
+    pub fn new(started_at: Timestamp) -> Self {
+        Self { started_at, entries: BTreeMap::new(), turn: 0, last_turns: BTreeMap::new() }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.entries.is_empty()
+    }
+
+    pub fn forget_conversation(&mut self, id: ConversationId) {
+        self.entries.remove(&id);
+    }
+
+    pub fn update_conversation(&mut self, summary: &ConversationSummary) {
+        if !summary.phase.is_open_and_not_live() {
+            return self.forget_conversation(summary.id);
+        }
+        let written_at = summary.last_customer_message.as_ref().map(|message| message.at);
+        let has_returned = Some(summary.last_event_at) <= written_at.max(Some(summary.arrival.at));
+        let priority = PriorityAndWeight { priority_minutes: 0, weight: 1 };
+        let entry = InboxEntry {
+            queue: summary.queue.clone(),
+            assignee: summary.assignee_id(),
+            is_snoozed: summary.phase.snooze().is_some(),
+            worked_on_at: if has_returned { Timestamp::ZERO } else { summary.last_event_at },
+            wait: WaitingConversation::from_summary(summary, priority),
+        };
+        self.entries.insert(summary.id, entry);
+    }
+
+    /// The caller must update the returned conversations before the next round.
+    pub fn plan_round(&mut self, team: &InboxTeam) -> Vec<(ConversationId, Command)> {
+        let (mut commands, mut unassigned) = (Vec::new(), Vec::new());
+        let mut loads = BTreeMap::<AgentId, u32>::new();
+        for (&id, entry) in &mut self.entries {
+            let Some(queue) = team.site.find_queue(&entry.queue) else {
+                let queue = team.site.default_queue.clone();
+                commands.push((id, Command::MoveToQueue { queue }));
+                continue;
+            };
+            entry.wait.priority_minutes = queue.priority_minutes;
+            match entry.assignee {
+                Some(agent) if team.is_assignee_gone(agent, entry, queue, self.started_at) => {
+                    commands.push((id, Command::Unassign { agent: Some(agent) }));
+                }
+                _ if entry.is_snoozed => {}
+                Some(agent) => *loads.entry(agent).or_default() += 1,
+                None => unassigned.push((&entry.wait, queue)),
+            }
+        }
+        commands.truncate(MAX_COMMANDS_PER_ROUND);
+        unassigned.sort_by_key(|(wait, _)| wait.order_key());
+        let mut full_queues = BTreeSet::new();
+        for (wait, queue) in unassigned {
+            if commands.len() == MAX_COMMANDS_PER_ROUND || full_queues.contains(&queue.id) {
+                continue;
+            }
+            let mut free = team.agents_with_capacity(queue, &loads);
+            if free.is_empty() {
+                full_queues.insert(&queue.id);
+            }
+            let required = team.requirements_of(wait, queue);
+            free.retain(|agent| required.skill_or_language_mismatch(agent).is_none());
+            free.retain(|agent| !wait.excluded_agents.contains(&agent.id));
+            let last_turn = |agent: &&AgentView| self.last_turns.get(&agent.id).copied();
+            let Some(agent) = free.into_iter().min_by_key(last_turn) else { continue };
+            self.turn += 1;
+            self.last_turns.insert(agent.id, self.turn);
+            *loads.entry(agent.id).or_default() += 1;
+            let assignee = Participant::from_agent_profile(agent.id, &agent.profile);
+            commands.push((wait.conversation, Command::AssignInTurn { assignee }));
+        }
+        commands
+    }
+}
+
+impl InboxTeam<'_> {
+    fn is_assignee_gone(
+        &self,
+        assignee: AgentId,
+        entry: &InboxEntry,
+        queue: &QueueConfig,
+        unknown_since: Timestamp,
+    ) -> bool {
+        let (away_since, limit) = match self.agents.get(&assignee) {
+            _ if !self.enabled_accounts.contains(&assignee) => return true,
+            _ if entry.is_snoozed => return false,
+            Some(agent) if matches!(agent.status, AgentStatus::Online | AgentStatus::Busy) => {
+                return false;
+            }
+            Some(agent) if agent.profile.bot => (agent.status_since, Some(MAX_BOT_ABSENCE)),
+            Some(agent) => (agent.status_since, queue.unassign_after_away),
+            None => (unknown_since, queue.unassign_after_away),
+        };
+        limit.is_some_and(|limit| self.now.since(away_since.max(entry.worked_on_at)) > limit)
+    }
+
+    /// A bot cannot pick, so it gets conversations also without round robin.
+    fn agents_with_capacity(
+        &self,
+        queue: &QueueConfig,
+        loads: &BTreeMap<AgentId, u32>,
+    ) -> Vec<&AgentView> {
+        let has_room = |agent: &&AgentView| {
+            let limit =
+                agent.profile.bot.then_some(agent.profile.capacity).or(queue.round_robin_limit);
+            agent.status == AgentStatus::Online
+                && !agent.gateways.is_empty()
+                && agent.serves_queue(&queue.id)
+                && self.enabled_accounts.contains(&agent.id)
+                && loads.get(&agent.id).copied().unwrap_or(0) < limit.unwrap_or(0)
+        };
+        self.agents.values().map(Arc::as_ref).filter(has_room).collect()
+    }
+
+    /// Skills and language relax as they do for a live conversation.
+    fn requirements_of<'r>(
+        &self,
+        wait: &'r WaitingConversation,
+        queue: &'r QueueConfig,
+    ) -> CurrentRequirements<'r> {
+        let all = ConversationRequirements::from_waiting_conversation(&queue.rules, wait);
+        current_requirements(all, self.now.since(wait.waiting_since), |step, language| {
+            let required = all.requirements_at_step(step, language);
+            self.agents.values().any(|agent| {
+                agent.status != AgentStatus::Offline
+                    && agent.serves_queue(&queue.id)
+                    && required.skill_or_language_mismatch(agent).is_none()
+            })
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::agent_matching::tests::{
+        agent_id, agent_view, at_secs, queue_id, skills, waiting_request,
+    };
+
+    /// Plans a round at second 1,000 for five conversations. Agents 1 and 2 are online, agent 3 has
+    /// been away all the time. Returns `CONVERSATION>ASSIGNEE` for each command.
+    fn plan(change: impl FnOnce(&mut QueueConfig, &mut [AgentView], &mut [InboxEntry])) -> String {
+        let mut queue = QueueConfig::queue_with_defaults(queue_id("sales"));
+        let mut agents = [1, 2, 3].map(|id| agent_view(id, 1, 1, AgentStatus::Online));
+        agents[2].status = AgentStatus::Away;
+        let mut entries = [0, 1, 2, 3, 4].map(|id| InboxEntry {
+            queue: queue.id.clone(),
+            assignee: None,
+            is_snoozed: false,
+            worked_on_at: Timestamp::ZERO,
+            wait: waiting_request(id, 0).entry,
+        });
+        change(&mut queue, &mut agents, &mut entries);
+        let site = SiteConfig {
+            default_queue: queue.id.clone(),
+            queues: vec![queue],
+            ..SiteConfig::default()
+        };
+        let team = InboxTeam {
+            site: &site,
+            enabled_accounts: [1, 2, 3].map(agent_id).into(),
+            agents: agents.map(|agent| (agent.id, Arc::new(agent))).into(),
+            now: at_secs(1_000),
+        };
+        let mut assigner = InboxAssigner::new(Timestamp::ZERO);
+        assigner.entries = entries.map(|entry| (entry.wait.conversation, entry)).into();
+        let commands = assigner.plan_round(&team).into_iter().map(|(id, command)| {
+            let target = match command {
+                Command::AssignInTurn { assignee } => assignee.id.as_u128().to_string(),
+                Command::MoveToQueue { queue } => queue.to_string(),
+                _ => "none".into(),
+            };
+            format!("{}>{target}", id.as_uuid().as_u128())
+        });
+        commands.collect::<Vec<_>>().join(" ")
+    }
+
+    #[test]
+    fn online_agents_take_turns_up_to_the_limit() {
+        assert_eq!(plan(|_, _, _| {}), "");
+        assert_eq!(plan(|_, agents, _| agents[1].profile.bot = true), "0>2");
+        assert_eq!(plan(|queue, _, _| queue.round_robin_limit = Some(2)), "0>1 1>2 2>1 3>2");
+    }
+
+    #[test]
+    fn turns_respect_load_priority_skills_and_refusals() {
+        let planned = plan(|queue, _, entries| {
+            queue.round_robin_limit = Some(2);
+            entries[0].assignee = Some(agent_id(2));
+            entries[1].wait.transfer_skills = skills(&[("law", 1)]);
+            entries[4].wait.extra_priority_minutes = 5;
+            entries[4].wait.excluded_agents = vec![agent_id(1)];
+        });
+        assert_eq!(planned, "4>2 2>1 3>1");
+    }
+
+    #[test]
+    fn conversations_leave_absent_assignees_and_deleted_queues() {
+        for (allowed_secs, expected) in [(999, "0>none 3>none 4>sales"), (1_000, "3>none 4>sales")]
+        {
+            let planned = plan(|queue, _, entries| {
+                queue.unassign_after_away = Some(Millis::from_secs(allowed_secs));
+                entries.iter_mut().for_each(|entry| entry.assignee = Some(agent_id(3)));
+                entries[1].is_snoozed = true;
+                entries[2].worked_on_at = at_secs(500);
+                (entries[3].assignee, entries[3].is_snoozed) = (Some(agent_id(9)), true);
+                entries[4].queue = queue_id("deleted");
+            });
+            assert_eq!(planned, expected);
+        }
+    }
+}

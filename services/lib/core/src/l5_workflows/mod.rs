@@ -1,0 +1,13 @@
+//! Work across features or with a site's whole configuration, such as lists, search and reports.
+
+pub mod help;
+pub mod inbox;
+pub mod inbox_assignment;
+pub mod page_input;
+pub mod planning;
+pub mod push_plan;
+pub mod rule_replay;
+pub mod search;
+pub mod sorted_questions;
+pub mod statistics;
+pub mod visited_pages;

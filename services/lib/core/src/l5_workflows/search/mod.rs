@@ -1,0 +1,21 @@
+//! Decides what the search index contains and what a search asks for. A database only stores and
+//! compares numbers (`Term`), so all databases find the same conversations, and no text of a visitor
+//! or of a search reaches the syntax of a search engine.
+
+mod customers;
+mod entry;
+mod excerpt;
+mod query;
+mod term;
+#[cfg(test)]
+mod tests;
+mod tokenizer;
+
+pub use customers::{terms_of_customer, terms_of_customer_query};
+pub use entry::searchable_text;
+pub use entry::{EntryTerms, IndexEntry, IndexPosition, MAX_WORD_TERMS};
+pub use excerpt::{Excerpt, ExcerptFinder, ExcerptPart};
+pub use query::{IndexQuery, MAX_FILTER_BYTES, MatchFrequency, SearchFilter, SearchedState};
+pub use term::Term;
+pub use tokenizer::is_unspaced;
+pub(crate) use tokenizer::searched_words;

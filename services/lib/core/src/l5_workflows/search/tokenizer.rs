@@ -1,0 +1,141 @@
+//! Splits texts into the words that the index knows. Case and accents make no difference. Scripts
+//! without spaces become pairs of characters. The time is proportional to the length of the text.
+
+use crate::email_address::is_address_text;
+use crate::text::fold_char;
+use std::ops::Range;
+use unicode_normalization::char::is_combining_mark;
+
+/// Only the beginning of a longer word counts.
+const MAX_WORD_CHARS: usize = 64;
+/// The longest beginning by which a word is found.
+const MAX_PREFIX_CHARS: usize = 12;
+/// A shorter run of letters or digits inside `ord12345` is not found by itself.
+const MIN_CODE_PART_CHARS: usize = 3;
+
+/// A folded character and its bytes in the original text.
+struct FoldedChar {
+    value: char,
+    bytes: Range<usize>,
+}
+
+/// The shortest beginning by which a word is found.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct MinPrefixChars(usize);
+
+impl MinPrefixChars {
+    pub(super) const OF_TEXTS: Self = Self(4);
+    pub(super) const OF_NAMES: Self = Self(2);
+}
+
+/// Calls `found` with each word by which the text is found, and the bytes that contain the word.
+pub(super) fn for_each_indexed_word(
+    text: &str,
+    min_prefix: MinPrefixChars,
+    mut found: impl FnMut(&str, Range<usize>),
+) {
+    let (folded, mut buffer) = (fold_text(text), String::new());
+    let mut emit = |word: &mut dyn Iterator<Item = char>, source: &[FoldedChar]| {
+        buffer.clear();
+        buffer.extend(word);
+        if let (Some(first), Some(last)) = (source.first(), source.last()) {
+            found(&buffer, first.bytes.start..last.bytes.end);
+        }
+    };
+    for chunk in split_chunks(&folded) {
+        if is_address(chunk) {
+            emit(&mut values(chunk), chunk);
+        } else if chunk.iter().any(|c| c.value.is_numeric()) {
+            // `A-1234-5678` is also found as `A12345678`.
+            emit(&mut values(chunk).filter(|c| is_word_char(*c)).take(MAX_WORD_CHARS), chunk);
+        }
+        for run in split_runs(chunk) {
+            if is_unspaced(run[0].value) {
+                run.windows(1).chain(run.windows(2)).for_each(|w| emit(&mut values(w), w));
+                continue;
+            }
+            emit(&mut values(run).take(MAX_WORD_CHARS), run);
+            if run.iter().any(|c| c.value.is_numeric()) {
+                let parts = run.chunk_by(|a, b| a.value.is_numeric() == b.value.is_numeric());
+                for part in parts.filter(|part| part.len() >= MIN_CODE_PART_CHARS) {
+                    emit(&mut values(part).take(MAX_WORD_CHARS), part);
+                }
+            } else {
+                for length in min_prefix.0..run.len().min(MAX_PREFIX_CHARS + 1) {
+                    emit(&mut values(run).take(length), run);
+                }
+            }
+        }
+    }
+}
+
+/// The words that a text must contain to match this search. They may repeat.
+pub(crate) fn searched_words(text: &str) -> Vec<String> {
+    let (folded, mut words) = (fold_text(text), Vec::new());
+    for chunk in split_chunks(&folded) {
+        if is_address(chunk) {
+            words.push(values(chunk).collect());
+            continue;
+        }
+        for run in split_runs(chunk) {
+            if is_unspaced(run[0].value) && run.len() > 1 {
+                words.extend(run.windows(2).map(|pair| values(pair).collect::<String>()));
+            } else {
+                words.push(values(run).take(MAX_WORD_CHARS).collect());
+            }
+        }
+    }
+    words
+}
+
+fn is_address(chunk: &[FoldedChar]) -> bool {
+    chunk.iter().any(|c| c.value == '@') && is_address_text(&values(chunk).collect::<String>())
+}
+
+fn values(chars: &[FoldedChar]) -> impl Iterator<Item = char> {
+    chars.iter().map(|c| c.value)
+}
+
+/// Words together with the punctuation that joins them in addresses and order numbers.
+fn split_chunks(mut text: &[FoldedChar]) -> impl Iterator<Item = &[FoldedChar]> {
+    std::iter::from_fn(move || {
+        let rest = &text[text.iter().position(|c| is_word_char(c.value))?..];
+        let begins_unspaced = is_unspaced(rest[0].value);
+        let joins = |c: char| {
+            (is_word_char(c) || matches!(c, '@' | '.' | '-' | '_' | '+' | '/'))
+                && is_unspaced(c) == begins_unspaced
+        };
+        let (chunk, after) = rest.split_at(rest.iter().take_while(|c| joins(c.value)).count());
+        text = after;
+        Some(&chunk[..=chunk.iter().rposition(|c| is_word_char(c.value))?])
+    })
+}
+
+/// No run is empty.
+fn split_runs(chunk: &[FoldedChar]) -> impl Iterator<Item = &[FoldedChar]> {
+    chunk.split(|c| !is_word_char(c.value)).filter(|run| !run.is_empty())
+}
+
+#[inline]
+fn is_word_char(c: char) -> bool {
+    c.is_ascii_alphanumeric() || (!c.is_ascii() && (c.is_alphanumeric() || is_combining_mark(c)))
+}
+
+/// Thai, Lao, Japanese kana and Chinese characters.
+pub fn is_unspaced(c: char) -> bool {
+    matches!(c, '\u{e00}'..='\u{eff}' | '\u{3005}'..='\u{3007}' | '\u{3040}'..='\u{30ff}'
+        | '\u{3400}'..='\u{9fff}' | '\u{f900}'..='\u{faff}' | '\u{20000}'..='\u{3ffff}')
+}
+
+fn fold_text(text: &str) -> Vec<FoldedChar> {
+    if text.is_ascii() {
+        let values = text.bytes().map(|byte| char::from(byte.to_ascii_lowercase())).enumerate();
+        return values.map(|(at, value)| FoldedChar { value, bytes: at..at + 1 }).collect();
+    }
+    let mut folded = Vec::with_capacity(text.len());
+    for (start, original) in text.char_indices() {
+        let bytes = start..start + original.len_utf8();
+        fold_char(original, |value| folded.push(FoldedChar { value, bytes: bytes.clone() }));
+    }
+    folded
+}

@@ -1,0 +1,8 @@
+//! The system's time, for code that no simulation runs.
+
+use frontdesk_core::time::Timestamp;
+use frontdesk_rpc::{Clock as _, SystemClock};
+
+pub(crate) fn now() -> Timestamp {
+    SystemClock.now()
+}

@@ -1,0 +1,90 @@
+//! The `[cluster]` settings. All processes can share one file; flags select the process.
+
+use frontdesk_rpc::tls::{TlsError, TlsFiles, TlsIdentity};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::net::{Ipv4Addr, SocketAddr};
+use std::sync::Arc;
+
+/// A founder of the presence group.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct VoterSettings {
+    /// Below 1,000. An id must never be reused for another voter.
+    pub(crate) id: u64,
+    /// The name with which the `presence` process starts.
+    pub(crate) name: String,
+    /// `host:port` of its internal listener.
+    pub(crate) address: String,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct ClusterSettingsSection {
+    /// Unique in the cluster: `[a-z0-9-]`, at most 51 bytes. `--name` overrides it.
+    pub(crate) name: String,
+    /// The address for the other processes. `--internal-listen` overrides it.
+    pub(crate) listen: SocketAddr,
+    /// `host:port` that other processes use, if it differs from `listen`. `--advertise` overrides
+    /// it.
+    pub(crate) advertise: String,
+    /// Plain HTTP for `/livez`, `/readyz`, `/metrics` and the debug pages. `--health-listen`
+    /// overrides it. Without it, a process of a cluster serves none of them, and `frontdesk dev`
+    /// uses a free loopback port.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) health_listen: Option<SocketAddr>,
+    /// The `presence` processes of the first start: 1, 3 or 5. Do not change them later.
+    pub(crate) voters: Vec<VoterSettings>,
+    /// A `presence` process that is no voter adds itself to the group when it starts.
+    pub(crate) auto_join: bool,
+    /// How long a stop waits for other processes to take over this one's shards.
+    pub(crate) drain_seconds: u64,
+    /// A process without heartbeats for this many seconds counts as dead.
+    pub(crate) node_ttl_seconds: u64,
+    /// Certificates for connections between processes. Without them anybody who can reach the
+    /// internal port has full access.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) tls: Option<TlsFiles>,
+}
+
+impl Default for ClusterSettingsSection {
+    fn default() -> Self {
+        Self {
+            name: String::new(),
+            listen: SocketAddr::from((Ipv4Addr::LOCALHOST, 7100)),
+            advertise: String::new(),
+            health_listen: None,
+            voters: Vec::new(),
+            auto_join: false,
+            drain_seconds: 15,
+            node_ttl_seconds: 3,
+            tls: None,
+        }
+    }
+}
+
+impl ClusterSettingsSection {
+    /// The address that other processes use. `listen_address` is the listener's actual address.
+    pub(crate) fn advertised_address(&self, listen_address: SocketAddr) -> Arc<str> {
+        if self.advertise.is_empty() {
+            Arc::from(listen_address.to_string())
+        } else {
+            Arc::from(self.advertise.as_str())
+        }
+    }
+
+    pub(crate) fn voter_addresses(&self) -> Vec<Arc<str>> {
+        self.voters.iter().map(|voter| Arc::from(voter.address.as_str())).collect()
+    }
+}
+
+/// `None` if no certificates are configured for connections between processes.
+pub(crate) fn load_cluster_tls(
+    section: &ClusterSettingsSection,
+) -> Result<Option<TlsIdentity>, TlsError> {
+    let Some(files) = section.tls.clone() else { return Ok(None) };
+    if files.ca.is_none() {
+        return Err(TlsError::NoAuthority);
+    }
+    TlsIdentity::load_certificates(files).map(Some)
+}

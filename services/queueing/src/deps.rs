@@ -1,0 +1,15 @@
+//! What the role gets from the process that starts it.
+
+use frontdesk_rpc::{Clock, Desk, Presence, Sessions, ShardOwnership};
+use std::sync::Arc;
+
+/// The other roles and parts that this role needs.
+#[derive(Clone)]
+pub struct QueueingDeps {
+    pub sessions: Arc<dyn Sessions>,
+    pub presence: Arc<dyn Presence>,
+    pub desk: Arc<dyn Desk>,
+    /// The shards of sites whose queues this node keeps.
+    pub owned_shards: ShardOwnership,
+    pub clock: Arc<dyn Clock>,
+}
