@@ -62,7 +62,8 @@ fn allowed_imports(package: &str) -> Vec<&'static str> {
         // The gateway serves the web pages.
         "gateway" => [SHARED_CRATES.as_slice(), &["web"]].concat(),
         role if ROLE_CRATES.contains(&role) => SHARED_CRATES.to_vec(),
-        "node" => [SHARED_CRATES.as_slice(), &ROLE_CRATES, &["client", "web"]].concat(),
+        "wiring" => [SHARED_CRATES.as_slice(), &ROLE_CRATES].concat(),
+        "node" => [SHARED_CRATES.as_slice(), &ROLE_CRATES, &["client", "web", "wiring"]].concat(),
         "fakes" => vec!["bus", "core", "proto", "rpc", "runtime"],
         "client" => vec!["schema"],
         "loadtest" => vec!["client", "proto"],
@@ -71,8 +72,12 @@ fn allowed_imports(package: &str) -> Vec<&'static str> {
             [SHARED_CRATES.as_slice(), &["client", "loadtest", "presence", "tests"]].concat()
         }
         "fuzz" => [SHARED_CRATES.as_slice(), &ROLE_CRATES, &["client", "loadtest"]].concat(),
-        "tests" => [SHARED_CRATES.as_slice(), &ROLE_CRATES, &["client", "fuzz", "loadtest", "web"]]
-            .concat(),
+        "tests" => [
+            SHARED_CRATES.as_slice(),
+            &ROLE_CRATES,
+            &["client", "fuzz", "loadtest", "web", "wiring"],
+        ]
+        .concat(),
         unknown => {
             panic!("add the crate {unknown} to the table in ARCHITECTURE.md and to this function")
         }

@@ -4,12 +4,11 @@ use super::ClusterRoleError;
 use super::role_process::RoleProcess;
 use crate::desk_schemas::all_desk_schemas;
 use crate::keys::encryption::register_encryption_key;
-use bytes::Bytes;
-use frontdesk_bus::{Bus, FallbackBus, RedisBus, SendDirectlyFn};
+use frontdesk_bus::{RedisBus, RedisSettings};
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_gateway::ReadinessCheck;
-use frontdesk_rpc::{ClusterClient, DirectDeliverySender};
+use frontdesk_rpc::ClusterClient;
 use frontdesk_store::attachments::{AttachmentStore, MigratingAttachments};
 use frontdesk_store::desk::DeskDatabase;
 use frontdesk_store::postgres::{PostgresAttachments, PostgresOpenError, PostgresSettings};
@@ -17,7 +16,7 @@ use frontdesk_store::s3::S3Attachments;
 use futures::FutureExt as _;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{mpsc, watch};
+use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout_at};
 
 /// How long a start waits for the database. Databases and processes are often started together, and
@@ -91,22 +90,12 @@ async fn retry_while_postgres_unreachable<T>(
     }
 }
 
-/// Publishes to gateways through Redis, and directly while Redis is unavailable.
-/// `direct_batches` receives direct deliveries from other processes; gateways only.
-pub(super) fn connect_gateway_bus(
-    process: &mut RoleProcess,
-    cluster: &Arc<ClusterClient>,
-    direct_batches: Option<mpsc::Receiver<Bytes>>,
-) -> Result<Arc<dyn Bus>, ClusterRoleError> {
-    let members = cluster.clone();
-    let find_key = Arc::new(move |gateway: &NodeId| members.find_delivery_key(gateway));
-    let redis = Arc::new(RedisBus::connect_in_background(&process.settings.redis, find_key)?);
-    let sender = DirectDeliverySender::new(cluster.clone());
-    let direct: SendDirectlyFn = Arc::new(move |gateway, batch| sender.send_batch(gateway, batch));
-    let is_publisher = direct_batches.is_none();
-    let bus = Arc::new(FallbackBus::new(redis, direct, direct_batches));
-    process.publishing_bus = is_publisher.then(|| bus.clone());
-    Ok(bus)
+pub(super) fn connect_redis(
+    settings: &RedisSettings,
+    cluster: Arc<ClusterClient>,
+) -> Result<Arc<RedisBus>, ClusterRoleError> {
+    let find_key = Arc::new(move |gateway: &NodeId| cluster.find_delivery_key(gateway));
+    Ok(Arc::new(RedisBus::connect_in_background(settings, find_key)?))
 }
 
 /// A readiness check: succeeds once the presence group knows this process.

@@ -1,79 +1,37 @@
 //! Runs the role `gateway`: it accepts client connections and calls the other roles.
 
 use super::ClusterRoleError;
-use super::backends::{
-    check_all_shards_owned, check_cluster_joined, connect_gateway_bus, open_attachment_store,
-};
-use super::role_process::{RoleProcess, leave_cluster};
+use super::backends::{check_all_shards_owned, check_cluster_joined, open_attachment_store};
+use super::role_process::RoleProcess;
 use crate::gateway_attachments::GatewayAttachments;
-use crate::health_listener::DebugPages;
 use crate::keys;
-use bytes::Bytes;
 use frontdesk_core::presence::NodeRole;
-use frontdesk_gateway::{
-    DirectDeliveryFallbackBus, Gateway, GatewayDeps, RunningGateway, count_presence_rejoins,
-};
-use frontdesk_rpc::{
-    ClusterClient, ClusterView, CourierCalls, LocalRoles, RemotePresence, RemoteQueueing,
-    RemoteSessions,
-};
-use frontdesk_runtime::tasks;
+use frontdesk_gateway::{Gateway, RunningGateway};
+use frontdesk_rpc::{ClusterClient, ClusterView};
+use frontdesk_runtime::supervision::check_tasks_are_running;
 use futures::FutureExt as _;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use tokio::sync::{mpsc, watch};
-
-/// Maximum number of batches from other processes that wait for this gateway.
-const MAX_WAITING_DIRECT_BATCHES: usize = 1_024;
 
 pub(super) async fn run_gateway(mut process: RoleProcess) -> Result<(), ClusterRoleError> {
-    let listener = process.bind_internal_listener().await?;
     let Some(files) = open_attachment_store(&mut process).await? else { return Ok(()) };
-    let (cluster, tasks) = process.join_cluster(&listener, vec![NodeRole::Gateway])?;
-    let (direct_sender, direct_batches) = mpsc::channel::<Bytes>(MAX_WAITING_DIRECT_BATCHES);
-    let bus = connect_gateway_bus(&mut process, &cluster, Some(direct_batches))?;
-    let (sessions, sessions_tasks) = RemoteSessions::start_client(cluster.clone());
-    let (queueing, queueing_tasks) = RemoteQueueing::start_client(cluster.clone());
-    let (rejoin_count_sender, rejoin_count) = watch::channel(0);
-    let rejoin_counter = tasks::spawn(
-        "gateway.rejoins",
-        count_presence_rejoins(cluster.watch_joined(), rejoin_count_sender),
-    );
+    let mut member = process.join_cluster(NodeRole::Gateway).await?;
+    let cluster = member.cluster.clone();
+
     let draining = Arc::new(AtomicBool::new(false));
-    let readiness = gateway_readiness_check(&cluster, draining.clone());
-    let desk = process.connect_desk(&cluster);
-    let deps = GatewayDeps {
-        sessions,
-        presence: Arc::new(RemotePresence::new(cluster.clone())),
-        queueing,
-        routing: cluster.clone(),
-        desk: desk.clone(),
-        desk_api: desk.clone(),
-        statistics: desk.clone(),
-        visitor_data: desk,
-        courier: CourierCalls::answered_by(cluster.clone()),
-        bus: Arc::new(DirectDeliveryFallbackBus::new(bus.clone(), cluster.clone())),
-        blobs: Arc::new(GatewayAttachments(files)),
-        node_id: cluster.own_node_id().clone(),
-        rejoin_count,
-        check_readiness: readiness.clone(),
-        clock: cluster.cluster_clock(),
-    };
-    let local = Arc::new(process.build_process_info_service());
-    let roles = LocalRoles::default()
-        .add_process(local)
-        .add_gateway(cluster.own_node_id().clone(), direct_sender);
-    let pages = DebugPages::default()
-        .with_placement_page(&cluster)
-        .with_connections_pages(&process.gateway_inspector)
-        .with_bus_page(&bus);
-    let listeners = process.serve_roles_and_health(listener, roles, readiness, pages).await?;
+    member.readiness = gateway_readiness_check(&cluster, draining.clone());
+    member.pages = member.pages.with_connections_pages(&process.gateway_inspector);
+    let files = Arc::new(GatewayAttachments(files));
+    let deps = member.wiring.connect_gateway(files, member.readiness.clone());
+    let (wiring, listeners) = process.serve_member(member).await?;
+
     let mut settings = process.settings.gateway.clone();
     keys::load_configured_token_keys(&mut settings)
         .map_err(|error| ClusterRoleError::Settings(error.to_string()))?;
     let gateway = Gateway::start(settings, deps).await?;
     process.gateway_inspector.get_or_init(|| gateway.inspector());
     let _keys = keys::reload_keys_on_change(gateway.token_keyring(), &process.settings.gateway);
+
     tokio::select! {
         () = process.wait_for_stop_signal() => {
             draining.store(true, Ordering::Relaxed);
@@ -86,11 +44,9 @@ pub(super) async fn run_gateway(mut process: RoleProcess) -> Result<(), ClusterR
         // After draining, the gateway accepts no new clients but runs until it is stopped.
         () = drain_when_operator_asks(&cluster, &gateway, &draining) => process.wait_for_stop_signal().await,
     }
+
     gateway.stop().await;
-    rejoin_counter.abort();
-    leave_cluster(&cluster, tasks).await;
-    queueing_tasks.stop().await;
-    sessions_tasks.stop().await;
+    wiring.stop(process.drain_timeout()).await;
     listeners.stop().await;
     Ok(())
 }
@@ -110,6 +66,7 @@ fn gateway_readiness_check(
             if draining.load(Ordering::Relaxed) {
                 return Err("this gateway is draining".into());
             }
+            check_tasks_are_running()?;
             check_cluster_joined(&has_joined)?;
             if !has_been_ready.load(Ordering::Relaxed) {
                 check_all_shards_owned(&cluster, NodeRole::Sessions)?;

@@ -1,19 +1,14 @@
 //! Runs one role of a cluster, such as `frontdesk gateway`.
 //!
-//! The role crates are the same as in `frontdesk dev`. This module only connects them and defines
-//! the order of starting and stopping.
+//! `frontdesk_wiring` connects the roles. This module gives it PostgreSQL, Redis and the listeners.
 
-mod assistant;
 mod backends;
-mod courier;
-mod desk;
 mod gateway;
 mod internal_listener;
+mod members;
 mod presence;
 mod process_info;
-mod queueing_and_routing;
 mod role_process;
-mod sessions;
 mod voter_identity;
 
 use crate::format_check::{check_format_with_voters, wait_until_too_old};
@@ -82,13 +77,13 @@ pub(crate) async fn run_cluster_role(
     let process_tasks = process.server.tasks.clone();
     let running_role = match role {
         ProcessRole::Gateway => gateway::run_gateway(process).boxed_local(),
-        ProcessRole::Sessions => sessions::run_sessions(process).boxed_local(),
+        ProcessRole::Sessions => members::run_sessions(process).boxed_local(),
         ProcessRole::Presence => presence::run_presence(process).boxed_local(),
-        ProcessRole::Routing => queueing_and_routing::run_routing(process).boxed_local(),
-        ProcessRole::Queueing => queueing_and_routing::run_queueing(process).boxed_local(),
-        ProcessRole::Desk => desk::run_desk(process).boxed_local(),
-        ProcessRole::Assistant => assistant::run_assistant(process).boxed_local(),
-        ProcessRole::Courier => courier::run_courier(process).boxed_local(),
+        ProcessRole::Routing => members::run_routing(process).boxed_local(),
+        ProcessRole::Queueing => members::run_queueing(process).boxed_local(),
+        ProcessRole::Desk => members::run_desk(process).boxed_local(),
+        ProcessRole::Assistant => members::run_assistant(process).boxed_local(),
+        ProcessRole::Courier => members::run_courier(process).boxed_local(),
     };
     let result = tokio::select! {
         result = running_role => result,

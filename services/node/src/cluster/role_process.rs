@@ -2,7 +2,7 @@
 //! the health listener, and the connection to the cluster.
 
 use super::ClusterRoleError;
-use super::backends::cluster_joined_readiness_check;
+use super::backends::{cluster_joined_readiness_check, connect_redis};
 use super::internal_listener::InternalListener;
 use super::process_info::ProcessInfoService;
 use crate::cluster_settings::load_cluster_tls;
@@ -17,10 +17,9 @@ use frontdesk_core::presence::{NodeRole, build_node_id};
 use frontdesk_gateway::ReadinessCheck;
 use frontdesk_rpc::tls::TlsIdentity;
 use frontdesk_rpc::{ChannelPool, ClusterClient, ClusterSettings, LocalRoles};
-use frontdesk_rpc::{Desk, RemoteDesk, poll_change_log};
 use frontdesk_runtime::Supervisor;
-use frontdesk_runtime::changes::ChangeFeed;
 use frontdesk_telemetry::traces::ProcessIdentity;
+use frontdesk_wiring::Wiring;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -35,15 +34,21 @@ pub(super) struct RoleProcess {
     /// Set on a gateway once it runs.
     pub(super) gateway_inspector: GatewayInspectorCell,
     /// Set on processes that publish to gateways.
-    pub(super) publishing_bus: Option<Arc<FallbackBus>>,
-    /// Set on all members of the cluster.
-    change_feed: Option<ChangeFeed>,
-    change_poll: Supervisor,
+    publishing_bus: Option<Arc<FallbackBus>>,
     admin_token: AdminToken,
     pub(super) channels: Arc<ChannelPool>,
     tls: Option<TlsIdentity>,
     /// Reloads changed certificates while the process runs.
     _tls_reload: Option<Supervisor>,
+}
+
+/// A process that has joined the cluster, and does not serve yet.
+pub(super) struct ClusterMember {
+    pub(super) wiring: Wiring,
+    pub(super) cluster: Arc<ClusterClient>,
+    pub(super) pages: DebugPages,
+    pub(super) readiness: ReadinessCheck,
+    listener: InternalListener,
 }
 
 impl RoleProcess {
@@ -81,8 +86,6 @@ impl RoleProcess {
             server,
             gateway_inspector: GatewayInspectorCell::default(),
             publishing_bus: None,
-            change_feed: None,
-            change_poll: Supervisor::new(),
             admin_token,
             channels,
             tls,
@@ -97,36 +100,32 @@ impl RoleProcess {
         InternalListener::bind_internal_listener(self.settings.cluster.listen).await
     }
 
-    /// Joins the cluster with these roles. Other processes reach this one at `listener`.
-    pub(super) fn join_cluster(
-        &self,
-        listener: &InternalListener,
-        roles: Vec<NodeRole>,
-    ) -> Result<(Arc<ClusterClient>, Supervisor), ClusterRoleError> {
+    pub(super) async fn join_cluster(
+        &mut self,
+        role: NodeRole,
+    ) -> Result<ClusterMember, ClusterRoleError> {
+        let listener = self.bind_internal_listener().await?;
         let section = &self.settings.cluster;
         let settings = ClusterSettings {
             node: build_node_id(&section.name, rand::random())?,
-            roles,
+            roles: vec![role],
             address: section.advertised_address(listener.listen_address()),
             voter_addresses: section.voter_addresses(),
         };
-        let (cluster, tasks) = ClusterClient::start_client(settings, self.channels.clone());
+        let (mut wiring, cluster) = Wiring::join_cluster(settings, self.channels.clone());
         let own_channels = ChannelPool::new(self.tls.clone());
         cluster.start_standby_heartbeats(own_channels, section.voter_addresses())?;
-        Ok((cluster, tasks))
-    }
 
-    /// Call it once, before the listener serves.
-    pub(super) fn connect_desk(&mut self, cluster: &Arc<ClusterClient>) -> Arc<RemoteDesk> {
-        let desk = Arc::new(RemoteDesk::new(cluster.clone()));
-        self.follow_changes(desk.clone());
-        desk
-    }
+        let mut pages = DebugPages::default().with_placement_page(&cluster);
+        if self.role.uses_redis() {
+            let redis = connect_redis(&self.settings.redis, cluster.clone())?;
+            let bus = wiring.connect_broker(&cluster, redis);
+            self.publishing_bus = (role != NodeRole::Gateway).then_some(bus);
+            pages = pages.with_bus_page(wiring.bus());
+        }
 
-    /// Supplies the desk's change feed with announcements and with the change log.
-    pub(super) fn follow_changes(&mut self, desk: Arc<dyn Desk>) {
-        self.change_feed = Some(desk.change_feed().clone());
-        self.change_poll.spawn_restarting("changes.poll", move || poll_change_log(desk.clone()));
+        let readiness = cluster_joined_readiness_check(&cluster);
+        Ok(ClusterMember { wiring, cluster, pages, readiness, listener })
     }
 
     pub(super) fn build_process_info_service(&self) -> ProcessInfoService {
@@ -160,23 +159,30 @@ impl RoleProcess {
             serving.map_err(|source| ClusterRoleError::Listen { address, source })?;
         }
 
-        let roles = self.change_feed.iter().fold(roles, LocalRoles::add_change_feed);
         listener.serve_grpc_routes(roles.into_routes(), self.tls.clone(), &tasks);
         Ok(tasks)
     }
 
-    /// The same for a role that is ready as soon as it has joined the cluster.
+    /// Stop the wiring first, and then the listeners.
     pub(super) async fn serve_member(
         &self,
-        listener: InternalListener,
-        cluster: &Arc<ClusterClient>,
-        roles: LocalRoles,
-        pages: DebugPages,
-    ) -> Result<Supervisor, ClusterRoleError> {
-        let roles = roles.add_process(Arc::new(self.build_process_info_service()));
-        let pages = pages.with_placement_page(cluster);
-        let readiness = cluster_joined_readiness_check(cluster);
-        self.serve_roles_and_health(listener, roles, readiness, pages).await
+        member: ClusterMember,
+    ) -> Result<(Wiring, Supervisor), ClusterRoleError> {
+        let ClusterMember { mut wiring, pages, readiness, listener, .. } = member;
+        let roles = wiring.finish_start().add_process(Arc::new(self.build_process_info_service()));
+        Ok((wiring, self.serve_roles_and_health(listener, roles, readiness, pages).await?))
+    }
+
+    pub(super) async fn serve_until_stop_signal(
+        &mut self,
+        member: ClusterMember,
+    ) -> Result<(), ClusterRoleError> {
+        let (wiring, listeners) = self.serve_member(member).await?;
+        self.wait_for_stop_signal().await;
+
+        wiring.stop(self.drain_timeout()).await;
+        listeners.stop().await;
+        Ok(())
     }
 
     /// Waits for SIGINT or SIGTERM.
@@ -187,28 +193,5 @@ impl RoleProcess {
     /// How long a stop waits for other processes to take over.
     pub(super) fn drain_timeout(&self) -> Duration {
         Duration::from_secs(self.settings.cluster.drain_seconds)
-    }
-}
-
-/// Leaves the cluster. If this fails, the group notices the missing heartbeats.
-pub(super) async fn leave_cluster(cluster: &ClusterClient, tasks: Supervisor) {
-    if let Err(error) = cluster.leave_cluster().await {
-        tracing::warn!(
-            event = "cluster.leave_failed",
-            %error,
-            "failed to leave the cluster, it removes this process after a timeout"
-        );
-    }
-    tasks.stop().await;
-}
-
-/// Hands this process's shards over before it stops.
-pub(super) async fn hand_over_shards(cluster: &ClusterClient, timeout: Duration) {
-    if let Err(error) = cluster.drain_shards(timeout).await {
-        tracing::warn!(
-            event = "cluster.drain_failed",
-            %error,
-            "failed to hand over all shards, stopping anyway"
-        );
     }
 }

@@ -1,11 +1,10 @@
 //! Runs all roles in one process with embedded storage, for `frontdesk serve` and `frontdesk dev`.
-//! The role crates are the same as in a cluster; this module only connects them.
+//! `frontdesk_wiring` connects the roles. This module gives it the data folder and the listeners.
 
 pub(crate) mod acme;
 mod acme_challenge;
 mod acme_http;
 pub(crate) mod dev;
-mod observer_relay;
 mod sample_questions;
 mod sample_routine;
 mod sample_shop;
@@ -23,32 +22,27 @@ use crate::private_folder::create_private_folder;
 use crate::process::ServerProcess;
 use crate::scheduled_backups::BackupSchedule;
 use crate::settings::FrontdeskSettings;
-use frontdesk_assistant::AssistantService;
-use frontdesk_bus::{Bus, LocalBus};
-use frontdesk_core::ids::{InvalidId, NodeId};
-use frontdesk_core::presence::{NodeRole, build_node_id};
-use frontdesk_courier::{CourierDeps, CourierStartError, RunningCourier, start_courier};
-use frontdesk_desk::{
-    DeskDeps, DeskError, DeskService, RunningDesk, VisitorDataService, start_desk,
-};
-use frontdesk_gateway::{
-    Gateway, GatewayDeps, GatewayStartError, ReadinessCheck, TokenAlgorithm, TokenKey,
-};
+use frontdesk_core::ids::InvalidId;
+use frontdesk_core::presence::build_node_id;
+use frontdesk_desk::DeskError;
+use frontdesk_gateway::{Gateway, GatewayStartError, ReadinessCheck, TokenAlgorithm, TokenKey};
 use frontdesk_presence::{LocalRouter, PresenceService, PresenceSettings, PresenceStartError};
-use frontdesk_queueing::QueueingService;
-use frontdesk_rpc::{ApiError, ConversationObserver, Routing, ShardOwnership, SteadyClock};
+use frontdesk_rpc::{ApiError, SteadyClock};
 use frontdesk_runtime::Supervisor;
-use frontdesk_sessions::{SessionsDeps, SessionsService, SessionsStartError};
+use frontdesk_runtime::supervision::check_tasks_are_running;
 use frontdesk_store::attachments::{AttachmentStore, LocalAttachments};
 use frontdesk_store::desk::DeskDatabase;
-use frontdesk_store::sqlite::backup::BackupError;
+use frontdesk_store::sqlite::backup::{BackupError, BackupTarget};
 use frontdesk_store::sqlite::{DataFolder, SqliteJournal, SqliteOpenError};
 use frontdesk_telemetry::traces::ProcessIdentity;
+use frontdesk_wiring::{
+    AllRoles, OneProcessError, OneProcessParts, RoleSettings, Wiring, start_all_roles,
+};
 use futures::FutureExt as _;
-use observer_relay::ObserverRelay;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum SingleServerError {
@@ -70,9 +64,7 @@ pub(crate) enum SingleServerError {
     #[error(transparent)]
     Desk(#[from] DeskError),
     #[error(transparent)]
-    Courier(#[from] CourierStartError),
-    #[error(transparent)]
-    Sessions(#[from] SessionsStartError),
+    Roles(#[from] OneProcessError),
     #[error(transparent)]
     Gateway(#[from] GatewayStartError),
     #[error(transparent)]
@@ -89,40 +81,23 @@ pub(crate) enum SingleServerError {
     FolderOfOtherCommand(PathBuf, &'static str),
 }
 
-/// The embedded storage and message bus that the roles share.
+/// The embedded storage that the roles share.
 struct EmbeddedStorage {
     folder: DataFolder,
     journal: Arc<SqliteJournal>,
     desk_store: DeskDatabase,
     files: Arc<dyn AttachmentStore>,
-    bus: Arc<LocalBus>,
     clock: Arc<SteadyClock>,
-}
-
-/// The roles, in the order in which they start.
-struct RunningRoles {
-    presence: Arc<PresenceService>,
-    desk: Arc<DeskService>,
-    sessions: Arc<SessionsService>,
-    relay: Arc<ObserverRelay>,
-    running_desk: RunningDesk,
-    desk_jobs: Supervisor,
-    change_poll: Supervisor,
-    backups: Supervisor,
-    queueing: Arc<QueueingService>,
-    queueing_tasks: Supervisor,
-    routing: Arc<dyn Routing>,
-    routing_tasks: Supervisor,
-    courier: RunningCourier,
-    assistant: Arc<AssistantService>,
 }
 
 /// A process whose roles run. Clients can connect after `listen`.
 struct SingleServer {
     process: ServerProcess,
     storage: EmbeddedStorage,
-    node: NodeId,
-    roles: RunningRoles,
+    wiring: Wiring,
+    roles: AllRoles,
+    gateway_deps: frontdesk_gateway::GatewayDeps,
+    backups: Supervisor,
 }
 
 struct Listeners {
@@ -137,10 +112,13 @@ impl SingleServer {
 
         let storage = open_storage(settings).await?;
         process.tasks.spawn_job(storage.clock.clone().follow_system_clock());
-        // One name for both commands, because the Raft log remembers it.
-        let node = build_node_id("server", rand::random())?;
-        let roles = start_roles(settings, &storage, &node).await?;
-        Ok(Self { process, storage, node, roles })
+
+        let backup_target = settings.backup.open_target().map_err(std::io::Error::other)?;
+        let (mut wiring, roles) = start_roles(settings, &storage).await?;
+        let files = Arc::new(GatewayAttachments(storage.files.clone()));
+        let gateway_deps = wiring.connect_gateway(files, readiness_check(storage.journal.clone()));
+        let backups = start_backups(settings, &storage, backup_target);
+        Ok(Self { process, storage, wiring, roles, gateway_deps, backups })
     }
 
     async fn listen(
@@ -148,21 +126,20 @@ impl SingleServer {
         settings: &FrontdeskSettings,
         health_listen: Option<SocketAddr>,
     ) -> Result<Listeners, SingleServerError> {
-        let Self { storage, roles, node, .. } = self;
         let mut gateway_settings = settings.gateway.clone();
         keys::load_configured_token_keys(&mut gateway_settings)?;
         if gateway_settings.token_keys.is_empty() && gateway_settings.token_keys_file.is_none() {
-            let secret = keys::load_or_create_token_key(storage.folder.path())?;
+            let secret = keys::load_or_create_token_key(self.storage.folder.path())?;
             gateway_settings.token_keys.push(build_folder_token_key(&secret));
         }
-        let gateway =
-            Gateway::start(gateway_settings, build_gateway_deps(storage, roles, node)).await?;
+        let gateway = Gateway::start(gateway_settings, self.gateway_deps.clone()).await?;
+
         let state = HealthListenerState {
             metrics: self.process.metrics.clone(),
-            readiness: journal_readiness_check(storage.journal.clone()),
+            readiness: self.gateway_deps.check_readiness.clone(),
             logs: self.process.logs.clone(),
             admin_token: AdminToken::new(&settings.telemetry.admin_token)?,
-            debug: build_debug_pages(storage, roles, &gateway),
+            debug: build_debug_pages(self, &gateway),
         };
         let health_listen = health_listen.or(settings.cluster.health_listen);
         // A free loopback port by default, so that several servers can run side by side.
@@ -177,7 +154,10 @@ impl SingleServer {
             keys::reload_keys_on_change(listeners.gateway.token_keyring(), &settings.gateway);
         self.process.wait_for_stop_signal().await;
 
-        stop_roles_and_storage(listeners.gateway, self.roles, self.storage).await;
+        listeners.gateway.stop().await;
+        self.backups.stop().await;
+        self.wiring.stop(Duration::ZERO).await;
+        close_storage(self.storage).await;
         // Stopped last, so that the health listener answers until the end.
         self.process.tasks.stop().await;
     }
@@ -185,38 +165,19 @@ impl SingleServer {
 
 /// The debug pages, which here cover all roles.
 fn build_debug_pages(
-    storage: &EmbeddedStorage,
-    roles: &RunningRoles,
+    SingleServer { storage, roles, wiring, .. }: &SingleServer,
     gateway: &frontdesk_gateway::RunningGateway,
 ) -> DebugPages {
-    let (gateway_inspector, bus) = (GatewayInspectorCell::default(), storage.bus.clone());
-    gateway_inspector.get_or_init(|| gateway.inspector());
-    let bus: Arc<dyn Bus> = bus;
+    let gateway_inspector = GatewayInspectorCell::new(gateway.inspector().into());
     DebugPages::default()
         .with_sessions_pages(&roles.sessions)
         .with_connections_pages(&gateway_inspector)
         .with_queueing_pages(&roles.queueing, storage.clock.clone())
         .with_raft_page(roles.presence.presence_group())
-        .with_bus_page(&bus)
+        .with_bus_page(wiring.bus())
 }
 
-/// Stops in this order: new clients, new work, current work, storage.
-async fn stop_roles_and_storage(
-    gateway: frontdesk_gateway::RunningGateway,
-    roles: RunningRoles,
-    storage: EmbeddedStorage,
-) {
-    gateway.stop().await;
-    // Unfinished work is safe to repeat.
-    roles.change_poll.stop().await;
-    roles.desk_jobs.stop().await;
-    roles.backups.stop().await;
-    roles.courier.stop().await;
-    roles.relay.expect_observers_to_stop();
-    roles.routing_tasks.stop().await;
-    roles.queueing_tasks.stop().await;
-    roles.sessions.stop().await;
-    roles.presence.shutdown().await;
+async fn close_storage(storage: EmbeddedStorage) {
     let EmbeddedStorage { journal, desk_store, .. } = storage;
     let closed = tokio::task::spawn_blocking(move || {
         journal.close();
@@ -243,7 +204,6 @@ async fn open_storage(settings: &FrontdeskSettings) -> Result<EmbeddedStorage, S
         journal: Arc::new(SqliteJournal::open(&folder)?),
         desk_store,
         files: Arc::new(LocalAttachments::open(folder.path().join("attachments"))?),
-        bus: Arc::new(LocalBus::new()),
         clock: Arc::default(),
         folder,
     })
@@ -252,9 +212,7 @@ async fn open_storage(settings: &FrontdeskSettings) -> Result<EmbeddedStorage, S
 async fn start_roles(
     settings: &FrontdeskSettings,
     storage: &EmbeddedStorage,
-    node: &NodeId,
-) -> Result<RunningRoles, SingleServerError> {
-    let backup_target = settings.backup.open_target().map_err(std::io::Error::other)?;
+) -> Result<(Wiring, AllRoles), SingleServerError> {
     keys::encryption::register_encryption_key(&storage.desk_store).await?;
     let presence = PresenceService::start_and_wait_for_leader(
         &PresenceSettings::for_single_voter(storage.folder.path().join("presence")),
@@ -262,75 +220,27 @@ async fn start_roles(
         storage.clock.clone(),
     )
     .await?;
-    presence.join_node(node.clone(), NodeRole::Gateway).await?;
-    presence.join_node(node.clone(), NodeRole::Sessions).await?;
-    // The backup for a rollback was made before the storage was opened.
-    presence.activate_newest_format().await?;
-    let owned = presence.assign_all_conversation_shards(node.clone()).await?;
-    let desk = Arc::new(DeskService::new(storage.desk_store.clone(), &settings.desk).await?);
-    // `frontdesk recover` changes the database from another process.
-    let change_poll = Supervisor::new();
-    let polled = desk.clone();
-    change_poll
-        .spawn_restarting("changes.poll", move || frontdesk_rpc::poll_change_log(polled.clone()));
 
-    // Sessions notifies queueing and routing, and they call sessions. The relay breaks this cycle:
-    // it gets its observers later.
-    let relay = Arc::new(ObserverRelay::default());
-    let deps = SessionsDeps {
+    let parts = OneProcessParts {
+        // One name for both commands, because the Raft log remembers it.
+        node: build_node_id("server", rand::random())?,
+        presence,
         journal: storage.journal.clone(),
-        bus: storage.bus.clone(),
-        observers: vec![relay.clone()],
-        clock: storage.clock.clone(),
-    };
-    let sessions = Arc::new(SessionsService::start(settings.sessions.clone(), &owned, deps).await?);
-    sessions.follow_site_rules(desk.clone());
-    let deps = DeskDeps {
-        service: desk.clone(),
-        sessions: sessions.clone(),
+        database: storage.desk_store.clone(),
         files: storage.files.clone(),
         clock: storage.clock.clone(),
-        courier_tables: frontdesk_courier::COURIER_TABLES,
     };
-    let desk_jobs = Supervisor::new();
-    let running_desk = start_desk(deps, &desk_jobs);
-    let (queueing, queueing_tasks) = frontdesk_queueing::start_queueing(
-        frontdesk_queueing::QueueingDeps {
-            sessions: sessions.clone(),
-            presence: presence.clone(),
-            desk: desk.clone(),
-            owned_shards: ShardOwnership::owning_all_shards(),
-            clock: storage.clock.clone(),
-        },
-        &settings.queueing,
-    );
-    let (routing, routing_tasks) = frontdesk_routing::start_routing(
-        frontdesk_routing::RoutingDeps {
-            sessions: sessions.clone(),
-            presence: presence.clone(),
-            queueing: queueing.clone(),
-            desk: desk.clone(),
-            bus: storage.bus.clone(),
-            owned_shards: ShardOwnership::owning_all_shards(),
-            clock: storage.clock.clone(),
-        },
-        &settings.routing,
-    );
-    let observers: [Arc<dyn ConversationObserver>; 2] = [queueing.clone(), routing.clone()];
-    relay.set_observers(observers);
-    let outbound = settings.courier.build_outbound_client()?;
-    let assistant = Arc::new(AssistantService::new(desk.clone(), outbound));
-    let courier = start_embedded_courier(
-        settings,
-        storage,
-        &sessions,
-        &desk,
-        presence.clone(),
-        &assistant,
-        &running_desk.visitor_data,
-    )?;
+    let FrontdeskSettings { sessions, queueing, routing, desk, courier, .. } = settings;
+    Ok(start_all_roles(RoleSettings { sessions, queueing, routing, desk, courier }, parts).await?)
+}
+
+fn start_backups(
+    settings: &FrontdeskSettings,
+    storage: &EmbeddedStorage,
+    target: Option<BackupTarget>,
+) -> Supervisor {
     let schedule = BackupSchedule {
-        target: backup_target,
+        target,
         settings: settings.backup.clone(),
         data: settings.data.clone(),
         database: storage.desk_store.clone(),
@@ -339,78 +249,18 @@ async fn start_roles(
     let backups = Supervisor::new();
     backups.spawn_job(upgrade_backup::expiry_job(settings.data.clone()));
     backups.spawn_isolated("backup.schedule", schedule);
-    Ok(RunningRoles {
-        presence,
-        desk,
-        sessions,
-        relay,
-        running_desk,
-        desk_jobs,
-        change_poll,
-        backups,
-        queueing,
-        queueing_tasks,
-        routing,
-        routing_tasks,
-        courier,
-        assistant,
-    })
+    backups
 }
 
-fn start_embedded_courier(
-    settings: &FrontdeskSettings,
-    storage: &EmbeddedStorage,
-    sessions: &Arc<SessionsService>,
-    desk: &Arc<DeskService>,
-    presence: Arc<PresenceService>,
-    assistant: &Arc<AssistantService>,
-    visitor_data: &Arc<VisitorDataService>,
-) -> Result<RunningCourier, CourierStartError> {
-    let deps = CourierDeps {
-        visitor_data: visitor_data.clone(),
-        assistant: assistant.clone(),
-        presence,
-        sessions: sessions.clone(),
-        desk: desk.clone(),
-        store: storage.desk_store.clone(),
-        files: storage.files.clone(),
-        clock: storage.clock.clone(),
-        owned_shards: ShardOwnership::owning_all_shards(),
-    };
-    let courier = start_courier(deps, &settings.courier)?;
-    sessions.notify_courier(courier.calls().notices);
-    Ok(courier)
-}
-
-fn build_gateway_deps(
-    storage: &EmbeddedStorage,
-    roles: &RunningRoles,
-    node: &NodeId,
-) -> GatewayDeps {
-    GatewayDeps {
-        sessions: roles.sessions.clone(),
-        presence: roles.presence.clone(),
-        queueing: roles.queueing.clone(),
-        routing: roles.routing.clone(),
-        desk: roles.desk.clone(),
-        desk_api: roles.running_desk.public_api(roles.courier.calls(), roles.assistant.clone()),
-        statistics: roles.running_desk.statistics.clone(),
-        visitor_data: roles.running_desk.visitor_data.clone(),
-        courier: roles.courier.calls(),
-        bus: storage.bus.clone(),
-        blobs: Arc::new(GatewayAttachments(storage.files.clone())),
-        node_id: node.clone(),
-        rejoin_count: tokio::sync::watch::channel(0).1,
-        check_readiness: journal_readiness_check(storage.journal.clone()),
-        clock: storage.clock.clone(),
-    }
-}
-
-/// Ready if the journal can be read.
-fn journal_readiness_check(journal: Arc<SqliteJournal>) -> ReadinessCheck {
+/// Ready if the tasks run and the journal can be read.
+fn readiness_check(journal: Arc<SqliteJournal>) -> ReadinessCheck {
     Arc::new(move || {
         let journal = journal.clone();
-        async move { health_listener::check_journal_is_readable(&*journal).await }.boxed()
+        async move {
+            check_tasks_are_running()?;
+            health_listener::check_journal_is_readable(&*journal).await
+        }
+        .boxed()
     })
 }
 

@@ -2,7 +2,7 @@
 
 use super::sample_questions::import_sample_questions;
 use super::sample_routine::generate_routine_conversations;
-use super::{SingleServer, SingleServerError, build_gateway_deps};
+use super::{SingleServer, SingleServerError};
 use crate::operator_identity::current_operator;
 use frontdesk_core::conversation::MAX_IMPORTS_PER_REQUEST;
 use frontdesk_core::ids::SiteId;
@@ -108,7 +108,7 @@ pub(super) async fn call_desk<R: UnaryRequest>(
         random_bytes: rand::random(),
         timeout: std::time::Duration::from_secs(30),
     };
-    let desk = build_gateway_deps(&server.storage, &server.roles, &server.node).desk_api;
+    let desk = &server.gateway_deps.desk_api;
     let answer = desk.answer_forwarded_call(call).await?.into_result()?;
     Ok(prost::Message::decode(answer.as_slice()).map_err(|e| ApiError::Internal(e.to_string()))?)
 }

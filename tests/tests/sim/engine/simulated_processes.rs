@@ -1,4 +1,4 @@
-//! The processes of a simulated cluster. They run the real roles, connected as in the real program,
+//! The processes of a simulated cluster. They run the real roles, connected by the real wiring,
 //! with a simulated network, broker, journal and desk.
 
 use super::endless_reservations::EndlessReservations;
@@ -9,34 +9,27 @@ use super::simulated_staff::change_conversations;
 use super::simulation_plan::{SimulatedBug, VOTER_PROCESSES};
 use async_trait::async_trait;
 use axum::Router;
-use bytes::Bytes;
-use frontdesk_bus::{FallbackBus, SendDirectlyFn};
+use frontdesk_bus::FallbackBus;
 use frontdesk_core::ids::{AttachmentId, NodeId, SiteId};
 use frontdesk_core::presence::{NodeRole, build_node_id};
 use frontdesk_fakes::FakeDesk;
-use frontdesk_gateway::{
-    AttachmentBlobs, DirectDeliveryFallbackBus, FileChunks, Gateway, GatewayDeps, GatewaySettings,
-    TokenKey, count_presence_rejoins,
-};
+use frontdesk_gateway::{AttachmentBlobs, FileChunks, Gateway, GatewaySettings, TokenKey};
 use frontdesk_presence::{
     FounderSettings, GrpcTransport, MemoryDisk, PresenceGroup, PresenceService, PresenceSettings,
     VoterDisk,
 };
 use frontdesk_rpc::{
-    ApiError, ClusterClient, ClusterSettings, DirectDeliverySender, LocalRoles, Presence,
-    ProcessCalls, RemoteConversationObserver, RemotePresence, RemoteQueueing, RemoteSessions,
-    ShardOwnership, SystemClock, follow_placement,
+    ApiError, ClusterClient, ClusterSettings, CourierCalls, LocalRoles, ProcessCalls,
+    RemotePresence, SystemClock,
 };
-use frontdesk_runtime::Supervisor;
-use frontdesk_sessions::{SessionsDeps, SessionsService};
-use frontdesk_store::journal::Journal;
+use frontdesk_wiring::Wiring;
 use futures::FutureExt as _;
 use parking_lot::Mutex;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
-use tokio::sync::{mpsc, watch};
+use tokio::sync::watch;
 use turmoil::Result;
 
 /// How long a stopping process waits for others to take over its work.
@@ -68,17 +61,12 @@ fn internal_address(host: &str) -> String {
 /// A process's membership in the cluster.
 struct SimulatedClusterNode {
     cluster_client: Arc<ClusterClient>,
-    tasks: Supervisor,
+    wiring: Wiring,
     bus: Arc<FallbackBus>,
 }
 
 impl SimulatedClusterNode {
-    fn join_cluster(
-        services: &SimulatedServices,
-        name: &str,
-        role: NodeRole,
-        direct_batches: Option<mpsc::Receiver<Bytes>>,
-    ) -> Result<Self> {
+    fn join_cluster(services: &SimulatedServices, name: &str, role: NodeRole) -> Result<Self> {
         let settings = ClusterSettings {
             node: build_node_id(name, rand::random())?,
             roles: vec![role],
@@ -88,40 +76,37 @@ impl SimulatedClusterNode {
                 .map(|v| Arc::from(internal_address(v)))
                 .collect(),
         };
-        let (cluster_client, tasks) =
-            ClusterClient::start_client(settings, simulated_network::internal_channels());
-        let direct_feed = DirectDeliverySender::new(cluster_client.clone());
-        let direct_path: SendDirectlyFn =
-            Arc::new(move |gateway, batch| direct_feed.send_batch(gateway, batch));
-        let broker = Arc::new(services.broker.clone());
-        Ok(Self {
-            cluster_client,
-            tasks,
-            bus: Arc::new(FallbackBus::new(broker, direct_path, direct_batches)),
-        })
+        let (mut wiring, cluster_client) =
+            Wiring::join_cluster(settings, simulated_network::internal_channels());
+
+        let bus = wiring.connect_broker(&cluster_client, Arc::new(services.broker.clone()));
+        wiring.peers.set_whole_desk(services.desk.clone());
+        wiring.peers.courier = Some(CourierCalls::absent());
+        Ok(Self { cluster_client, wiring, bus })
     }
 
-    /// The services of a process that publishes events, besides its role.
-    fn publisher_roles(&self) -> LocalRoles {
-        LocalRoles::default().add_process(Arc::new(DirectEventPublisher(self.bus.clone())))
-    }
+    /// Serves until `work` has ended and the process has left the cluster.
+    async fn serve_during(mut self, work: impl Future<Output = Result>) -> Result {
+        let roles =
+            self.wiring.finish_start().add_process(Arc::new(DirectEventPublisher(self.bus)));
+        let serving =
+            simulated_network::serve_routes(simulated_network::INTERNAL_PORT, build_router(roles));
+        let life = async {
+            work.await?;
+            self.wiring.stop(DRAIN_TIMEOUT).await;
+            Ok(())
+        };
 
-    /// Serves until the process is asked to stop. It then hands over its shards while it still
-    /// serves, and leaves the cluster.
-    async fn serve_and_leave(self, router: Router, mut stop: watch::Receiver<bool>) -> Result {
         tokio::select! {
-            result = simulated_network::serve_routes(simulated_network::INTERNAL_PORT, router.clone()) => result?,
-            _ = stop.wait_for(|stop| *stop) => {}
+            result = serving => Ok(result?),
+            result = life => result,
         }
-        tokio::select! {
-            result = simulated_network::serve_routes(simulated_network::INTERNAL_PORT, router) => result?,
-            // After the time limit, other processes take over the remaining shards by themselves.
-            _ = self.cluster_client.drain_shards(DRAIN_TIMEOUT) => {}
-        }
-        let _ = self.cluster_client.leave_cluster().await;
-        self.tasks.stop().await;
-        Ok(())
     }
+}
+
+async fn wait_for_stop(mut stop: watch::Receiver<bool>) -> Result {
+    let _ = stop.wait_for(|stop| *stop).await;
+    Ok(())
 }
 
 fn build_router(roles: LocalRoles) -> Router {
@@ -177,26 +162,10 @@ pub(crate) async fn run_sessions_process(
     name: &str,
     stop_receiver: watch::Receiver<bool>,
 ) -> Result {
-    let node = SimulatedClusterNode::join_cluster(&services, name, NodeRole::Sessions, None)?;
-    let cluster = node.cluster_client.clone();
-    let journal: Arc<dyn Journal> = services.journal.connect_process(name);
-    let deps = SessionsDeps {
-        journal,
-        bus: node.bus.clone(),
-        observers: vec![
-            Arc::new(RemoteConversationObserver::new(cluster.clone(), NodeRole::Queueing)),
-            Arc::new(RemoteConversationObserver::new(cluster.clone(), NodeRole::Routing)),
-        ],
-        clock: Arc::new(frontdesk_rpc::SystemClock),
-    };
-    let settings =
-        frontdesk_sessions::SessionsSettings { announce_event_numbers: true, ..Default::default() };
-    let sessions = Arc::new(SessionsService::start(settings, &[], deps).await?);
-    let router = build_router(node.publisher_roles().add_sessions(sessions.clone()));
-    tokio::spawn(follow_placement(cluster, NodeRole::Sessions, sessions.clone()));
-    node.serve_and_leave(router, stop_receiver).await?;
-    sessions.stop().await;
-    Ok(())
+    let mut node = SimulatedClusterNode::join_cluster(&services, name, NodeRole::Sessions)?;
+    let journal = services.journal.connect_process(name);
+    node.wiring.start_sessions(&Default::default(), journal, &[]).await?;
+    node.serve_during(wait_for_stop(stop_receiver)).await
 }
 
 /// Runs a `queueing` process.
@@ -205,20 +174,9 @@ pub(crate) async fn run_queueing_process(
     name: &str,
     stop_receiver: watch::Receiver<bool>,
 ) -> Result {
-    let node = SimulatedClusterNode::join_cluster(&services, name, NodeRole::Queueing, None)?;
-    let cluster = node.cluster_client.clone();
-    let (sessions, _session_links) = RemoteSessions::start_client(cluster.clone());
-    let deps = frontdesk_queueing::QueueingDeps {
-        sessions,
-        presence: Arc::new(RemotePresence::new(cluster.clone())),
-        desk: services.desk.clone(),
-        owned_shards: ShardOwnership::owning_no_shards(),
-        clock: Arc::new(SystemClock),
-    };
-    let (queueing, _running) = frontdesk_queueing::start_queueing(deps, &Default::default());
-    let router = build_router(LocalRoles::default().add_queueing(queueing.clone()));
-    tokio::spawn(follow_placement(cluster, NodeRole::Queueing, queueing));
-    node.serve_and_leave(router, stop_receiver).await
+    let mut node = SimulatedClusterNode::join_cluster(&services, name, NodeRole::Queueing)?;
+    node.wiring.start_queueing(&Default::default());
+    node.serve_during(wait_for_stop(stop_receiver)).await
 }
 
 pub(crate) async fn run_routing_process(
@@ -226,64 +184,24 @@ pub(crate) async fn run_routing_process(
     name: &str,
     stop_receiver: watch::Receiver<bool>,
 ) -> Result {
-    let node = SimulatedClusterNode::join_cluster(&services, name, NodeRole::Routing, None)?;
-    let cluster = node.cluster_client.clone();
-    let (sessions, _session_links) = RemoteSessions::start_client(cluster.clone());
-    let (queueing, _follower) = RemoteQueueing::start_client(cluster.clone());
-    let presence = RemotePresence::new(cluster.clone());
-    let presence: Arc<dyn Presence> = match services.bug {
-        Some(SimulatedBug::NoReservationExpiry) => Arc::new(EndlessReservations(presence)),
-        _ => Arc::new(presence),
-    };
-    let deps = frontdesk_routing::RoutingDeps {
-        sessions,
-        presence,
-        queueing,
-        desk: services.desk.clone(),
-        bus: node.bus.clone(),
-        owned_shards: ShardOwnership::owning_no_shards(),
-        clock: Arc::new(SystemClock),
-    };
-    let (routing, _running) = frontdesk_routing::start_routing(deps, &Default::default());
-    let router = build_router(node.publisher_roles().add_routing(routing.clone()));
-    tokio::spawn(follow_placement(cluster, NodeRole::Routing, routing));
-    node.serve_and_leave(router, stop_receiver).await
+    let mut node = SimulatedClusterNode::join_cluster(&services, name, NodeRole::Routing)?;
+    if matches!(services.bug, Some(SimulatedBug::NoReservationExpiry)) {
+        let presence = RemotePresence::new(node.cluster_client.clone());
+        node.wiring.peers.presence = Some(Arc::new(EndlessReservations(presence)));
+    }
+
+    node.wiring.start_routing(&Default::default());
+    node.serve_during(wait_for_stop(stop_receiver)).await
 }
 
 pub(crate) async fn run_gateway(
     services: SimulatedServices,
     name: &str,
-    mut stop_receiver: watch::Receiver<bool>,
+    stop_receiver: watch::Receiver<bool>,
 ) -> Result {
-    let (direct_sender, direct_batches) = mpsc::channel(1_024);
-    let node = SimulatedClusterNode::join_cluster(
-        &services,
-        name,
-        NodeRole::Gateway,
-        Some(direct_batches),
-    )?;
-    let cluster = node.cluster_client.clone();
-    let (sessions, _session_links) = RemoteSessions::start_client(cluster.clone());
-    let (queueing, _follower) = RemoteQueueing::start_client(cluster.clone());
-    let (rejoin_sender, rejoin_count) = watch::channel(0);
-    tokio::spawn(count_presence_rejoins(cluster.watch_joined(), rejoin_sender));
-    let deps = GatewayDeps {
-        sessions,
-        presence: Arc::new(RemotePresence::new(cluster.clone())),
-        queueing,
-        routing: cluster.clone(),
-        desk: services.desk.clone(),
-        desk_api: services.desk.clone(),
-        statistics: services.desk.clone(),
-        visitor_data: services.desk.clone(),
-        courier: frontdesk_rpc::CourierCalls::absent(),
-        bus: Arc::new(DirectDeliveryFallbackBus::new(node.bus.clone(), cluster.clone())),
-        blobs: Arc::new(NoAttachmentBlobs),
-        node_id: cluster.own_node_id().clone(),
-        rejoin_count,
-        check_readiness: Arc::new(|| std::future::ready(Ok(())).boxed()),
-        clock: Arc::new(SystemClock),
-    };
+    let mut node = SimulatedClusterNode::join_cluster(&services, name, NodeRole::Gateway)?;
+    let always_ready = Arc::new(|| std::future::ready(Ok(())).boxed());
+    let deps = node.wiring.connect_gateway(Arc::new(NoAttachmentBlobs), always_ready);
     if services.has_busy_staff {
         let (sessions, routing) = (deps.sessions.clone(), deps.routing.clone());
         tokio::spawn(change_conversations(services.journal.clone(), sessions, routing));
@@ -301,21 +219,17 @@ pub(crate) async fn run_gateway(
         ..Default::default()
     };
     let (running, router) = Gateway::start_without_listener(settings, deps)?;
-    let internal_router = build_router(
-        LocalRoles::default().add_gateway(cluster.own_node_id().clone(), direct_sender),
-    );
-    tokio::select! {
-        result = simulated_network::serve_routes(simulated_network::PUBLIC_PORT, router) => result?,
-        result = simulated_network::serve_routes(simulated_network::INTERNAL_PORT, internal_router) => result?,
-        () = async {
-            let _ = stop_receiver.wait_for(|stop| *stop).await;
-            running.drain().await;
-        } => {}
-    }
-    running.stop().await;
-    let _ = cluster.leave_cluster().await;
-    node.tasks.stop().await;
-    Ok(())
+
+    let serving_clients = async {
+        let serving = simulated_network::serve_routes(simulated_network::PUBLIC_PORT, router);
+        tokio::select! {
+            result = serving => result?,
+            () = wait_for_stop(stop_receiver).then(|_| running.drain()) => {}
+        }
+        running.stop().await;
+        Ok(())
+    };
+    node.serve_during(serving_clients).await
 }
 
 /// The simulation contains no uploads.

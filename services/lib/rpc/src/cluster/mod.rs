@@ -146,7 +146,7 @@ impl ClusterClient {
         self.joined.clone()
     }
 
-    pub(crate) fn has_role(&self, role: NodeRole) -> bool {
+    pub fn has_role(&self, role: NodeRole) -> bool {
         self.own_node.roles.contains(&role)
     }
 

@@ -8,19 +8,19 @@ use std::sync::{Arc, OnceLock};
 
 /// Changes cannot happen before `set_observers`, because no gateway runs yet.
 #[derive(Default)]
-pub(super) struct ObserverRelay {
+pub(crate) struct ObserverRelay {
     observers: OnceLock<[Arc<dyn ConversationObserver>; 2]>,
     are_observers_stopping: AtomicBool,
 }
 
 impl ObserverRelay {
     /// Sets the observers. Only the first call has an effect.
-    pub(super) fn set_observers(&self, observers: [Arc<dyn ConversationObserver>; 2]) {
+    pub(crate) fn set_observers(&self, observers: [Arc<dyn ConversationObserver>; 2]) {
         let _ = self.observers.set(observers);
     }
 
     /// From now on a refused change is no failure: the next start reads all live conversations.
-    pub(super) fn expect_observers_to_stop(&self) {
+    pub(crate) fn expect_observers_to_stop(&self) {
         self.are_observers_stopping.store(true, Ordering::SeqCst);
     }
 }

@@ -1,0 +1,88 @@
+//! Starts all roles in one process, in the order in which they need each other.
+
+use crate::wiring::Wiring;
+use frontdesk_core::ids::NodeId;
+use frontdesk_core::presence::NodeRole;
+use frontdesk_courier::{CourierSettings, CourierStartError};
+use frontdesk_desk::{DeskError, DeskService, DeskSettings};
+use frontdesk_presence::PresenceService;
+use frontdesk_queueing::{QueueingService, QueueingSettings};
+use frontdesk_routing::RoutingSettings;
+use frontdesk_rpc::{ApiError, Clock};
+use frontdesk_sessions::{SessionsService, SessionsSettings, SessionsStartError};
+use frontdesk_store::attachments::AttachmentStore;
+use frontdesk_store::desk::DeskDatabase;
+use frontdesk_store::journal::Journal;
+use std::sync::Arc;
+
+#[derive(Debug, thiserror::Error)]
+pub enum OneProcessError {
+    #[error(transparent)]
+    Presence(#[from] ApiError),
+    #[error(transparent)]
+    Desk(#[from] DeskError),
+    #[error(transparent)]
+    Sessions(#[from] SessionsStartError),
+    #[error(transparent)]
+    Courier(#[from] CourierStartError),
+}
+
+pub struct RoleSettings<'a> {
+    pub sessions: &'a SessionsSettings,
+    pub queueing: &'a QueueingSettings,
+    pub routing: &'a RoutingSettings,
+    pub desk: &'a DeskSettings,
+    pub courier: &'a CourierSettings,
+}
+
+/// The parts that touch a disk or a clock.
+pub struct OneProcessParts {
+    pub node: NodeId,
+    /// A group of one voter that has elected itself. It stops with the roles.
+    pub presence: Arc<PresenceService>,
+    pub journal: Arc<dyn Journal>,
+    pub database: DeskDatabase,
+    pub files: Arc<dyn AttachmentStore>,
+    pub clock: Arc<dyn Clock>,
+}
+
+/// The roles that the process itself calls, to set up a site and for its debug pages.
+pub struct AllRoles {
+    pub presence: Arc<PresenceService>,
+    pub sessions: Arc<SessionsService>,
+    pub queueing: Arc<QueueingService>,
+    pub desk: Arc<DeskService>,
+}
+
+/// Activates the newest data format, so make the backup for a rollback before.
+pub async fn start_all_roles(
+    settings: RoleSettings<'_>,
+    parts: OneProcessParts,
+) -> Result<(Wiring, AllRoles), OneProcessError> {
+    let OneProcessParts { node, presence, journal, database, files, clock } = parts;
+    presence.join_node(node.clone(), NodeRole::Gateway).await?;
+    presence.join_node(node.clone(), NodeRole::Sessions).await?;
+    presence.activate_newest_format().await?;
+    let shards = presence.assign_all_conversation_shards(node.clone()).await?;
+
+    let mut wiring = Wiring::new(node, clock);
+    let desk = Arc::new(DeskService::new(database.clone(), settings.desk).await?);
+    wiring.peers.desk = Some(desk.clone());
+    wiring.peers.presence = Some(presence.clone());
+    let stopping = presence.clone();
+    wiring.on_stop(async move { stopping.shutdown().await });
+
+    let sessions = wiring.start_sessions(settings.sessions, journal, &shards).await?;
+    let queueing = wiring.start_queueing(settings.queueing);
+    let routing = wiring.start_routing(settings.routing);
+    wiring.relay.set_observers([queueing.clone(), routing]);
+
+    let running_desk = wiring.start_desk(desk.clone(), files.clone());
+    wiring.start_assistant(settings.courier.build_outbound_client()?);
+    wiring.start_courier(settings.courier, database, files)?;
+    sessions.notify_courier(wiring.peers.courier().notices);
+    wiring.open_desk_api(running_desk);
+
+    wiring.finish_start();
+    Ok((wiring, AllRoles { presence, sessions, queueing, desk }))
+}

@@ -1,0 +1,211 @@
+//! The one start of each role: what it depends on, whom it serves, and how it stops.
+
+use crate::departed_gateways::forget_departed_gateways;
+use crate::wiring::Wiring;
+use frontdesk_assistant::AssistantService;
+use frontdesk_core::cluster::shard::ShardId;
+use frontdesk_core::ids::Epoch;
+use frontdesk_core::presence::NodeRole;
+use frontdesk_courier::{COURIER_TABLES, CourierDeps, CourierSettings, CourierStartError};
+use frontdesk_desk::{DeskDeps, DeskService, RunningDesk};
+use frontdesk_gateway::{
+    AttachmentBlobs, DirectDeliveryFallbackBus, GatewayDeps, ReadinessCheck, count_presence_rejoins,
+};
+use frontdesk_queueing::{QueueingDeps, QueueingService, QueueingSettings};
+use frontdesk_routing::{RoutingDeps, RoutingService, RoutingSettings};
+use frontdesk_rpc::{ConversationObserver, DeskApi, RemoteConversationObserver, ShardOwnership};
+use frontdesk_runtime::changes::HasChangeFeed as _;
+use frontdesk_runtime::outbound::OutboundClient;
+use frontdesk_runtime::with_clone;
+use frontdesk_sessions::{SessionsDeps, SessionsService, SessionsSettings, SessionsStartError};
+use frontdesk_store::attachments::AttachmentStore;
+use frontdesk_store::desk::DeskDatabase;
+use frontdesk_store::journal::Journal;
+use std::sync::Arc;
+use tokio::sync::watch;
+
+impl Wiring {
+    /// `shards` is empty in a cluster, whose presence group assigns them later.
+    pub async fn start_sessions(
+        &mut self,
+        settings: &SessionsSettings,
+        journal: Arc<dyn Journal>,
+        shards: &[(ShardId, Epoch)],
+    ) -> Result<Arc<SessionsService>, SessionsStartError> {
+        let mut settings = settings.clone();
+        settings.announce_event_numbers |= self.peers.cluster.is_some();
+        let deps = SessionsDeps {
+            journal,
+            bus: self.bus.clone(),
+            observers: self.conversation_observers(),
+            clock: self.clock.clone(),
+        };
+        let sessions = Arc::new(SessionsService::start(settings, shards, deps).await?);
+
+        sessions.follow_site_rules(self.peers.desk());
+        if let Some(cluster) = self.peers.cluster.clone() {
+            sessions.notify_courier(self.peers.courier().notices);
+            let cleanup = with_clone(&(cluster, sessions.clone()), |(cluster, sessions)| {
+                forget_departed_gateways(cluster, sessions)
+            });
+            self.tasks.spawn_restarting("sessions.gateway_cleanup", cleanup);
+        }
+
+        self.peers.sessions = Some(sessions.clone());
+        self.shard_hosts.push((NodeRole::Sessions, sessions.clone()));
+        self.serve(|services| services.add_sessions(sessions.clone()));
+        let stopping = sessions.clone();
+        self.on_stop(async move { stopping.stop().await });
+        Ok(sessions)
+    }
+
+    fn conversation_observers(&self) -> Vec<Arc<dyn ConversationObserver>> {
+        let Some(cluster) = &self.peers.cluster else { return vec![self.relay.clone()] };
+        let observer = |role| Arc::new(RemoteConversationObserver::new(cluster.clone(), role));
+        vec![observer(NodeRole::Queueing), observer(NodeRole::Routing)]
+    }
+
+    fn first_shards(&self) -> ShardOwnership {
+        match self.peers.cluster {
+            Some(_) => ShardOwnership::owning_no_shards(),
+            None => ShardOwnership::owning_all_shards(),
+        }
+    }
+
+    pub fn start_queueing(&mut self, settings: &QueueingSettings) -> Arc<QueueingService> {
+        let deps = QueueingDeps {
+            sessions: self.peers.sessions(),
+            presence: self.peers.presence(),
+            desk: self.peers.desk(),
+            owned_shards: self.first_shards(),
+            clock: self.clock.clone(),
+        };
+        let (queueing, tasks) = frontdesk_queueing::start_queueing(deps, settings);
+
+        self.peers.queueing = Some(queueing.clone());
+        self.shard_hosts.push((NodeRole::Queueing, queueing.clone()));
+        self.serve(|services| services.add_queueing(queueing.clone()));
+        self.on_stop(async move { tasks.stop().await });
+        queueing
+    }
+
+    pub fn start_routing(&mut self, settings: &RoutingSettings) -> Arc<RoutingService> {
+        let deps = RoutingDeps {
+            sessions: self.peers.sessions(),
+            presence: self.peers.presence(),
+            queueing: self.peers.queueing(),
+            desk: self.peers.desk(),
+            bus: self.bus.clone(),
+            owned_shards: self.first_shards(),
+            clock: self.clock.clone(),
+        };
+        let (routing, tasks) = frontdesk_routing::start_routing(deps, settings);
+
+        self.peers.routing = Some(routing.clone());
+        self.shard_hosts.push((NodeRole::Routing, routing.clone()));
+        self.serve(|services| services.add_routing(routing.clone()));
+        self.on_stop(async move { tasks.stop().await });
+        routing
+    }
+
+    /// `open_desk_api` completes it.
+    pub fn start_desk(
+        &mut self,
+        service: Arc<DeskService>,
+        files: Arc<dyn AttachmentStore>,
+    ) -> RunningDesk {
+        if let Some(cluster) = &self.peers.cluster {
+            service.change_feed().announce_to(cluster.clone());
+        }
+        let deps = DeskDeps {
+            service,
+            sessions: self.peers.sessions(),
+            files,
+            clock: self.clock.clone(),
+            courier_tables: COURIER_TABLES,
+        };
+        let desk = frontdesk_desk::start_desk(deps, &self.tasks);
+
+        self.peers.desk = Some(desk.service.clone());
+        self.peers.statistics = Some(desk.statistics.clone());
+        self.peers.visitor_data = Some(desk.visitor_data.clone());
+        desk
+    }
+
+    /// A step of its own, because the API calls the courier and the assistant, which call the desk.
+    pub fn open_desk_api(&mut self, desk: RunningDesk) {
+        let api: Arc<dyn DeskApi> = desk.public_api(self.peers.courier(), self.peers.assistant());
+
+        self.peers.desk_api = Some(api.clone());
+        self.serve(|services| {
+            services.add_desk(desk.service, api, desk.statistics, desk.visitor_data)
+        });
+    }
+
+    pub fn start_assistant(&mut self, outbound: OutboundClient) {
+        let assistant = Arc::new(AssistantService::new(self.peers.desk(), outbound));
+
+        self.peers.assistant = Some(assistant.clone());
+        self.serve(|services| services.add_assistant(assistant));
+    }
+
+    pub fn start_courier(
+        &mut self,
+        settings: &CourierSettings,
+        store: DeskDatabase,
+        files: Arc<dyn AttachmentStore>,
+    ) -> Result<(), CourierStartError> {
+        let deps = CourierDeps {
+            sessions: self.peers.sessions(),
+            presence: self.peers.presence(),
+            desk: self.peers.desk(),
+            visitor_data: self.peers.visitor_data(),
+            assistant: self.peers.assistant(),
+            store,
+            files,
+            clock: self.clock.clone(),
+            owned_shards: self.first_shards(),
+        };
+        let courier = frontdesk_courier::start_courier(deps, settings)?;
+
+        self.peers.courier = Some(courier.calls());
+        self.shard_hosts.push((NodeRole::Courier, courier.shard_host()));
+        self.serve(|services| services.add_courier(courier.calls()));
+        self.on_stop(courier.stop());
+        Ok(())
+    }
+
+    /// For `Gateway::start`. The caller owns the gateway, because it decides when clients may come
+    /// and when they must leave.
+    pub fn connect_gateway(
+        &mut self,
+        blobs: Arc<dyn AttachmentBlobs>,
+        check_readiness: ReadinessCheck,
+    ) -> GatewayDeps {
+        let (rejoins, rejoin_count) = watch::channel(0);
+        let mut bus = self.bus.clone();
+        if let Some(cluster) = &self.peers.cluster {
+            bus = Arc::new(DirectDeliveryFallbackBus::new(bus, cluster.clone()));
+            let counting = count_presence_rejoins(cluster.watch_joined(), rejoins);
+            self.tasks.spawn_vital("gateway.rejoins", counting);
+        }
+
+        GatewayDeps {
+            sessions: self.peers.sessions(),
+            presence: self.peers.presence(),
+            queueing: self.peers.queueing(),
+            routing: self.peers.routing(),
+            desk: self.peers.desk(),
+            desk_api: self.peers.desk_api(),
+            statistics: self.peers.statistics(),
+            visitor_data: self.peers.visitor_data(),
+            courier: self.peers.courier(),
+            bus,
+            blobs,
+            node_id: self.node.clone(),
+            rejoin_count,
+            check_readiness,
+            clock: self.clock.clone(),
+        }
+    }
+}

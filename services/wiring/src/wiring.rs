@@ -1,0 +1,162 @@
+//! The roles of one process, from joining the cluster to the stop.
+
+use crate::observer_relay::ObserverRelay;
+use crate::peers::Peers;
+use frontdesk_bus::{Bus, FallbackBus, LocalBus, SendDirectlyFn};
+use frontdesk_core::ids::NodeId;
+use frontdesk_core::presence::NodeRole;
+use frontdesk_rpc::{
+    ChannelPool, Clock, ClusterClient, ClusterSettings, DirectDeliverySender, LocalRoles,
+    ShardHost, follow_placement, poll_change_log,
+};
+use frontdesk_runtime::{Supervisor, with_clone};
+use futures::FutureExt as _;
+use futures::future::BoxFuture;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::mpsc;
+
+/// Batches from other processes that may wait for a gateway.
+const MAX_WAITING_DIRECT_BATCHES: usize = 1_024;
+
+/// Start the roles, call `finish_start`, and at the end `stop`.
+pub struct Wiring {
+    pub peers: Peers,
+    pub(crate) node: NodeId,
+    pub(crate) clock: Arc<dyn Clock>,
+    pub(crate) bus: Arc<dyn Bus>,
+    pub(crate) relay: Arc<ObserverRelay>,
+    /// The roles whose shards the presence group places.
+    pub(crate) shard_hosts: Vec<(NodeRole, Arc<dyn ShardHost>)>,
+    /// Tasks that call the roles, and therefore stop before them.
+    pub(crate) tasks: Supervisor,
+    services: LocalRoles,
+    /// In the order of the starts.
+    role_stops: Vec<BoxFuture<'static, ()>>,
+}
+
+impl Wiring {
+    pub(crate) fn new(node: NodeId, clock: Arc<dyn Clock>) -> Self {
+        Self {
+            peers: Peers::default(),
+            node,
+            clock,
+            bus: Arc::new(LocalBus::new()),
+            relay: Arc::default(),
+            shard_hosts: Vec::new(),
+            tasks: Supervisor::new(),
+            services: LocalRoles::default(),
+            role_stops: Vec::new(),
+        }
+    }
+
+    pub fn join_cluster(
+        settings: ClusterSettings,
+        channels: Arc<ChannelPool>,
+    ) -> (Self, Arc<ClusterClient>) {
+        let (cluster, tasks) = ClusterClient::start_client(settings, channels);
+
+        let mut wiring = Self::new(cluster.own_node_id().clone(), cluster.cluster_clock());
+        wiring.peers.cluster = Some(cluster.clone());
+        wiring.peers.client_tasks.push(tasks);
+        (wiring, cluster)
+    }
+
+    /// Events reach the gateways through `broker`, and directly while it is unavailable. Call it
+    /// before the start of `sessions`, `routing` or a gateway.
+    pub fn connect_broker(
+        &mut self,
+        cluster: &Arc<ClusterClient>,
+        broker: Arc<dyn Bus>,
+    ) -> Arc<FallbackBus> {
+        let direct_batches = cluster.has_role(NodeRole::Gateway).then(|| {
+            let (sender, batches) = mpsc::channel(MAX_WAITING_DIRECT_BATCHES);
+            self.serve(|services| services.add_gateway(cluster.own_node_id().clone(), sender));
+            batches
+        });
+
+        let sender = DirectDeliverySender::new(cluster.clone());
+        let direct: SendDirectlyFn =
+            Arc::new(move |gateway, batch| sender.send_batch(gateway, batch));
+        let bus = Arc::new(FallbackBus::new(broker, direct, direct_batches));
+        self.bus = bus.clone();
+        bus
+    }
+
+    pub fn bus(&self) -> &Arc<dyn Bus> {
+        &self.bus
+    }
+
+    /// Offers a role to the other processes, if there are any.
+    pub(crate) fn serve(&mut self, add: impl FnOnce(LocalRoles) -> LocalRoles) {
+        if self.peers.cluster.is_some() {
+            self.services = add(std::mem::take(&mut self.services));
+        }
+    }
+
+    pub(crate) fn on_stop(&mut self, stop_role: impl Future + Send + 'static) {
+        self.role_stops.push(stop_role.map(drop).boxed());
+    }
+
+    /// Starts to follow changed settings and to take shards. Returns the services for the other
+    /// processes, which the caller must serve until `stop` has returned.
+    pub fn finish_start(&mut self) -> LocalRoles {
+        let desk = self.peers.desk();
+        self.serve(|services| services.add_change_feed(desk.change_feed()));
+        // Also on one machine, where `frontdesk recover` changes the database from outside.
+        self.tasks.spawn_restarting("changes.poll", with_clone(&desk, poll_change_log));
+
+        if let Some(cluster) = &self.peers.cluster {
+            for (role, host) in &self.shard_hosts {
+                // A new start would not know which shards the role holds.
+                let following = follow_placement(cluster.clone(), *role, host.clone());
+                self.tasks.spawn_vital("cluster.placement", following);
+            }
+        }
+        std::mem::take(&mut self.services)
+    }
+
+    /// Hands the shards over, stops the roles in the reverse order of their starts, and leaves the
+    /// cluster. A gateway must have stopped before.
+    pub async fn stop(self, drain_timeout: Duration) {
+        if let Some(cluster) = self.peers.cluster.as_ref().filter(|_| !self.shard_hosts.is_empty())
+        {
+            hand_over_shards(cluster, drain_timeout).await;
+        }
+
+        self.tasks.stop().await;
+        self.relay.expect_observers_to_stop();
+        for stop_role in self.role_stops.into_iter().rev() {
+            stop_role.await;
+        }
+
+        if let Some(cluster) = &self.peers.cluster {
+            leave_cluster(cluster).await;
+        }
+        // The heartbeats end first, because they would join the cluster again.
+        self.peers.client_tasks.iter().for_each(Supervisor::begin_stop);
+        for tasks in &self.peers.client_tasks {
+            tasks.stop().await;
+        }
+    }
+}
+
+async fn hand_over_shards(cluster: &ClusterClient, timeout: Duration) {
+    if let Err(error) = cluster.drain_shards(timeout).await {
+        tracing::warn!(
+            event = "cluster.drain_failed",
+            %error,
+            "failed to hand over all shards, stopping anyway"
+        );
+    }
+}
+
+async fn leave_cluster(cluster: &ClusterClient) {
+    if let Err(error) = cluster.leave_cluster().await {
+        tracing::warn!(
+            event = "cluster.leave_failed",
+            %error,
+            "failed to leave the cluster, it removes this process after a timeout"
+        );
+    }
+}
