@@ -43,7 +43,7 @@ pub(crate) struct Handlers<'a, State = ()> {
 }
 
 impl<State: Send + Sync + 'static> Handlers<'_, State> {
-    /// The handler takes a `Call`, or a `CallTo<State>`. The type of its request selects the method.
+    /// The handler takes a `Call`, or a `CallTo<State>`. Its request's type selects the method.
     pub(crate) fn add<C, R, F, E>(&mut self, handler: fn(C, R) -> F)
     where
         C: From<CallTo<State>> + 'static,

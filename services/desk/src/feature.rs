@@ -34,7 +34,7 @@ impl FeatureStarter<'_> {
     }
 }
 
-/// Makes `DESK_TABLES` and `start_features` from one list of modules. Each has a constant `FEATURE`,
+/// Makes `DESK_TABLES` and `start_features` from one list of modules. Each has a `FEATURE`,
 /// and is followed by its state, if it has one. The tables must be known before any state exists.
 macro_rules! features {
     (|$($part:ident: $type:ty),*| $($module:ident $(: $state:expr)?,)*) => {

@@ -2,7 +2,7 @@
 //! uploaded files, and the audit log. It also computes statistics of a site's conversations, and
 //! erases the data of visitors.
 //!
-//! The layers, lowest first: `store` and `state`; `api` and `feature`; the features, one folder each;
+//! The layers, lowest first: `store` and `state`; `api` and `feature`; the folders of features;
 //! `service_parts`, `service` and `running`, which assemble them.
 
 mod account_store;

@@ -77,11 +77,11 @@ async fn sign_out_account(
 }
 
 async fn unlink_provider(
-    call: Call,
+    call: CallTo<Accounts>,
     request: v1::UnlinkProviderRequest,
 ) -> Result<v1::UnlinkProviderResponse, DeskError> {
     let (desk, site) = (&call.desk, call.site());
-    let account = desk.find_account_by_id_or_email(site, &request.account).await?;
+    let account = call.feature.find_account_by_id_or_email(site, &request.account).await?;
     let identities = desk.store.list_account_identities(site, account.id).await?;
     if !identities.is_empty() {
         let details = json!({ "email": account.email, "removed_identities": identities });

@@ -2,7 +2,7 @@
 
 use super::ApiKeys;
 use crate::accounts::NewAgent;
-use crate::api::{Call, Handlers};
+use crate::api::{Call, CallTo, Handlers};
 use crate::error::DeskError;
 use crate::validate;
 use frontdesk_core::audit::{AuditAction, AuditEntry};
@@ -32,7 +32,7 @@ pub(crate) fn add_handlers(handlers: &mut Handlers<ApiKeys>) {
 }
 
 async fn create_api_key(
-    call: Call,
+    call: CallTo<ApiKeys>,
     request: v1::CreateApiKeyRequest,
 ) -> Result<v1::CreateApiKeyResponse, DeskError> {
     let scopes = parse_scopes(&request)?;
@@ -121,13 +121,13 @@ fn parse_scopes(request: &v1::CreateApiKeyRequest) -> Result<BTreeSet<ApiKeyScop
 }
 
 async fn find_or_create_bot(
-    call: &Call,
+    call: &CallTo<ApiKeys>,
     request: &v1::CreateApiKeyRequest,
 ) -> Result<AgentAccount, DeskError> {
     let (desk, site) = (&call.desk, call.site());
     let queues = request.queues.iter().map(|queue| queue.parse()).collect::<Result<_, _>>()?;
     if request.bot.contains('@') || request.bot.parse::<AgentId>().is_ok() {
-        return desk.accounts.find_account_by_id_or_email(site, &request.bot).await;
+        return call.feature.accounts.find_account_by_id_or_email(site, &request.bot).await;
     }
     let name = validate::normalize_name(&request.bot)?;
     let email = format!("{}@{BOT_EMAIL_DOMAIN}", name.replace(char::is_whitespace, "-"));
@@ -143,8 +143,8 @@ async fn find_or_create_bot(
     // Nobody learns the random password.
     let bot =
         NewAgent { site: site.clone(), email, role: UserRole::Agent, profile, password: None };
-    let account = desk.accounts.create_agent(bot).await?.account;
-    desk.documents.record_config_version(site, (&call.author).into()).await;
+    let account = call.feature.accounts.create_agent(bot).await?.account;
+    call.feature.documents.record_config_version(site, (&call.author).into()).await;
     Ok(account)
 }
 

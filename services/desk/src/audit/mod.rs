@@ -8,7 +8,7 @@ mod store_tests;
 
 use crate::feature::Feature;
 use crate::state::site_change_audit_entry;
-use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditEntry, MAX_DETAILS_BYTES};
+use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditEntry};
 use frontdesk_core::identity::oidc_identity::OidcIdentity;
 use frontdesk_core::identity::sign_in_settings::ApiKeyId;
 use frontdesk_core::ids::{AgentId, CustomerId, SiteId};
@@ -203,6 +203,7 @@ mod tests {
     use super::*;
     use crate::test_api::TestApi;
     use crate::tests::{demo_site_id, operator_author, read_audit_log, start_demo_desk};
+    use frontdesk_core::audit::MAX_DETAILS_BYTES;
     use frontdesk_core::time::Timestamp;
     use frontdesk_proto::v1;
     use frontdesk_rpc::{ApiError, Desk};

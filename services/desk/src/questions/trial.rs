@@ -7,7 +7,6 @@ use frontdesk_core::assistant::{AssistantOutcome, choose_answer_language};
 use frontdesk_core::conversation::asks_for_person;
 use frontdesk_core::sorted_questions::Accuracy;
 use frontdesk_proto::v1;
-use frontdesk_rpc::Desk as _;
 
 /// Also returns the precision that the site asks for.
 pub(super) async fn measure_accuracy(call: &Call) -> Result<(Accuracy, u8), DeskError> {

@@ -45,7 +45,7 @@ impl DeskStore {
     }
 
     /// Erases those of one message, or else all.
-    async fn erase_review_comments(
+    pub(super) async fn erase_review_comments(
         &self,
         site: &SiteId,
         id: ConversationId,

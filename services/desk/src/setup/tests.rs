@@ -1,9 +1,9 @@
 //! The link and the declaration each work once, and a refusal stores nothing.
 
 use super::*;
-use crate::DeskSettings;
 use crate::store::TestStore;
 use crate::tests::{cheap_hash_settings, operator_author, sign_in_origin};
+use crate::{DeskService, DeskSettings};
 use frontdesk_core::audit::AuditQuery;
 use frontdesk_store::desk::DeskDatabase;
 

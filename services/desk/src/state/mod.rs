@@ -1,4 +1,4 @@
-//! The layer below all features: the store, cached sites and accounts, and writing to the audit log.
+//! The layer below all features: the store, cached sites and accounts, and the audit log.
 
 mod audit_log;
 mod cached_reads;

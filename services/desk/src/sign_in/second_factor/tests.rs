@@ -1,6 +1,7 @@
 //! Tests second factors on both databases.
 
 use super::*;
+use crate::DeskService;
 use crate::store::TestStore;
 use crate::tests::{
     cheap_hash_settings, demo_site_id, operator_author, password_sign_in, sample_new_agent,

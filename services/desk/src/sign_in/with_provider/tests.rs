@@ -1,6 +1,7 @@
 //! Tests sign-ins through an identity provider, with the actual store.
 
 use super::*;
+use crate::DeskService;
 use crate::test_api::TestApi;
 use crate::tests::{demo_site_id, read_audit_log, start_demo_desk};
 use frontdesk_core::time::Timestamp;

@@ -93,7 +93,7 @@ impl<'a> ConversationEditor<'a> {
         self.audit_change(&summary, action, details).await
     }
 
-    /// The transport submits the commands, because a connection must keep the order of its requests.
+    /// The transport submits the commands, because a connection keeps the order of its requests.
     pub(crate) async fn admit_commands(
         self,
         id: ConversationId,

@@ -1,5 +1,5 @@
-//! Supervisors' actions on conversations of other agents. Each is written to the audit log first, and
-//! stops if that fails.
+//! Supervisors' actions on conversations of other agents. Each is written to the audit log first,
+//! and stops if that fails.
 
 use super::common::ensure_following_and_return_state;
 use super::conversation_editor::{ConversationChange, ConversationEditor};

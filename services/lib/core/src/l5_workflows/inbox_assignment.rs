@@ -150,7 +150,7 @@ impl InboxTeam<'_> {
         queue: &QueueConfig,
         loads: &BTreeMap<AgentId, u32>,
     ) -> Vec<&AgentView> {
-        let has_room = |agent: &&AgentView| {
+        let has_capacity = |agent: &&AgentView| {
             let limit =
                 agent.profile.bot.then_some(agent.profile.capacity).or(queue.round_robin_limit);
             agent.status == AgentStatus::Online
@@ -159,7 +159,7 @@ impl InboxTeam<'_> {
                 && self.enabled_accounts.contains(&agent.id)
                 && loads.get(&agent.id).copied().unwrap_or(0) < limit.unwrap_or(0)
         };
-        self.agents.values().map(Arc::as_ref).filter(has_room).collect()
+        self.agents.values().map(Arc::as_ref).filter(has_capacity).collect()
     }
 
     /// Skills and language relax as they do for a live conversation.
@@ -183,9 +183,8 @@ impl InboxTeam<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::agent_matching::tests::{
-        agent_id, agent_view, at_secs, queue_id, skills, waiting_request,
-    };
+    use crate::agent_matching::tests::waiting_request;
+    use crate::test_support::{agent_id, agent_view, at_secs, queue_id, skills};
 
     /// Plans a round at second 1,000 for five conversations. Agents 1 and 2 are online, agent 3 has
     /// been away all the time. Returns `CONVERSATION>ASSIGNEE` for each command.

@@ -14,7 +14,7 @@ mod round;
 #[cfg(test)]
 mod round_proptests;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 
 pub use eligibility::{EligibilityCache, EligibilityStep, RequirementKey, estimate_wait};
 

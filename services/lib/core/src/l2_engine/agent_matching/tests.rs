@@ -20,7 +20,7 @@ pub(super) fn free_candidate(id: u128) -> AgentCandidate {
     online_candidate(id, 3, 0)
 }
 
-pub(super) fn waiting_request(id: u128, since: u64) -> MatchRequest {
+pub(crate) fn waiting_request(id: u128, since: u64) -> MatchRequest {
     MatchRequest {
         queue: queue_id("sales"),
         entry: WaitingConversation {

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::conversation::asks_for_person;
+use crate::ids::ArticleId;
 use serde_json::json;
 
 fn refund_wording(is_free: bool) -> AnswerWording {

@@ -7,8 +7,8 @@ use super::record::{
     StaffAnswer,
 };
 use crate::conversation::{
-    Event, EventBody, OfferOutcome, QuestionPart, QueuedReason, ReleasedReason, ResolvedReason,
-    WakesOn,
+    ASSISTANT_HANDED_OVER, Event, EventBody, OfferOutcome, QuestionPart, QueuedReason,
+    ReleasedReason, ResolvedReason, WakesOn,
 };
 use crate::ids::{ConversationId, QueueId};
 use crate::principal::{Participant, ParticipantKind};
@@ -321,7 +321,7 @@ impl RecordBuilder {
     /// The wait for a person begins with the hand-over.
     fn apply_assistant_step(&mut self, kind: &Arc<str>, at: Timestamp) {
         self.leave_quick_replies(at);
-        let is_hand_over = &**kind == super::ASSISTANT_HANDED_OVER;
+        let is_hand_over = &**kind == ASSISTANT_HANDED_OVER;
         self.unanswered_since = self.unanswered_since.and(Some(at));
         let Some(episode) = self.record.episodes.last_mut() else { return };
         (episode.assistant_step, episode.is_with_bot) = (Some(kind.clone()), !is_hand_over);
