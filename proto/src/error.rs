@@ -1,7 +1,6 @@
 //! The closed vocabulary of failures between roles; mapped to clients in `client_errors`.
 
-use crate::convert::problem_to_cause;
-use crate::v1::FieldProblem;
+use crate::v1::{FieldProblem, ProblemCause};
 use frontdesk_core::conversation::CommandError;
 use frontdesk_core::ids::InvalidId;
 use frontdesk_core::limits::{LimitExceeded, LimitScope};
@@ -163,4 +162,12 @@ impl From<InvalidId> for ApiError {
     fn from(e: InvalidId) -> Self {
         Self::InvalidArgument(e.to_string())
     }
+}
+
+/// `None` for a problem without a code.
+pub fn problem_to_cause(problem: &Problem) -> Option<ProblemCause> {
+    (!problem.code.is_empty()).then(|| ProblemCause {
+        code: problem.code.clone(),
+        arguments: problem.arguments.clone().into_iter().collect(),
+    })
 }

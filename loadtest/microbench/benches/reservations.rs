@@ -14,7 +14,8 @@ use frontdesk_core::presence::{
 };
 use frontdesk_core::time::Millis;
 use frontdesk_presence::{GroupSettings, GrpcTransport, PresenceGroup, VoterAddress, VoterDisk};
-use frontdesk_rpc::{ChannelPool, LocalRoles, SystemClock};
+use frontdesk_rpc::{ChannelPool, LocalRoles};
+use frontdesk_runtime::clock::SystemClock;
 use futures::future::join_all;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -137,7 +138,7 @@ async fn run_callers(voters: &[PresenceGroup], callers: usize, rounds: u64) -> D
 async fn reserve_and_release(group: &PresenceGroup, agent: u128) {
     let key = agent_key(agent).expect("a valid key");
     let conversation = ConversationId::from_uuid(Uuid::now_v7());
-    let expires_at = frontdesk_rpc::Clock::now(&SystemClock) + Millis::from_mins(1);
+    let expires_at = frontdesk_runtime::clock::Clock::now(&SystemClock) + Millis::from_mins(1);
     let reserve = PresenceAction::Reserve {
         key: key.clone(),
         conversation,

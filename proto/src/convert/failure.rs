@@ -1,6 +1,7 @@
 //! Failures between roles: whole, unlike those that clients are shown.
 
 use crate::ApiError;
+use crate::error::problem_to_cause;
 use crate::internal::Failure;
 use crate::internal::failure::Kind;
 use crate::v1::ProblemCause;
@@ -14,14 +15,6 @@ use tonic::{Code, Status};
 /// A status travels in headers, and headers that are too large end the connection that all calls
 /// share. An error may quote a client's input, so its text is cut.
 const MAX_STATUS_TEXT_BYTES: usize = 1_000;
-
-/// `None` for a problem without a code.
-pub fn problem_to_cause(problem: &Problem) -> Option<ProblemCause> {
-    (!problem.code.is_empty()).then(|| ProblemCause {
-        code: problem.code.clone(),
-        arguments: problem.arguments.clone().into_iter().collect(),
-    })
-}
 
 /// To the wire.
 pub fn error_to_failure(error: &ApiError) -> Failure {
@@ -54,7 +47,7 @@ pub fn error_to_failure(error: &ApiError) -> Failure {
         message: message.to_owned(),
         retry_after_ms: u32::try_from(retry_after).unwrap_or(u32::MAX),
         problem_code: cause.code,
-        problem_arguments: cause.arguments,
+        problem_arguments: cause.arguments.into_iter().collect(),
     }
 }
 

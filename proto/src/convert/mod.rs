@@ -23,6 +23,7 @@ mod skills_and_invitations;
 mod tickets;
 mod trace;
 
+pub use crate::error::problem_to_cause;
 pub use crate::times::{
     duration_to_proto, millis_to_proto, timestamp_from_proto, timestamp_to_proto,
 };
@@ -41,7 +42,6 @@ pub use envelope::{
 pub use event::{decode_event, encode_event, event_from_proto, event_to_proto};
 pub use failure::{
     error_from_failure, error_from_rpc_status, error_to_failure, error_to_rpc_status,
-    problem_to_cause,
 };
 pub use fast_encoding::{
     MessageAcknowledgement, OutgoingEventDelivery, ReadAccessChange, encode_acknowledgement_into,

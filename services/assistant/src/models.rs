@@ -3,7 +3,8 @@
 
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::models::{ChatPrompt, ModelAccess, ModelCaller, ModelJob};
-use frontdesk_rpc::{ApiError, Clock as _, Desk, SystemClock};
+use frontdesk_rpc::{ApiError, Desk};
+use frontdesk_runtime::clock::{Clock as _, SystemClock};
 use frontdesk_runtime::outbound::OutboundError::{self, UnusableAnswer};
 use frontdesk_runtime::outbound::{OutboundClient, read_answer, request_transcription};
 use serde::Deserialize;

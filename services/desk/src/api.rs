@@ -11,9 +11,8 @@ use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::Principal;
 use frontdesk_core::voice_calls::VoiceCallState;
 use frontdesk_proto::method::UnaryRequest;
-use frontdesk_rpc::{
-    ApiError, ApiHandlers, Assistant, Clock, CourierCalls, ForwardedCall, Sessions,
-};
+use frontdesk_rpc::{ApiError, ApiHandlers, Assistant, CourierCalls, ForwardedCall, Sessions};
+use frontdesk_runtime::clock::Clock;
 use frontdesk_store::attachments::AttachmentStore;
 use serde_json::Value;
 use std::str::FromStr;

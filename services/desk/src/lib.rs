@@ -81,8 +81,9 @@ pub use webhooks::recovery::reset_unreadable_webhook_secrets;
 
 use api::DeskContext;
 use feature::{FeatureStarter, features};
-use frontdesk_rpc::{ApiHandlers, Clock, Sessions};
+use frontdesk_rpc::{ApiHandlers, Sessions};
 use frontdesk_runtime::Supervisor;
+use frontdesk_runtime::clock::Clock;
 use frontdesk_store::attachments::AttachmentStore;
 use frontdesk_store::desk::{FeatureTables, Schema};
 use std::sync::Arc;

@@ -5,9 +5,10 @@ use bytes::Bytes;
 use frontdesk_bus::Bus;
 use frontdesk_core::ids::{AgentId, AttachmentId, NodeId, SiteId};
 use frontdesk_rpc::{
-    AgentAccount, ApiError, Clock, CourierCalls, Desk, DeskApi, Presence, Queueing, Routing,
-    Sessions, SiteConfig, Statistics, VisitorData,
+    AgentAccount, ApiError, CourierCalls, Desk, DeskApi, Presence, Queueing, Routing, Sessions,
+    SiteConfig, Statistics, VisitorData,
 };
+use frontdesk_runtime::clock::Clock;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use std::sync::Arc;

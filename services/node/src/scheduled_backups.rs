@@ -3,8 +3,8 @@
 
 use frontdesk_core::time::{Millis, Timestamp};
 use frontdesk_desk::BackupStatus;
-use frontdesk_rpc::Clock;
 use frontdesk_runtime::Restartable;
+use frontdesk_runtime::clock::Clock;
 use frontdesk_store::desk::DeskDatabase;
 use frontdesk_store::s3::{BackupBucket, S3Settings};
 use frontdesk_store::sqlite::backup::{BackupError, BackupTarget};

@@ -3,7 +3,7 @@
 
 use crate::PresenceGroup;
 use frontdesk_core::presence::{PresenceAction, RequestId};
-use frontdesk_rpc::Clock;
+use frontdesk_runtime::clock::Clock;
 use std::sync::Arc;
 use std::time::Duration;
 use uuid::Uuid;

@@ -5,7 +5,7 @@ use crate::PresenceGroup;
 use frontdesk_core::presence::{
     PresenceAction, PresenceRefusal, PresenceReply, RequestId, plan_placement,
 };
-use frontdesk_rpc::Clock;
+use frontdesk_runtime::clock::Clock;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{MissedTickBehavior, interval};

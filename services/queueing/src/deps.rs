@@ -1,6 +1,7 @@
 //! What the role gets from the process that starts it.
 
-use frontdesk_rpc::{Clock, Desk, Presence, Sessions, ShardOwnership};
+use frontdesk_rpc::{Desk, Presence, Sessions, ShardOwnership};
+use frontdesk_runtime::clock::Clock;
 use std::sync::Arc;
 
 /// The other roles and parts that this role needs.

@@ -16,9 +16,10 @@ use frontdesk_core::presence::AgentView;
 use frontdesk_core::queue::{OfferState, SiteQueues, WaitingConversation};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{
-    Clock, FairReceiver, QueueChange, QueueKey, QueuePosition, QueueView, Sessions, ShardOwnership,
+    FairReceiver, QueueChange, QueueKey, QueuePosition, QueueView, Sessions, ShardOwnership,
     SiteConfig,
 };
+use frontdesk_runtime::clock::Clock;
 use frontdesk_telemetry::metric_catalog;
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;

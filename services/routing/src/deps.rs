@@ -1,7 +1,8 @@
 //! What the role gets from the process that starts it.
 
 use frontdesk_bus::Bus;
-use frontdesk_rpc::{Clock, Desk, Presence, Queueing, Sessions, ShardOwnership};
+use frontdesk_rpc::{Desk, Presence, Queueing, Sessions, ShardOwnership};
+use frontdesk_runtime::clock::Clock;
 use std::sync::Arc;
 
 /// The other roles and parts that this role needs.

@@ -24,11 +24,12 @@ use frontdesk_core::conversation::ConversationSummary;
 use frontdesk_core::ids::{ConversationId, Epoch, NodeId};
 use frontdesk_core::principal::Principal;
 use frontdesk_rpc::{
-    AcquireError, ApiError, Clock, CommandEnvelope, CommandReplyFuture, ConversationObserver,
+    AcquireError, ApiError, CommandEnvelope, CommandReplyFuture, ConversationObserver,
     ConversationOwner, Courier, Desk, EventPage, EventPageQuery, GatewayAttachReply,
     GatewayAttachRequest, ShardHost,
 };
 use frontdesk_runtime::Supervisor;
+use frontdesk_runtime::clock::Clock;
 use frontdesk_store::journal::{Journal, JournalError};
 use frontdesk_telemetry::traces;
 use futures::FutureExt as _;

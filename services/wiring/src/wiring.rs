@@ -6,9 +6,10 @@ use frontdesk_bus::{Bus, FallbackBus, LocalBus, SendDirectlyFn};
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_rpc::{
-    ChannelPool, Clock, ClusterClient, ClusterSettings, DirectDeliverySender, LocalRoles,
-    ShardHost, follow_placement, poll_change_log,
+    ChannelPool, ClusterClient, ClusterSettings, DirectDeliverySender, LocalRoles, ShardHost,
+    follow_placement, poll_change_log,
 };
+use frontdesk_runtime::clock::Clock;
 use frontdesk_runtime::{Supervisor, with_clone};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;

@@ -1,7 +1,7 @@
 //! A clock that a test can set.
 
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_rpc::Clock;
+use frontdesk_runtime::clock::Clock;
 use parking_lot::Mutex;
 use std::sync::Arc;
 use tokio::time::Instant;

@@ -33,7 +33,7 @@ pub use site::*;
 pub use stored_samples::{check_stored_samples, check_stored_samples_with};
 
 use frontdesk_bus::LocalBus;
-use frontdesk_rpc::Clock;
+use frontdesk_runtime::clock::Clock;
 use std::sync::Arc;
 
 /// All fakes, connected to each other.

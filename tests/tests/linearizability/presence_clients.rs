@@ -12,9 +12,8 @@ use frontdesk_core::presence::{
 };
 use frontdesk_core::time::Millis;
 use frontdesk_presence::PresenceService;
-use frontdesk_rpc::{
-    ApiError, Clock as _, NewAgentConnection, Presence as _, ReserveRequest, SystemClock,
-};
+use frontdesk_rpc::{ApiError, NewAgentConnection, Presence as _, ReserveRequest};
+use frontdesk_runtime::clock::{Clock as _, SystemClock};
 use frontdesk_tests::deadline::wait_until;
 use parking_lot::{MappedMutexGuard, Mutex, MutexGuard};
 use rand::rngs::SmallRng;

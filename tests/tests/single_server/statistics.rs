@@ -3,7 +3,7 @@
 use frontdesk_client::Transport;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1::{RateConversation, ResolveConversation};
-use frontdesk_rpc::{Clock as _, SystemClock};
+use frontdesk_runtime::clock::{Clock as _, SystemClock};
 use frontdesk_tests::deadline::wait_until;
 use frontdesk_tests::server::TestServer;
 use frontdesk_tests::test_connection::TestConnection;

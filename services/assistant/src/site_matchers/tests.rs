@@ -6,7 +6,7 @@ use frontdesk_core::article_matcher::ArticleMatcherExamples;
 use frontdesk_core::ids::ArticleId;
 use frontdesk_core::models::ModelEndpoint;
 use frontdesk_fakes::{FakeRoles, ScriptedModel, demo_site};
-use frontdesk_rpc::SystemClock;
+use frontdesk_runtime::clock::SystemClock;
 use frontdesk_runtime::outbound::NetworkRange;
 use frontdesk_runtime::outbound::OutboundClient;
 

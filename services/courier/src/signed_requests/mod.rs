@@ -8,7 +8,7 @@ use frontdesk_core::ids::{SiteId, WebhookId};
 use frontdesk_core::problem::{self, Problem};
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::webhooks::{WebhookConfig, WebhookSecrets, parse_webhook_url};
-use frontdesk_rpc::Clock;
+use frontdesk_runtime::clock::Clock;
 use frontdesk_runtime::outbound::{OutboundClient, OutboundError, read_answer};
 use frontdesk_store::desk::{DeskDatabase, UnreadableSecret};
 use parking_lot::Mutex;

@@ -14,10 +14,9 @@ use crate::state::DeskState;
 use derive_more::Deref;
 use frontdesk_core::identity::sign_in_settings::ApiKeyRecord;
 use frontdesk_core::ids::SiteId;
-use frontdesk_rpc::{
-    ApiError, ApiKeyWithAccount, Clock as _, SentApiKey, SignInTimeAndAddress, SystemClock,
-};
+use frontdesk_rpc::{ApiError, ApiKeyWithAccount, SentApiKey, SignInTimeAndAddress};
 use frontdesk_runtime::ExpiringCache;
+use frontdesk_runtime::clock::{Clock as _, SystemClock};
 use frontdesk_store::desk::FeatureTables;
 use frontdesk_store::schema;
 use std::sync::Arc;

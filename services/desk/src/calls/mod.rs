@@ -213,9 +213,10 @@ mod tests {
     async fn sign_out_ends_a_call() {
         let (api, site) = (TestApi::start().await, demo_site_id());
         let agent = api.desk.store.list_accounts(&site).await.unwrap()[0].id;
-        let sessions =
-            frontdesk_fakes::FakeRoles::new(std::sync::Arc::new(frontdesk_rpc::SystemClock))
-                .sessions;
+        let sessions = frontdesk_fakes::FakeRoles::new(std::sync::Arc::new(
+            frontdesk_runtime::clock::SystemClock,
+        ))
+        .sessions;
         let keeper = CallKeeper { desk: &api.desk, sessions: &*sessions, now: Timestamp::ZERO };
         let id = ConversationId::from_uuid(uuid::Uuid::now_v7());
         let call = keeper.open_call(&site, id, Some((agent, TokenOrigin::default()))).await;

@@ -11,7 +11,8 @@ use frontdesk_core::site::history::{ConfigAuthor, ConfigVersion};
 use frontdesk_core::time::Timestamp;
 use frontdesk_proto::convert::timestamp_to_proto;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{AgentAccount, Clock as _, SiteConfig, SystemClock};
+use frontdesk_rpc::{AgentAccount, SiteConfig};
+use frontdesk_runtime::clock::{Clock as _, SystemClock};
 use frontdesk_store::desk::{ChangeAttempts, DeskStoreError, Versioned};
 
 /// Limits for the history of a site.

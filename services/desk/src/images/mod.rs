@@ -13,7 +13,7 @@ use cleaning::clean_image;
 use frontdesk_core::ids::{AgentId, SiteId};
 use frontdesk_core::images::{ImageId, ImageKey};
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_rpc::{Clock as _, SystemClock};
+use frontdesk_runtime::clock::{Clock as _, SystemClock};
 use frontdesk_store::desk::FeatureTables;
 use frontdesk_store::schema;
 use sha2::{Digest as _, Sha256};

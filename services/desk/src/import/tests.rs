@@ -2,7 +2,7 @@
 
 use crate::test_api::TestApi;
 use frontdesk_proto::v1::{self, ImportOutcome};
-use frontdesk_rpc::{Clock as _, SystemClock};
+use frontdesk_runtime::clock::{Clock as _, SystemClock};
 use serde_json::{Value, json};
 
 /// Imports a valid conversation with these fields replaced.

@@ -3,7 +3,8 @@
 use crate::test_api::TestApi;
 use frontdesk_core::time::Millis;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{Clock as _, Desk as _, SystemClock, VisitorData as _};
+use frontdesk_rpc::{Desk as _, VisitorData as _};
+use frontdesk_runtime::clock::{Clock as _, SystemClock};
 
 async fn ensure_room(api: &TestApi) -> String {
     let room = v1::EnsureRoomRequest { name: "All".into(), ..Default::default() };

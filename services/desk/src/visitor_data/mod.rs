@@ -18,7 +18,8 @@ use frontdesk_core::customers::{CustomerFacts, CustomerRecord};
 use frontdesk_core::ids::{ConversationId, Seq, SiteId};
 use frontdesk_proto::convert::customer_record_to_proto;
 use frontdesk_proto::v1;
-use frontdesk_rpc::{ApiError, Clock, Sessions, VisitorData};
+use frontdesk_rpc::{ApiError, Sessions, VisitorData};
+use frontdesk_runtime::clock::Clock;
 use frontdesk_store::attachments::AttachmentStore;
 use frontdesk_store::desk::{
     DataErasure, ErasureTarget, ExportedCustomer, FeatureTables, PersonalData, PersonalDataCatalog,

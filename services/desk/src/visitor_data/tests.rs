@@ -19,8 +19,8 @@ use frontdesk_core::principal::Origin;
 use frontdesk_core::time::Timestamp;
 use frontdesk_core::visitor_ids::{customer_visitor_id, mail_visitor_id};
 use frontdesk_fakes::at_minute;
-use frontdesk_rpc::Clock as _;
 use frontdesk_rpc::{AttachmentRecord, Desk as _, Sessions as _, VisitorData as _};
+use frontdesk_runtime::clock::Clock as _;
 use frontdesk_store::attachments::{
     AttachmentBody, AttachmentError, AttachmentStore, IncomingFile, LocalAttachments,
 };

@@ -2,7 +2,7 @@
 //! every process polls the change log. Neither needs Redis.
 
 use crate::calls::{CallRoute, role_calls};
-use crate::{ApiError, ClusterClient, Desk, ProcessClient, with_deadline};
+use crate::{ApiError, ClusterClient, Desk, with_deadline};
 use async_trait::async_trait;
 use frontdesk_core::presence::ClusterNode;
 use frontdesk_runtime::changes::{Change, ChangeFeed, ChangePeers, MAX_SPREAD_WAIT};
@@ -19,7 +19,7 @@ const FAILED_POLLS_BEFORE_WARNING: u32 = 60;
 const DELIVERY_RETRY_PAUSE: Duration = Duration::from_millis(100);
 
 role_calls! {
-    "frontdesk.internal.v1.Changes", ProcessClient;
+    "frontdesk.internal.v1.Changes", ToProcess;
     pub trait ChangeListener {
         /// Answers when the changes are in force in this process.
         async fn apply_changes(changes: Vec<Change>) -> ()

@@ -10,7 +10,6 @@
 mod api;
 mod calls;
 mod change_feed;
-mod clock;
 mod cluster;
 mod commands;
 pub mod convert;
@@ -32,7 +31,6 @@ mod wire;
 pub use api::*;
 pub use calls::{CallTraceLabels, MAX_MESSAGE_BYTES, answer_traced_call, send_traced_call};
 pub use change_feed::{ChangeListener, poll_change_log};
-pub use clock::{Clock, SteadyClock, SystemClock};
 pub use cluster::{
     ChannelPool, ClusterClient, ClusterSettings, ProcessClient, VoterClient, VoterClocks,
     find_stuck_shard_task,

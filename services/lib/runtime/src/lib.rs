@@ -2,6 +2,7 @@
 //! This crate knows no role and no business rule.
 
 pub mod changes;
+pub mod clock;
 mod expiring_cache;
 pub mod outbound;
 mod pacing;

@@ -10,7 +10,7 @@ use frontdesk_proto::convert::{duration_to_proto, timestamp_from_proto, timestam
 use frontdesk_proto::protobuf_time::ProtoTimestamp;
 use frontdesk_proto::v1::{self, ApiKeyScope};
 use frontdesk_rpc::convert::scope_from_proto;
-use frontdesk_rpc::{Clock as _, SystemClock};
+use frontdesk_runtime::clock::{Clock as _, SystemClock};
 use std::time::{Duration, SystemTime};
 
 pub(super) async fn run_bots_command(

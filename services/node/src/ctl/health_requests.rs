@@ -136,6 +136,7 @@ pub(crate) async fn request_health_listener(
 }
 
 /// The admin token must reach no proxy and no other address.
+#[expect(clippy::disallowed_methods, reason = "it calls only Frontdesk's own processes")]
 fn build_health_client() -> reqwest::Result<Client> {
     // reqwest needs TLS settings even for plain HTTP. These read no certificates from the machine.
     let tls = ClientConfig::builder().with_root_certificates(RootCertStore::empty());

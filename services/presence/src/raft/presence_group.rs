@@ -18,8 +18,9 @@ use frontdesk_core::presence::{
     FoundingProgress, PresenceAction, PresenceReply, PresenceState, RequestId,
 };
 use frontdesk_core::time::Timestamp;
-use frontdesk_rpc::{Clock, MembershipChange, PresenceChange, PresenceGroupStatus, VoterId};
+use frontdesk_rpc::{MembershipChange, PresenceChange, PresenceGroupStatus, VoterId};
 use frontdesk_runtime::Supervisor;
+use frontdesk_runtime::clock::Clock;
 use frontdesk_telemetry::metric_catalog;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;

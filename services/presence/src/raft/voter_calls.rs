@@ -9,9 +9,10 @@ use frontdesk_core::ids::{NodeId, SiteId};
 use frontdesk_core::presence::{AgentKey, AgentView, PresenceAction, PresenceReply, RequestId};
 use frontdesk_core::time::Timestamp;
 use frontdesk_rpc::{
-    ApiError, Clock as _, ClusterView, LocalRoles, MembershipChange, PresenceGroupStatus,
-    PresenceProposal, SystemClock, Voter, VoterId,
+    ApiError, ClusterView, LocalRoles, MembershipChange, PresenceGroupStatus, PresenceProposal,
+    Voter, VoterId,
 };
+use frontdesk_runtime::clock::{Clock as _, SystemClock};
 use std::sync::Arc;
 
 impl PresenceGroup {

@@ -18,10 +18,10 @@ use frontdesk_fakes::{
 };
 use frontdesk_proto::v1::{self, server_frame::Frame};
 use frontdesk_rpc::{
-    Clock as _, ConversationObserver as _, QueueKey, QueuePosition, Queueing as _, ShardOwnership,
-    WaitingEntry,
+    ConversationObserver as _, QueueKey, QueuePosition, Queueing as _, ShardOwnership, WaitingEntry,
 };
 use frontdesk_runtime::Supervisor;
+use frontdesk_runtime::clock::Clock as _;
 use frontdesk_runtime::tasks;
 use std::sync::Arc;
 use std::time::Duration;

@@ -4,7 +4,8 @@ use super::fixture::*;
 use frontdesk_core::conversation::Offer;
 use frontdesk_core::queue::SiteQueues;
 use frontdesk_core::time::Millis;
-use frontdesk_rpc::{Clock as _, Routing as _};
+use frontdesk_rpc::Routing as _;
+use frontdesk_runtime::clock::Clock as _;
 
 /// Waits for an offer other than this one, for two minutes at most.
 async fn wait_for_next_offer(fixture: &RoutingFixture, previous: &Offer) -> Offer {

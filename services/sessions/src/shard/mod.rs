@@ -39,8 +39,9 @@ use active_conversation::{
 use frontdesk_bus::Bus;
 use frontdesk_core::cluster::shard::ShardId;
 use frontdesk_core::ids::{ConversationId, Epoch, NodeId, Seq, SiteId};
-use frontdesk_rpc::{ApiError, Clock};
+use frontdesk_rpc::ApiError;
 use frontdesk_runtime::Quarantine;
+use frontdesk_runtime::clock::Clock;
 use frontdesk_store::journal::{Journal, ReadCursors};
 use futures::future::BoxFuture;
 use futures::stream::{FuturesUnordered, StreamExt as _};

@@ -16,8 +16,9 @@ use frontdesk_proto::internal::DeliveryBatch;
 use frontdesk_proto::internal::delivery::Kind;
 use frontdesk_rpc::{
     ApiError, CommandEnvelope, CommandReplyFuture, ConversationFilter, ConversationOwner as _,
-    GatewayAttachRequest, Sessions as _, SystemClock,
+    GatewayAttachRequest, Sessions as _,
 };
+use frontdesk_runtime::clock::SystemClock;
 use frontdesk_store::conformance::all_records_query;
 use frontdesk_store::journal::Journal as _;
 use frontdesk_store::sqlite::{DataFolder, SqliteJournal};

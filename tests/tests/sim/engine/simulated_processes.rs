@@ -20,8 +20,9 @@ use frontdesk_presence::{
 };
 use frontdesk_rpc::{
     ApiError, ClusterClient, ClusterSettings, CourierCalls, LocalRoles, ProcessCalls,
-    RemotePresence, SystemClock,
+    RemotePresence,
 };
+use frontdesk_runtime::clock::SystemClock;
 use frontdesk_wiring::Wiring;
 use futures::FutureExt as _;
 use parking_lot::Mutex;

@@ -2,7 +2,6 @@
 
 use super::courier::any_courier_route;
 use crate::calls::role_calls;
-use crate::cluster::ClusterClient;
 use frontdesk_core::ids::{AgentId, SiteId};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -24,7 +23,7 @@ pub struct StaffAlert {
 }
 
 role_calls! {
-    "frontdesk.internal.v1.StaffPushes", ClusterClient;
+    "frontdesk.internal.v1.StaffPushes", ToCluster;
     pub trait StaffPushes {
         async fn push_staff_alert(&site: SiteId, agent: AgentId, alert: StaffAlert) -> ()
             => any_courier_route().with_deadline(PUSH_DEADLINE);

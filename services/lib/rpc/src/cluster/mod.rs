@@ -16,13 +16,14 @@ pub use process_client::ProcessClient;
 pub use voter_clocks::VoterClocks;
 pub use voters::VoterClient;
 
+use crate::PresenceChange;
 use crate::api::ClusterView;
-use crate::{PresenceChange, SteadyClock};
 use frontdesk_core::cluster::delivery_key::DeliveryKey;
 use frontdesk_core::ids::NodeId;
 use frontdesk_core::presence::{NodeRole, PresenceAction, PresenceReply};
 use frontdesk_proto::ApiError;
 use frontdesk_runtime::Supervisor;
+use frontdesk_runtime::clock::SteadyClock;
 use membership::OwnNode;
 use std::sync::Arc;
 use std::time::Duration;

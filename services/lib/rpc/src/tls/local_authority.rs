@@ -90,7 +90,7 @@ fn build_certificate_params(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Clock as _, SystemClock};
+    use frontdesk_runtime::clock::{Clock as _, SystemClock};
 
     #[test]
     fn certificates_are_replaced_when_expiring_or_missing() {

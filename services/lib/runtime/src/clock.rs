@@ -1,9 +1,9 @@
 //! The current time for the roles. `core` never reads a clock: each command carries its time.
 
+use crate::supervision::Job;
 use async_trait::async_trait;
 use frontdesk_core::cluster::steady_time::{ClockAdjustment, MAX_CLOCK_DRIFT, SteadyTime};
 use frontdesk_core::time::{Millis, Timestamp};
-use frontdesk_runtime::Job;
 use frontdesk_telemetry::metric_catalog;
 use parking_lot::RwLock;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tokio::time::Instant;
 
 /// Time between two comparisons of a steady clock with its reference.
-pub(crate) const COMPARISON_INTERVAL: Duration = Duration::from_secs(5);
+pub const COMPARISON_INTERVAL: Duration = Duration::from_secs(5);
 /// Longest sleep before the clock is read again, because it may have jumped.
 const MAX_SLEEP: Duration = Duration::from_secs(60);
 
@@ -50,7 +50,7 @@ impl Clock for SystemClock {
 }
 
 /// The time since the Unix epoch. A time before 1970 counts as 1970.
-pub(crate) fn read_system_time() -> Duration {
+pub fn read_system_time() -> Duration {
     SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()
 }
 
@@ -89,16 +89,16 @@ impl SteadyClock {
         })
     }
 
-    pub(crate) fn time_since_epoch(&self) -> Duration {
+    pub fn time_since_epoch(&self) -> Duration {
         self.time.read().time_at(self.started.elapsed())
     }
 
-    pub(crate) fn has_seen_reference(&self) -> bool {
+    pub fn has_seen_reference(&self) -> bool {
         self.time.read().has_seen_reference()
     }
 
     /// `reference` is the reference clock's current time since the Unix epoch.
-    pub(crate) fn follow_reference(&self, reference: Duration) {
+    pub fn follow_reference(&self, reference: Duration) {
         let before = self.time_since_epoch();
         let adjustment = self.time.write().follow_reference(self.started.elapsed(), reference);
         if adjustment == ClockAdjustment::JumpFollowed {
