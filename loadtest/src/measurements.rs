@@ -129,9 +129,11 @@ mod tests {
                 Duration::from_micros(100 + u64::from(user_number)),
             );
         }
+
         recorder.count_event(0, CountedEvent::ConversationResolved, Duration::from_secs(3));
         let buckets = recorder.take_all_buckets();
         assert_eq!(buckets.keys().copied().collect::<Vec<_>>(), [1, 3]);
+
         let json = serde_json::to_string(&buckets[&1]).unwrap();
         let decoded: MeasurementBucket = serde_json::from_str(&json).unwrap();
         assert_eq!(

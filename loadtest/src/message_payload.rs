@@ -105,6 +105,7 @@ impl MessagePayload {
         encode_varint(u64::try_from(self.planned_at.as_micros()).unwrap_or(u64::MAX), &mut header);
         let header_checksum = hash_to_16_bits(&header[2..]);
         header[..2].copy_from_slice(&header_checksum.to_be_bytes());
+
         let mut text = String::with_capacity(length.max(MAX_HEADER_BYTES));
         URL_SAFE_NO_PAD.encode_string(&header, &mut text);
         text.push(' ');
@@ -128,13 +129,17 @@ impl MessagePayload {
         if header_checksum != hash_to_16_bits(body).to_be_bytes() {
             return None;
         }
+
         let (run, mut numbers) = body.split_at(4);
         let mut next_number = || decode_varint(&mut numbers).ok();
-        let (conversation, sender, number, micros) =
-            (next_number()?, next_number()?, next_number()?, next_number()?);
+        let conversation = next_number()?;
+        let sender = next_number()?;
+        let number = next_number()?;
+        let micros = next_number()?;
         if !numbers.is_empty() {
             return None;
         }
+
         Some(Self {
             run_id: u32::from_be_bytes(run.try_into().ok()?),
             conversation_number: conversation.try_into().ok()?,
@@ -208,6 +213,7 @@ mod tests {
             planned_at,
         };
         assert!(payload.encode_text(0).len() <= 25, "{}", payload.encode_text(0));
+
         let preview = payload.encode_text(300);
         assert_eq!(MessagePayload::decode_preview(&preview[..200]), Some(payload));
         assert_eq!(MessagePayload::decode_preview(payload.encode_text(0).trim()), Some(payload));

@@ -9,6 +9,7 @@ pub(crate) fn format_number(value: f64) -> String {
         let grouped = group_thousands(value.abs().round() as u64);
         return if value < 0.0 { format!("-{grouped}") } else { grouped };
     }
+
     let decimals = match value.abs() {
         v if v >= 99.95 || v == 0.0 => 0,
         v if v >= 9.995 => 1,
@@ -59,7 +60,9 @@ pub(crate) fn format_duration(duration_seconds: f64) -> String {
 /// A time since the start: `0:30`, `12:00`, `1:05:00`.
 pub(crate) fn format_elapsed_time(seconds: f64) -> String {
     let whole = seconds.max(0.0).round() as u64;
-    let (hours, minutes, seconds) = (whole / 3_600, whole % 3_600 / 60, whole % 60);
+    let hours = whole / 3_600;
+    let minutes = whole % 3_600 / 60;
+    let seconds = whole % 60;
     match hours {
         0 => format!("{minutes}:{seconds:02}"),
         _ => format!("{hours}:{minutes:02}:{seconds:02}"),

@@ -106,12 +106,14 @@ fn estimate_messages(scenario: &Scenario, plan: &LoadPlan, conversations: usize)
 impl fmt::Display for RunRequirements {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "time           {} s, including the warm-up", self.duration_seconds)?;
-        let (all, at_once) = (self.conversations, self.max_concurrent_conversations);
+        let all = self.conversations;
+        let at_once = self.max_concurrent_conversations;
         writeln!(f, "conversations  about {all}, at most {at_once} at once")?;
         match self.messages {
             Some(messages) => writeln!(f, "messages       about {messages}")?,
             None => writeln!(f, "messages       as many as the server can handle (closed model)")?,
         }
+
         writeln!(f, "connections    {} at most", self.max_concurrent_connections)?;
         writeln!(
             f,

@@ -69,6 +69,7 @@ impl ApiMethod {
             audit_action: audit_action.map_err(|_| "has a malformed audit action")?,
             rules,
         };
+
         let body = route.get_field_by_name("body");
         if method.has_body() != body.is_some_and(|body| body.as_str() == Some("*")) {
             return Err("needs `body: \"*\"` with POST and PATCH, and no body otherwise");
@@ -101,7 +102,8 @@ impl ApiMethod {
 }
 
 fn read_option(method: &MethodDescriptor, name: &str) -> Option<DynamicMessage> {
-    let (option, options) = (method.parent_pool().get_extension_by_name(name)?, method.options());
+    let option = method.parent_pool().get_extension_by_name(name)?;
+    let options = method.options();
     options.has_extension(&option).then(|| options.get_extension(&option).as_message().cloned())?
 }
 
@@ -132,6 +134,7 @@ mod tests {
         let rules = "option (rules) = {callers: CALLERS_STAFF};";
         let complete = format!("{route} {rules}");
         assert_eq!(read_method_with(&complete), Ok(()));
+
         let audited = r#"STAFF, audit: {action: "read", details: ["text"]}"#;
         for (options, problem) in [
             (route.to_owned(), "callers"),

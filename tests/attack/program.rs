@@ -32,6 +32,7 @@ fn main() -> ExitCode {
             return ExitCode::from(2);
         }
     };
+
     let attack_time = Duration::from_secs(arguments.seconds);
     let plan = AttackPlan {
         deployment: if arguments.cluster { Deployment::Cluster } else { Deployment::OneProcess },
@@ -41,6 +42,7 @@ fn main() -> ExitCode {
         pace_divisor: 1,
         attacker_core: reserve_attacker_core(),
     };
+
     let runtime = tokio::runtime::Runtime::new().expect("cannot start the runtime");
     let mut table = AttackTable(Vec::new());
     for attack in attacks {

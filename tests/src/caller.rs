@@ -84,6 +84,7 @@ impl TestCaller {
                 path = path.replace(&parameter, &encode_for_url(&value));
             }
         }
+
         let mut body = Bytes::new();
         if matches!(method.verb, Method::POST | Method::PATCH) {
             body = Value::Object(fields).to_string().into();
@@ -104,8 +105,8 @@ impl TestCaller {
         name: &str,
         bytes: &[u8],
     ) -> TestHttpResponse {
-        let (http, path) =
-            (self.http_client(), format!("/v1/conversations/{conversation}/attachments"));
+        let http = self.http_client();
+        let path = format!("/v1/conversations/{conversation}/attachments");
         let request = http.build_request_with_token(&self.token, Method::POST, &path);
         let request = request.header("content-type", "image/png").header("x-file-name", name);
         http.send_request(request, Bytes::copy_from_slice(bytes)).await

@@ -79,6 +79,7 @@ impl TestCluster {
         for option in ["--couriers", "--assistants"].iter().filter(|o| !arguments.contains(o)) {
             command.args([option, "0"]);
         }
+
         let mut process = TestProcess::start(&mut command);
         let first_line =
             with_timeout(START_TIMEOUT, "the cluster is ready", process.next_stdout_line()).await;
@@ -157,7 +158,8 @@ impl TestCluster {
 
     /// A shell command that sends signals to the processes.
     pub fn signal_command(&self) -> String {
-        let (program, folder) = (program_paths::frontdesk_program_path(), self.folder.path());
+        let program = program_paths::frontdesk_program_path();
+        let folder = self.folder.path();
         format!("{} cluster signal --data {}", program.display(), folder.display())
     }
 
@@ -219,6 +221,7 @@ impl Drop for TestCluster {
         // ended.
         let pid = self.process.process_id().to_string();
         let _ = Command::new("kill").args(["-TERM", &pid]).status();
+
         // `wait_for_exit` would panic after the limit, and a second panic aborts the test.
         let deadline = Instant::now() + STOP_TIMEOUT;
         while !self.process.has_ended() && Instant::now() < deadline {

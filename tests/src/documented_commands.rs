@@ -17,6 +17,7 @@ pub fn find_code_blocks(page_or_folder: &str, language: &str) -> Vec<String> {
         Ok(entries) => entries.flatten().map(|entry| entry.path()).collect(),
         Err(_) => vec![path],
     };
+
     let mut blocks = Vec::new();
     for page in pages {
         let text = fs::read_to_string(&page).unwrap_or_else(|e| panic!("{}: {e}", page.display()));

@@ -78,6 +78,7 @@ impl FramesClient {
         }
         let (head, body) = response.expect("the server did not answer").into_parts();
         assert_eq!(head.status, 200);
+
         let (unfinished_line, frames) = Default::default();
         let mut reader = FramesReader { headers: head.headers, body, unfinished_line, frames };
         let first = reader.next_frame().await;

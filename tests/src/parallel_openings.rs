@@ -17,6 +17,7 @@ pub async fn check_open_conversation_limit(gateways: &[TestGateway]) {
     for gateway in gateways.iter().cycle().take(CONNECTION_COUNT) {
         connections.push(gateway.connect_with_token(Transport::WebSocketProtobuf, &token).await);
     }
+
     let mut resolved = Vec::new();
     for _ in 0..2 {
         let ids: Vec<String> = connections.iter().map(|_| new_uuid()).collect();
@@ -30,6 +31,7 @@ pub async fn check_open_conversation_limit(gateways: &[TestGateway]) {
         }
         resolved.extend(started);
     }
+
     let reopen = |conversation_id| Request::Reopen(ReopenConversation { conversation_id });
     let reopened = open_in_parallel(&mut connections, resolved, reopen).await;
     assert_eq!(reopened.len(), MAX_OPEN_CONVERSATIONS, "parallel reopenings");

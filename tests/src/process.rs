@@ -68,6 +68,7 @@ impl TestProcess {
             .stderr(Stdio::piped())
             .spawn()
             .unwrap_or_else(|e| panic!("cannot start {command:?}: {e}"));
+
         let output = Arc::new(ProcessOutput::default());
         let (line_sender, stdout) = mpsc::channel(MAX_QUEUED_LINES);
         let stdout_pipe = child.stdout.take().expect("standard output is not piped");
@@ -183,15 +184,18 @@ impl Drop for TestProcess {
         for reader in self.reader_threads.drain(..) {
             let _ = reader.join();
         }
+
         if !thread::panicking() {
             // A test that expects more warnings has already taken them.
-            let (warnings, expected) = (self.take_warnings(), &self.expected_events);
+            let warnings = self.take_warnings();
+            let expected = &self.expected_events;
             log_warnings::assert_no_warnings(&match self.allows_cluster_warnings {
                 true => log_warnings::unexpected_cluster_warnings(warnings, true, expected),
                 false => log_warnings::unexpected_warnings(warnings, expected),
             });
         } else {
-            let (id, output) = (self.process_id(), self.recent_output());
+            let id = self.process_id();
+            let output = self.recent_output();
             eprintln!("---- last output of process {id} ----\n{output}");
         }
     }

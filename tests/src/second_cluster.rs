@@ -31,6 +31,7 @@ impl SecondCluster {
         let [redis_address, public_address, addresses @ ..] = &addresses[..] else {
             unreachable!()
         };
+
         let redis_port = redis_address.rsplit_once(':').expect("the address has no port").1;
         let settings = adapt_settings(
             &other_cluster.settings,
@@ -38,12 +39,14 @@ impl SecondCluster {
             redis_port,
             &addresses[..VOTER_COUNT],
         );
+
         let settings_path = folder.path().join("cluster.toml");
         fs::write(&settings_path, settings).expect("cannot write the file");
         let mut redis_command = Command::new("redis-server");
         redis_command.args(["--port", redis_port, "--bind", "127.0.0.1"]);
         redis_command.args(["--requirepass", &read_setting(&other_cluster.settings, "password")]);
         redis_command.args(["--appendonly", "no", "--save", "", "--dir"]).arg(folder.path());
+
         let gateway_url = format!("http://{public_address}");
         let redis_process = ("redis".to_owned(), TestProcess::start(&mut redis_command));
         let mut cluster = Self { folder, gateway_url, processes: vec![redis_process] };
@@ -64,11 +67,13 @@ impl SecondCluster {
             if role == "gateway" {
                 command.args(["--listen", public_address]);
             }
+
             // A test may first write the epochs of another presence group to the database.
             let process = TestProcess::start(&mut command).allow_cluster_warnings();
             let process = process.expect_log_event("placement.epochs_outdated");
             cluster.processes.push((name, process));
         }
+
         for (name, address) in health_addresses {
             wait_until(format!("{name} is ready"), || async {
                 is_process_ready(&address).await.then_some(())
@@ -135,6 +140,7 @@ fn adapt_settings(settings: &Path, database: &str, redis_port: &str, voters: &[S
             _ => format!("{line}\n"),
         })
         .collect();
+
     for (n, address) in (1..).zip(voters) {
         new_settings += &format!(
             "[[cluster.voters]]\nid = {n}\nname = \"presence-{n}\"\naddress = \"{address}\"\n"

@@ -162,6 +162,7 @@ impl TestServer {
         if self.options.extra_agents > 0 {
             command.args(["--extra-agents", &self.options.extra_agents.to_string()]);
         }
+
         let process = self.process.insert(TestProcess::start(&mut command));
         let first_line =
             with_timeout(START_TIMEOUT, "the server is ready", process.next_stdout_line()).await;
@@ -171,6 +172,7 @@ impl TestServer {
         let ready_message: ServerReadyMessage = serde_json::from_str(&first_line)
             .unwrap_or_else(|e| panic!("invalid ready message ({e}): {first_line}"));
         assert_eq!(ready_message.event, "ready");
+
         match &mut self.ready_message {
             Some(first_message) => first_message.health = ready_message.health,
             None => {
@@ -210,7 +212,8 @@ impl TestServer {
     #[track_caller]
     fn check_log(&self) {
         let Some(process) = &self.process else { return };
-        let (warnings, expected) = (process.take_warnings(), &self.options.expected_events);
+        let warnings = process.take_warnings();
+        let expected = &self.options.expected_events;
         log_warnings::assert_no_warnings(&log_warnings::unexpected_warnings(warnings, expected));
     }
 

@@ -48,7 +48,8 @@ impl ReceivedSpan {
 
     /// Whether this span is a child of `parent` in the same trace.
     pub fn is_child_of(&self, parent: &Self) -> bool {
-        let (child_span, parent_span) = (&self.span, &parent.span);
+        let child_span = &self.span;
+        let parent_span = &parent.span;
         child_span.trace_id == parent_span.trace_id
             && child_span.parent_span_id == parent_span.span_id
     }

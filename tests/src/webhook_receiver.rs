@@ -52,7 +52,8 @@ impl WebhookReceiver {
     /// Accepts every request, after the delay.
     pub async fn start(answer_delay: Duration) -> Self {
         let choose_status: ChooseStatus = Box::new(|_| StatusCode::NO_CONTENT);
-        let (requests, choose_status) = (Mutex::default(), Mutex::new(choose_status));
+        let requests = Mutex::default();
+        let choose_status = Mutex::new(choose_status);
         let state = Arc::new(ReceiverState { requests, choose_status, answer_delay });
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("cannot listen");
         let url = format!("http://{}", listener.local_addr().expect("the socket has no address"));

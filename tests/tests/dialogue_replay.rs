@@ -46,8 +46,10 @@ struct DialogueReplay {
 /// Returns how often the visitors have reconnected.
 async fn replay_with_kills(kill_count: usize) -> u32 {
     let options = ServerOptions::default().with_extra_agents(AGENT_COUNT as u32);
-    let (mut server, dialogues) = (options.start_server().await, load_dialogues(9));
+    let mut server = options.start_server().await;
+    let dialogues = load_dialogues(9);
     assert!(dialogues.len() >= 200, "the corpus has too few languages");
+
     let tokens = join_all(dialogues.iter().map(|_| server.request_visitor_token())).await;
     let replay = &DialogueReplay {
         lines_by_conversation: dialogues.into_iter().map(|lines| (new_uuid(), lines)).collect(),
@@ -57,16 +59,20 @@ async fn replay_with_kills(kill_count: usize) -> u32 {
         let settings = ClientSessionSettings::new(server.gateway_address(), transport, token);
         Speaker { replay, side, session: ClientSession::new(settings), received: HashMap::new() }
     };
-    let (mut agents, mut visitors) = (Vec::new(), Vec::new());
+
+    let mut agents = Vec::new();
+    let mut visitors = Vec::new();
     for n in 1..=AGENT_COUNT {
         let token = server.sign_in(&server.agent_account(n)).await.token;
         agents.push(new_speaker(ParticipantKind::Agent, Transport::Grpc, token).serve());
     }
+
     for (n, id) in replay.lines_by_conversation.keys().enumerate() {
         let transport = [Transport::WebSocketJson, Transport::WebSocketProtobuf][n % 2];
         let visitor = new_speaker(ParticipantKind::Visitor, transport, tokens[n].token.clone());
         visitors.push(visitor.visit(id));
     }
+
     let kills = replay.kill_repeatedly(&mut server, kill_count);
     let (reconnects, ()) = tokio::select! {
         ended = futures::future::join(join_all(visitors), kills) => ended,
@@ -145,7 +151,8 @@ impl Speaker<'_> {
     /// Holds one conversation to its end, and returns the number of reconnects.
     async fn visit(mut self, id: &str) -> u32 {
         let lines = &self.replay.lines_by_conversation[id];
-        let (conversation_id, first_message) = (id.to_owned(), Some(new_message(id, &lines[0])));
+        let conversation_id = id.to_owned();
+        let first_message = Some(new_message(id, &lines[0]));
         let start = StartConversation { conversation_id, first_message, ..Default::default() };
         self.session.send_typed_request(start).await.expect("cannot start a conversation");
         while self.received.get(id) != Some(&lines.len()) {
@@ -215,6 +222,7 @@ impl Speaker<'_> {
         let Some(text) = message_text(&event) else { return };
         let lines = &self.replay.lines_by_conversation[id];
         assert_eq!(text, lines[*next], "line {next} of {id}");
+
         *next += 1;
         if *next < lines.len() && SIDES[*next % 2] == self.side {
             let mut message = new_message(id, &lines[*next]);

@@ -68,7 +68,8 @@ async fn append_to_each(journal: &SqliteJournal, conversations: &mut [Conversati
 
 /// Erases a conversation while another one gets one record after the other.
 async fn longest_append_during_erasure(journal: &SqliteJournal) -> Duration {
-    let (mut erased, mut active) = (Conversation::new(), Conversation::new());
+    let mut erased = Conversation::new();
+    let mut active = Conversation::new();
     erased.append_records(journal, RECORDS_PER_CONVERSATION).await;
     let erasing = async {
         let payloads = vec![Bytes::from_static(b"blank"); RECORDS_PER_CONVERSATION as usize];
@@ -78,6 +79,7 @@ async fn longest_append_during_erasure(journal: &SqliteJournal) -> Duration {
         journal.finish_erasures(vec![erased.id]).await
     };
     tokio::pin!(erasing);
+
     let mut longest = Duration::ZERO;
     loop {
         let started_at = Instant::now();

@@ -39,6 +39,7 @@ fn measure_rounds(criterion: &mut Criterion) {
         build_candidate(n, CAPACITY - u32::from(n * 61 % AGENTS < FREED_SLOTS))
     });
     measure("all agents sign in", &|n| build_candidate(n, 0));
+
     // A tenth of the agents is free, but only for a queue in which nobody waits.
     measure("no free agent suits", &|n| {
         let mut candidate = build_candidate(n, CAPACITY);
@@ -75,6 +76,7 @@ fn build_rules(n: usize) -> Arc<MatchingRules> {
     } else {
         SkillRequirements::default()
     };
+
     let policies = [
         SelectionPolicy::LeastLoaded,
         SelectionPolicy::LongestIdle,
@@ -95,6 +97,7 @@ fn build_request(n: usize) -> MatchRequest {
         static QUEUE_RULES: Vec<(QueueId, Arc<MatchingRules>)> =
             (0..QUEUES).map(|n| (queue_id(n), build_rules(n))).collect();
     }
+
     let (queue, rules) = QUEUE_RULES.with(|all| all[n % QUEUES].clone());
     let waited = ((WAITING * 2).saturating_sub(n) as u64 % 10_000) * 60;
     let at = Timestamp::from_millis(NOW.as_millis() - waited);

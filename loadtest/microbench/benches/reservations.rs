@@ -60,6 +60,7 @@ async fn start_voters(
         founders.push(VoterAddress { id, address: listener.local_addr()?.to_string() });
         listeners.push(listener);
     }
+
     let mut groups = Vec::new();
     for (listener, peer) in listeners.into_iter().zip(&founders) {
         let group = PresenceGroup::open_voter(
@@ -71,6 +72,7 @@ async fn start_voters(
             Arc::new(SystemClock),
         )
         .await?;
+
         let roles = group.register_voter_services(LocalRoles::default());
         let server = Server::builder().add_routes(roles.into_routes());
         let incoming = TcpIncoming::from(listener).with_nodelay(Some(true));
@@ -78,6 +80,7 @@ async fn start_voters(
         tokio::spawn(server.serve_with_incoming(incoming));
         groups.push(group);
     }
+
     for group in &groups {
         group.wait_until_ready(Duration::from_secs(10)).await?;
     }
@@ -103,6 +106,7 @@ async fn create_online_agents(group: &PresenceGroup) -> Result<(), Box<dyn std::
         newest_format: DataFormat::NEWEST,
     };
     group.propose_action(new_request_id(), join).await?;
+
     for n in 0..AGENT_COUNT {
         let key = agent_key(n)?;
         let profile = AgentProfile { name: "Ana".into(), capacity: 100, ..AgentProfile::default() };
@@ -148,6 +152,7 @@ async fn reserve_and_release(group: &PresenceGroup, agent: u128) {
     };
     let reply = group.propose_action(new_request_id(), reserve).await.expect("cannot reserve");
     assert!(!matches!(reply, PresenceReply::Refused(_)), "{reply:?}");
+
     let release = PresenceAction::Release {
         key,
         conversation,

@@ -72,6 +72,7 @@ fn generate_entry(site: &SiteId, queue: &QueueId, number: u64, count: u64) -> In
         terms.add_address(&person_address(person));
         terms.add_text(&format!("A-{}", 1_000_000 + number));
     }
+
     terms.add_agent(numbered_agent(random_range(0..AGENTS)));
     terms.add_tag(&format!("tag-{}", random_range(0..TAGS)));
     terms.add_queue(queue);
@@ -107,7 +108,8 @@ fn random_query(site: &SiteId, kind: &str, count: u64) -> IndexQuery {
     let common_word = || word_of_rank(random_range(1..100));
     let random_time = FIRST_START_MILLIS + random_range(0..PERIOD_MILLIS);
     let person = random_range(0..=count / 6) * 2;
-    let (mut filter, mut after) = (SearchFilter::default(), None);
+    let mut filter = SearchFilter::default();
+    let mut after = None;
     filter.text = match kind {
         "rare word" => word_of_rank(random_range(20_000..100_000)),
         "medium word" => word_of_rank(random_range(100..3_000)),
@@ -115,6 +117,7 @@ fn random_query(site: &SiteId, kind: &str, count: u64) -> IndexQuery {
         "name" | "address" => String::new(),
         _ => common_word(),
     };
+
     match kind {
         "word and tag" => filter.tag = format!("tag-{}", random_range(0..TAGS)),
         "word and agent" => filter.agent = Some(numbered_agent(random_range(0..AGENTS))),
@@ -127,8 +130,10 @@ fn random_query(site: &SiteId, kind: &str, count: u64) -> IndexQuery {
         "deep page" => after = Some(IndexPosition::first_at(Timestamp::from_millis(random_time))),
         _ => {}
     }
+
     // An agent's search has one condition more than a supervisor's.
-    let (id, name) = (numbered_agent(0).as_uuid(), "Ann".into());
+    let id = numbered_agent(0).as_uuid();
+    let name = "Ann".into();
     let agent = Principal { site: site.clone(), role: UserRole::Agent, id, name, is_bot: false };
     IndexQuery::from_filter(site, &filter)
         .readable_by(&agent, &Default::default())
@@ -158,6 +163,7 @@ async fn fill_postgres(
     let connection_task = frontdesk_runtime::tasks::spawn("postgres.connection", connection);
     let settings = PostgresSettings { url, statement_timeout_ms: 60_000, ..Default::default() };
     let store = DeskDatabase::open_postgres(&settings, &[]).await?;
+
     // Filling is fastest without a log, and with the GIN index built at the end.
     let select_index = "SELECT pg_get_indexdef('search_entries_by_terms'::regclass)";
     let create_index: String = client.query_one(select_index, &[]).await?.get(0);

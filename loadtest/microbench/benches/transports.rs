@@ -43,8 +43,8 @@ struct MeasuredConversation {
 
 impl MeasuredConversation {
     async fn start(server: &TestServer, transport: MeasuredTransport) -> Self {
-        let (address, token) =
-            (server.listen_address(), server.request_visitor_token().await.token);
+        let address = server.listen_address();
+        let token = server.request_visitor_token().await.token;
         let connect = || server.connect_with_token(Transport::WebSocketJson, &token);
         let mut first = connect().await;
         let state = first.start_conversation("Hello").await;
@@ -58,6 +58,7 @@ impl MeasuredConversation {
                 clients: ConversationClients::WebSocket([first, second].into()),
             };
         }
+
         let mut readers = Vec::new();
         for _ in 0..2 {
             let mut client = FramesClient::connect(address, &token).await;
@@ -74,7 +75,8 @@ impl MeasuredConversation {
     }
 
     async fn send_and_receive_batch(&mut self, batch_size: u32) {
-        let (id, last_seq) = (&self.cursor.conversation_id, self.cursor.seq + batch_size);
+        let id = &self.cursor.conversation_id;
+        let last_seq = self.cursor.seq + batch_size;
         let texts: Vec<_> = (self.cursor.seq..last_seq).map(|seq| format!("{seq:0>128}")).collect();
         let sends: Vec<_> = texts.iter().map(|text| Request::Send(new_message(id, text))).collect();
         match &mut self.clients {
@@ -136,6 +138,7 @@ fn measure_transports(criterion: &mut Criterion) {
         for (name, value) in trace_ratio.into_iter().flat_map(|r| collector.trace_settings(r)) {
             options = options.with_setting(&name, value);
         }
+
         let traces = trace_ratio.map(|r| format!(", trace ratio {r}")).unwrap_or_default();
         let server = runtime.block_on(options.start_server());
         let cpu_time =

@@ -119,6 +119,7 @@ impl ComparisonReport {
                 result.delivery_errors,
             );
         }
+
         text.push('\n');
         for note in self.report_notes() {
             let _ = writeln!(text, "- {note}");
@@ -137,6 +138,7 @@ impl ComparisonReport {
             measured_time,
             ..
         } = self.load;
+
         let run_count = self.system_results.iter().map(|row| row.run_count).max().unwrap_or(0);
         let versions: Vec<String> =
             self.versions.iter().map(|v| format!("{} {}", v.program, v.version)).collect();
@@ -182,6 +184,7 @@ impl ComparisonReport {
                 MAX_STOLEN_CPU_SHARE * 100.0
             ));
         }
+
         let other_cores =
             self.system_results.iter().map(|row| row.other_cores.median).fold(0.0, f64::max);
         if other_cores > MAX_UNREPORTED_OTHER_CORES {
@@ -227,6 +230,7 @@ mod tests {
         ];
         let report = sample_report(runs);
         assert!(report.has_no_delivery_errors());
+
         let text = report.to_markdown();
         let relay = "| bare relay, which only forwards messages | no | 15.0 (10.0–30.0) | \
                      50,000 (50,000–50,000) | 0.75 | 0.25 | 0 |";

@@ -33,6 +33,7 @@ async fn main() -> ExitCode {
             };
         }
     };
+
     // Dropping the future stops all processes that it started.
     let result = tokio::select! {
         compared = run_comparison(&arguments) => compared,

@@ -84,11 +84,13 @@ impl RelayServerConnection {
                 }
                 Some(frame) = frame_receiver.recv() => self.queued_frames.push(frame),
             }
+
             for _ in 0..MAX_MESSAGES_PER_BATCH {
                 let Some(message) = self.stream.next().now_or_never() else { break };
                 let Some(message) = message else { return Ok(()) };
                 self.handle_message(message?);
             }
+
             while let Ok(frame) = frame_receiver.try_recv() {
                 self.queued_frames.push(frame);
             }

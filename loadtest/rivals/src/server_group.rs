@@ -76,7 +76,8 @@ impl ServerGroup {
         command: Command,
         is_ready: impl Fn() -> bool,
     ) -> ComparisonResult {
-        let (child, started_at) = (self.spawn_process(name, command)?, Instant::now());
+        let child = self.spawn_process(name, command)?;
+        let started_at = Instant::now();
         while !is_ready() {
             if child.try_wait()?.is_some() || started_at.elapsed() > READY_TIMEOUT {
                 return Err(
@@ -95,8 +96,8 @@ impl ServerGroup {
         program: &Path,
         settings: impl FnOnce(u16) -> Value,
     ) -> ComparisonResult<SocketAddr> {
-        let (address, file) =
-            (reserve_free_port()?, self.folder.path().join(format!("{name}.json")));
+        let address = reserve_free_port()?;
+        let file = self.folder.path().join(format!("{name}.json"));
         std::fs::write(&file, format!("{:#}\n", settings(address.port())))?;
         let mut command = Command::new(program);
         command.arg("-c").arg(file).env("GOGC", GO_HEAP_GROWTH_PERCENT);
@@ -117,7 +118,8 @@ impl ServerGroup {
 
     /// Starts a PostgreSQL like that of `frontdesk cluster up`, and returns its URL.
     pub(crate) async fn start_postgres(&mut self) -> ComparisonResult<String> {
-        let (user, password) = ("rivals", &Uuid::now_v7().simple().to_string());
+        let user = "rivals";
+        let password = &Uuid::now_v7().simple().to_string();
         let address = reserve_free_port()?;
         let server = LocalPostgres { data_folder: self.folder.path().join("data"), address };
         server.create_files(LocalLogin::Password { user, password })?;

@@ -74,6 +74,7 @@ impl FaultyClient {
             _ => return vec![event],
         };
         *count += 1;
+
         match (self.relay_fault.filter(|_| *count == 3), &event) {
             (Some(RelayFault::LoseMessage), Received { .. })
             | (Some(RelayFault::LoseAcknowledgement), Acknowledged(_)) => vec![],
@@ -118,7 +119,8 @@ async fn find_errors(fault: RelayFault) -> DeliveryErrors {
 
 #[tokio::test]
 async fn each_relay_fault_is_counted_once_per_visitor() {
-    let (each, none) = (u64::from(TEST_LOAD.pairs), DeliveryErrors::default());
+    let each = u64::from(TEST_LOAD.pairs);
+    let none = DeliveryErrors::default();
     let (lost, repeated, damaged, unacknowledged) = tokio::join!(
         find_errors(RelayFault::LoseMessage),
         find_errors(RelayFault::RepeatMessage),

@@ -186,7 +186,9 @@ fn check_scenario(path: &Path, gateways: u32) -> Result<(), CliError> {
         LoadModel::Closed => "closed model: the next message waits for the server's answer",
     };
     let requirements = RunRequirements::estimate_requirements(&scenario, &plan, gateways as usize);
-    let (name, digest, seed) = (&scenario.name, scenario.compute_load_digest(), scenario.seed);
+    let name = &scenario.name;
+    let digest = scenario.compute_load_digest();
+    let seed = scenario.seed;
     print_to_stdout(&format!(
         "scenario       {name} ({model})\ndigest         {digest}, seed {seed}\n{requirements}\n"
     ))

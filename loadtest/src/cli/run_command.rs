@@ -19,12 +19,14 @@ pub(super) fn run_scenario(mut args: RunArgs) -> Result<ExitCode, CliError> {
     if let Some(seed) = args.seed {
         scenario.seed = seed;
     }
+
     // The load must stay on this machine unless `--allow-remote` is given.
     if let Some(remote) = args.targets.iter().find(|target| !target.is_loopback())
         && !args.allow_remote
     {
         return Err(format!("{remote} is not on this machine; use --allow-remote").into());
     }
+
     if let Some(name) = &args.tls_name {
         let targets = args.targets.into_iter().map(|target| target.with_tls_name(name.clone()));
         args.targets = targets.collect::<Result<_, _>>()?;
@@ -32,11 +34,13 @@ pub(super) fn run_scenario(mut args: RunArgs) -> Result<ExitCode, CliError> {
     if args.each_address {
         args.targets = Runtime::new()?.block_on(resolve_all_addresses(&args.targets))?;
     }
+
     // Check before the run that the baseline can be read.
     let baseline = args.baseline.as_deref();
     if let Some(path) = baseline {
         Baseline::from_json(&super::read_text_file(path)?)?;
     }
+
     let options = build_run_options(scenario, &args)?;
     let mut result = Runtime::new()?.block_on(coordinator::run_load_test(options))?;
     // A run with violations or an invalid generator is not compared.
@@ -83,6 +87,7 @@ fn build_run_options(scenario: Scenario, args: &RunArgs) -> Result<RunOptions, C
         )
         .into());
     }
+
     Ok(RunOptions {
         target_systems: pair_targets_with_accounts(args)?,
         usage_source: select_usage_source(args)?,
@@ -113,6 +118,7 @@ fn pair_targets_with_accounts(
         TestAccounts::parse_accounts(&text)?;
         account_texts.push(text);
     }
+
     match &account_texts[..] {
         [one] => Ok(vec![(args.targets.clone(), one.clone())]),
         several if several.len() == args.targets.len() => {

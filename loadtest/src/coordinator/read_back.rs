@@ -57,6 +57,7 @@ pub(super) async fn read_back_all_conversations(
                 }
             }
         });
+
         for result in try_join_all(readers).await.map_err(CoordinatorError::ReadBack)? {
             total.findings.merge(result.findings);
             total.conversation_count += result.conversation_count;
@@ -100,12 +101,14 @@ async fn read_back_conversation(
             }
             Err(error) => return Err(error),
         };
+
         let has_more = page.has_more && !page.events.is_empty();
         page.events.into_iter().for_each(|push| auditor.check_event(push));
         if !has_more {
             break;
         }
     }
+
     let (findings, messages) = auditor.finish_audit();
     result.findings.merge(findings);
     result.message_count += messages;

@@ -72,12 +72,14 @@ impl ReportAggregator {
                 .add(report.timer_lag.0)
                 .expect("a growing histogram accepts any value");
         }
+
         self.findings.merge(report.findings);
         for note in &report.notes {
             if self.shown_notes.len() < MAX_SHOWN_NOTES && self.shown_notes.insert(note.clone()) {
                 self.new_notes.push(note.clone());
             }
         }
+
         if let Some(latest) = self.latest_reports.get_mut(worker) {
             *latest = report.totals;
         }
@@ -153,12 +155,14 @@ impl ReportAggregator {
             let values = measured.into_iter().filter_map(|(name, value)| Some((name, value?)));
             columns.extend(values.map(|(name, value)| (name.to_owned(), value)));
         }
+
         let empty = MeasurementBucket::default();
         let bucket = self.open_seconds.get(&second).unwrap_or(&empty);
         for event in CountedEvent::VARIANTS {
             let name = format!("{event}_per_s");
             columns.insert(name, bucket.event_count(*event) as f64);
         }
+
         for latency in [MeasuredLatency::PlannedToAcknowledged, MeasuredLatency::PlannedToDelivered]
         {
             let Some(histogram) = bucket.latency_histogram(latency) else { continue };

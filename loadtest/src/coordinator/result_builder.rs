@@ -52,6 +52,7 @@ pub(super) fn build_run_result(
     let mut problems = find_problems_without_threshold(scenario, &reports, stopped, &faults);
     problems.extend(missing_visitors.filter(|_| stopped.is_none()));
     problems.extend(failed_read_back);
+
     let usage = usage_sampler.into_measured_usage(&reports.measured_part);
     let mut result = RunResult {
         schema: RESULT_SCHEMA.to_owned(),
@@ -100,6 +101,7 @@ fn build_audit_result(reports: &ReportAggregator, read_back: ReadBackResult) -> 
     for conversation in reports.audited_conversations.values() {
         conversation.check_received_messages(&mut findings);
     }
+
     findings.merge(read_back.findings);
     AuditResult {
         violations: findings.violation_counts,
@@ -127,6 +129,7 @@ fn reason_for_missing_visitors(
         let turned_away = phases.iter().map(|p| p.event_count(CountedEvent::VisitorTurnedAway));
         planned_visitors = planned_visitors.saturating_sub(turned_away.sum());
     }
+
     let first_connections = |bucket: &MeasurementBucket| {
         bucket.event_count(CountedEvent::ConnectionOpened)
             - bucket.event_count(CountedEvent::ConnectionReopened)
@@ -207,7 +210,8 @@ fn find_problems_without_threshold(
     stopped_at: Option<u32>,
     faults: &[(PlannedFault, FaultCommandResult)],
 ) -> Vec<VerdictReason> {
-    let (measured_part, totals) = (&reports.measured_part, reports.sum_worker_totals());
+    let measured_part = &reports.measured_part;
+    let totals = reports.sum_worker_totals();
     let unanswered = totals.sent_messages.saturating_sub(totals.answered_messages);
     let mut reasons = Vec::new();
     let mut add_problem = |verdict, text: String| reasons.push(VerdictReason { verdict, text });
@@ -217,6 +221,7 @@ fn find_problems_without_threshold(
     if scenario.has_messages() && measured_part.event_count(CountedEvent::MessageDelivered) == 0 {
         add_problem(RunVerdict::Failed, "no message was delivered".to_owned());
     }
+
     let has_threshold = |name: &str| {
         scenario.thresholds.iter().any(|threshold| threshold.to_string().starts_with(name))
     };
@@ -233,14 +238,18 @@ fn find_problems_without_threshold(
             add_problem(RunVerdict::Failed, format!("{count} {problem}"));
         }
     }
+
     if unanswered > 0 {
         let text = format!("{unanswered} messages were never answered");
         add_problem(RunVerdict::Failed, text);
     }
+
     for (fault, command_result) in
         faults.iter().filter(|(_, command_result)| !command_result.has_succeeded())
     {
-        let (name, end, output) = (&fault.name, command_result.end, command_result.output.trim());
+        let name = &fault.name;
+        let end = command_result.end;
+        let output = command_result.output.trim();
         add_problem(
             RunVerdict::Invalid,
             format!("the command of fault {name} failed: {end} {output}"),

@@ -54,6 +54,7 @@ pub(super) async fn run_workers_and_build_result(
     let start_time = SystemTime::now() + START_DELAY;
     let start_instant = Instant::now() + START_DELAY;
     worker_pool.send_to_all_workers(CoordinatorMessage::StartLoad(start_time)).await;
+
     let controller = RunController::new(options, view, start_instant).await;
     let finished_run =
         controller.run_load_phases(&mut worker_pool, plan, &mut stop_request).await?;
@@ -141,7 +142,9 @@ impl<'a> RunController<'a> {
     ) -> Result<FinishedRun, CoordinatorError> {
         self.schedule_faults();
         let length = u32::try_from(plan.duration.as_secs()).unwrap_or(u32::MAX);
-        let (mut second, mut drained_at, mut stopped_at) = (0, None, None);
+        let mut second = 0;
+        let mut drained_at = None;
+        let mut stopped_at = None;
         let mut quiet_seconds = 0;
         let mut previous_totals = self.report_aggregator.sum_worker_totals();
         loop {
@@ -171,6 +174,7 @@ impl<'a> RunController<'a> {
                         drained_at = Some(second);
                         worker_pool.send_to_all_workers(CoordinatorMessage::StopSending).await;
                     }
+
                     let totals = self.report_aggregator.sum_worker_totals();
                     let has_progress = totals.message_counts() != previous_totals.message_counts();
                     quiet_seconds =
@@ -185,12 +189,14 @@ impl<'a> RunController<'a> {
                 }
             }
         }
+
         run_unless_stopped(stop_request, self.end_sessions(worker_pool, plan)).await?;
         let notes = self.report_aggregator.take_new_notes();
         notes.into_iter().for_each(|note| self.view.show_note(note));
         // A slow command may end after the next one.
         self.finished_faults.sort_by_key(|(fault, _)| fault.planned_at);
         self.report_aggregator.close_all_seconds();
+
         Ok(FinishedRun {
             stopped_at,
             drained_at: drained_at.unwrap_or(second),
@@ -206,7 +212,8 @@ impl<'a> RunController<'a> {
             targets: self.options.target_addresses(),
         };
         for fault in self.options.scenario.faults.clone() {
-            let (fault_time, context) = (self.start_instant + fault.planned_at, context.clone());
+            let fault_time = self.start_instant + fault.planned_at;
+            let context = context.clone();
             // The controller owns these tasks; unfinished ones end with it.
             self.running_faults.spawn(async move {
                 sleep_until(fault_time).await;
@@ -275,6 +282,7 @@ impl<'a> RunController<'a> {
                 coordinator_cpu + Duration::from_secs_f64(totals.cpu_seconds)
             }
         };
+
         let is_measured = self.report_aggregator.is_measuring;
         let resource_sample = self
             .usage_sampler
@@ -353,6 +361,7 @@ mod tests {
             worker_deployment: WorkerDeployment::InProcess,
             view_mode: ProgressMode::Lines,
         };
+
         let overview = RunOverview {
             scenario: options.scenario.clone(),
             targets: Vec::new(),

@@ -68,6 +68,7 @@ impl UsageSampler {
             .map(|(now, last)| now.shares_since(last));
         self.has_gaps |=
             self.source != ResourceUsageSource::NotMeasured && sample.server_usage.is_none();
+
         if let Some(ResourceUsage { resident_bytes, .. }) = sample.server_usage {
             self.last_resident_bytes = resident_bytes;
             // The warm-up is left out, because a new server still releases memory.
@@ -80,6 +81,7 @@ impl UsageSampler {
             self.first_measured_sample.get_or_insert(self.last_sample);
             self.last_measured_sample = Some(sample);
         }
+
         let resource_sample = ResourceSample {
             server_cores_used: sample
                 .server_usage
@@ -100,6 +102,7 @@ impl UsageSampler {
         else {
             return MeasuredUsage::default();
         };
+
         let seconds = (last.taken_at - first.taken_at).as_secs_f64().max(1e-3);
         let cpu_shares =
             last.machine_cpu.zip(first.machine_cpu).map(|(end, begin)| end.shares_since(begin));
@@ -109,6 +112,7 @@ impl UsageSampler {
             }
             _ => None,
         };
+
         let cpu_us_per_event = |cpu: Duration, event| {
             let count = measured_part.event_count(event);
             (count > 0).then(|| cpu.as_secs_f64() * 1e6 / count as f64)
@@ -122,6 +126,7 @@ impl UsageSampler {
             bytes_per_connection: self.memory_slope.bytes_per_connection(),
             connection_memory_points: self.memory_slope.into_points(),
         });
+
         let generator_cpu = last.generator_cpu.saturating_sub(first.generator_cpu);
         MeasuredUsage {
             generator_cores_used: generator_cpu.as_secs_f64() / seconds,

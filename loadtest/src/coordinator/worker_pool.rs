@@ -93,6 +93,7 @@ impl WorkerPool {
                 Self::accept_workers(count, TcpListener::bind(address).await?, Vec::new()).await?
             }
         };
+
         for (index, message_sender) in (0..).zip(&worker_pool.message_senders) {
             let message = CoordinatorMessage::Assignment(assignment_for_worker(index));
             // If the worker has ended, its last report or its stream shows that.
@@ -106,6 +107,7 @@ impl WorkerPool {
         let (report_sender, mut worker_reports) = mpsc::channel(MAX_QUEUED_REPORTS);
         let (mut worker_pool, pool_reports) = Self::without_workers();
         worker_pool.message_senders.push(message_sender);
+
         // The pool owns this task and joins it.
         worker_pool.in_process_worker.spawn(async move {
             let work = worker::run_worker(message_receiver, report_sender);
@@ -136,6 +138,7 @@ impl WorkerPool {
             next_worker_index: Mutex::new(0),
             worker_count: count,
         };
+
         let connections = stream::unfold(listener, async |listener| {
             let accepted = listener.accept().await.map(|(stream, _)| stream);
             Some((accepted, listener))
@@ -149,6 +152,7 @@ impl WorkerPool {
             )
             .serve_with_incoming(connections);
         worker_pool.grpc_server.spawn(grpc_server);
+
         for have in 0..count as usize {
             let connected = timeout(CONNECT_TIMEOUT, connected_workers.recv()).await.ok().flatten();
             let missing = CoordinatorError::MissingWorkers { have, count };
@@ -221,11 +225,13 @@ impl Coordinator for CoordinatorService {
         let WorkerMessage::Hello { version, clock } = receive_json(&mut incoming).await? else {
             return Err(Status::invalid_argument("the first message must be Hello"));
         };
+
         check_worker_hello(&version, clock)?;
         let mut next_worker_index = self.next_worker_index.lock().await;
         if *next_worker_index == self.worker_count {
             return Err(Status::resource_exhausted("all workers are already connected"));
         }
+
         let worker = *next_worker_index as usize;
         *next_worker_index += 1;
         let (message_sender, message_receiver) = mpsc::channel(MAX_QUEUED_MESSAGES);
@@ -233,6 +239,7 @@ impl Coordinator for CoordinatorService {
             .send(message_sender)
             .await
             .map_err(|_| Status::cancelled("the run has ended"))?;
+
         let reports = self.reports.clone();
         // Ends with the worker's stream or with the run that holds the receiver.
         tokio::spawn(async move {

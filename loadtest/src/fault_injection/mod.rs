@@ -115,6 +115,7 @@ impl PlannedFault {
                 () = &mut reading => process_group.wait_for_shell().await,
             }
         });
+
         let end = match ended.await {
             Ok(status) => FaultCommandEnd::from(status?),
             Err(_) => {
@@ -123,6 +124,7 @@ impl PlannedFault {
                 FaultCommandEnd::TimedOut
             }
         };
+
         let run_time = started_at.elapsed();
         // Background processes may keep the output open.
         let _ = timeout(LATE_OUTPUT_TIMEOUT, output.read_until_closed()).await;
@@ -176,6 +178,7 @@ impl FaultProcessGroup {
             .stdin(Stdio::null())
             .stdout(output.try_clone()?)
             .stderr(output);
+
         match pids.first() {
             Some(first) => shell.env("LOADTEST_SERVER_PID", first),
             None => shell.env_remove("LOADTEST_SERVER_PID"),

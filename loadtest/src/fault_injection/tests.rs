@@ -104,6 +104,7 @@ async fn dropped_fault_kills_all_its_processes() {
             }
         }
     };
+
     let fault = planned_fault(&command);
     let context = FaultCommandContext::default();
     let pid = tokio::select! {

@@ -73,7 +73,8 @@ pub(super) fn plan_connection_periods(
     max_new_connections_per_second: f64,
 ) -> Vec<RunTimeRange> {
     let end = Duration::from_secs(phases.iter().map(|(_, seconds, _)| u64::from(*seconds)).sum());
-    let (mut finished_periods, mut join_times) = (Vec::new(), Vec::<Duration>::new());
+    let mut finished_periods = Vec::new();
+    let mut join_times = Vec::<Duration>::new();
     let mut phase_start = Duration::ZERO;
     let mut next_join = Duration::ZERO;
     let join_interval = Duration::from_secs_f64(1.0 / max_new_connections_per_second);
@@ -89,6 +90,7 @@ pub(super) fn plan_connection_periods(
                 join_times.push(next_join);
                 next_join += join_interval;
             }
+
             // Visitors who have not arrived yet are removed from the plan.
             for from in join_times.drain(wanted_count.min(join_times.len())..) {
                 if from < now {
@@ -100,6 +102,7 @@ pub(super) fn plan_connection_periods(
         }
         phase_start += Duration::from_secs(phase_seconds.into());
     }
+
     finished_periods.extend(
         join_times
             .into_iter()
@@ -121,7 +124,8 @@ mod tests {
     }
 
     fn count_between(times: &[Duration], from: u64, to: u64) -> usize {
-        let (from, to) = (Duration::from_secs(from), Duration::from_secs(to));
+        let from = Duration::from_secs(from);
+        let to = Duration::from_secs(to);
         times.iter().filter(|t| (from..to).contains(*t)).count()
     }
 
@@ -161,6 +165,7 @@ mod tests {
             ]),
             1e5,
         );
+
         let count_at = |second: f64| {
             let now = Duration::from_secs_f64(second);
             periods.iter().filter(|period| period.start <= now && now < period.end).count()

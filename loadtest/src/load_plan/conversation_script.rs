@@ -53,12 +53,14 @@ impl ConversationScript {
                 ending: None,
             };
         };
+
         let count = (messages.draw_value(&mut random).round() as usize).max(1) - 1;
         let mut elapsed = Duration::ZERO;
         let mut advance_time = |random: &mut ReproducibleRandom| {
             elapsed += Duration::from_secs_f64(think_seconds.draw_value(random));
             elapsed
         };
+
         let mut side = ChatSide::Agent;
         let mut scripted_messages = Vec::with_capacity(count);
         for _ in 0..count {
@@ -74,12 +76,14 @@ impl ConversationScript {
                 side = side.opposite_side();
             }
         }
+
         let is_transferred = random.draw_bool(settings.transfer_share) && count >= 2;
         let resolved_by = if random.draw_bool(settings.resolved_by_visitor_share) {
             ChatSide::Visitor
         } else {
             ChatSide::Agent
         };
+
         let is_rated = random.draw_bool(settings.rating_share);
         let rating = is_rated.then(|| 5 - (random.draw_exponential() as u32).min(4));
         let ending =
@@ -162,6 +166,7 @@ mod tests {
         ));
         assert!(is_close(share_of_scripts(&|s| s.ending.unwrap().rating.is_some()), 0.5));
         assert!(is_close(share_of_scripts(&|s| s.transfer_after_messages.is_some()), 0.2));
+
         let all_messages = || scripts.iter().flat_map(|s| &s.messages);
         let typing_share = all_messages().filter(|l| l.shows_typing).count() as f64
             / all_messages().count() as f64;

@@ -62,7 +62,8 @@ impl LoadPlan {
         let phases_with_level = |level_of: fn(&LoadPhase) -> LoadLevel| -> Vec<_> {
             scenario.phases.iter().map(|p| (p.kind, p.seconds, level_of(p))).collect()
         };
-        let (mut mass_disconnects, mut connection_churns) = (Vec::new(), Vec::new());
+        let mut mass_disconnects = Vec::new();
+        let mut connection_churns = Vec::new();
         for (start_second, phase) in scenario.phases_with_start_second() {
             let start = Duration::from_secs(start_second.into());
             let period =
@@ -76,6 +77,7 @@ impl LoadPlan {
                 connection_churns.push(ConnectionChurn { period, mean_connection_lifetime });
             }
         }
+
         Self {
             duration: Duration::from_secs(scenario.duration_seconds().into()),
             arrival_times: plan_arrival_times(

@@ -97,6 +97,7 @@ impl ConversationAudit {
             let (received, seq_checksum) = stored_messages.get(sender).unwrap_or(&nothing_stored);
             let lost = Some(AuditViolation::Lost);
             self.compare_sent_and_received(*sender, sent, received, lost, "stored", findings);
+
             let (mut missing, unnumbered_missing) =
                 sent.acknowledged_numbers.numbers_missing_in(&received.numbers);
             if missing.next().is_none()
@@ -120,8 +121,8 @@ impl ConversationAudit {
         findings: &mut AuditFindings,
     ) {
         for (sender, received) in received.filter(|(s, _)| !self.sent_messages.contains_key(s)) {
-            let (number, detail) =
-                (received.numbers.largest(), format!("never sent, but {observation}"));
+            let number = received.numbers.largest();
+            let detail = format!("never sent, but {observation}");
             let unknown = AuditViolation::UnknownMessage;
             findings.record_violation(self.details_of_sender(
                 unknown,
@@ -156,12 +157,14 @@ impl ConversationAudit {
             // acknowledged.
             findings.add_violation_count(violation, unnumbered_missing.into());
         }
+
         for number in
             received.late_numbers.iter().filter(|number| !sent.resent_numbers.contains(number))
         {
             let detail = format!("{observation} after a later message");
             findings.record_violation(details(AuditViolation::Reordered, *number, detail));
         }
+
         findings.add_violation_count(AuditViolation::Reordered, received.unlisted_late_count);
         if received.numbers.largest() > sent.last_number {
             let number = received.numbers.largest();
@@ -211,6 +214,7 @@ mod tests {
             sent_messages: [(MessageSender::VISITOR, sent)].into(),
             received_messages: BTreeMap::new(),
         };
+
         let agent = ParticipantRecord {
             participant_role: "agent".into(),
             covers_whole_conversation,

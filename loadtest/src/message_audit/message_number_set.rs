@@ -24,11 +24,13 @@ impl MessageNumberSet {
         if preceding_range.is_some_and(|(_, last)| last >= number) {
             return false;
         }
+
         self.count += 1;
         let first = match preceding_range {
             Some((first, last)) if last + 1 == number => first,
             _ => number,
         };
+
         let last = match number.checked_add(1) {
             Some(next) => self.ranges.remove(&next).unwrap_or(number),
             None => number,
@@ -82,7 +84,8 @@ mod tests {
     proptest! {
         #[test]
         fn behaves_like_a_set(list in prop::collection::vec(1u32..60, 0..80)) {
-            let (mut numbers, mut set) = (MessageNumberSet::default(), BTreeSet::new());
+            let mut numbers = MessageNumberSet::default();
+            let mut set = BTreeSet::new();
             for n in list {
                 prop_assert_eq!(numbers.insert(n), set.insert(n));
             }

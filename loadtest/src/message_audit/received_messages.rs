@@ -65,6 +65,7 @@ impl ReceivedMessageAuditor {
             let details = ViolationDetails::new(violation, &self.conversation_id, detail);
             findings.record_violation(details.of_message(decoded).at_seq(seq));
         };
+
         let Some(payload) = decoded else {
             report(AuditViolation::UnknownMessage, "damaged, or not sent in this run");
             return None;
@@ -77,12 +78,14 @@ impl ReceivedMessageAuditor {
         if self.own_side == Some(payload.sender.side) {
             return None;
         }
+
         let received = self.received_messages.entry(payload.sender).or_default();
         let is_late = payload.message_number < received.numbers.largest();
         if !received.numbers.insert(payload.message_number) {
             report(AuditViolation::Duplicated, "repeated");
             return None;
         }
+
         if is_late && received.late_numbers.len() < MAX_REMEMBERED_LATE_MESSAGES {
             received.late_numbers.push(payload.message_number);
         } else if is_late {
@@ -124,7 +127,8 @@ pub(super) mod tests {
 
     #[test]
     fn repeated_message_is_reported_as_duplicate() {
-        let (mut auditor, mut findings) = (agent_auditor(), AuditFindings::default());
+        let mut auditor = agent_auditor();
+        let mut findings = AuditFindings::default();
         assert!(auditor.check_received_message(&message_text(4, 1), 2, &mut findings).is_some());
         assert!(auditor.check_received_message(&message_text(4, 1), 3, &mut findings).is_none());
         let details = &findings.first_violations[0];
@@ -136,7 +140,8 @@ pub(super) mod tests {
 
     #[test]
     fn misrouted_and_unknown_messages_are_violations() {
-        let (mut auditor, mut findings) = (agent_auditor(), AuditFindings::default());
+        let mut auditor = agent_auditor();
+        let mut findings = AuditFindings::default();
         auditor.check_received_message(&message_text(5, 1), 2, &mut findings);
         auditor.check_received_message("noise", 3, &mut findings);
         assert_eq!(findings.violation_count(AuditViolation::Misrouted), 1);
@@ -145,7 +150,8 @@ pub(super) mod tests {
 
     #[test]
     fn late_message_numbers_are_bounded() {
-        let (mut auditor, mut findings) = (agent_auditor(), AuditFindings::default());
+        let mut auditor = agent_auditor();
+        let mut findings = AuditFindings::default();
         let late_count = MAX_REMEMBERED_LATE_MESSAGES as u32 + 10;
         auditor.check_received_message(&message_text(4, late_count + 1), 1, &mut findings);
         for number in 1..=late_count {

@@ -56,6 +56,7 @@ impl<'a> StoredConversationAuditor<'a> {
             self.record_violation(AuditViolation::Gap, None, event.seq, detail);
         }
         self.last_seq = event.seq;
+
         match &event.body {
             Some(Body::Message(message)) => self.check_stored_message(&event, &message.text),
             Some(Body::Assigned(assignment)) => {
@@ -89,10 +90,12 @@ impl<'a> StoredConversationAuditor<'a> {
             );
             return self.record_violation(AuditViolation::Misrouted, Some(payload), seq, detail);
         }
+
         if event.audience() != Audience::Public {
             let detail = "stored as an internal message".to_owned();
             self.record_violation(AuditViolation::Leaked, Some(payload), seq, detail);
         }
+
         let (stored, seq_checksum) = self.stored_messages.entry(payload.sender).or_default();
         let is_late = payload.message_number < stored.numbers.largest();
         if !stored.numbers.insert(payload.message_number) {
@@ -102,6 +105,7 @@ impl<'a> StoredConversationAuditor<'a> {
         if is_late {
             stored.late_numbers.push(payload.message_number);
         }
+
         // The first message is part of the start request, whose answer contains no seq.
         let is_start_message =
             payload.sender == MessageSender::VISITOR && payload.message_number == 1;

@@ -99,6 +99,7 @@ fn show_messages(
         let _ = bar.suspend(|| writeln!(out, "{}", line.replace(char::is_control, " ").trim_end()));
     };
     lines.describe_planned_run().into_iter().for_each(&mut write_line);
+
     for message in messages {
         match message {
             ViewMessage::Update(update) => {
@@ -124,7 +125,8 @@ mod tests {
     fn notes_lose_control_characters_and_the_last_seconds_are_shown() {
         let messages =
             [ViewMessage::Update(sample_update(1)), ViewMessage::Note("a\n\x1b[2Jb".into())];
-        let (lines, mut out) = (ProgressLines::new(sample_overview()), Vec::new());
+        let lines = ProgressLines::new(sample_overview());
+        let mut out = Vec::new();
         show_messages(lines, &ProgressBar::hidden(), &mut out, messages);
         let text = String::from_utf8(out).unwrap();
         assert!(text.contains("faults: kill-owner 0:15\n   0:01  ! a  [2Jb\n"), "{text}");

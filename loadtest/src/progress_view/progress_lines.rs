@@ -28,6 +28,7 @@ impl ProgressLines {
             LoadModel::Open => "open model",
             LoadModel::Closed => "closed model",
         };
+
         let length = format_time(self.overview.total_duration());
         let workers = format_count_with_noun(u64::from(*worker_count), "worker");
         let phases = self.overview.timed_phases().map(|(time, phase)| {

@@ -58,7 +58,8 @@ pub fn fit_bytes_per_connection(points: &[ConnectionMemoryPoint]) -> Option<f64>
     let mut connection_counts: Vec<u64> = points.iter().map(|point| point.connections).collect();
     connection_counts.sort_unstable();
     connection_counts.dedup();
-    let (least, most) = (*connection_counts.first()?, *connection_counts.last()?);
+    let least = *connection_counts.first()?;
+    let most = *connection_counts.last()?;
     if connection_counts.len() < MIN_DISTINCT_CONNECTION_COUNTS
         || ((most - least) as f64) < MIN_CONNECTION_VARIATION * most as f64
     {

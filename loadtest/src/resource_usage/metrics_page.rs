@@ -49,6 +49,7 @@ impl FromStr for MetricsPage {
             Some(_) => return Err(MetricsPageUrlError::NotHttp(text.to_owned())),
             None => return Err(invalid_url()),
         }
+
         // Only a valid port may follow the host; a user name is an error.
         let (authority, host) = uri.authority().zip(uri.host()).ok_or_else(invalid_url)?;
         let port = match authority.as_str().strip_prefix(host).ok_or_else(invalid_url)? {

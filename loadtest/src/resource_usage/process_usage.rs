@@ -66,6 +66,7 @@ fn process_tree_pids(pids: &[u32]) -> io::Result<BTreeSet<u32>> {
             children_by_parent.entry(stat.parent_pid).or_default().push(pid);
         }
     }
+
     let mut tree_pids: BTreeSet<u32> = BTreeSet::new();
     let mut pending_pids = pids.to_vec();
     while let Some(pid) = pending_pids.pop() {

@@ -88,6 +88,7 @@ impl Baseline {
         if runs.len() < MIN_BASELINE_RUNS {
             return Err(BaselineError::TooFewRuns(runs.len()));
         }
+
         for (index, run) in runs.iter().enumerate() {
             if matches!(run.verdict, RunVerdict::Violated | RunVerdict::Invalid) {
                 return Err(BaselineError::InvalidRun {
@@ -99,6 +100,7 @@ impl Baseline {
                 return Err(BaselineError::DuplicateRun(run.run_id.clone()));
             }
         }
+
         for other in others {
             let mut differences = describe_scenario_differences(&first.scenario, &other.scenario);
             differences.extend(describe_machine_differences(&first.machine, &other.machine));
@@ -110,6 +112,7 @@ impl Baseline {
                 });
             }
         }
+
         let expected = |metric| compute_expected_metric(metric, runs);
         Ok(Self {
             schema: BASELINE_SCHEMA.to_owned(),
@@ -187,7 +190,8 @@ pub(crate) fn describe_scenario_differences(
         differences.push(format!("model {:?} and {:?}", one.model, other.model).to_lowercase());
     }
     if one.digest != other.digest {
-        let (name, other_name) = (&one.name, &other.name);
+        let name = &one.name;
+        let other_name = &other.name;
         differences.push(format!(
             "scenario {name} ({}) and {other_name} ({})",
             shorten_digest(&one.digest),
@@ -208,11 +212,13 @@ pub(crate) fn describe_machine_differences(one: &MachineInfo, other: &MachineInf
     add_difference("CPU", one.cpu.clone(), other.cpu.clone());
     add_difference("CPUs", one.cores.to_string(), other.cores.to_string());
     add_difference("kernel", one.kernel.clone(), other.kernel.clone());
+
     let server_location = |machine: &MachineInfo| match machine.server_is_local {
         true => "on this machine".to_owned(),
         false => "elsewhere".to_owned(),
     };
     add_difference("server", server_location(one), server_location(other));
+
     // The kernel reserves slightly different amounts of memory at each boot.
     if one.memory_mib.abs_diff(other.memory_mib) > one.memory_mib / 50 {
         add_difference(

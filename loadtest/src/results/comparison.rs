@@ -86,6 +86,7 @@ pub fn compare_with_baseline(
     if allowed_machines == AllowedMachines::Same && !machine_differences.is_empty() {
         return Err(CompareError::DifferentMachine(machine_differences.join(", ")));
     }
+
     Ok(BaselineComparison {
         scenario_name: run.scenario.name.clone(),
         baseline_run_count: baseline.run_ids.len(),
@@ -108,8 +109,9 @@ fn compare_metric(expected: &ExpectedMetric, run: &RunResult) -> MetricCompariso
         (Some(difference), BetterDirection::Higher) if difference > 0.0 => MetricChange::Better,
         (Some(_), _) => MetricChange::Worse,
     };
-    let (metric, baseline_median, tolerance) =
-        (expected.metric.clone(), expected.median, expected.tolerance);
+    let metric = expected.metric.clone();
+    let baseline_median = expected.median;
+    let tolerance = expected.tolerance;
     MetricComparison { metric, baseline_median, tolerance, new_value, change }
 }
 
@@ -169,6 +171,7 @@ impl fmt::Display for BaselineComparison {
         for difference in &self.machine_differences {
             writeln!(f, "another machine, so the tolerances do not apply: {difference}")?;
         }
+
         let header = [
             ("metric", Left),
             ("baseline", Right),
@@ -177,6 +180,7 @@ impl fmt::Display for BaselineComparison {
             ("change", Right),
             ("", Left),
         ];
+
         let rows = self.metric_comparisons.iter().map(|compared| {
             let [median, tolerance, new, share] = compared.format_columns();
             [
@@ -188,6 +192,7 @@ impl fmt::Display for BaselineComparison {
                 compared.change.to_string(),
             ]
         });
+
         write!(f, "\n{}\n", format_text_table(header, rows))?;
         f.write_str(match self.has_regression() {
             true => "REGRESSED: worse than the baseline by more than the tolerance\n",
@@ -234,6 +239,7 @@ mod tests {
             assert_eq!(ack_p99_change(&comparison), change, "{micros}\n{comparison}");
             assert_eq!(comparison.has_regression(), change == MetricChange::Worse);
         }
+
         let mut worse = run_with_ack_latency(11_200);
         determine_verdict(&mut worse, compared(11_200).regression_reasons());
         assert_eq!((worse.verdict, worse.exit_status), (RunVerdict::Regressed, 3));
@@ -249,6 +255,7 @@ mod tests {
         let comparison = compare_with_baseline(&baseline, &slower, AllowedMachines::Same).unwrap();
         assert_eq!(comparison.metric_comparisons[0].change, MetricChange::Worse);
         assert!((comparison.metric_comparisons[0].relative_change().unwrap() + 0.1).abs() < 1e-3);
+
         let mut without_server_usage = run_with_ack_latency(10_050);
         without_server_usage.server = None;
         let reasons =
@@ -270,6 +277,7 @@ mod tests {
         ));
         let allowed = compare_with_baseline(&baseline, &other, AllowedMachines::Any).unwrap();
         assert!(allowed.to_string().contains("another machine"));
+
         other.scenario.digest = "0".repeat(32);
         let refused = compare_with_baseline(&baseline, &other, AllowedMachines::Any);
         assert!(matches!(refused, Err(CompareError::DifferentScenario(_))));

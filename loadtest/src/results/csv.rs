@@ -14,6 +14,7 @@ pub fn time_series_to_csv(result: &RunResult) -> String {
     write(
         ["at_s", "phase"].into_iter().map(str::to_owned).chain(columns.keys().cloned()).collect(),
     );
+
     for (row, at_s) in result.series.at_s.iter().enumerate() {
         let values = columns.values().map(|values| values.get(row).copied().flatten());
         let values = values.map(|value| value.map_or_else(String::new, |value| value.to_string()));

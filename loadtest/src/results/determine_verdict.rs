@@ -48,7 +48,8 @@ impl RunResult {
 fn violation_reasons(result: &RunResult) -> Vec<VerdictReason> {
     let found_violations = result.audit.violations.iter().filter(|(_, count)| **count > 0);
     let reason = |(violation, count): (&AuditViolation, &u64)| {
-        let (count, meaning) = (group_thousands(*count), violation.violation_meaning());
+        let count = group_thousands(*count);
+        let meaning = violation.violation_meaning();
         let text = format!("{violation}: {count} ({meaning})");
         VerdictReason { verdict: RunVerdict::Violated, text }
     };
@@ -60,6 +61,7 @@ fn generator_reasons(result: &RunResult) -> Vec<VerdictReason> {
     if result.scenario.purpose == RunPurpose::Function {
         return Vec::new();
     }
+
     let mut texts = Vec::new();
     let generator = &result.generator;
     if generator.stolen_cpu_share > MAX_STOLEN_CPU_SHARE {
@@ -69,6 +71,7 @@ fn generator_reasons(result: &RunResult) -> Vec<VerdictReason> {
             "the host gave {stolen} of the CPU time to other machines (limit {limit})"
         ));
     }
+
     // In a closed model messages have no planned time, so they cannot be late.
     if result.scenario.model == LoadModel::Open {
         let send_delay_p99_us = result.latencies.get("send_delay").map_or(0, |delay| delay.p99_us);
@@ -79,6 +82,7 @@ fn generator_reasons(result: &RunResult) -> Vec<VerdictReason> {
                 format_micros(MAX_SEND_DELAY_P99_US as f64)
             ));
         }
+
         let task_lag_p99_us = generator.timer_lag.p99_us;
         if task_lag_p99_us > MAX_TASK_LAG_P99_US {
             texts.push(format!(
@@ -87,6 +91,7 @@ fn generator_reasons(result: &RunResult) -> Vec<VerdictReason> {
                 format_micros(MAX_TASK_LAG_P99_US as f64)
             ));
         }
+
         if generator.idle_cpu_share < MIN_IDLE_CPU_SHARE
             && send_delay_p99_us > MAX_SATURATED_SEND_DELAY_P99_US
         {
@@ -231,6 +236,7 @@ mod tests {
         result.audit.violations.insert(AuditViolation::Gap, 0);
         result.generator.stolen_cpu_share = 0.5;
         result.thresholds = vec![sample_results::unmeasured_threshold("receipt.p99 < 1us")];
+
         let regressed = VerdictReason { verdict: RunVerdict::Regressed, text: "slower".into() };
         determine_verdict(&mut result, vec![regressed.clone()]);
         let verdicts: Vec<_> = result.reasons.iter().map(|reason| reason.verdict).collect();
@@ -240,6 +246,7 @@ mod tests {
         );
         assert_eq!((result.verdict, result.exit_status), (RunVerdict::Violated, 4));
         assert_eq!(result.reasons[0].text, "lost: 2 (an acknowledged message was not stored)");
+
         let mut good = sample_results::support_day_result();
         determine_verdict(&mut good, vec![regressed]);
         assert_eq!((good.verdict, good.exit_status), (RunVerdict::Regressed, 3));

@@ -22,6 +22,7 @@ pub fn junit_report(result: &RunResult, comparison: Option<&BaselineComparison>)
     add("thresholds", result.thresholds.iter().map(threshold_test_case).collect());
     let violations = AuditViolation::VARIANTS.iter();
     add("audit", violations.map(|violation| violation_test_case(*violation, result)).collect());
+
     let is_invalid = |verdict| verdict == RunVerdict::Invalid;
     add(
         "generator",
@@ -46,6 +47,7 @@ fn build_test_suite(name: &str, cases: Vec<JunitTestCase>, result: &RunResult) -
     let mut suite = TestSuite::new(full_name.as_str());
     suite.timestamp = DateTime::parse_from_rfc3339(&result.started_at).ok();
     suite.set_time(measured_period_duration(result));
+
     for JunitTestCase { name: case, failure_message: failure, detail } in cases {
         let mut status = match &failure {
             Some(_) => TestCaseStatus::non_success(NonSuccessKind::Failure),

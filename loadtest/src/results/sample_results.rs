@@ -115,6 +115,7 @@ pub(crate) fn support_day_result() -> RunResult {
         recovery_s: Some(3.4),
         reconnect_peak_per_s: 412,
     }];
+
     let delivered = result.counters["delivered"];
     result.audit = AuditResult {
         conversations_read: 5_312,
@@ -193,6 +194,7 @@ fn sample_time_series() -> ResultTimeSeries {
             |t: &f64| (*t <= SAMPLE_MEASURED_PERIOD.to_s).then(|| level * (1.0 + t.sin() / 10.0));
         (name.to_owned(), at_s.iter().map(value).collect::<Vec<_>>())
     };
+
     let levels = [
         ("sent_per_s", SAMPLE_MESSAGES_PER_SECOND),
         ("delivered_per_s", SAMPLE_MESSAGES_PER_SECOND),

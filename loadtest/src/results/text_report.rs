@@ -42,6 +42,7 @@ pub fn text_summary(result: &RunResult) -> String {
         write_thresholds,
         write_verdict,
     ];
+
     for write_section in sections {
         write_section(&mut out, result).expect("writing to a string cannot fail");
     }
@@ -162,11 +163,13 @@ fn write_audit(out: &mut String, result: &RunResult) -> fmt::Result {
             group_thousands(audit.messages_acknowledged),
         )?;
     }
+
     /// More would push the verdict off the screen. JSON and HTML contain all of them.
     const MAX_LISTED_VIOLATIONS: usize = 10;
     for details in audit.first_violations.iter().take(MAX_LISTED_VIOLATIONS) {
         writeln!(out, "  {}", format_violation(details))?;
     }
+
     if audit.first_violations.len() > MAX_LISTED_VIOLATIONS {
         writeln!(
             out,
@@ -204,6 +207,7 @@ fn write_resource_usage(out: &mut String, result: &RunResult) -> fmt::Result {
         }
         writeln!(out)?;
     }
+
     let generator = &result.generator;
     writeln!(
         out,
@@ -262,6 +266,7 @@ mod tests {
             seq: Some(12),
             detail: "not stored".into(),
         };
+
         result.audit.first_violations = vec![details; 12];
         result.audit.violations.insert(AuditViolation::Lost, 12);
         determine_verdict(&mut result, Vec::new());

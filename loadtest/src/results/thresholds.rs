@@ -106,6 +106,7 @@ impl FromStr for Threshold {
             .iter()
             .find_map(|operator| Some((*operator, rest.strip_prefix(&operator.to_string())?)))
             .ok_or_else(missing_operator)?;
+
         let metric: ResultMetric = metric.trim().parse()?;
         let (limit, unit) = parse_number_and_unit(value.trim())?;
         let invalid_unit = |valid_units| ThresholdError::InvalidUnit {
@@ -209,6 +210,7 @@ mod tests {
         result.counters.insert("retried".into(), 1);
         let server = result.server.as_mut().unwrap();
         (server.bytes_per_connection, server.resident_mib) = (Some(8_192.0), 512.0);
+
         for (text, measured, met) in [
             ("ack.max <= 10.1ms", 10.007, true),
             ("ack.max < 0.010s", 0.010_007, false),

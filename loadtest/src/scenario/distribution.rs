@@ -91,6 +91,7 @@ fn message_length_at_quantile(quantile: f64) -> f64 {
             MESSAGE_BYTES_QUANTILES[step + 1],
         );
     }
+
     let pair = LONG_MESSAGE_BYTES_QUANTILES.windows(2).find(|pair| quantile <= pair[1].0);
     pair.map_or(LONG_MESSAGE_BYTES_QUANTILES[6].1, |pair| {
         interpolate(pair[0].0, pair[1].0, pair[0].1, pair[1].1)

@@ -66,7 +66,8 @@ impl VirtualAgent {
 
     pub(super) fn to_inbox_agent(&self) -> InboxAgent {
         let VirtualUser { context, user_number, user_id, session, .. } = &self.user;
-        let (id, token) = (user_id.clone(), session.token().to_owned());
+        let id = user_id.clone();
+        let token = session.token().to_owned();
         InboxAgent { context: context.clone(), number: *user_number, id, token }
     }
 
@@ -100,6 +101,7 @@ impl VirtualAgent {
             {
                 return Ok(());
             }
+
             tokio::select! {
                 biased;
                 Ok(()) = stage.changed() => {}
@@ -194,6 +196,7 @@ impl VirtualAgent {
                 .user
                 .submit_request(Request::DeclineOffer(decline), UnansweredRequest::AnswerOffer);
         }
+
         let agents = self.user.context.scenario.load.agents;
         let delay_seconds = agents.accept_delay_seconds.draw_value(&mut self.random);
         if delay_seconds > 0.0 {
@@ -215,6 +218,7 @@ impl VirtualAgent {
         let Some(key) = known_key.or_else(|| self.add_conversation_of_this_run(event)) else {
             return;
         };
+
         self.user.audit_event(key, &push);
         match &event.body {
             Some(Body::Assigned(_)) if self.is_assigned_to_this_agent(key) => {
@@ -273,12 +277,14 @@ impl VirtualAgent {
         {
             return;
         }
+
         conversation.is_own = true;
         for _ in 0..std::mem::take(&mut conversation.received_before_assignment) {
             context.count_event(self.user.user_number, CountedEvent::MessageDelivered);
         }
-        let (number, conversation_id) =
-            (conversation.conversation_number, conversation.conversation_id.clone());
+
+        let number = conversation.conversation_number;
+        let conversation_id = conversation.conversation_id.clone();
         self.check_agent_capacity(&conversation_id);
         if self.user.stage < RunStage::Draining {
             let planned_start = planned_arrival_time(&context, number)
@@ -324,7 +330,8 @@ impl VirtualAgent {
 
 /// Planned arrival of the visitor; zero when the plan does not contain one.
 fn planned_arrival_time(context: &WorkerContext, conversation_number: u32) -> Duration {
-    let (plan, index) = (&context.plan, conversation_number as usize);
+    let plan = &context.plan;
+    let index = conversation_number as usize;
     let slot_start = plan.population_slots.get(index).map(|slot| slot.start);
     plan.arrival_times.get(index).copied().or(slot_start).unwrap_or_default()
 }
@@ -345,6 +352,7 @@ mod tests {
             capacity: 0,
             past_assignment_counts: HashMap::new(),
         };
+
         let (stage_sender, stage) = watch::channel(RunStage::Ending);
         let started_at = Instant::now();
         let event = async {

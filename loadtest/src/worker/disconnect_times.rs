@@ -18,6 +18,7 @@ pub(super) fn schedule_leaving_and_disconnects(
     if end < context.plan.duration {
         schedule.add_action(end, UserAction::Leave);
     }
+
     let random_purpose = match user_id {
         VirtualUserId::Visitor(_) => "cut visitor",
         VirtualUserId::Idle(_) => "cut idle",
@@ -34,6 +35,7 @@ pub(super) fn schedule_leaving_and_disconnects(
             schedule.add_action(disconnect.at, UserAction::Disconnect);
         }
     }
+
     for churn in &context.plan.connection_churns {
         let mut at =
             churn.period.start + churn.mean_connection_lifetime.mul_f64(random.draw_exponential());

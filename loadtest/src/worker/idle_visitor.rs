@@ -26,6 +26,7 @@ pub(super) async fn keep_idle_visitor_connected(
     else {
         return Ok(());
     };
+
     let mut schedule = ActionSchedule::default();
     schedule_leaving_and_disconnects(&mut schedule, &context, user_id, period);
     while *stage.borrow_and_update() != RunStage::Ending {

@@ -109,9 +109,11 @@ fn describe_change(push: &v1::EventPush) -> Option<&str> {
 impl InboxAgent {
     /// Repeats the call at the next gateway after a temporary error or a broken connection.
     async fn call<R: UnaryRequest + Clone>(&self, request: R) -> Result<R::Answer, Status> {
-        let (systems, number) = (&self.context.target_systems, self.number as usize);
+        let systems = &self.context.target_systems;
+        let number = self.number as usize;
         let gateways = systems[number % systems.len()].gateway_addresses.iter().cycle();
-        let (deadline, mut failure) = (Instant::now() + RETRY_TIME, String::new());
+        let deadline = Instant::now() + RETRY_TIME;
+        let mut failure = String::new();
         for gateway in gateways.skip(number) {
             if Instant::now() >= deadline {
                 break;

@@ -142,12 +142,14 @@ fn build_worker_context(
             accounts: TestAccounts::parse_accounts(&target_system.accounts)?,
         })
     });
+
     let target_systems: Vec<TargetSystem> = target_systems.collect::<Result<_, WorkerError>>()?;
     if target_systems.iter().any(|target_system| target_system.gateway_addresses.is_empty())
         || target_systems.is_empty()
     {
         return Err(WorkerError::Protocol("the assignment contains no gateways"));
     }
+
     let plan = LoadPlan::from_scenario(&scenario);
     let is_precise =
         plan.max_concurrent_conversations(&scenario) <= MAX_PRECISELY_TIMED_CONVERSATIONS;

@@ -70,6 +70,7 @@ fn run_timer_thread(request_receiver: &Receiver<WakeupRequest>) {
             Err(RecvTimeoutError::Timeout) => {}
             Err(RecvTimeoutError::Disconnected) => return,
         }
+
         let now = Instant::now();
         while let Some(due) = pending_wakeups.first_entry().filter(|first| first.key().0 <= now) {
             due.remove().notify_one();
@@ -121,6 +122,7 @@ mod tests {
             wakeup.set_wakeup_time(&timer, at);
             wakeup.set_wakeup_time(&timer, at);
         }
+
         let [late, early] = &wakeups;
         tokio::select! {
             biased;

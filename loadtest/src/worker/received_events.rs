@@ -22,6 +22,7 @@ impl VirtualUser {
             );
             self.findings.record_violation(details.at_seq(event.seq));
         }
+
         match &event.body {
             Some(Body::Message(message)) => {
                 let payload = conversation.message_audit.check_received_message(
@@ -79,6 +80,7 @@ impl VirtualUser {
             conversation.received_before_assignment += 1;
             return;
         }
+
         let sends_read_receipt = conversation
             .random
             .draw_bool(self.context.scenario.load.conversation.read_receipt_share);

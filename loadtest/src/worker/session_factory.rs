@@ -118,6 +118,7 @@ impl SessionFactory {
                 context.add_note(format!("a visitor {error}"));
                 PAUSE_AFTER_FAILED_SIGN_IN
             };
+
             if context.time_since_start() + pause >= context.plan.duration {
                 return Ok(None);
             }
@@ -167,6 +168,7 @@ impl SessionFactory {
             let source = context.source_addresses[turn_at_gateway % context.source_addresses.len()];
             addresses = addresses.into_iter().map(|a| a.with_source_ip(source)).collect();
         }
+
         let transport = user_id.transport_mix(context).transport_of_connection(user_number);
         let mut settings = ClientSessionSettings::new(addresses[0].clone(), transport, token);
         settings.addresses = addresses;

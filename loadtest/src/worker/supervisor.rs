@@ -38,7 +38,8 @@ impl VirtualSupervisor {
         let (session, _) = session_factory
             .open_staff_session(&context, VirtualUserId::Supervisor(supervisor_number), login)
             .await?;
-        let (watched, findings) = (HashMap::new(), AuditFindings::default());
+        let watched = HashMap::new();
+        let findings = AuditFindings::default();
         Ok(Self { context, session, supervisor_number, watched_conversations: watched, findings })
     }
 
@@ -60,6 +61,7 @@ impl VirtualSupervisor {
                 }
             }
         }
+
         let remaining_ids: Vec<String> = self.watched_conversations.keys().cloned().collect();
         for conversation in remaining_ids {
             self.stop_watching(&conversation, true).await;
@@ -112,6 +114,7 @@ impl VirtualSupervisor {
         else {
             return;
         };
+
         match &event.body {
             Some(Body::Message(message)) => {
                 let received = message_audit.check_received_message(
@@ -140,6 +143,7 @@ impl VirtualSupervisor {
         else {
             return;
         };
+
         self.session.unfollow_conversation(conversation_id);
         let unsubscribe = Unsubscribe { conversation_id: conversation_id.to_owned() };
         self.session.queue_best_effort_request(Request::Unsubscribe(unsubscribe));

@@ -28,7 +28,8 @@ pub(super) fn unconnected_user(side: ChatSide) -> VirtualUser {
         target_systems: vec![TargetSystemSettings { gateways: vec![gateway], accounts }],
         ..WorkerAssignment::default()
     };
-    let (reports, watch_sender) = (mpsc::channel(1).0, mpsc::channel(1).0);
+    let reports = mpsc::channel(1).0;
+    let watch_sender = mpsc::channel(1).0;
     let context = build_worker_context(assignment, reports, watch_sender).unwrap();
     let address = context.target_systems[0].gateway_addresses[0].clone();
     let settings = ClientSessionSettings::new(address, Transport::WebSocketProtobuf, String::new());

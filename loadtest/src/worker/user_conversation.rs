@@ -119,6 +119,7 @@ impl UserConversation {
         if self.side == ChatSide::Agent {
             self.sender = MessageSender::nth_assigned_agent(self.assignment_number);
         }
+
         self.message_source = match context.scenario.load.conversation.pace {
             MessagePace::Silent => MessageSource::Silent,
             MessagePace::UnacknowledgedWindow(window) => {
@@ -138,6 +139,7 @@ impl UserConversation {
                 MessageSource::Script(self.remaining_scripted_messages())
             }
         };
+
         if let (MessageSource::Script(messages), true) =
             (&self.message_source, self.assignment_number > 1)
             && let Some(first) = messages.front()
@@ -161,8 +163,8 @@ impl UserConversation {
     /// When this agent transfers the conversation.
     pub(super) fn transfer_time(&self) -> Option<Duration> {
         let after = self.script.transfer_after_messages.filter(|_| self.assignment_number == 1)?;
-        let (last_before, first_after) =
-            (self.script.messages.get(after - 1)?, self.script.messages.get(after)?);
+        let last_before = self.script.messages.get(after - 1)?;
+        let first_after = self.script.messages.get(after)?;
         Some(self.start + (last_before.send_at + first_after.send_at) / 2)
     }
 
@@ -235,8 +237,9 @@ impl UserConversation {
         sent_record.last_number += 1;
         let message_number = sent_record.last_number;
         self.unanswered_messages.insert(message_number, (planned_at, context.time_since_start()));
-        let (run_id, conversation_number, sender) =
-            (context.run_id, self.conversation_number, self.sender);
+        let run_id = context.run_id;
+        let conversation_number = self.conversation_number;
+        let sender = self.sender;
         let payload =
             MessagePayload { run_id, conversation_number, sender, message_number, planned_at };
         (message_number, payload.encode_text(text_bytes as usize))

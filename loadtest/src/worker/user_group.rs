@@ -66,6 +66,7 @@ impl VirtualUserGroup {
                 VirtualSupervisor::sign_in(context.clone(), &session_factory, n, login).await?;
             tasks.spawn(supervisor.watch_conversations(stage.clone(), watch_queue.clone()));
         }
+
         let agents = accounts().map(|a| a.agent_logins(per_system(load.agents.count)));
         let agents: Vec<_> = agents.collect::<Result<_, _>>()?;
         let signing_in = stream::iter(own_numbers(load.agents.count)).map(|n| {
@@ -118,8 +119,9 @@ impl VirtualUserGroup {
     }
 
     fn start_visitor(&mut self, (kind, number, period): PlannedVisitor) {
-        let (context, sessions, stage) =
-            (self.context.clone(), self.session_factory.clone(), self.stage.clone());
+        let context = self.context.clone();
+        let sessions = self.session_factory.clone();
+        let stage = self.stage.clone();
         match kind {
             VisitorKind::WithConversation => {
                 self.tasks.spawn(run_visit(context, sessions, stage, number, period))

@@ -189,8 +189,8 @@ impl VirtualUser {
         let Some(conversation) = self.conversations.get(&key) else { return };
         let target_system = &self.context.target_systems
             [self.user_number as usize % self.context.target_systems.len()];
-        let (address, token) =
-            (target_system.gateway_addresses[0].clone(), self.session.token().to_owned());
+        let address = target_system.gateway_addresses[0].clone();
+        let token = self.session.token().to_owned();
         let conversation_id = conversation.conversation_id.clone();
         self.pending_uploads.push(Box::pin(async move {
             let upload =
@@ -229,6 +229,7 @@ impl VirtualUser {
         if self.session.has_too_many_requests() {
             return self.count_event(CountedEvent::MessageNotSent);
         }
+
         let (number, text) = conversation.create_and_record_message(
             &self.context,
             message.planned_at,
@@ -376,6 +377,7 @@ impl VirtualUser {
             }
             return self.replace_answered_message(key);
         };
+
         if let Some((planned_at, sent_at)) =
             conversation.record_acknowledgement(number, Some(sent.seq))
         {

@@ -77,7 +77,8 @@ impl VirtualVisitor {
         context: &WorkerContext,
         mut stage: watch::Receiver<RunStage>,
     ) -> Result<(), WorkerError> {
-        let (mut open_gauge, mut waiting_gauge) = (None, None);
+        let mut open_gauge = None;
+        let mut waiting_gauge = None;
         let mut deadline = None;
         while !self.is_conversation_finished() {
             self.user.stage = *stage.borrow_and_update();
@@ -88,6 +89,7 @@ impl VirtualVisitor {
                     .schedule
                     .add_action(context.time_since_start() + delay, UserAction::Leave);
             }
+
             tokio::select! {
                 biased;
                 Ok(()) = stage.changed() => {}
@@ -102,6 +104,7 @@ impl VirtualVisitor {
                 },
                 () = sleep_until_if_set(deadline) => break,
             }
+
             if open_gauge.is_none() && self.is_conversation_started() {
                 open_gauge = Some(GaugeGuard::new(&context.gauges.open_conversations));
                 waiting_gauge = Some(GaugeGuard::new(&context.gauges.waiting_conversations));
@@ -114,11 +117,13 @@ impl VirtualVisitor {
     fn start_conversation(&mut self) {
         let context = self.user.context.clone();
         let conversation_id = Uuid::now_v7().to_string();
-        let (number, arrival) = (self.user.user_number, self.period.start);
+        let number = self.user.user_number;
+        let arrival = self.period.start;
         self.user.add_conversation(conversation_id.clone(), number);
         let Some(conversation) = self.user.conversations.get_mut(&CONVERSATION_KEY) else {
             return;
         };
+
         let text_bytes = conversation.script.first_message_bytes.max(MAX_HEADER_BYTES as u32);
         let (message_number, text) =
             conversation.create_and_record_message(&context, arrival, text_bytes);
@@ -197,6 +202,7 @@ impl VirtualVisitor {
         if conversation.record_acknowledgement(1, None).is_none() {
             return;
         }
+
         let conversation_id = conversation.conversation_id.clone();
         let watched_share = self.user.context.scenario.load.supervisors.watched_share;
         if conversation.random.draw_bool(watched_share) {

@@ -49,7 +49,8 @@ pub struct ProtoDuration {
 impl Serialize for ProtoDuration {
     fn serialize<S: Serializer>(&self, s: S) -> Result<S::Ok, S::Error> {
         let sign = if self.seconds < 0 || self.nanos < 0 { "-" } else { "" };
-        let (seconds, nanos) = (self.seconds.unsigned_abs(), self.nanos.unsigned_abs());
+        let seconds = self.seconds.unsigned_abs();
+        let nanos = self.nanos.unsigned_abs();
         let text = match (nanos, nanos % 1_000_000) {
             (0, _) => format!("{sign}{seconds}s"),
             (_, 0) => format!("{sign}{seconds}.{:03}s", nanos / 1_000_000),
@@ -77,6 +78,7 @@ fn parse_duration(text: &str) -> Option<ProtoDuration> {
     if whole.is_empty() || fraction.len() > 9 || !is_digits(whole) || !is_digits(fraction) {
         return None;
     }
+
     let scale = 10_u32.pow(9 - fraction.len() as u32);
     let nanos = if fraction.is_empty() { 0 } else { fraction.parse::<u32>().ok()? * scale };
     debug_assert!(nanos < NANOS_PER_SECOND);

@@ -20,6 +20,7 @@ pub fn article_to_proto(article: &Article, with_content: bool) -> v1::Article {
         draft: text.draft,
         out_of_date: text.out_of_date,
     });
+
     v1::Article {
         article_id: article.id.to_string(),
         slug: article.slug.clone(),

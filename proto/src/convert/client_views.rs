@@ -48,12 +48,14 @@ pub fn summary_to_conversation_state(
         ConversationPhase::Assigned { agent, .. } => Some(participant_to_proto(agent)),
         _ => None,
     };
+
     let head = if is_staff { summary.head_seq } else { summary.public_head_seq };
     let is_open = phase != v1::ConversationPhase::Resolved;
     let visitor_left_at = match summary.alarm_tracker.visitor_connection {
         Some(VisitorConnection::Disconnected { since }) if is_staff && is_open => Some(since),
         _ => None,
     };
+
     let strings = |v: &[std::sync::Arc<str>]| v.iter().map(ToString::to_string).collect();
     let ticket = Some(&summary.ticket).filter(|_| is_staff);
     let last_message = summary.last_customer_message.as_ref().filter(|_| is_staff);

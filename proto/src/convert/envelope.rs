@@ -43,13 +43,15 @@ fn encode_message_envelope(
     seen_seq: u64,
 ) -> Bytes {
     let role = u64::from((role_to_proto(principal) as i32).unsigned_abs());
-    let (site, id, name) =
-        (principal.site.as_str().as_bytes(), principal.id.as_bytes(), principal.name.as_bytes());
+    let site = principal.site.as_str().as_bytes();
+    let id = principal.id.as_bytes();
+    let name = principal.name.as_bytes();
     let principal_len = bytes_field_len(1, site.len())
         + number_field_len(2, role)
         + bytes_field_len(3, id.len())
         + bytes_field_len(4, name.len())
         + number_field_len(5, principal.is_bot.into());
+
     let fields = || (1..).zip(message_fields.map(str::as_bytes));
     let fields_len = fields().map(|(tag, field)| bytes_field_len(tag, field.len())).sum::<usize>()
         + number_field_len(4, seen_seq);
@@ -205,7 +207,8 @@ mod tests {
         let roles = vec![Visitor, Agent, Supervisor, Administrator];
         let client = (prop::sample::select(roles), any::<bool>(), any::<u128>(), ".{0,12}");
         let client = client.prop_map(|(role, is_bot, id, name)| {
-            let (site, id) = ("demo".parse().unwrap(), Uuid::from_u128(id));
+            let site = "demo".parse().unwrap();
+            let id = Uuid::from_u128(id);
             Origin::Client(Principal { site, role, id, name: name.into(), is_bot })
         });
         prop_oneof![4 => client, 1 => Just(Origin::System)]
@@ -218,11 +221,13 @@ mod tests {
             let [id, previous]: [ClientMsgId; 2] =
                 ["é", "p"].map(|start| format!("{start}{number}").parse().unwrap());
             let send = |attachments, previous_message| {
-                let (client_msg_id, text) = (id.clone(), text.as_str().into());
+                let client_msg_id = id.clone();
+                let text = text.as_str().into();
                 let seen_seq = (number % 2 == 1).then_some(Seq::new(number));
                 Command::Send { client_msg_id, text, attachments, previous_message, seen_seq }
             };
-            let (uuid, name) = (Uuid::from_u128(number.into()), text.as_str().into());
+            let uuid = Uuid::from_u128(number.into());
+            let name = text.as_str().into();
             let file_id = AttachmentId::from_uuid(uuid);
             let file = Attachment { id: file_id, name, media_type: "a/b".into(), size: number };
             let activity = Activity::for_staff(id.clone(), "call", &[(&text, &text)], &text);
@@ -247,12 +252,14 @@ mod tests {
     #[test]
     fn malformed_envelopes_are_rejected() {
         use internal::CommandEnvelope as Envelope;
-        let (conversation, origin) = (ConversationId::from_uuid(Uuid::max()), Origin::System);
+        let conversation = ConversationId::from_uuid(Uuid::max());
+        let origin = Origin::System;
         let whole = command_envelope_to_proto(&CommandEnvelope {
             conversation,
             origin,
             command: Command::Resolve,
         });
+
         let short_id = Bytes::from_static(&[7; 15]);
         let empty_id = ProtoCommand::Json(r#"{"whisper":{"client_msg_id":"","text":"a"}}"#.into());
         for (broken, field) in [

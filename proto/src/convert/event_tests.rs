@@ -25,6 +25,7 @@ fn common_event_bodies() -> Vec<EventBody> {
         media_type: "image/png".into(),
         size: 42,
     };
+
     let activity = Activity::for_staff(id.clone(), "call", &[("number", "7")], &text);
     vec![
         EventBody::Started {
@@ -90,8 +91,10 @@ fn common_event_bodies() -> Vec<EventBody> {
 fn staff_event_bodies() -> Vec<EventBody> {
     let agent = Participant::agent_participant(AgentId::from_uuid(Uuid::from_u128(7)), "Ana");
     let id: frontdesk_core::ids::ClientMsgId = "m-1".parse().unwrap();
-    let (text, queue) = ("psst: 你好".into(), || "sales".parse().unwrap());
-    let (at, after) = (Timestamp::from_millis(1_763_877_600_123), Millis::new(90_001));
+    let text = "psst: 你好".into();
+    let queue = || "sales".parse().unwrap();
+    let at = Timestamp::from_millis(1_763_877_600_123);
+    let after = Millis::new(90_001);
     let due_times = Target::ALL.map(|target| DueTime { at, target }).to_vec();
     let skills = [("tax", 1_u8), ("law", 5)]
         .map(|(name, level)| (name.parse().unwrap(), SkillLevel::try_from(level).unwrap()));

@@ -54,7 +54,8 @@ pub fn error_to_failure(error: &ApiError) -> Failure {
 /// From the wire; a kind of a newer version counts as a defect.
 pub fn error_from_failure(failure: Failure) -> ApiError {
     let retry_after = Duration::from_millis(failure.retry_after_ms.into());
-    let (kind, message) = (failure.kind(), failure.message);
+    let kind = failure.kind();
+    let message = failure.message;
     let has_code = !failure.problem_code.is_empty();
     let arguments = failure.problem_arguments.into_iter().collect();
     let problem = |text| Box::new(Problem { code: failure.problem_code, arguments, text });
@@ -78,7 +79,8 @@ pub fn error_from_failure(failure: Failure) -> ApiError {
 /// As the status of a call between roles.
 pub fn error_to_rpc_status(error: &ApiError) -> Status {
     let code = crate::client_errors::client_status_codes(error).1;
-    let (mut failure, mut message) = (error_to_failure(error), error.to_string());
+    let mut failure = error_to_failure(error);
+    let mut message = error.to_string();
     for text in [&mut failure.message, &mut message] {
         text.truncate(text.floor_char_boundary(MAX_STATUS_TEXT_BYTES));
     }

@@ -51,6 +51,7 @@ pub fn encode_event_into(event: &Event, out: &mut BytesMut) {
     if let Some((tag, id, text)) = text_event {
         return encode_text_event_into(event, (tag, id, text), out);
     }
+
     let event = event_to_proto(event);
     #[cfg(feature = "next-format")]
     let event = super::next_format::write_made_up_body(event, out);
@@ -67,7 +68,8 @@ fn encode_text_event_into(
     let at = timestamp_to_proto(event.at);
     let audience = event.body.audience().to_proto();
     let author = ParticipantFields::new(&event.by);
-    let (id, text) = (id.as_str().as_bytes(), text.as_bytes());
+    let id = id.as_str().as_bytes();
+    let text = text.as_bytes();
     let body_len = bytes_field_len(1, id.len()) + bytes_field_len(2, text.len());
     // The numbers before them take at most 12 bytes.
     out.reserve(
@@ -77,6 +79,7 @@ fn encode_text_event_into(
             + message_field_len(tag, body_len)
             + 12,
     );
+
     write_bytes_field(out, 1, &conversation);
     write_number_field(out, 2, event.seq.get().into());
     write_timestamp_field(out, 3, &at);
@@ -177,9 +180,11 @@ pub fn encode_delivery_into(delivery: &OutgoingEventDelivery<'_>, batch: &mut By
         access_change,
         trace_context,
     } = delivery;
+
     let encoded_trace = trace_context.map(encode_trace_context);
     let encoded_trace = encoded_trace.as_ref().map_or(&[][..], |bytes| &bytes[..]);
-    let (seq, previous_public_seq) = (u64::from(seq.get()), u64::from(previous_public_seq.get()));
+    let seq = u64::from(seq.get());
+    let previous_public_seq = u64::from(previous_public_seq.get());
     let (assigned, readers, dismissed): (&[u8], &[AgentId], &[u8]) = match access_change {
         None | Some(ReadAccessChange::CustomerIdentified(_)) => (&[], &[], &[]),
         Some(ReadAccessChange::Assigned { agent, remaining_readers: readers }) => {
@@ -187,6 +192,7 @@ pub fn encode_delivery_into(delivery: &OutgoingEventDelivery<'_>, batch: &mut By
         }
         Some(ReadAccessChange::GuestDismissed(agent)) => (&[], &[], agent.as_bytes()),
     };
+
     let customer: &[u8] = match access_change {
         Some(ReadAccessChange::CustomerIdentified(visitor)) => visitor.as_bytes(),
         _ => &[],
@@ -201,6 +207,7 @@ pub fn encode_delivery_into(delivery: &OutgoingEventDelivery<'_>, batch: &mut By
         + bytes_field_len(8, dismissed.len())
         + bytes_field_len(9, customer.len())
         + bytes_field_len(12, encoded_trace.len());
+
     let kind_len = message_field_len(1, len);
     batch.reserve(message_field_len(1, kind_len));
     // `DeliveryBatch.deliveries`, `Delivery.event`.
@@ -226,7 +233,8 @@ fn encode_trace_context(trace: TraceContext) -> [u8; TRACE_CONTEXT_BYTES] {
     let mut bytes = [0; TRACE_CONTEXT_BYTES];
     let (high, low) = trace.trace_id_halves();
     for (n, number) in [high, low, trace.span_id.get()].into_iter().enumerate() {
-        let (at, tag) = (n * 9, n as u8 + 1);
+        let at = n * 9;
+        let tag = n as u8 + 1;
         // Wire type 1: 64 bits.
         bytes[at] = tag << 3 | 1;
         bytes[at + 1..at + 9].copy_from_slice(&number.to_le_bytes());
@@ -312,13 +320,15 @@ mod tests {
             Participant::visitor_participant(VisitorId::from_uuid(Uuid::from_u128(5)), ""),
             Participant::agent_participant(AgentId::from_uuid(Uuid::from_u128(7)), "Ana Ñ"),
         ];
+
         let client_msg_id: ClientMsgId = "m-1".parse().unwrap();
         let mut numbers = [1, 127, 128, 300_000, u32::MAX].into_iter().cycle();
         let mut times = [0, 1, 1_000, 1_763_877_600_123, 1_763_877_600_000].into_iter().cycle();
         by.into_iter().flat_map(|by| SAMPLE_TEXTS.map(|text| (by.clone(), text))).flat_map(
             move |(by, text)| {
                 let text: std::sync::Arc<str> = text.repeat(40).into();
-                let (seq, at) = (numbers.next().unwrap(), times.next().unwrap());
+                let seq = numbers.next().unwrap();
+                let at = times.next().unwrap();
                 let client_msg_id = client_msg_id.clone();
                 let message = EventBody::Message {
                     client_msg_id: client_msg_id.clone(),
@@ -328,8 +338,10 @@ mod tests {
                     origin: None,
                     delivery: None,
                 };
+
                 let note = |mentions| {
-                    let (client_msg_id, text) = (client_msg_id.clone(), text.clone());
+                    let client_msg_id = client_msg_id.clone();
+                    let text = text.clone();
                     EventBody::Note { client_msg_id, text, mentions }
                 };
                 [message, note(vec![]), note(vec![by.clone()]), EventBody::Reopened].map(|body| {
@@ -371,8 +383,10 @@ mod tests {
         for (n, rights) in [1, 200, 500, 70_000, 9].into_iter().zip(all) {
             let trace = TraceContext::new(1 << 80 | 7, 3, true).filter(|_| n != 200);
             let event = vec![b'x'; n];
-            let (seq, previous_public_seq) = (Seq::new(n as u32), Seq::new(n as u32 - 1));
-            let (conversation, staff_only) = (conversation_id(n as u128), n == 200);
+            let seq = Seq::new(n as u32);
+            let previous_public_seq = Seq::new(n as u32 - 1);
+            let conversation = conversation_id(n as u128);
+            let staff_only = n == 200;
             let delivery = OutgoingEventDelivery {
                 conversation,
                 seq,
@@ -382,6 +396,7 @@ mod tests {
                 access_change: rights.as_ref(),
                 trace_context: trace,
             };
+
             encode_delivery_into(&delivery, &mut batch);
             let bytes = |agent: &AgentId| bytes::Bytes::copy_from_slice(agent.as_bytes());
             let (assigned_agent_id, remaining_reader_ids, dismissed_agent_id) = match &rights {
@@ -393,6 +408,7 @@ mod tests {
                     (Default::default(), vec![], bytes(agent))
                 }
             };
+
             let event = internal::EventDelivery {
                 conversation_id: conversation.as_bytes().to_vec().into(),
                 seq: seq.get(),

@@ -47,7 +47,9 @@ fn write_key_and_varint(out: &mut impl BufMut, tag: u32, wire_type: WireType, va
     if key < 0x80 && value < 0x80 {
         return out.put_slice(&[key as u8, value as u8]);
     }
-    let (mut bytes, mut len) = ([0; 15], 0);
+
+    let mut bytes = [0; 15];
+    let mut len = 0;
     for mut number in [key, value] {
         while number >= 0x80 {
             bytes[len] = number as u8 | 0x80;

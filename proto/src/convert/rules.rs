@@ -79,7 +79,8 @@ pub fn answer_input_from_proto(answer: &v1::Answer) -> AnswerInput {
 pub fn accepted_invitation_from_proto(
     accepted: &v1::AcceptedInvitation,
 ) -> Box<AcceptedInvitation> {
-    let (rule, variant) = (accepted.rule.as_str().into(), accepted.variant.as_str().into());
+    let rule = accepted.rule.as_str().into();
+    let variant = accepted.variant.as_str().into();
     Box::new(AcceptedInvitation { rule, variant })
 }
 

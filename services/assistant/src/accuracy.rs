@@ -26,6 +26,7 @@ pub(crate) async fn measure_accuracy(
     {
         return Ok(Accuracy::of_questions(&test.questions, wanted_percent));
     }
+
     let (texts, articles): (_, Vec<_>) = desk.list_test_questions(&site).await?.into_iter().unzip();
     // A customer does not wait for the test, so it goes on when its caller gives up.
     let testing = tasks::spawn("assistant.accuracy", async move {

@@ -48,7 +48,8 @@ impl Models {
         caller: ModelCaller,
         texts: &[String],
     ) -> Result<Vec<Vec<f32>>, ApiError> {
-        let (job, mut vectors) = (ModelJob::Embeddings, Vec::new());
+        let job = ModelJob::Embeddings;
+        let mut vectors = Vec::new();
         for texts in texts.chunks(TEXTS_IN_A_REQUEST) {
             let access = self.desk.reserve_model_call(site, job, caller, SystemClock.now()).await?;
             let answer = request_embeddings(&self.client, &access, texts).await;
@@ -119,6 +120,7 @@ pub async fn request_chat(
         // Hosted models that reason refuse both options, and their reasoning takes tokens too.
         bytes = ask(json!({ "max_completion_tokens": prompt.max_tokens + 2_000 })).await;
     }
+
     let answer: Value = serde_json::from_slice(&bytes?).map_err(|_| UnusableAnswer)?;
     let choice = &answer["choices"][0];
     let text = choice["message"]["content"].as_str().unwrap_or_default();
@@ -180,7 +182,8 @@ mod tests {
             assert_eq!(request_chat(&client, &endpoint.access(script), &prompt).await, expected);
         }
 
-        let (access, texts) = (endpoint.access("words"), ["a b".into(), "c".into()]);
+        let access = endpoint.access("words");
+        let texts = ["a b".into(), "c".into()];
         let vectors = request_embeddings(&client, &access, &texts).await.unwrap();
         assert!((vectors[0].iter().map(|x| x * x).sum::<f32>() - 1.0).abs() < 1e-5);
         let public_only = OutboundClient::new(Vec::new(), None).unwrap();

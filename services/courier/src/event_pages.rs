@@ -28,7 +28,9 @@ pub(crate) async fn read_events_before(
     conversation: ConversationId,
     end: Seq,
 ) -> Result<(Vec<Event>, bool), ApiError> {
-    let (exclusive_start, principal, limit) = (end, None, 200);
+    let exclusive_start = end;
+    let principal = None;
+    let limit = 200;
     let query = EventPageQuery { conversation, principal, exclusive_start, limit, backwards: true };
     read_events(context, query).await
 }

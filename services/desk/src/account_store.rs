@@ -137,7 +137,8 @@ impl DeskStore {
             site
         );
         let found = self.fetch_all(select, |row| {
-            let (id, generation) = (row.read()?, row.read()?);
+            let id = row.read()?;
+            let generation = row.read()?;
             Ok((id, TokenRevocations { generation, sign_ins: read_open_sign_ins(row)? }))
         });
         Ok(found.await?.into_iter().collect())
@@ -199,6 +200,7 @@ impl DeskStore {
             token_hash,
             password_hash,
         );
+
         let delete = sql!(
             "DELETE FROM password_links
             WHERE account = (SELECT account FROM password_links WHERE token_hash = $1)",
@@ -272,8 +274,8 @@ pub(crate) fn read_account(row: &mut Row) -> StoreResult<AgentAccount> {
 }
 
 fn read_open_sign_ins(row: &mut Row) -> StoreResult<OpenSignIns> {
-    let (last_id, list) =
-        (SignInId(row.read()?), row.read::<Option<String>>()?.unwrap_or_default());
+    let last_id = SignInId(row.read()?);
+    let list = row.read::<Option<String>>()?.unwrap_or_default();
     let open_ids = list.split(',').flat_map(str::parse::<u32>).map(SignInId).collect();
     Ok(OpenSignIns { last_id, open_ids })
 }

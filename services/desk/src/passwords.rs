@@ -92,7 +92,8 @@ impl PasswordChecker {
 
     /// Returns the hash as a PHC string.
     pub(crate) async fn hash_password(&self, password: &Password) -> Result<String, DeskError> {
-        let (argon2, password) = (self.argon2.clone(), password.clone());
+        let argon2 = self.argon2.clone();
+        let password = password.clone();
         let hashed = tokio::task::spawn_blocking(move || {
             let hash: PasswordHash = argon2.hash_password(password.0.as_bytes())?;
             Ok::<_, argon2::password_hash::Error>(hash.to_string())
@@ -114,9 +115,11 @@ impl PasswordChecker {
         let Ok(running_permit) = self.running_permits.clone().acquire_owned().await else {
             return Ok(Err(PasswordQueueFull));
         };
+
         let has_account = hash.is_some();
         let hash = hash.unwrap_or_else(|| self.decoy_hash.clone());
-        let (argon2, password) = (self.argon2.clone(), Password::from_typed_text(password));
+        let argon2 = self.argon2.clone();
+        let password = Password::from_typed_text(password);
         let checked = tokio::task::spawn_blocking(move || {
             // Held until the work is done, even if the caller has given up.
             let _permits = (admission_permit, running_permit);
@@ -125,6 +128,7 @@ impl PasswordChecker {
             metric_catalog::DESK_PASSWORD_CHECK_SECONDS.record(began.elapsed());
             matches
         });
+
         let matches = checked
             .await
             .map_err(|e| DeskError::Internal(format!("cannot check a password: {e}")))??;
@@ -178,7 +182,8 @@ mod tests {
 
     #[test]
     fn random_passwords_differ_and_are_not_logged() {
-        let (one, two) = (Password::random(), Password::random());
+        let one = Password::random();
+        let two = Password::random();
         assert_ne!(one, two);
         assert_eq!(one.reveal().len(), RANDOM_PASSWORD_CHARS + 3);
         assert!(!format!("{one:?}").contains(one.reveal()));

@@ -189,7 +189,8 @@ impl Desk for DeskService {
         token_hash: LinkTokenHash,
         origin: SignInTimeAndAddress,
     ) -> Result<PasswordLinkWithAccount, ApiError> {
-        let (purpose, author) = (LinkPurpose::Reset, unknown_author(&origin));
+        let purpose = LinkPurpose::Reset;
+        let author = unknown_author(&origin);
         Ok(self.accounts.store_password_link(site, email, purpose, token_hash, author).await?)
     }
 

@@ -25,7 +25,8 @@ pub(crate) struct TestApi {
 
 impl TestApi {
     pub(crate) async fn start() -> Self {
-        let (folder, clock) = (tempfile::tempdir().unwrap(), Arc::new(SystemClock));
+        let folder = tempfile::tempdir().unwrap();
+        let clock = Arc::new(SystemClock);
         let desk = Arc::new(start_desk(folder.path()).await);
         desk.setup.ensure_dev_site().await.unwrap();
         let sessions = FakeRoles::new(clock.clone()).sessions;

@@ -30,7 +30,8 @@ impl TestChats {
         visitor: VisitorId,
         adapt: impl FnOnce(&mut StartRequest),
     ) -> ConversationId {
-        let (id, mut start) = (ConversationId::from_uuid(Uuid::now_v7()), start_request("general"));
+        let id = ConversationId::from_uuid(Uuid::now_v7());
+        let mut start = start_request("general");
         adapt(&mut start);
         self.apply_visitor_command(id, visitor, &Command::Start(Box::new(start)));
         id

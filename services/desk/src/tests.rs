@@ -70,9 +70,11 @@ pub(crate) fn sign_in_origin() -> SignInTimeAndAddress {
 }
 
 pub(crate) fn password_sign_in(site: &str, email: &str, password: &str) -> PasswordSignIn {
-    let (site, email, password) = (site.into(), email.into(), password.into());
-    let (second_factor, origin) =
-        (SecondFactorProof::new(SecondFactorStep::Check, ""), sign_in_origin());
+    let site = site.into();
+    let email = email.into();
+    let password = password.into();
+    let second_factor = SecondFactorProof::new(SecondFactorStep::Check, "");
+    let origin = sign_in_origin();
     PasswordSignIn { site, email, password, is_known_browser: false, second_factor, origin }
 }
 
@@ -149,6 +151,7 @@ async fn example_sites_have_own_keys_and_accounts() {
     assert_ne!(other.site.widget_key, first.site.widget_key);
     let emails: Vec<&str> = other.accounts.iter().map(|a| &*a.account.email).collect();
     assert_eq!(emails, ["agent@helm-test.example", "supervisor@helm-test.example"]);
+
     let password = other.accounts[0].password.as_ref().unwrap().reveal();
     assert!(
         desk.sign_in_with_password(password_sign_in("helm-test", emails[0], password))
@@ -180,6 +183,7 @@ async fn refused_sign_in_does_not_reveal_the_reason() {
     let (desk, _temp) = start_demo_desk().await;
     desk.accounts.create_agent(sample_new_agent("Kim@Demo.example")).await.unwrap();
     assert!(sign_in(&desk, " kim@demo.EXAMPLE", "correct horse").await.is_ok());
+
     let mut refusals = Vec::new();
     for (site, email, password) in [
         ("demo", "kim@demo.example", "wrong horse"),
@@ -229,6 +233,7 @@ async fn invalid_new_accounts_are_refused() {
         NewAgent { password: Some("1234567890".into()), ..valid_agent() },
         NewAgent { password: Some("short".into()), ..valid_agent() },
     ];
+
     for new in bad {
         let refused = desk.accounts.create_agent(new.clone()).await;
         assert!(
@@ -241,6 +246,7 @@ async fn invalid_new_accounts_are_refused() {
         desk.accounts.create_agent(unknown_site).await.unwrap_err(),
         DeskError::NotFound("site")
     );
+
     let created = desk.accounts.create_agent(valid_agent()).await.unwrap();
     assert_eq!(created.password.reveal(), "correct horse");
     assert_eq!(
@@ -254,7 +260,8 @@ async fn invalid_new_accounts_are_refused() {
 
 #[tokio::test]
 async fn attachment_needs_a_plain_name_and_a_new_id() {
-    let ((desk, _temp), record) = (start_demo_desk().await, sample_attachment_record("demo", 1));
+    let (desk, _temp) = start_demo_desk().await;
+    let record = sample_attachment_record("demo", 1);
     let add = |name: &str| {
         desk.add_attachment_record(AttachmentRecord { file_name: name.into(), ..record.clone() })
     };
@@ -279,6 +286,7 @@ async fn failed_sign_ins_are_throttled_even_without_account() {
     }
     let other = sign_in(&desk, "agent@demo.example", "a wrong password").await;
     assert!(matches!(other, Err(ApiError::Unauthenticated(_))));
+
     tokio::time::advance(Duration::from_secs(1)).await;
     assert!(sign_in(&desk, "kim@demo.example", "correct horse").await.is_ok());
     assert!(sign_in(&desk, "kim@demo.example", "correct horse").await.is_ok());
@@ -309,6 +317,7 @@ async fn sign_in_fails_unless_it_is_logged() {
         desk.sign_in_with_password(correct_sign_in).await.is_ok(),
         "refusals without a log entry do not count as failures"
     );
+
     let log = read_audit_log(&desk).await;
     let [entry] = log.as_slice() else { panic!("{log:?}") };
     assert_eq!((&entry.action, &*entry.subject), (&AuditAction::SIGN_IN, &*kim.id.to_string()));
@@ -387,6 +396,7 @@ async fn password_reset_fails_unless_it_is_logged() {
         desk.accounts.reset_password(&demo_site_id(), "kim@demo.example", unwritable).await;
     assert!(refused.is_err());
     assert!(sign_in(&desk, "kim@demo.example", "correct horse").await.is_ok());
+
     desk.accounts
         .reset_password(&demo_site_id(), "kim@demo.example", operator_author())
         .await

@@ -60,6 +60,7 @@ pub(crate) async fn check_new_password(typed: &str, email: &str) -> Result<Passw
             "the password must have {MIN_PASSWORD_BYTES} to {MAX_PASSWORD_BYTES} bytes"
         ));
     }
+
     let email = normalize_email(email)?;
     let contains_email = typed.to_lowercase().contains(&email);
     let start: String = typed.chars().take(MAX_RATED_PASSWORD_CHARS).collect();

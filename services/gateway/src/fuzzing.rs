@@ -68,7 +68,8 @@ fn assert_frames_survive_encoding(frames: &[ClientFrame]) {
 
 /// Encodes an event of the bus for clients. Both formats must keep its content.
 pub fn fuzz_bus_event(bytes: &[u8]) -> bool {
-    let (mut scratch, previous_seq) = (Vec::new(), 7);
+    let mut scratch = Vec::new();
+    let previous_seq = 7;
     let decoded = Event::decode(bytes);
     let mut shared = SharedEventEncoder::new(bytes, &mut scratch);
     for format in FORMATS {
@@ -80,6 +81,7 @@ pub fn fuzz_bus_event(bytes: &[u8]) -> bool {
             );
             continue;
         };
+
         let frame =
             decode_single_frame(format, &encoded_frame.expect("a valid event can be encoded"));
         match frame {
@@ -126,7 +128,9 @@ pub fn fuzz_token(bytes: &[u8]) -> bool {
     let Ok(verified) = tokens.verify_with_grace(text, NOW, Millis::from_secs(60)) else {
         return false;
     };
-    let (principal, basis) = (&verified.principal, &verified.basis);
+
+    let principal = &verified.principal;
+    let basis = &verified.basis;
     let grant = TokenContent { principal, basis, generation: verified.generation };
     let issued = tokens
         .issue(grant, NOW, Millis::from_secs(60))
@@ -155,6 +159,7 @@ pub fn fuzz_identity_token(bytes: &[u8]) -> bool {
     let keys = IdentityKeys { site: &site, secrets: &secrets, public_keys: &[SAMPLE_SECRET] };
     let forged = verify_identity_token(&String::from_utf8_lossy(bytes), &keys, NOW);
     assert!(forged.is_err(), "a JWT without a signature was accepted");
+
     let signed_part = format!(
         "{}.{}",
         URL_SAFE_NO_PAD.encode(r#"{"alg":"HS256"}"#),
@@ -187,6 +192,7 @@ pub fn sample_token() -> Vec<u8> {
         name: "Ada".into(),
         is_bot: false,
     };
+
     let basis = SessionBasis::Customer(Default::default());
     let grant = TokenContent { principal: &principal, basis: &basis, generation: 3 };
     tokens

@@ -257,13 +257,15 @@ mod tests {
 
     #[test]
     fn unusable_certificates_are_reported_in_one_line() {
-        let (ours, theirs) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let ours = tempfile::tempdir().unwrap();
+        let theirs = tempfile::tempdir().unwrap();
         let mutual = create_local_ca_and_certificate(ours.path()).unwrap();
         let files = TlsFiles { ca: None, ..mutual.clone() };
         assert_eq!(start_error(&files), None);
         assert!(start_error(&mutual).unwrap().starts_with("gateway.tls.ca: client certificates"));
 
-        let (cert, key) = (files.cert.display().to_string(), files.key.display().to_string());
+        let cert = files.cert.display().to_string();
+        let key = files.key.display().to_string();
         let other = create_local_ca_and_certificate(theirs.path()).unwrap();
         let mixed = TlsFiles { key: other.key.clone(), ..files.clone() };
         let error = start_error(&mixed).unwrap();

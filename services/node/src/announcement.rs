@@ -96,6 +96,7 @@ impl<'a> DevAnnouncement<'a> {
         }
         println!("  Site           {}   (key {})", self.site, self.site_key);
         println!("  Widget         {}", widget_script_tag(&self.listen, self.site_key));
+
         for account in self.agents {
             println!("  {account}");
         }

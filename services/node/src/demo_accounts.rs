@@ -21,6 +21,7 @@ pub(crate) async fn prepare_demo_accounts(
     let Some(site) = site_accounts.first().map(|a| a.account.site.clone()) else {
         return Ok(accounts);
     };
+
     for DevAccount { account, mut password } in site_accounts {
         if reset_passwords && password.is_none() {
             password = Some(
@@ -29,6 +30,7 @@ pub(crate) async fn prepare_demo_accounts(
         }
         accounts.push(agent_to_demo_account(&account, password));
     }
+
     let existing_accounts = desk.list_accounts(&site).await?;
     for n in 1..=extra_agents {
         let email = format!("agent-{n}@{site}.example");
@@ -42,6 +44,7 @@ pub(crate) async fn prepare_demo_accounts(
             accounts.push(agent_to_demo_account(account, password));
             continue;
         }
+
         let created = desk
             .accounts
             .create_agent(NewAgent {

@@ -168,6 +168,7 @@ mod tests {
                 .to_string()
                 .contains("No such file")
         );
+
         fs::write(&file, "[{kid=\"a\",secret=\"c2VjcmV0\"},\n {kid=\"b\",secret=\"eA==\"}]\n")
             .unwrap();
         load_configured_token_keys(&mut settings).unwrap();
@@ -177,6 +178,7 @@ mod tests {
             load_configured_token_keys(&mut settings),
             Err(TokenKeysError::KeysSetTwice)
         ));
+
         settings.token_keys.clear();
         fs::write(&file, "[{kid=\"a\",secrt=\"c2VjcmV0\"}]").unwrap();
         let error = load_configured_token_keys(&mut settings).unwrap_err().to_string();

@@ -73,6 +73,7 @@ async fn recover_secrets(settings: &FrontdeskSettings) -> Result<(), RecoverErro
     if !database.has_key_in_use().await? {
         return Err(RecoverError::KeyNotInUse);
     }
+
     let desk = DeskService::new(database.clone(), &settings.desk).await?;
     for (site, _) in database.list_site_versions().await? {
         for webhook in reset_unreadable_webhook_secrets(&desk, &site, &current_operator()).await? {
@@ -84,9 +85,11 @@ async fn recover_secrets(settings: &FrontdeskSettings) -> Result<(), RecoverErro
             }
         }
     }
+
     for account in desk.sign_ins.reset_unreadable_second_factors(current_operator()).await? {
         println!("{} of the site {} needs a new second factor.", account.email, account.site);
     }
+
     if !settings.is_cluster() && reset_token_key_copy(&settings.data, &database)? {
         println!("If you restored a backup without its key, also replace the identity secrets.");
     }

@@ -83,6 +83,7 @@ impl Restartable for BackupSchedule {
         let Some(target) = self.target.as_ref().filter(|_| self.settings.enabled) else {
             return self.publish_status(None).await;
         };
+
         let earlier = BackupStatus::load(&self.database).await.ok().flatten();
         let location = target.location().display().to_string();
         let mut status = BackupStatus {
@@ -92,10 +93,12 @@ impl Restartable for BackupSchedule {
             last_error: None,
         };
         self.publish_status(Some(&status)).await;
+
         // A server that starts on a new disk must not replace real backups with empty ones.
         while !self.database.list_site_versions().await.is_ok_and(|sites| !sites.is_empty()) {
             tokio::time::sleep(SITE_POLL_INTERVAL.to_duration()).await;
         }
+
         loop {
             let result = self.back_up_if_due(target, &mut status).await;
             status.last_error = result.err().map(|error| advise_on_failure(&error));
@@ -137,8 +140,11 @@ impl BackupSchedule {
         target: &BackupTarget,
         status: &mut BackupStatus,
     ) -> Result<(), BackupError> {
-        let (mut names, mut kept, mut unwanted) = (target.list_names().await?, vec![], vec![]);
+        let mut names = target.list_names().await?;
+        let mut kept = vec![];
+        let mut unwanted = vec![];
         names.sort_by(|a, b| b.cmp(a));
+
         for name in names {
             let finished_name = name.trim_end_matches(".partial");
             // A backup from the future, made under a wrong clock, must not displace newer ones.
@@ -151,6 +157,7 @@ impl BackupSchedule {
                 unwanted.push(name);
             }
         }
+
         status.last_backup_at = kept.first().copied();
         let mut removed = Ok(());
         for name in unwanted {

@@ -115,18 +115,21 @@ pub(crate) fn load_settings_over(
         // checked.
         extract_settings(&figment)?;
     }
+
     let env = Env::prefixed("FRONTDESK_").ignore(&IGNORED_VARIABLES).split("__");
     figment = figment.merge(&env);
     // A password such as 12345 or "[x]" must stay a string and not be parsed.
     for (key, value) in env.iter().filter(|(key, _)| is_secret_key(key.as_str())) {
         figment = figment.merge(Serialized::default(key.as_str(), value));
     }
+
     let mut settings = extract_settings(&figment)?;
     let values =
         serde_json::to_value(&settings).map_err(|e| SettingsError::Invalid(e.to_string()))?;
     if let Some(name) = find_misplaced_secret("", &values) {
         return Err(SettingsError::MisplacedSecret(name));
     }
+
     settings.courier.limits = settings.gateway.limits.clone();
     settings.courier.attachment_max_bytes = settings.gateway.attachment_max_bytes;
     if let Some(listen) = args.listen {
@@ -240,6 +243,7 @@ mod tests {
                 assert!(printed.contains("(hidden)") && !printed.contains(password), "{printed}");
                 assert!(!format!("{settings:?}").contains(password));
             }
+
             let invalid_files = [
                 "[redis]\npassword = 4711\n",
                 "[redis]\npassword = \"4711\n",
@@ -247,6 +251,7 @@ mod tests {
                 "[redis]\naddress = \"redis://:4711@r\"\n",
                 "[gateway]\ntoken_keys = \"4711\"\n",
             ];
+
             for text in invalid_files {
                 jail.create_file("f.toml", text)?;
                 let error = load().unwrap_err().to_string();
@@ -266,6 +271,7 @@ mod tests {
                 "[gateway]\nlisten = \"127.0.0.1:1\"\n[log]\nlevel = \"warn\"\n",
             )?;
             jail.set_env("FRONTDESK_LOG__LEVEL", "debug");
+
             let args = SettingsArgs {
                 config: Some("f.toml".into()),
                 data: Some("elsewhere".into()),
@@ -275,6 +281,7 @@ mod tests {
             assert_eq!(settings.gateway.listen.port(), 1);
             assert_eq!(settings.log.level, "debug");
             assert_eq!(settings.data, PathBuf::from("elsewhere"));
+
             jail.set_env("FRONTDESK_LOG__LEVLE", "debug");
             let error = load_settings(&args).unwrap_err().to_string();
             assert!(error.contains("levle"), "{error}");
@@ -294,6 +301,7 @@ mod tests {
             let tls =
                 load_gateway_section("tls = { cert = \"tls.crt\", key = \"tls.key\" }")?.unwrap();
             assert!(tls.gateway.tls.is_some());
+
             for (text, name) in [
                 ("tls = { cert = \"tls.crt\" }", "`key`"),
                 ("tls = { key = \"tls.key\" }", "`cert`"),

@@ -18,6 +18,7 @@ pub(crate) fn check_cluster_settings(args: &SettingsArgs) -> Result<(), Box<dyn 
     if let Some(s3) = settings.attachments.s3 {
         S3Attachments::open(&S3Settings { credentials_file: None, ca: None, ..s3 })?;
     }
+
     let redis = RedisSettings {
         password: settings.redis.username.as_ref().map(|_| "unknown".into()),
         password_file: None,

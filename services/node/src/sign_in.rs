@@ -41,12 +41,14 @@ pub(crate) async fn fetch_staff_token(target: &GatewaySignInArgs) -> Result<Stri
         code: target.code.clone().unwrap_or_default(),
         ..Default::default()
     };
+
     let tokens = TokenClient::connect(&target.gateway_address()?).await?;
     match tokens.request_staff_token(&request).await {
         Err(TokenError::Refused(status))
             if error_of_status(&status).is_some_and(|e| e.reason == "second_factor_missing") => {}
         answer => return Ok(answer?.token),
     }
+
     if !std::io::stdin().is_terminal() {
         return Err(SignInError::NoCode);
     }
@@ -87,6 +89,7 @@ fn read_password(target: &GatewaySignInArgs) -> Result<String, std::io::Error> {
     if !stdin.is_terminal() {
         return read_input_line();
     }
+
     let previous_modes = tcgetattr(&stdin)?;
     let mut hidden_input = previous_modes.clone();
     hidden_input.local_modes.remove(LocalModes::ECHO);

@@ -24,8 +24,12 @@ pub(crate) async fn update_agent_metrics(group: PresenceGroup) {
 }
 
 fn record_agent_counts(state: &PresenceState) {
-    let (mut online, mut busy, mut away, mut offline) = (0, 0, 0, 0);
-    let (mut used_slots, mut capacity) = (0u64, 0u64);
+    let mut online = 0;
+    let mut busy = 0;
+    let mut away = 0;
+    let mut offline = 0;
+    let mut used_slots = 0u64;
+    let mut capacity = 0u64;
     for agent in state.agents() {
         used_slots += u64::from(agent.used_slots);
         match agent.status {
@@ -38,6 +42,7 @@ fn record_agent_counts(state: &PresenceState) {
             AgentStatus::Offline => offline += 1,
         }
     }
+
     metrics::set_agent_count("online", online);
     metrics::set_agent_count("busy", busy);
     metrics::set_agent_count("away", away);

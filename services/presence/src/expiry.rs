@@ -24,6 +24,7 @@ pub(crate) async fn expire_agents_and_reservations(group: PresenceGroup, clock: 
         if leadership.wait_for(|is_leader| *is_leader).await.is_err() {
             return;
         }
+
         let next_expiry = *deadline.borrow_and_update();
         let sleep = async {
             match next_expiry {
@@ -35,6 +36,7 @@ pub(crate) async fn expire_agents_and_reservations(group: PresenceGroup, clock: 
                 tokio::time::sleep(NEXT_COMMAND_WAIT).await;
             }
         };
+
         tokio::select! {
             () = sleep => {}
             () = wait_until_clock_is_set_back(&group, &*clock) => {}
@@ -47,6 +49,7 @@ pub(crate) async fn expire_agents_and_reservations(group: PresenceGroup, clock: 
                 Err(_) => return,
             },
         }
+
         let request = RequestId::from_uuid(Uuid::now_v7());
         if let Err(error) = group.propose_action(request, PresenceAction::Expire).await {
             tracing::warn!(

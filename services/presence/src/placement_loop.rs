@@ -21,28 +21,33 @@ pub(crate) async fn run_placement_loop(group: PresenceGroup, clock: Arc<dyn Cloc
     let mut leadership = group.subscribe_leadership();
     let mut check_timer = interval(CHECK_INTERVAL);
     check_timer.set_missed_tick_behavior(MissedTickBehavior::Delay);
+
     let mut checks_during_change = 0;
     loop {
         if leadership.wait_for(|is_leader| *is_leader).await.is_err() {
             return;
         }
+
         let mut members = group.subscribe_node_changes();
         tokio::select! {
             _ = check_timer.tick() => {}
             // A new node gets shards at once.
             _ = members.changed() => {}
         }
+
         remove_dead_nodes(&group, ttl).await;
         apply_placement_plan(&group, &*clock).await;
         #[cfg(feature = "next-format")]
         if frontdesk_rpc::is_format_active(frontdesk_core::format::DataFormat::NEWEST) {
             propose_action(&group, PresenceAction::NextFormat).await;
         }
+
         checks_during_change = if group.read_group_status().membership_changing {
             checks_during_change + 1
         } else {
             0
         };
+
         if checks_during_change > MAX_CHECKS_PER_MEMBERSHIP_CHANGE {
             checks_during_change = 0;
             if let Err(error) = group.finish_membership_change().await {
@@ -73,7 +78,8 @@ async fn apply_placement_plan(group: &PresenceGroup, clock: &dyn Clock) {
     for action in group.read_local_state(|state| plan_placement(state, now)) {
         match &action {
             PresenceAction::AssignShards { role, shards, node } => {
-                let (role, shards) = (role.as_str(), shards.len());
+                let role = role.as_str();
+                let shards = shards.len();
                 tracing::info!(role, shards, %node, "assigning shards");
             }
             PresenceAction::MoveShards { role, shards, to, .. } => {

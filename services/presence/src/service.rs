@@ -115,7 +115,8 @@ impl PresenceService {
         &self,
         node: NodeId,
     ) -> Result<Vec<(ShardId, Epoch)>, ApiError> {
-        let (role, shards) = (NodeRole::Sessions, ShardId::all().collect());
+        let role = NodeRole::Sessions;
+        let shards = ShardId::all().collect();
         match self
             .propose_action_or_fail(PresenceAction::AssignShards { role, shards, node })
             .await?

@@ -180,7 +180,8 @@ async fn minority_is_refused_then_catches_up_by_snapshot() {
 async fn unknown_voter_is_refused() {
     let cluster = VoterCluster::with_voter_count(1);
     let request = VoterRequest { kind: VoterRequestKind::Vote, body: Vec::new() };
-    let (peer, deadline) = (support::voter_address(9), Duration::from_secs(1));
+    let peer = support::voter_address(9);
+    let deadline = Duration::from_secs(1);
     assert!(cluster.network.router.call_voter(&peer, request, deadline).await.is_err());
     let opened = cluster.open_voter(2).await;
     assert!(matches!(opened, Err(GroupError::Settings(_))));

@@ -74,6 +74,7 @@ impl PresenceFixture {
         let view =
             self.service.add_agent_connection(connect).await.expect("cannot connect the agent");
         assert_eq!(view.status, AgentStatus::Away);
+
         let site = demo_site();
         let set = self.service.set_agent_status(&site, agent_id(), AgentStatus::Online, "here");
         set.await.expect("cannot set the status")
@@ -148,6 +149,7 @@ async fn unconfirmed_reservation_expires() {
         fixture.reserve_slot(2, Millis::from_secs(20)).await,
         Err(ApiError::InvalidState(_))
     ));
+
     fixture.clock.advance(Millis::from_secs(19));
     assert_eq!(fixture.read_agent().await.used_slots, 1);
     wait_for_agent_change(&mut changes, |a| a.used_slots == 1).await;
@@ -178,8 +180,10 @@ async fn released_slot_is_free_after_wrap_up() {
     let fixture = PresenceFixture::start().await;
     fixture.bring_agent_online(1).await;
     fixture.reserve_slot(1, Millis::from_secs(20)).await.unwrap();
-    let (site, agent) = (demo_site(), agent_id());
+    let site = demo_site();
+    let agent = agent_id();
     fixture.confirm_reservation(1).await.unwrap();
+
     let mut changes = fixture.service.subscribe_presence_changes();
     let wrap_up = Millis::from_secs(10);
     for _ in 0..2 {
@@ -187,6 +191,7 @@ async fn released_slot_is_free_after_wrap_up() {
             fixture.service.release_reservation(&site, agent, conversation_id(1), wrap_up);
         release.await.unwrap();
     }
+
     fixture.clock.advance(wrap_up);
     wait_for_agent_change(&mut changes, |a| a.used_slots == 0).await;
     fixture.service.shutdown().await;
@@ -195,21 +200,25 @@ async fn released_slot_is_free_after_wrap_up() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn invalid_requests_return_matching_api_errors() {
     let fixture = PresenceFixture::start().await;
-    let (site, unknown_agent) = (demo_site(), AgentId::from_uuid(Uuid::from_u128(99)));
+    let site = demo_site();
+    let unknown_agent = AgentId::from_uuid(Uuid::from_u128(99));
     let set = fixture.service.set_agent_status(&site, unknown_agent, AgentStatus::Online, "").await;
     assert!(matches!(set, Err(ApiError::NotFound(_))));
     assert_eq!(fixture.service.find_agent(&site, unknown_agent).await, Ok(None));
+
     let closed = fixture
         .service
         .remove_agent_connection(&site, unknown_agent, &gateway_id(1), connection_id())
         .await;
     assert_eq!(closed, Ok(()));
+
     fixture.bring_agent_online(1).await;
     let long = "x".repeat(201);
     let set = fixture.service.set_agent_status(&site, agent_id(), AgentStatus::Away, &long).await;
     assert!(matches!(set, Err(ApiError::InvalidArgument(_))));
     let confirm = fixture.confirm_reservation(8).await;
     assert!(matches!(confirm, Err(ApiError::InvalidState(_))));
+
     fixture.service.shutdown().await;
     let late = fixture.reserve_slot(1, Millis::from_secs(5)).await;
     assert!(matches!(late, Err(ApiError::Unavailable { .. })));

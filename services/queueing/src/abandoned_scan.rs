@@ -48,6 +48,7 @@ impl AbandonedConversationScan {
         let page = call_with_deadline("sessions.changed", call).await?;
         self.pages_read += 1;
         self.next_page = page.next_page.filter(|next| next.changed_since <= self.started_at);
+
         let mut abandoned = page.summaries;
         abandoned.retain(|summary| {
             matches!(summary.phase, ConversationPhase::Resolved { .. })

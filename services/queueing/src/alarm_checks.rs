@@ -13,7 +13,8 @@ use tokio::time::Instant;
 impl SiteGroup {
     /// Carries out due alarms, as far as capacity allows.
     pub(crate) fn run_due_alarm_checks(&mut self) {
-        let (now, timestamp) = (Instant::now(), self.now());
+        let now = Instant::now();
+        let timestamp = self.now();
         let is_due = |site: &SiteState| site.next_alarm_check.is_some_and(|at| at <= now);
         for (id, site) in self.sites.iter_mut().filter(|(_, site)| is_due(site)) {
             let free_capacity = self.due_actions.free_capacity(id);

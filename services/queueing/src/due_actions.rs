@@ -55,7 +55,8 @@ impl DueActionRunner {
         due_actions: Vec<DueAction>,
     ) {
         self.slots.take_slot(site);
-        let (sessions, site) = (self.sessions.clone(), site.clone());
+        let sessions = self.sessions.clone();
+        let site = site.clone();
         self.running_actions.push(Box::pin(async move {
             let mut owner_answer = ConversationOwnerAnswer::CheckAgain;
             for action in due_actions {
@@ -94,7 +95,8 @@ async fn execute_due_action(
     };
     match action {
         DueAction::RaiseAlarm(alarm) => {
-            let (kind, is_only_for_rules) = (alarm.kind, alarm.actions.is_empty());
+            let kind = alarm.kind;
+            let is_only_for_rules = alarm.actions.is_empty();
             submit(Command::RaiseAlarm(alarm)).await?;
             if !is_only_for_rules {
                 metrics::count_alarm(kind);

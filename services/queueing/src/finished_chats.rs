@@ -41,7 +41,8 @@ pub(crate) struct FinishedChatReader {
 
 impl FinishedChatReader {
     pub(crate) fn new(site: SiteId, now: Timestamp) -> Self {
-        let (read_conversations, finished_chats) = (HashSet::new(), Vec::new());
+        let read_conversations = HashSet::new();
+        let finished_chats = Vec::new();
         Self {
             site,
             started_at: now,
@@ -73,6 +74,7 @@ impl FinishedChatReader {
         if self.next_page.is_none() {
             self.day_end = self.day_end - ONE_DAY;
         }
+
         let is_finished =
             self.pages_read >= MAX_PAGES || self.day_end <= self.started_at - HISTORY_PERIOD;
         Ok(is_finished.then(|| {
@@ -86,6 +88,7 @@ impl FinishedChatReader {
         if !self.read_conversations.insert(record.conversation) {
             return;
         }
+
         let history_start = self.started_at - HISTORY_PERIOD;
         for period in record.episodes.iter().flat_map(|episode| &episode.assignments) {
             let Some(ended_at) =

@@ -61,6 +61,7 @@ impl UnservedCommandSender {
         if !self.conversations_in_progress.insert(conversation) {
             return true;
         }
+
         self.slots.take_slot(site);
         let command = Command::HandleUnserved {
             queue: queue.clone(),
@@ -73,6 +74,7 @@ impl UnservedCommandSender {
             origin: Origin::System,
             command,
         });
+
         let site = site.clone();
         self.commands_in_progress.push(Box::pin(async move {
             match call_with_deadline("sessions.submit", reply).await {

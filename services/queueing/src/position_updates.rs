@@ -52,6 +52,7 @@ impl PositionUpdateFilter {
             let sent = self.last_updates.entry(*conversation).or_insert(sent);
             is_relevant_change(&sent.position, position)
         });
+
         if positions.len() > MAX_UPDATES_AT_ONCE {
             positions.sort_by_cached_key(|(conversation, position)| {
                 let selection = self.last_updates.get(conversation).map(|sent| sent.selection);
@@ -59,6 +60,7 @@ impl PositionUpdateFilter {
             });
             positions.truncate(MAX_UPDATES_AT_ONCE);
         }
+
         for (conversation, position) in positions.iter().cloned() {
             let estimate = position.estimated_wait.zip(position.estimated_wait_p90);
             let estimate = estimate.map(|(mean, upper)| WaitEstimate { mean, p90: upper });
@@ -80,12 +82,14 @@ fn is_relevant_change(sent: &QueuePosition, current: &QueuePosition) -> bool {
     if current.position <= MAX_EXACT_POSITION || sent.position <= MAX_EXACT_POSITION {
         return current != sent;
     }
+
     let with_sent_numbers = QueuePosition {
         position: sent.position,
         estimated_wait: sent.estimated_wait,
         estimated_wait_p90: sent.estimated_wait_p90,
         ..current.clone()
     };
+
     let estimates_differ = match (sent.estimated_wait, current.estimated_wait) {
         (Some(sent), Some(current)) => differs_noticeably(sent.get(), current.get()),
         (sent, current) => sent != current,

@@ -264,11 +264,13 @@ impl QueueingReconciler {
             );
             return false;
         }
+
         self.start_history_readers();
         self.is_ready = true;
         for index in 0..self.groups.mailboxes.len() {
             self.send_to_group(index, SiteGroupMessage::ListingComplete).await;
         }
+
         if let Err(e) = self.schedule_timers_of_snoozed_conversations().await {
             metric_catalog::QUEUEING_RECONCILE_FAILURES.increment(1);
             frontdesk_telemetry::warn_after_start!(
@@ -301,11 +303,13 @@ impl QueueingReconciler {
         if !self.site_configs.cached_sites().iter().any(is_owned) {
             return Ok(());
         }
+
         // A failed check must not advance the pass.
         let mut pager = self.pager.clone();
         if pager.begin_check(self.deps.clock.now()) {
             self.send_all_agents_to_groups().await?;
         }
+
         // Read before the listing, so that conversations that open during the listing do not count
         // as missing.
         let known_open = self.list_known_open_conversations().await;
@@ -317,6 +321,7 @@ impl QueueingReconciler {
         {
             self.send_summaries_as(page, SiteGroupMessage::CompareWithJournal).await?;
         }
+
         let missing = known_open.into_iter().filter(|known| pager.is_missing(known.1));
         let missing: HashSet<_> = missing.chain(self.missing.drain(..)).collect();
         self.pager = pager;
@@ -382,6 +387,7 @@ impl QueueingReconciler {
                 Err(e) => return Err(e),
             }
         }
+
         let updates_by_group = self.split_by_group(updates, |(summary, _)| &summary.site);
         for (index, group_updates) in
             updates_by_group.into_iter().enumerate().filter(|(_, p)| !p.is_empty())

@@ -43,7 +43,8 @@ pub fn start_queueing(
     // The reconciler sends each group only changes, so neither can restart without the other.
     let tasks = Supervisor::new();
     let (queue_changes, _) = broadcast::channel(QUEUE_CHANGE_BUFFER);
-    let (mut mailboxes, mut site_mailboxes) = (Vec::new(), Vec::new());
+    let mut mailboxes = Vec::new();
+    let mut site_mailboxes = Vec::new();
     for _ in 0..settings.group_count() {
         let (sender, mailbox) = mpsc::channel(MAILBOX_CAPACITY);
         let (site_sender, site_mailbox) = fair_channel(MAILBOX_CAPACITY);
@@ -166,6 +167,7 @@ impl ConversationObserver for QueueingService {
             };
             updates_by_site.entry(summary.site.clone()).or_default().push((summary, config));
         }
+
         // The refusal of one site's updates must not drop those of the others.
         let mut result = Ok(());
         for (site, updates) in updates_by_site {

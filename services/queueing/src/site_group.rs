@@ -207,6 +207,7 @@ impl SiteGroup {
             if !self.owns_site(&summary.site) {
                 continue;
             }
+
             let site = self.sites.entry(summary.site.clone()).or_default();
             site.set_config(config.clone());
             let previous_counts = gauge_contribution_of_conversation(&site.queues, summary.id);
@@ -224,6 +225,7 @@ impl SiteGroup {
                 site.alarm_schedule.apply_summary(summary, self.clock.now());
                 site.schedule_alarm_check(CHECK_DELAY);
             }
+
             let current_counts = gauge_contribution_of_conversation(&site.queues, summary.id);
             metrics::adjust_queue_gauges(
                 current_counts.0 - previous_counts.0,
@@ -277,6 +279,7 @@ impl SiteGroup {
         site.set_config(config.clone());
         site.alarm_schedule.recheck_all(self.clock.now());
         site.schedule_alarm_check(CHECK_DELAY);
+
         let mut reordered_queues = Vec::new();
         for queue in &config.queues {
             if site
@@ -286,6 +289,7 @@ impl SiteGroup {
                 reordered_queues.push(queue.id.clone());
             }
         }
+
         self.announce_queue_changes(&config.id, reordered_queues);
         self.sites_with_stale_positions.insert(config.id.clone());
         self.schedule_unserved_check(&config.id, CHECK_DELAY);
@@ -382,7 +386,8 @@ impl SiteGroup {
     }
 
     fn run_due_unserved_checks(&mut self) {
-        let (now, timestamp) = (Instant::now(), self.now());
+        let now = Instant::now();
+        let timestamp = self.now();
         let is_due = |site: &SiteState| site.next_unserved_check.is_some_and(|at| at <= now);
         for (id, site) in self.sites.iter_mut().filter(|(_, site)| is_due(site)) {
             let started_at = Instant::now();
@@ -394,6 +399,7 @@ impl SiteGroup {
                     .clamp(CHECK_DELAY, MAX_CHECK_INTERVAL)
                     .max(site.min_unserved_check_interval)
             });
+
             for (queue, conversation) in unserved.conversations {
                 if !self.unserved_commands.send_unserved_command(id, &queue, conversation) {
                     let retry_at =
@@ -417,7 +423,8 @@ impl SiteGroup {
     }
 
     fn send_due_position_updates(&mut self) {
-        let (now, timestamp) = (Instant::now(), self.now());
+        let now = Instant::now();
+        let timestamp = self.now();
         for id in std::mem::take(&mut self.sites_with_stale_positions) {
             let Some(site) = self.sites.get_mut(&id) else {
                 continue;
@@ -426,6 +433,7 @@ impl SiteGroup {
                 self.sites_with_stale_positions.insert(id);
                 continue;
             }
+
             let updates =
                 site.position_updates.select_updates(site.compute_all_queue_positions(timestamp));
             let ended_at = Instant::now();
@@ -435,6 +443,7 @@ impl SiteGroup {
             if updates.len() == position_updates::MAX_UPDATES_AT_ONCE {
                 self.sites_with_stale_positions.insert(id);
             }
+
             for (conversation, position) in updates {
                 self.sessions.send_hint_to_gateways(
                     conversation,

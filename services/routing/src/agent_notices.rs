@@ -37,8 +37,8 @@ pub(crate) fn notices_for_change(
     now: Timestamp,
 ) -> Vec<RoutingNotice> {
     let mut notices = Vec::new();
-    let (previous_offer, current_offer) =
-        (previous_phase.and_then(find_offer_in_phase), find_offer_in_phase(&summary.phase));
+    let previous_offer = previous_phase.and_then(find_offer_in_phase);
+    let current_offer = find_offer_in_phase(&summary.phase);
     let is_same = previous_offer
         .zip(current_offer)
         .is_some_and(|(previous_offer, current_offer)| previous_offer.id == current_offer.id);
@@ -93,6 +93,7 @@ fn offer_removed_notice(
     } else {
         v1::OfferOutcome::Expired
     };
+
     let push = v1::OfferRemovedPush {
         offer_id: offer.id.to_string(),
         conversation_id: summary.id.to_string(),
@@ -113,6 +114,7 @@ fn build_new_assignment_notice(
     let ConversationPhase::Assigned { agent, since } = &summary.phase else {
         return None;
     };
+
     let is_known = match previous_phase {
         Some(ConversationPhase::Assigned { agent: previous_agent, .. }) => {
             previous_agent.id == agent.id
@@ -120,6 +122,7 @@ fn build_new_assignment_notice(
         Some(_) => false,
         None => now.since(*since) > MAX_UNNOTIFIED_ASSIGNMENT_AGE,
     };
+
     // A bot waits for offers, and the staff assigns without one.
     let offer = previous_phase.and_then(find_offer_in_phase);
     let needs_push =

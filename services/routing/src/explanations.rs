@@ -32,6 +32,7 @@ impl RecentExplanations {
         if let Some((.., removed)) = replaced {
             self.candidate_count -= removed.match_trace.candidates.len();
         }
+
         while self.insertion_order.len() > MAX_DECISIONS || self.candidate_count > MAX_CANDIDATES {
             let Some((number, conversation)) = self.insertion_order.pop_front() else { return };
             if self
@@ -81,17 +82,20 @@ mod tests {
 
     #[test]
     fn newest_explanations_are_kept_within_limits() {
-        let (site, mut explanations) = ("shop".parse().unwrap(), RecentExplanations::default());
+        let site = "shop".parse().unwrap();
+        let mut explanations = RecentExplanations::default();
         for n in 0..60 {
             explanations.store_explanation(&site, explanation_of(n % 30, MAX_CANDIDATES / 20));
         }
         assert!(explanations.candidate_count <= MAX_CANDIDATES);
+
         let find = |n| explanations.find_explanation(&site, conversation_id(n));
         assert!(find(29).is_some() && find(9).is_none());
         assert_eq!(
             explanations.find_explanation(&"other".parse().unwrap(), conversation_id(29)),
             None
         );
+
         let counted: usize = explanations
             .by_conversation
             .values()

@@ -37,7 +37,8 @@ pub(crate) async fn read_matching_input(
         Ok::<_, ApiError>((key.queue, entries))
     });
     let mut reads = reads.buffered(MAX_CONCURRENT_READS);
-    let (mut waiting, mut is_truncated) = (Vec::new(), false);
+    let mut waiting = Vec::new();
+    let mut is_truncated = false;
     while let Some((queue, entries)) = reads.try_next().await? {
         is_truncated |=
             max_per_queue < MAX_READ_PER_QUEUE && entries.len() >= max_per_queue as usize;

@@ -104,6 +104,7 @@ impl OperationRunner {
         if let Some(running) = self.running_operations.get_mut(&conversation) {
             return running.queue_operation(operation);
         }
+
         let limit = if matches!(operation, ConversationOperation::Offer(_)) {
             MAX_RUNNING_FOR_NEW_OFFERS
         } else {
@@ -115,6 +116,7 @@ impl OperationRunner {
             operation.reply_with_error(RoutingError::Overloaded);
             return Err(RoutingError::Overloaded);
         }
+
         self.slots.take_slot(&site);
         let running =
             RunningOperation { site, offered_capacity: None, queued_operations: VecDeque::new() };
@@ -146,6 +148,7 @@ impl OperationRunner {
             return true;
         };
         running.offered_capacity = None;
+
         match running.queued_operations.pop_front() {
             Some(operation) => {
                 self.spawn_operation(conversation, operation);
@@ -211,6 +214,7 @@ impl RunningOperation {
                 return Ok(());
             }
         }
+
         if self.queued_operations.len() >= MAX_QUEUED_PER_CONVERSATION {
             metric_catalog::ROUTING_REFUSED.increment(1);
             operation.reply_with_error(RoutingError::ConversationBusy);
@@ -261,6 +265,7 @@ async fn run_operation(
             (reply, saga.assign_conversation(request, conversation).await)
         }
     };
+
     // Fails if the caller has given up. The completed steps stay in effect.
     let _ = reply.send(answer);
     report

@@ -45,11 +45,13 @@ pub(crate) async fn read_reconcile_data(
             return Ok(ReconcileData::default());
         }
     }
+
     let agents = if pager.begin_check(saga.now()) {
         calls::fetch_list_with_deadline("presence.agents", deps.presence.list_agents(None)).await?
     } else {
         known_agents
     };
+
     // If a conversation appears twice, the later summary is the current one.
     let mut open_conversations = BTreeMap::new();
     while let Some(page) = calls::fetch_list_with_deadline(
@@ -89,6 +91,7 @@ pub(crate) fn find_inconsistencies(
             }
         }
     }
+
     let agents: HashMap<(&SiteId, AgentId), &AgentView> =
         data.agents.iter().map(|a| ((&a.site, a.id), a.as_ref())).collect();
     for summary in &data.open_conversations {

@@ -159,11 +159,13 @@ impl RoutedConversations {
                 agent_notices::notices_for_change(None, summary, now)
             }
         };
+
         if summary.guests.is_empty() && summary.attention_requests.is_empty() {
             self.with_extra_agents.remove(&summary.id);
         } else {
             self.with_extra_agents.insert(summary.id);
         }
+
         let holder = summary.assigned_or_offered_agent();
         if let Some(routed) = self.conversations.get_mut(&summary.id)
             && routed.held_capacity.is_none()
@@ -204,6 +206,7 @@ impl RoutedConversations {
         if self.fully_reserved_at.get(&view.id) == Some(&view.revision) {
             return Vec::new();
         }
+
         let is_reserved = |c| view.reservations.iter().any(|r| r.conversation == c);
         let with_capacity = |conversation| {
             let routed = self.conversations.get(&conversation)?;

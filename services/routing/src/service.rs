@@ -79,7 +79,8 @@ impl RoutingService {
         site: &SiteId,
         read: impl FnOnce(&Router, &SiteId) -> T + Send + 'static,
     ) -> Result<T, ApiError> {
-        let ((reply, answer), site_id) = (oneshot::channel(), site.clone());
+        let (reply, answer) = oneshot::channel();
+        let site_id = site.clone();
         // Sending fails if the caller has given up, which is fine.
         let query = move |router: &Router| drop(reply.send(read(router, &site_id)));
         self.send_request(site, RouterMessage::Query(Box::new(query)))?;
@@ -152,7 +153,8 @@ impl Routing for RoutingService {
         offer: OfferId,
         reason: &str,
     ) -> Result<(), ApiError> {
-        let (caller, reason) = (principal.clone(), reason.to_owned());
+        let caller = principal.clone();
+        let reason = reason.to_owned();
         let build_operation =
             |reply| ConversationOperation::Decline { principal: caller, offer, reason, reply };
         self.run_agent_operation(principal, conversation, build_operation).await
@@ -165,7 +167,8 @@ impl Routing for RoutingService {
         assignee: &Participant,
         only_if_unassigned: bool,
     ) -> Result<(), ApiError> {
-        let (by, assignee) = (principal.clone(), assignee.clone());
+        let by = principal.clone();
+        let assignee = assignee.clone();
         let request = AssignRequest { by, assignee, only_if_unassigned };
         let build_operation = |reply| ConversationOperation::Assign { request, reply };
         self.run_agent_operation(principal, conversation, build_operation).await

@@ -103,6 +103,7 @@ impl SiteMatcher {
         if free_slots == 0 {
             return None;
         }
+
         // Queues still count conversations that are about to be offered, so these are added.
         let offered_conversations =
             u32::try_from(operations.capacity_being_offered().count()).unwrap_or(u32::MAX);
@@ -154,6 +155,7 @@ impl SiteMatcher {
         if requests.is_empty() && !input.is_truncated {
             return (vec![], false);
         }
+
         let started_at = Instant::now();
         let candidates = build_agent_candidates(site, agent_views, conversations, operations);
         let max_offers = MAX_OFFERS_PER_ROUND.min(operations.max_new_offers(site));
@@ -165,11 +167,13 @@ impl SiteMatcher {
             started_at.elapsed(),
         );
         self.schedule_full_read_if_needed(input, &candidates, &outcome);
+
         let requests_by_conversation: HashMap<ConversationId, &MatchRequest> =
             requests.iter().map(|request| (request.entry.conversation, request)).collect();
         for trace in outcome.traces {
             let Some(request) = requests_by_conversation.get(&trace.conversation) else { continue };
-            let (queue, since) = (request.queue.clone(), request.entry.waiting_since);
+            let queue = request.queue.clone();
+            let since = request.entry.waiting_since;
             let explanation = RoutingExplanation {
                 decided_at: now,
                 queue,
@@ -178,6 +182,7 @@ impl SiteMatcher {
             };
             self.explanations.store_explanation(site, explanation);
         }
+
         if let Some(recheck_at) = outcome.recheck_at {
             self.schedule_matching_round(site, recheck_at);
         }
@@ -206,6 +211,7 @@ impl SiteMatcher {
                 self.schedule_matching_round(&input.config.id, until);
                 continue;
             }
+
             requests.push(MatchRequest {
                 queue: queue.clone(),
                 entry: entry.clone(),
@@ -233,6 +239,7 @@ fn build_agent_candidates(
     for (conversation, held, queue) in operations.capacity_being_offered() {
         offered_by_agent.entry(held.agent).or_default().push((conversation, held, queue));
     }
+
     let build_candidate = |view: &Arc<AgentView>| {
         let mut candidate = AgentCandidate::new(view.clone());
         let is_reserved =

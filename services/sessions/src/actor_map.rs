@@ -120,7 +120,8 @@ impl<K: Copy + Eq + Hash + Ord, A, M> ActorMap<K, A, M> {
 
     /// Removes everything. Returns the entries in memory and all waiting requests.
     pub(crate) fn remove_all_actors(&mut self) -> (Vec<A>, Vec<M>) {
-        let (mut actors, mut requests) = (Vec::new(), Vec::new());
+        let mut actors = Vec::new();
+        let mut requests = Vec::new();
         for (_, entry) in self.entries.drain() {
             match entry {
                 ActorEntry::InMemory { actor, .. } => actors.push(actor),
@@ -150,6 +151,7 @@ impl<K: Copy + Eq + Hash + Ord, A, M> ActorMap<K, A, M> {
                 _ => None,
             })
             .collect();
+
         let excess = self.entries.len().saturating_sub(max_actors);
         let idle_count = unused
             .iter()
@@ -159,6 +161,7 @@ impl<K: Copy + Eq + Hash + Ord, A, M> ActorMap<K, A, M> {
         if count == 0 {
             return Vec::new();
         }
+
         unused.sort_unstable();
         unused.truncate(count);
         unused.into_iter().map(|(_, key)| key).collect()

@@ -68,9 +68,11 @@ async fn notify_observer(
     mut queued_changes: FairReceiver<Arc<ConversationSummary>>,
     observer: Arc<dyn ConversationObserver>,
 ) {
-    let (mut pacer, mut was_full) = (Pacer::new(NOTIFICATION_INTERVAL), false);
+    let mut pacer = Pacer::new(NOTIFICATION_INTERVAL);
+    let mut was_full = false;
     // A reconciler lists only live conversations, so it finds a lost ending late.
-    let (mut lost_endings, mut retry_at) = (VecDeque::new(), Instant::now());
+    let mut lost_endings = VecDeque::new();
+    let mut retry_at = Instant::now();
     loop {
         let batch: Vec<_> = tokio::select! {
             biased;
@@ -86,6 +88,7 @@ async fn notify_observer(
                 std::iter::once(first).chain(waiting).take(MAX_CHANGES_PER_NOTIFICATION).collect()
             }
         };
+
         was_full = batch.len() == MAX_CHANGES_PER_NOTIFICATION;
         let call = observer.observe_changed_conversations(batch.clone());
         if let Err(error) = with_deadline(NOTIFICATION_TIMEOUT, "queueing or routing", call).await {

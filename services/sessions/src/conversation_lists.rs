@@ -99,11 +99,13 @@ impl SessionsService {
             // conversation must not hide the others.
             Err(_) => {}
         }
+
         let mut summary = Arc::unwrap_or_clone(row);
         // Only live conversations get events without a summary.
         if !summary.phase.is_live() {
             return Ok(summary);
         }
+
         let query = RecordPageQuery::last_record(summary.id);
         let page = with_journal_timeout(self.journal.read_record_page(query)).await?;
         let Some(last) = page.records.last() else { return Ok(summary) };

@@ -24,6 +24,7 @@ impl SessionsService {
             Audience::Public => summary.public_head_seq,
             Audience::Internal => summary.head_seq,
         };
+
         let read = RecordPageQuery {
             conversation: query.conversation,
             audience,
@@ -32,6 +33,7 @@ impl SessionsService {
             max_bytes: MAX_PAGE_BYTES,
             backwards: query.backwards,
         };
+
         let mut page = match self.first_records.find_page(&read, durable_head) {
             Some(page) => page,
             None => with_journal_timeout(self.journal.read_record_page(read)).await?,
@@ -44,6 +46,7 @@ impl SessionsService {
                 self.check_cursor_exists(query.conversation, audience, last_read).await?;
             }
         }
+
         remove_content_from_page(&mut page, &summary).map_err(journal_error_to_api_error)?;
         let events = page.records.into_iter().map(|r| record_to_page_event(r, audience)).collect();
         Ok(EventPage { events, has_more: page.has_more })

@@ -100,7 +100,8 @@ impl<M: MailboxRequest> ShardMailboxes<M> {
     /// Opens a shard's mailbox, in which one site may have `capacity` requests. Closes its previous
     /// mailbox, if any.
     pub(crate) fn open_mailbox(&self, shard: ShardId, capacity: usize) -> MailboxReceiver<M> {
-        let (requests, backlogs) = (FairQueue::new(capacity), HashMap::new());
+        let requests = FairQueue::new(capacity);
+        let backlogs = HashMap::new();
         let state = MailboxState { requests, backlogs, is_closed: false, waiting_receiver: None };
         let mailbox = Arc::new(Mutex::new(state));
         self.replace_mailbox(shard, Some(mailbox.clone()));
@@ -274,7 +275,8 @@ mod tests {
         ) {
             let mailboxes = ShardMailboxes::default();
             let mailbox = mailboxes.open_mailbox(shard_id(0), 100);
-            let (mut received, count) = (Vec::new(), steps.len());
+            let mut received = Vec::new();
+            let count = steps.len();
             for (number, (conversation, site, action)) in steps.into_iter().enumerate() {
                 let site = site.map(|site| format!("site{site}").parse().unwrap());
                 let request = NumberedRequest { number, conversation, site };

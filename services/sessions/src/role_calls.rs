@@ -58,7 +58,8 @@ impl Sessions for SessionsService {
         from: ConversationPageStart,
         limit: u32,
     ) -> Result<ConversationSummaryPage, ApiError> {
-        let (site, ConversationPageStart { changed_since, after_id }) = (site.clone(), from);
+        let site = site.clone();
+        let ConversationPageStart { changed_since, after_id } = from;
         let query =
             ConversationListQuery::OfVisitorChangedSince { site, visitor, changed_since, after_id };
         self.read_summary_page(query, limit).await

@@ -106,6 +106,7 @@ impl SessionsService {
                 site_rules: rules_reader,
                 sweep_origin: tokio::time::Instant::now(),
             };
+
             let service = Self {
                 mailboxes: ShardMailboxes::default(),
                 epochs: ShardEpochs::default(),
@@ -191,7 +192,8 @@ impl SessionsService {
 
     /// The slowest recent commits, at most `limit`.
     pub fn slowest_commits(&self, limit: usize) -> Vec<SlowCommit> {
-        let (shard_statistics, now) = (self.shard_statistics.lock().clone(), Instant::now());
+        let shard_statistics = self.shard_statistics.lock().clone();
+        let now = Instant::now();
         let commits_of_shard = |(shard, shard_statistics): (&ShardId, &Arc<ShardStatistics>)| {
             shard_statistics.slowest_commits(shard.get(), now)
         };

@@ -39,7 +39,8 @@ impl SessionsService {
             with_journal_timeout(self.journal.list_conversation_summaries(query, limit)).await?;
         let is_last = rows.len() < limit as usize;
         let mut page = StatisticsRecordPage::default();
-        let (mut event_total, mut budget) = (0, ListByteBudget::default());
+        let mut event_total = 0;
+        let mut budget = ListByteBudget::default();
         let read = |row: Arc<ConversationSummary>| async move {
             let position =
                 ConversationPageStart { changed_since: row.last_event_at, after_id: Some(row.id) };
@@ -62,6 +63,7 @@ impl SessionsService {
                 return Ok(page);
             }
         }
+
         if is_last {
             page.next_page = None;
         }
@@ -83,6 +85,7 @@ impl SessionsService {
             // The next pages are often ready already. Without a pause, decoding them would keep this
             // thread from the chats for the whole query.
             tokio::task::yield_now().await;
+
             for stored in &page.records {
                 match decode_event(&stored.payload, stored.previous_public_seq) {
                     Ok(event) => record_builder.apply_event(&event),
@@ -98,6 +101,7 @@ impl SessionsService {
                 }
                 after = stored.seq;
             }
+
             if !page.has_more {
                 return Ok((Some(record_builder.into_record()), after.get()));
             }

@@ -22,7 +22,8 @@ pub(crate) async fn forget_departed_gateways(
     let mut check_interval = tokio::time::interval(GATEWAY_CHECK_INTERVAL);
     loop {
         check_interval.tick().await;
-        let (view, now) = (cluster.watch_cluster_view().borrow().clone(), Instant::now());
+        let view = cluster.watch_cluster_view().borrow().clone();
+        let now = Instant::now();
         for member in view.nodes_with_role(NodeRole::Gateway) {
             last_seen.insert(member.id.clone(), now);
         }

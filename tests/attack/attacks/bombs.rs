@@ -13,7 +13,8 @@ const GZIP_HEADER: [u8; 10] = [0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff];
 
 /// Sends each kind of bomb in turn. Only the uploaded file may be accepted: it is never unpacked.
 pub(super) async fn send_bombs(attacker: &Attacker) -> Result<(), Refusal> {
-    let (chat, client) = (attacker.start_chat().await?, &attacker.client);
+    let chat = attacker.start_chat().await?;
+    let client = &attacker.client;
     let supervisor = client.sign_in(&attacker.site.stolen_supervisor).await?;
     let mebibyte = deflate_one_mebibyte();
     // Each is nearly as large as its place allows.
@@ -83,7 +84,8 @@ async fn send_repeated_headers(attacker: &Attacker) -> Result<(), Refusal> {
 
 /// An empty frame takes two bytes in Protobuf, and hundreds in memory.
 async fn send_empty_frames(attacker: &Attacker) -> Result<(), Refusal> {
-    let (address, batch) = (attacker.client.gateway_address(), [0x0a, 0].repeat(32_000));
+    let address = attacker.client.gateway_address();
+    let batch = [0x0a, 0].repeat(32_000);
     let opening = GatewayConnection::open_with_first_batch(
         Transport::WebSocketProtobuf,
         &address,

@@ -46,9 +46,11 @@ async fn race_once(attacker: &Attacker) -> Result<(), Refusal> {
             .push(ReopenConversation { conversation_id: conversation_id.clone() }.into_request());
         connections[0].request(ResolveConversation { conversation_id }).await?;
     }
+
     for batch in &mut batches[1..] {
         batch.extend((0..15).map(|_| attacker.chat_request().into_request()));
     }
+
     let requests = connections.iter_mut().zip(batches).map(|(c, batch)| c.request_all(batch));
     let replies: Vec<_> = join_all(requests).await.into_iter().flatten().flatten().collect();
     let opened = replies.iter().filter(|reply| reply.is_ok()).count();

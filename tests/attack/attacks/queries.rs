@@ -20,6 +20,7 @@ pub(super) async fn flood_with_statistics(attacker: &Attacker) -> Result<(), Ref
         business_hours: true,
         ..GetStatisticsRequest::default()
     };
+
     let ask = async |_| {
         let request = client.build_grpc_request("StatisticsService/GetStatistics", &token);
         let result = client.call(request, grpc_message(&query.encode_to_vec())).await;

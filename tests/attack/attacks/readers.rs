@@ -22,6 +22,7 @@ pub(super) async fn read_slowly(attacker: &Attacker) -> Result<(), Refusal> {
             resume_cursors: vec![chat.first_cursor()],
             ..Hello::default()
         };
+
         let history = GetHistory { conversation_id: chat.id.clone(), ..GetHistory::default() };
         let requests = [Request::Hello(hello), history.clone().into_request()];
         let frames = (1..).zip(requests).map(|(id, r)| ClientFrame { id, request: Some(r) });
@@ -35,6 +36,7 @@ pub(super) async fn read_slowly(attacker: &Attacker) -> Result<(), Refusal> {
             attacker.hold_open((response.await?, stream));
             attacker.count(Ok(()));
         }
+
         for _ in 0..9 {
             let cursors = vec![chat.first_cursor()];
             let mut reader = client.connect(Transport::WebSocketJson, &chat.token, cursors).await?;

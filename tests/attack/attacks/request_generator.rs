@@ -110,6 +110,7 @@ impl RequestGenerator {
                 self.encode_field(&field, &mut encoded);
             }
         }
+
         if let Some(own_chat) = own_chat {
             self.chat = own_chat;
         }

@@ -23,7 +23,8 @@ pub(super) async fn lock_out_colleagues(attacker: &Attacker) -> Result<(), Refus
 
 /// Sends invented API keys, and JWTs of the largest size with a wrong signature.
 pub(super) async fn forge_credentials(attacker: &Attacker) -> Result<(), Refusal> {
-    let (client, site) = (&attacker.client, &attacker.site);
+    let client = &attacker.client;
+    let site = &attacker.site;
     let jwt = format!("eyJhbGciOiJFZERTQSJ9.{}.{}", "A".repeat(8_000), "A".repeat(86));
     let forge = async |number: usize| {
         let key = format!("fdk_{}_{number}_{}", site.name, "0".repeat(48));

@@ -28,10 +28,12 @@ const MAX_REQUEST_RATE_PAUSE: Duration = Duration::from_millis(100);
 
 /// Alternates the longest note with the largest request. Only a budget's refusal counts as one.
 pub(super) async fn flood_with_writes(attacker: &Attacker) -> Result<(), Refusal> {
-    let (client, chat) = (&attacker.client, attacker.start_chat().await?);
+    let client = &attacker.client;
+    let chat = attacker.start_chat().await?;
     let token = client.sign_in(&attacker.site.stolen_writer).await?;
     let notes = [MAX_TEXT_BYTES, 4_000_000].map(|bytes| {
-        let (conversation_id, text) = (chat.id.clone(), "4 ".repeat(bytes / 2));
+        let conversation_id = chat.id.clone();
+        let text = "4 ".repeat(bytes / 2);
         let note = CreateNoteRequest { conversation_id, text, ..Default::default() };
         Bytes::from(grpc_message(&note.encode_to_vec()))
     });
@@ -71,8 +73,10 @@ pub(super) async fn flood_with_pushes(attacker: &Attacker) -> Result<(), Refusal
         json!({ "endpoint": endpoint, "publicKey": DEVICE_KEY, "authSecret": "A".repeat(22) });
     client.post_json("/v1/pushKey:ensure", &colleague, json!({})).await?;
     client.post_json("/v1/profile/pushSubscription", &colleague, device).await?;
+
     let path = format!("/v1/conversations/{}/notes", attacker.start_chat().await?.id);
-    let (mentioned, started_at) = ([read_token_subject(&colleague)], Instant::now());
+    let mentioned = [read_token_subject(&colleague)];
+    let started_at = Instant::now();
     let mention = async |number: usize| {
         let note = json!({ "text": number.to_string(), "mentionAgentIds": mentioned });
         client.post_json(&path, &author, note).await?;
@@ -87,8 +91,10 @@ pub(super) async fn flood_with_pushes(attacker: &Attacker) -> Result<(), Refusal
 
 /// Returns its URL and its count of requests. It ends with the attack.
 async fn start_push_service() -> Result<(String, Arc<AtomicU64>), Refusal> {
-    let (listener, count) = (TcpListener::bind("127.0.0.1:0").await?, Arc::<AtomicU64>::default());
-    let (url, counter) = (format!("http://{}/", listener.local_addr()?), count.clone());
+    let listener = TcpListener::bind("127.0.0.1:0").await?;
+    let count = Arc::<AtomicU64>::default();
+    let url = format!("http://{}/", listener.local_addr()?);
+    let counter = count.clone();
     let router = Router::new().fallback(move || async move {
         counter.fetch_add(1, Ordering::Relaxed);
     });

@@ -20,6 +20,7 @@ pub(super) async fn forge_hooks(attacker: &Attacker) -> Result<(), Refusal> {
     let owner = client.sign_in(&attacker.site.stolen_supervisor).await?;
     let channel = json!({ "kind": "generic", "settings": { "url": "http://127.0.0.1:1" } });
     client.post_json("/v1/channels/own", &owner, channel).await?;
+
     let item =
         json!({ "type": "message", "sender": "ada", "id": "1", "text": "a".repeat(1_000_000) });
     let body = Bytes::from(json!({ "items": [item] }).to_string());
@@ -40,7 +41,8 @@ pub(super) async fn forge_hooks(attacker: &Attacker) -> Result<(), Refusal> {
 async fn write_articles(attacker: &Attacker) -> Result<(), Refusal> {
     let owner = attacker.client.sign_in(&attacker.site.stolen_supervisor).await?;
     for (number, word) in (0..10).zip([STAFF_WORD, "public"].into_iter().cycle()) {
-        let (title, body) = (format!("Refunds {word}"), "We refund in 14 days.\n\n".repeat(100));
+        let title = format!("Refunds {word}");
+        let body = "We refund in 14 days.\n\n".repeat(100);
         let texts = json!([{ "language": "en", "title": title, "body": body }]);
         let slug = format!("refunds-{number}");
         let article = json!({ "slug": slug, "staffOnly": word == STAFF_WORD, "texts": texts });
@@ -53,7 +55,8 @@ async fn write_articles(attacker: &Attacker) -> Result<(), Refusal> {
 /// Asks for sitemaps with a huge host, for long searches, and for the articles of the staff.
 pub(super) async fn flood_help_centre(attacker: &Attacker) -> Result<(), Refusal> {
     write_articles(attacker).await?;
-    let (client, site) = (&attacker.client, &attacker.site.name);
+    let client = &attacker.client;
+    let site = &attacker.site.name;
     let get = |page: &str| client.build_request(Method::GET, &format!("/help/{site}/{page}"), "");
     let load_page = async |number: usize| {
         let request = match number % 7 {
@@ -112,6 +115,7 @@ pub(super) async fn intrude_on_call(attacker: &Attacker) -> Result<(), Refusal> 
         client.post_json(&path, &agent, json!({ "text": "https://a.example/call/" })).await?;
     let sync = |report| client.post_json("/v1/calls:sync", "", report);
     sync(json!({ "secret": offer["secret"], "deviceId": "first" })).await?;
+
     let intrude = async |number: usize| {
         let secrets = [offer["secret"].clone(), json!(format!("{number:026}"))];
         let report = json!({

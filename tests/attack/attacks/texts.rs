@@ -58,6 +58,7 @@ pub(super) async fn send_control_characters(attacker: &Attacker) -> Result<(), R
     for _ in 0..10 {
         chats.push(Mutex::new(attacker.start_chat().await?));
     }
+
     let send_message = async |number: usize| {
         let mut chat = chats[number % chats.len()].lock().await;
         let client_msg_id = format!("a\0{number}");

@@ -7,7 +7,8 @@ use serde_json::json;
 
 /// Each request invents a new name, so that no cache can answer it.
 pub(super) async fn flood_widget_routes(attacker: &Attacker) -> Result<(), Refusal> {
-    let (client, key) = (&attacker.client, &attacker.site.key);
+    let client = &attacker.client;
+    let key = &attacker.site.key;
     let get = |path: String| (client.build_request(Method::GET, &path, ""), String::new());
     let post =
         |path: &str, body: serde_json::Value| (client.build_json_request(path), body.to_string());

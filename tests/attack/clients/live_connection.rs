@@ -53,7 +53,8 @@ impl LiveConnection {
         &mut self,
         requests: Vec<Request>,
     ) -> Result<Vec<Result<Frame, Refusal>>, Refusal> {
-        let (count, earlier_id) = (requests.len(), self.last_request_id);
+        let count = requests.len();
+        let earlier_id = self.last_request_id;
         self.send_batch(requests).await?;
         let mut replies = Vec::new();
         while replies.len() < count {

@@ -193,6 +193,7 @@ pub(crate) async fn read_response(response: ResponseFuture) -> Result<Vec<u8>, R
         stream.flow_control().release_capacity(chunk.len())?;
         body.extend_from_slice(&chunk);
     }
+
     if !head.status.is_success() {
         return Err(Refusal::Http(head.status, String::from_utf8_lossy(&body).into_owned()));
     }

@@ -85,7 +85,8 @@ impl Attacker {
         pace: Pace,
         action: impl AsyncFn(usize) -> Result<(), Refusal>,
     ) -> Result<(), Refusal> {
-        let (started_at, action) = (Instant::now(), &action);
+        let started_at = Instant::now();
+        let action = &action;
         let period = Duration::from_secs(self.pace_divisor.into()) / pace.per_second;
         stream::iter(0..u32::MAX)
             .for_each_concurrent(pace.at_once as usize, |number| async move {
@@ -175,7 +176,8 @@ impl RunningAttack {
         source: Ipv4Addr,
     ) -> Self {
         let tally = Arc::<Mutex<AttackTally>>::default();
-        let (client, pace_divisor) = (site.client_from(source), plan.pace_divisor);
+        let client = site.client_from(source);
+        let pace_divisor = plan.pace_divisor;
         let attacker = Attacker { site, client, pace_divisor, tally: tally.clone() };
         let (stop, stopped) = oneshot::channel();
         let core = plan.attacker_core;

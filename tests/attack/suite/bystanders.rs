@@ -70,6 +70,7 @@ impl Bystanders {
             sign_in_count: AtomicUsize::new(0),
             visitor_count: AtomicUsize::new(0),
         });
+
         let mut tasks = JoinSet::new();
         for number in 0..shared.site.agents.len() {
             let connection = shared.connect_agent(number).await.expect("no agent");
@@ -78,11 +79,13 @@ impl Bystanders {
         for _ in 0..SIGN_IN_PLACES {
             shared.sign_in().await.expect("cannot sign in");
         }
+
         let chats = try_join_all((0..CHAT_COUNT).map(|_| shared.start_chat())).await;
         for (number, chat) in (0..).zip(chats.expect("cannot start the chats")) {
             let delay = SECOND * number / u32::from(CHAT_COUNT);
             tasks.spawn(shared.clone().keep_chatting(chat, delay));
         }
+
         for (action, period) in [
             (OccasionalAction::SignIn, SECOND),
             (OccasionalAction::ShortVisit, SECOND),
@@ -154,7 +157,8 @@ impl BystanderState {
 
     async fn visit_with_file(&self) -> Result<(), Refusal> {
         let chat = self.start_chat().await?;
-        let (address, content) = (chat.client.gateway_address(), vec![b'a'; UPLOAD_BYTES]);
+        let address = chat.client.gateway_address();
+        let content = vec![b'a'; UPLOAD_BYTES];
         let upload = upload_attachment(&address, &chat.token, &chat.id, "a.txt", &content).await;
         let path = format!("/v1/attachments/{}", upload.map_err(Refusal::other)?.id);
         if chat.client.download(&path, &chat.token).await? != content {
@@ -195,7 +199,8 @@ impl BystanderState {
     }
 
     async fn exchange_messages(&self, mut chat: BystanderChat) -> Result<BystanderChat, Refusal> {
-        let (text, sent_at) = (new_uuid(), Instant::now());
+        let text = new_uuid();
+        let sent_at = Instant::now();
         chat.connection.send(new_message(&chat.id, &text)).await?;
         chat.wait_for_answer(&text).await?;
         self.log.lock().round_trips.push(sent_at.elapsed());
@@ -252,7 +257,8 @@ async fn answer_visitors(
     loop {
         match connection.next_frame().await? {
             Frame::Offer(offer) => {
-                let (conversation_id, offer_id) = (offer.conversation_id, offer.offer_id);
+                let conversation_id = offer.conversation_id;
+                let offer_id = offer.offer_id;
                 connection.send(AcceptOffer { conversation_id, offer_id }).await?;
             }
             Frame::Event(push) => {

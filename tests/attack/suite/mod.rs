@@ -77,6 +77,7 @@ impl AttackStage<'_> {
         target.reset_peak_memory();
         let running = RunningAttack::start(attack, self.plan, self.site.clone(), source);
         sleep(self.plan.attack_time).await;
+
         let deadline = Instant::now() + self.plan.proof_timeout;
         while running.lacks_proof() && Instant::now() < deadline {
             sleep(PROOF_POLL_INTERVAL).await;
@@ -84,6 +85,7 @@ impl AttackStage<'_> {
         if attack.restarts_queueing {
             target.restart_queueing().await;
         }
+
         // However short the attack is, each kind of bystander meets it at its height.
         self.bystanders.act_once_each().await;
         let attacked = self.bystanders.take_log().await;
@@ -95,6 +97,7 @@ impl AttackStage<'_> {
         if peak_mib > MAX_PROCESS_MIB {
             problems.push(format!("a process used {peak_mib} MiB"));
         }
+
         problems.extend(target.take_logged_errors());
         AttackReport {
             name: attack.name,

@@ -40,6 +40,7 @@ impl fmt::Display for AttackTable {
             "| attack | attempts | refused | quiet p50 | quiet p99 | attacked p50 | attacked p99 \
              | bystanders refused | peak MiB |\n|---|--:|--:|--:|--:|--:|--:|--:|--:|"
         )?;
+
         for report in &self.0 {
             let AttackReport { name, tally, quiet, attacked, peak_mib, .. } = report;
             write!(f, "| `{name}` | {} | {} ", tally.accepted + tally.refused(), tally.refused())?;
@@ -48,9 +49,11 @@ impl fmt::Display for AttackTable {
             }
             writeln!(f, "| {} | {peak_mib} |", attacked.failures.len())?;
         }
+
         writeln!(f, "\nTimes are milliseconds from a visitor's message to the agent's answer.\n")?;
         for report in &self.0 {
-            let (name, seconds) = (report.name, report.duration.as_secs_f64());
+            let name = report.name;
+            let seconds = report.duration.as_secs_f64();
             writeln!(f, "- `{name}` ran {seconds:.1} s; refusals: {:?}", report.tally.refusals)?;
             for problem in report.all_problems().take(MAX_PRINTED_PROBLEMS) {
                 writeln!(f, "  - FAILED: {problem}")?;

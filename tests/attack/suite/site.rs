@@ -33,7 +33,9 @@ pub(crate) struct AttackedSite {
 
 impl AttackedSite {
     pub(super) async fn set_up(target: &TestGateway) -> Self {
-        let (gateway, name, key) = (target.listen_address(), &target.site, &target.site_key);
+        let gateway = target.listen_address();
+        let name = &target.site;
+        let key = &target.site_key;
         let credentials = |email: &str, password: &str| SignInRequest {
             site: name.to_owned(),
             email: email.to_owned(),
@@ -76,6 +78,7 @@ fn site_document() -> String {
     ];
     accounts.extend((0..2).map(|n| account(&format!("answering-{n}"), "agent", BYSTANDER_QUEUE)));
     accounts.extend((0..4).map(|n| account(&format!("colleague-{n}"), "agent", BYSTANDER_QUEUE)));
+
     let text_rule = |n| {
         let word = format!("word{n}");
         json!({ "name": word, "when": { "text": [word] }, "queue": ATTACKER_QUEUE })
@@ -83,6 +86,7 @@ fn site_document() -> String {
     let mut routes: Vec<_> = (1..MAX_ROUTES).map(text_rule).collect();
     let condition = json!({ "channel": [ATTACKER_CHANNEL] });
     routes.push(json!({ "name": "attackers", "when": condition, "queue": ATTACKER_QUEUE }));
+
     let queues =
         [BYSTANDER_QUEUE, ATTACKER_QUEUE, ASSISTANT_QUEUE].map(|name| json!({ "name": name }));
     let assistant = json!({ "enabled": true, "queues": [ASSISTANT_QUEUE] });

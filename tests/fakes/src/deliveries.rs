@@ -29,6 +29,7 @@ impl FakeSessions {
             EventBody::GuestLeft { agent, dismissed: true } => (None, agent.agent_id()),
             _ => (None, None),
         };
+
         let readers = stored.conversation.staff_reader_ids();
         let delivery = EventDelivery {
             conversation_id: conversation_bytes(event.conversation),
@@ -42,6 +43,7 @@ impl FakeSessions {
             ..Default::default()
         };
         self.publish(&stored.gateways, &Kind::Event(delivery));
+
         // In a cluster routing sends this, so a real routing under test sends it alone.
         if let Some(agent) = assigned.filter(|_| self.routing.lock().is_none()) {
             self.notify_agent(agent, Bytes::new(), Some(event.conversation));

@@ -50,7 +50,8 @@ pub struct FakeRoles {
 impl FakeRoles {
     /// The desk has the default [`TestSite`].
     pub fn new(clock: Arc<dyn Clock>) -> Self {
-        let (calls, bus) = (Arc::<Calls>::default(), Arc::new(LocalBus::new()));
+        let calls = Arc::<Calls>::default();
+        let bus = Arc::new(LocalBus::new());
         let queueing = Arc::new(FakeQueueing::new(calls.clone()));
         let sessions =
             FakeSessions::new(calls.clone(), clock.clone(), bus.clone(), queueing.clone());

@@ -27,7 +27,9 @@ impl FakePresence {
     pub(crate) fn new(calls: Arc<Calls>, clock: Arc<dyn Clock>) -> Self {
         let changes = broadcast::channel(256).0;
         let presence = Self { calls, clock, state: Mutex::default(), changes };
-        let (node, role, address) = (test_gateway_id(), NodeRole::Gateway, "".into());
+        let node = test_gateway_id();
+        let role = NodeRole::Gateway;
+        let address = "".into();
         presence.expect_action(PresenceAction::JoinNode {
             node,
             role,
@@ -46,7 +48,8 @@ impl FakePresence {
     fn apply_action(&self, action: PresenceAction) -> PresenceReply {
         let (state, index) = &mut *self.state.lock();
         *index += 1;
-        let (request, proposed_at) = (RequestId::from_uuid(Uuid::now_v7()), self.clock.now());
+        let request = RequestId::from_uuid(Uuid::now_v7());
+        let proposed_at = self.clock.now();
         let applied = state.apply_command(*index, PresenceCommand { request, proposed_at, action });
         applied.changed_agents.into_iter().for_each(|agent| self.announce(agent));
         applied.reply
@@ -65,20 +68,23 @@ impl FakePresence {
 
     /// The agent connects and goes online.
     pub fn connect_agent(&self, agent: AgentId, profile: AgentProfile) {
-        let (key, gateway) = (Self::key_of(agent), test_gateway_id());
+        let key = Self::key_of(agent);
+        let gateway = test_gateway_id();
         let connection = ConnectionId::from_uuid(agent.as_uuid());
         self.expect_action(PresenceAction::Connect { key, profile, gateway, connection });
         self.set_status(agent, AgentStatus::Online);
     }
 
     pub fn disconnect_agent(&self, agent: AgentId) {
-        let (key, gateway) = (Self::key_of(agent), test_gateway_id());
+        let key = Self::key_of(agent);
+        let gateway = test_gateway_id();
         let connection = ConnectionId::from_uuid(agent.as_uuid());
         self.expect_action(PresenceAction::Disconnect { key, gateway, connection });
     }
 
     pub fn set_status(&self, agent: AgentId, status: AgentStatus) {
-        let (key, reason) = (Self::key_of(agent), "".into());
+        let key = Self::key_of(agent);
+        let reason = "".into();
         self.expect_action(PresenceAction::SetStatus { key, status, reason });
     }
 

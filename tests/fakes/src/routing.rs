@@ -61,7 +61,8 @@ impl Routing for FakeRouting {
         offer: OfferId,
         reason: &str,
     ) -> Result<(), ApiError> {
-        let (outcome, reason) = (OfferOutcome::Declined, reason.into());
+        let outcome = OfferOutcome::Declined;
+        let reason = reason.into();
         self.submit("decline_offer", id, Command::EndOffer { offer, outcome, reason }).await
     }
 

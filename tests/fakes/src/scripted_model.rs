@@ -55,6 +55,7 @@ async fn run_script(request: Value) -> Response {
         }
         _ => {}
     }
+
     let end = if script == "cut" { "length" } else { "stop" };
     let answer = match request["input"].as_array() {
         Some(texts) => json!({ "data": texts.iter().map(embed_words).collect::<Vec<_>>() }),

@@ -113,7 +113,8 @@ impl FakeSessions {
         command: &Command,
         at: Timestamp,
     ) -> Result<CommandOutcome, ApiError> {
-        let (mut conversations, rules) = (self.conversations.lock(), self.rules.lock());
+        let mut conversations = self.conversations.lock();
+        let rules = self.rules.lock();
         let rules = rules.as_ref();
         let (stored, applied) = match conversations.entry(id) {
             Entry::Occupied(entry) => {
@@ -130,14 +131,15 @@ impl FakeSessions {
                     rules,
                     at,
                 )?;
-                let (listed_summary, (events, gateways)) =
-                    (conversation.summary(), Default::default());
+                let listed_summary = conversation.summary();
+                let (events, gateways) = Default::default();
                 let new = StoredConversation { conversation, listed_summary, events, gateways };
                 (entry.insert(new), applied)
             }
         };
         applied.events.iter().for_each(|event| self.publish_event(stored, event));
         stored.events.extend(applied.events);
+
         match (command, origin) {
             (Command::Send { .. }, _) if *self.lists_lag_behind_messages.lock() => {}
             (Command::Typing { typing, .. }, Origin::Client(by)) => {

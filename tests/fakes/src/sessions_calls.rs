@@ -109,8 +109,10 @@ impl ConversationOwner for FakeSessions {
         request: GatewayAttachRequest,
     ) -> Result<GatewayAttachReply, ApiError> {
         self.admit("attach_gateway").await?;
-        let (id, reader) = (request.conversation, Some(&request.principal));
-        let (summary, audience) = (self.find_visible_summary(id, reader)?, audience_of(reader));
+        let id = request.conversation;
+        let reader = Some(&request.principal);
+        let summary = self.find_visible_summary(id, reader)?;
+        let audience = audience_of(reader);
         let visible_head =
             if audience == Audience::Public { summary.public_head_seq } else { summary.head_seq };
         if request.cursor > visible_head {
@@ -130,15 +132,19 @@ impl ConversationOwner for FakeSessions {
 
     async fn read_event_page(&self, query: EventPageQuery) -> Result<EventPage, ApiError> {
         self.admit("read_event_page").await?;
-        let (id, reader, bound) =
-            (query.conversation, query.principal.as_ref(), query.exclusive_start);
+        let id = query.conversation;
+        let reader = query.principal.as_ref();
+        let bound = query.exclusive_start;
         self.find_visible_summary(id, reader)?;
-        let (audience, limit) = (audience_of(reader), query.limit as usize);
+
+        let audience = audience_of(reader);
+        let limit = query.limit as usize;
         let mut events = self.visible_events(id, audience, Seq::ZERO);
         events.retain(|event| match query.backwards {
             true => bound == Seq::ZERO || event.seq < bound,
             false => event.seq > bound,
         });
+
         let skipped = if query.backwards { events.len().saturating_sub(limit) } else { 0 };
         let page = events.iter().skip(skipped).take(limit).map(|event| EventPageEntry {
             seq: event.seq,

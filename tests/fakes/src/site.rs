@@ -50,7 +50,8 @@ impl Default for TestSite {
 impl TestSite {
     /// Adds the queue if the site lacks it.
     pub fn queue(&mut self, name: &str) -> &mut QueueConfig {
-        let (queues, id) = (&mut self.config.queues, queue_id(name));
+        let queues = &mut self.config.queues;
+        let id = queue_id(name);
         match queues.iter().position(|queue| queue.id == id) {
             Some(index) => &mut queues[index],
             None => queues.push_mut(QueueConfig::queue_with_defaults(id)),

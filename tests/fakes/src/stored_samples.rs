@@ -24,7 +24,8 @@ pub fn check_stored_samples_with(
     let usual = concat!(env!("CARGO_MANIFEST_DIR"), "/../stored");
     let versions = fs::read_dir(env::var("STORED_SAMPLES").unwrap_or(usual.into())).unwrap();
     let file = format!("values/{name}.jsonl");
-    let (mut rewritten, mut problems) = (BTreeSet::new(), Vec::new());
+    let mut rewritten = BTreeSet::new();
+    let mut problems = Vec::new();
     for path in versions.map(|version| version.unwrap().path().join(&file)) {
         for (number, line) in (1..).zip(fs::read_to_string(&path).unwrap_or_default().lines()) {
             let loss = rewrite(line).and_then(|again| {
@@ -37,6 +38,7 @@ pub fn check_stored_samples_with(
     }
     assert!(problems.is_empty(), "stored data would break:\n{}", problems.join("\n"));
     assert!(!rewritten.is_empty(), "no version has {file}");
+
     if let Some(folder) = env::var_os("NEW_STORED_SAMPLES").map(PathBuf::from) {
         fs::write(folder.join(file), String::from_iter(rewritten)).unwrap();
     }

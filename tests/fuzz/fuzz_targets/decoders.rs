@@ -49,12 +49,14 @@ fn write_seeds(folder: &Path, target: &FuzzTarget) {
     for (n, input) in inputs.iter().enumerate() {
         fs::write(seeds_folder.join(format!("seed-{n}")), input).expect("cannot write the file");
     }
+
     // Must not be empty, because libFuzzer refuses an empty dictionary.
     let mut words = BTreeSet::from([b"null".to_vec()]);
     for input in inputs {
         let parts = input.split(|byte| !byte.is_ascii_alphanumeric() && *byte != b'_');
         words.extend(parts.filter(|word| (2..=24).contains(&word.len())).map(<[u8]>::to_vec));
     }
+
     let words = words.iter().take(MAX_DICTIONARY_WORDS);
     let lines: String = words.map(|word| format!("\"{}\"\n", word.escape_ascii())).collect();
     fs::write(folder.join(format!("{}.words", target.name)), lines)

@@ -26,6 +26,7 @@ fn sample_frame(number: u32) -> Option<ClientFrame> {
         "name": "refund", "queue": "sales", "tags": ["billing"], "values": { "order": "1" },
         "seq": 1, "score": 1, "status": 1, "view": 1, "wakesOn": 1,
     });
+
     if name.starts_with("transfer") {
         // Its target is either a queue or an agent.
         fields.as_object_mut()?.remove("agentId");
@@ -122,10 +123,13 @@ fn fuzz_origin_rule(bytes: &[u8]) -> bool {
     else {
         return false;
     };
+
     let page = PageOrigin::from_header(page);
     let is_allowed = rule.allows_page(&page);
-    let (rule, page) = (String::from(rule), page.to_string());
+    let rule = String::from(rule);
+    let page = page.to_string();
     assert_eq!(rule.parse::<OriginRule>().map(String::from).as_ref(), Ok(&rule));
+
     let is_expected = match rule.split_once("*.") {
         None => rule == "*" || rule == page,
         Some((scheme, domain)) => page.starts_with(scheme) && page.ends_with(&format!(".{domain}")),
@@ -153,6 +157,7 @@ fn body_and_token_targets() -> Vec<FuzzTarget> {
         r#"{{"aud":"frontdesk","exp":1800000050,"iat":1800000000,"sub":"{SAMPLE_ID}","site":"demo",
         "role":"visitor","name":"Vi","attributes":{{"plan":"gold"}}}}"#
     );
+
     let files: [&[u8]; 6] = [
         b"hello\n",
         b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR",
@@ -161,6 +166,7 @@ fn body_and_token_targets() -> Vec<FuzzTarget> {
         b"GIF89a\x01\0\x01\0",
         b"PK\x03\x04\x14\0\0\0\0\0",
     ];
+
     vec![
         new_fuzz_target("sign-in-body", [sign_in], gateway::fuzz_sign_in_body),
         new_fuzz_target(

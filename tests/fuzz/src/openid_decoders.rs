@@ -10,6 +10,7 @@ pub(crate) fn openid_fuzz_targets() -> Vec<FuzzTarget> {
         "userinfo_endpoint":"http://127.0.0.1:80/u",
         "token_endpoint_auth_methods_supported":["client_secret_post"],
         "code_challenge_methods_supported":["S256"]}"#;
+
     let pending_sign_in = r#"{"state":"s","nonce":"n","verifier":"v","page":"supervisor",
         "site":"demo","expires_at":1800000000000}"#;
     vec![

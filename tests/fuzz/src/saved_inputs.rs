@@ -35,7 +35,8 @@ pub fn escape_input(input: &[u8]) -> String {
 
 /// Converts a line of the file to an input.
 pub fn unescape_input(line: &str) -> Option<Vec<u8>> {
-    let (mut input, mut rest) = (Vec::new(), line.bytes());
+    let mut input = Vec::new();
+    let mut rest = line.bytes();
     while let Some(byte) = rest.next() {
         input.push(match byte {
             b'\\' => match rest.next()? {

@@ -24,6 +24,7 @@ pub(crate) fn storage_fuzz_targets() -> Vec<FuzzTarget> {
         "widget":{"texts":{},"show_typing_text":false},
         "default_queue":"general","queues":[{"name":"general","wrap_up":"10s"}],
         "calendars":[{"name":"office","zone":"UTC","week":{"mon":["09:00-17:00"]}}]}"#;
+
     let profile = r#"{"name":"Ana","capacity":3,"queues":["general"],"supervisor":false}"#;
     let manifest = r#"{"format":1,"frontdesk_version":"0.1.0","created_at":1,"journal_format":1,
         "desk_format":1,"contents":{"conversations":1,"events":2,"sites":3,"accounts":4,
@@ -51,6 +52,7 @@ fn fuzz_event(bytes: &[u8]) -> bool {
     let encoded = encode_event(&event);
     let decoded_again = decode_event(&encoded, Seq::ZERO).expect("cannot decode the encoded value");
     assert_eq!(decoded_again, event);
+
     let proto = Event::decode(&*encoded).expect("cannot decode the encoded event");
     if let Ok(json) = serde_json::to_vec(&proto) {
         let proto_again: Event =
@@ -80,6 +82,7 @@ fn sample_conversation() -> (Conversation, Vec<Vec<u8>>) {
         name: "Vi".into(),
         is_bot: false,
     };
+
     let start = StartRequest {
         attributes: [("plan".into(), "gold".into())].into(),
         page: "https://shop.example/cart".into(),
@@ -89,8 +92,10 @@ fn sample_conversation() -> (Conversation, Vec<Vec<u8>>) {
         first_message: Some(("m1".parse().expect("the id is missing"), "grüße".into())),
         ..StartRequest::for_queue("general".parse().expect("invalid name"))
     };
+
     let id = Uuid::from_u128(0x0192_f0c0_0000_7000_8000_0000_0000_0001);
-    let (id, at) = (ConversationId::from_uuid(id), Timestamp::from_millis(1));
+    let id = ConversationId::from_uuid(id);
+    let at = Timestamp::from_millis(1);
     let opened = Conversation::start_conversation(
         id,
         &Origin::Client(principal),

@@ -64,6 +64,7 @@ impl MailServer {
         let folder = folder.expect("cannot create a temporary folder");
         let path = folder.path();
         fs::set_permissions(path, fs::Permissions::from_mode(0o755)).expect("cannot open a folder");
+
         let queues = QUEUE_FOLDERS.map(|name| path.join("queue").join(name));
         for subfolder in queues.into_iter().chain([path.join("data"), path.join("mail")]) {
             fs::create_dir_all(subfolder).expect("cannot create a folder");
@@ -71,6 +72,7 @@ impl MailServer {
         change_owner("postfix", &path.join("queue"));
         change_owner("postfix", &path.join("data"));
         change_owner("nobody:nogroup", &path.join("mail"));
+
         // No other test can take a port on this address while a server is stopped.
         let [.., b, c, d] = uuid::Uuid::now_v7().into_bytes();
         let ip = Ipv4Addr::new(127, b.max(1), c, d.clamp(1, 254));
@@ -132,7 +134,8 @@ impl MailServer {
         self.stop_smtp().await;
         self.stop_imap().await;
         self.start_imap_with(LOGIN_SERVICE).await;
-        let (base, certificates) = (include_str!("main.cf"), certificates.display());
+        let base = include_str!("main.cf");
+        let certificates = certificates.display();
         let config = format!(
             "{base}smtpd_tls_security_level = encrypt\n\
              smtpd_tls_chain_files = {certificates}/key.pem, {certificates}/cert.pem\n\
@@ -196,8 +199,8 @@ impl MailServer {
     pub async fn send_mail(&self, envelope_from: &str, to: &str, raw_mail: &[u8]) {
         // BDAT takes the bytes as they are, without escaping.
         let chunk = [format!("BDAT {} LAST\r\n", raw_mail.len()).as_bytes(), raw_mail].concat();
-        let (from, to) =
-            (format!("MAIL FROM:<{envelope_from}>\r\n"), format!("RCPT TO:<{to}>\r\n"));
+        let from = format!("MAIL FROM:<{envelope_from}>\r\n");
+        let to = format!("RCPT TO:<{to}>\r\n");
         let commands: [&[u8]; 5] = [b"", b"EHLO test\r\n", from.as_bytes(), to.as_bytes(), &chunk];
         let sending = async {
             let mut socket = BufReader::new(TcpStream::connect((self.ip, SMTP_PORT)).await?);

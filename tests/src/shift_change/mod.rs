@@ -49,7 +49,8 @@ pub async fn run_shift(size: ShiftSize) {
     let addresses: Vec<GatewayAddress> =
         cluster.gateway_urls().iter().map(|url| url.parse().expect("invalid address")).collect();
     let tokens = prepare_agents(&cluster).await;
-    let (end_of_shift, opened_at) = (watch::Sender::new(()), Instant::now());
+    let end_of_shift = watch::Sender::new(());
+    let opened_at = Instant::now();
     let site_key = &cluster.ready_message().site_key;
     let firsts = (0..size.conversation_count).step_by(CONVERSATIONS_PER_VISITOR);
     let arrivals = firsts.zip(addresses.iter().cycle()).map(|(first, address)| {
@@ -64,8 +65,10 @@ pub async fn run_shift(size: ShiftSize) {
     drop(arrivals);
     println!("{size:?}\ntime until all wait: {:.1?}", opened_at.elapsed());
 
-    let (usage_before, started_at) = (report::measure_usage(&cluster), Instant::now());
-    let (record, mut agents) = (Arc::new(Mutex::new(ShiftRecord::default())), JoinSet::new());
+    let usage_before = report::measure_usage(&cluster);
+    let started_at = Instant::now();
+    let record = Arc::new(Mutex::new(ShiftRecord::default()));
+    let mut agents = JoinSet::new();
     for (n, token) in tokens.into_iter().enumerate() {
         let mut settings = ClientSessionSettings::new(addresses[0].clone(), TRANSPORT, token);
         settings.addresses.clone_from(&addresses);
@@ -131,7 +134,8 @@ async fn wait_and_check_events(
         () = async { while visitor.next_update().await.is_ok() {} } => {}
     }
     for id in ids {
-        let (mut last_seq, mut types) = (0, Vec::new());
+        let mut last_seq = 0;
+        let mut types = Vec::new();
         for push in visitor.read_events_after(&id, 0).await.expect("cannot read").events {
             assert_eq!(push.previous_seq, last_seq, "{id} has a gap");
             let event = push.event.expect("the push has no event");
@@ -144,7 +148,8 @@ async fn wait_and_check_events(
 }
 
 async fn wait_until_resolved(record: &Mutex<ShiftRecord>, total: usize) {
-    let (mut resolved, mut progress_at) = (0, Instant::now());
+    let mut resolved = 0;
+    let mut progress_at = Instant::now();
     while resolved < total {
         sleep(PROGRESS_POLL_INTERVAL).await;
         let count = record.lock().resolved_count;

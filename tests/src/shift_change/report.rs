@@ -21,7 +21,8 @@ pub(super) struct ShiftRecord {
 
 impl ShiftRecord {
     pub(super) fn print_figures(&mut self, started_at: Instant, leader_killed_at: Instant) {
-        let (times, duration) = (&self.assignment_times, started_at.elapsed());
+        let times = &self.assignment_times;
+        let duration = started_at.elapsed();
         println!("time until all are served: {duration:.1?}");
         let second_of = |at: &Instant| at.duration_since(started_at).as_secs();
         let best = times.chunk_by(|a, b| second_of(a) == second_of(b)).map(<[_]>::len).max();
@@ -31,6 +32,7 @@ impl ShiftRecord {
         let pause = pairs.map(|pair| pair[1] - pair[0]).max().unwrap_or_default();
         println!("longest time without an assignment after the leader was killed: {pause:.1?}");
         self.refill_times.sort_unstable();
+
         for percent in [50, 99] {
             if let Some(time) = self.refill_times.get(self.refill_times.len() * percent / 100) {
                 println!("time until a free slot is used, p{percent}: {time:.2?}");

@@ -275,6 +275,7 @@ impl TestConnection {
                 return false;
             }
         };
+
         let mut ping_received = false;
         for frame in batch.frames {
             match &frame.frame {
@@ -288,6 +289,7 @@ impl TestConnection {
             }
             self.unread_frames.push_back(frame);
         }
+
         // Answer last, so that no frame is lost when the caller cancels this future here.
         if ping_received {
             let pong = ClientFrame { id: 0, request: Some(Request::Pong(Pong {})) };

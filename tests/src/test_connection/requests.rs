@@ -27,7 +27,8 @@ pub fn new_message(conversation: &str, text: &str) -> SendMessage {
 }
 
 pub fn new_note(conversation: &str, text: &str) -> AddNote {
-    let (conversation_id, text) = (conversation.to_owned(), text.to_owned());
+    let conversation_id = conversation.to_owned();
+    let text = text.to_owned();
     AddNote { conversation_id, client_msg_id: new_uuid(), text, ..AddNote::default() }
 }
 

@@ -22,7 +22,8 @@ async fn cursors_beyond_the_last_event_are_refused() {
     let token = server.request_visitor_token().await.token;
     let mut owner = server.connect_with_token(Transport::WebSocketJson, &token).await;
     let state = owner.start_conversation("the only message").await;
-    let (id, last_seq) = (state.conversation_id, state.head_seq);
+    let id = state.conversation_id;
+    let last_seq = state.head_seq;
     for transport in Transport::ALL {
         let mut connection = server.connect_with_token(transport, &token).await;
         for seq in [last_seq + 1, u32::MAX] {
@@ -44,6 +45,7 @@ async fn cursors_beyond_the_last_event_are_refused() {
         let missing_cursor = Request::Subscribe(Subscribe { cursor: None });
         expect_invalid(&mut connection, missing_cursor).await;
     }
+
     let cursors = vec![Cursor { conversation_id: id, seq: 0, event_at: None }; 101];
     let mut connection = server.connect_without_hello(Transport::WebSocketProtobuf).await;
     let hello = Hello { token, resume_cursors: cursors, ..Hello::default() };
@@ -78,11 +80,13 @@ async fn repeated_message_is_stored_once_across_restarts() {
     let repeated_message = new_message(&id, "only once");
     let first_reply = connection.request_or_panic(repeated_message.clone()).await;
     assert!(!first_reply.duplicate);
+
     // More messages than the owner keeps in memory.
     for n in 0..100 {
         connection.send_message(&id, &format!("filler {n}")).await;
     }
     server.kill_and_restart().await;
+
     for transport in Transport::ALL {
         let mut connection = server.connect_with_token(transport, &token).await;
         let repeated_reply = connection.request_or_panic(repeated_message.clone()).await;
@@ -101,6 +105,7 @@ async fn invalid_ids_and_sizes_are_refused() {
         let request = Request::Send(new_message(invalid_id, "to nobody"));
         expect_invalid(&mut connection, request).await;
     }
+
     for invalid_id in [String::new(), "x".repeat(65), "a\0b".into(), "a\n".into(), "echo:1".into()]
     {
         let request =
@@ -109,16 +114,19 @@ async fn invalid_ids_and_sizes_are_refused() {
     }
     let page = GetHistory { conversation_id: id.clone(), limit: 201, ..GetHistory::default() };
     expect_invalid(&mut connection, Request::GetHistory(page)).await;
+
     let too_many_ids = vec![new_uuid(); 11];
     let request = SendMessage { attachment_ids: too_many_ids, ..new_message(&id, "files") };
     expect_invalid(&mut connection, Request::Send(request)).await;
     let request = SendMessage { attachment_ids: vec![new_uuid()], ..new_message(&id, "a file") };
     expect_refusal(&mut connection, Request::Send(request), ErrorCode::NotFound).await;
+
     for score in [0, 6, 300] {
         let conversation_id = id.clone();
         let rating = RateConversation { conversation_id, score, comment: String::new() };
         expect_invalid(&mut connection, Request::Rate(rating)).await;
     }
+
     let comment = "x".repeat(2_001);
     let rating = RateConversation { conversation_id: id.clone(), score: 3, comment };
     expect_invalid(&mut connection, Request::Rate(rating)).await;
@@ -136,12 +144,14 @@ async fn conversation_start_limits_are_enforced() {
         attributes: (0..count).map(|n| (format!("{n:0key$}"), "v".repeat(value))).collect(),
         ..new_start_request()
     };
+
     let without_time = "9b2f3c1e-5d4a-4f6b-8c7d-0e1f2a3b4c5d";
     let from_1970 = "00000000-0001-7000-8000-000000000001";
     for id in ["mine", without_time, from_1970] {
         let request = StartConversation { conversation_id: id.into(), ..Default::default() };
         expect_invalid(&mut connection, Request::Start(request)).await;
     }
+
     let corrected_starts = [
         StartConversation { queue: "no-such-queue".into(), ..new_start_request() },
         StartConversation { queue: "Not A Name".into(), ..new_start_request() },
@@ -154,17 +164,20 @@ async fn conversation_start_limits_are_enforced() {
         StartConversation { visitor_name: "n".repeat(81), ..new_start_request() },
         StartConversation { channel: "Not A Name".into(), ..new_start_request() },
     ];
+
     for request in corrected_starts {
         let state = connection.request_or_panic(request).await;
         assert_eq!((state.queue.as_str(), state.warnings.len()), ("general", 1), "{state:?}");
         connection.resolve_conversation(&state.conversation_id).await;
     }
+
     // The largest attributes that fit.
     connection.request_or_panic(start_with_attributes(32, 64, 192)).await;
     let repeated_start = new_start_request();
     for _ in 0..2 {
         connection.request_or_panic(repeated_start.clone()).await;
     }
+
     for _ in 2..5 {
         connection.request_or_panic(new_start_request()).await;
     }
@@ -182,6 +195,7 @@ async fn agent_text_and_tag_limits_are_enforced() {
     for text in [String::new(), "x".repeat(MAX_TEXT_BYTES + 1)] {
         expect_invalid(&mut agent, Request::AddNote(new_note(&id, &text))).await;
     }
+
     let too_many_tags = (0..21).map(|n| format!("tag-{n}")).collect();
     for tags in [too_many_tags, vec![String::new()], vec!["t".repeat(65)]] {
         let tags = SetTags { conversation_id: id.clone(), tags };
@@ -200,6 +214,7 @@ async fn open_file_limit_is_raised_to_the_hard_limit() {
     let mut limited_command = Command::new("sh");
     limited_command.args(["-c", "ulimit -Sn 512 && ulimit -Hn 2048 && exec \"$@\"", "sh"]);
     limited_command.arg(server_command.get_program()).args(server_command.get_args());
+
     for (name, value) in server_command.get_envs() {
         match value {
             Some(value) => limited_command.env(name, value),
@@ -208,6 +223,7 @@ async fn open_file_limit_is_raised_to_the_hard_limit() {
     }
     let mut process = TestProcess::start(&mut limited_command);
     assert!(process.next_stdout_line().await.is_some_and(|line| line.contains("ready")));
+
     let limits = std::fs::read_to_string(format!("/proc/{}/limits", process.process_id()));
     let limits = limits.expect("cannot read the limits of the process");
     let open_files_line = limits.lines().find(|line| line.starts_with("Max open files"));

@@ -19,7 +19,9 @@ async fn foreign_page_is_refused_on_every_path_and_uses_no_sign_in_attempt() {
         let body = [&[0], &(message.len() as u32).to_be_bytes()[..], message].concat();
         http.send_request(request.header("content-type", media_type), body.into()).await
     };
-    let (chat, sign_in) = ("/frontdesk.v1.ChatService/Chat", "/frontdesk.v1.AuthService/SignIn");
+
+    let chat = "/frontdesk.v1.ChatService/Chat";
+    let sign_in = "/frontdesk.v1.AuthService/SignIn";
     for path in [sign_in, "/frontdesk.v1.ApiKeyService/ListApiKeys"] {
         let answer = post(path, "application/grpc-web", b"").await;
         assert_eq!(answer.header("grpc-status"), "7", "{path}");
@@ -28,10 +30,12 @@ async fn foreign_page_is_refused_on_every_path_and_uses_no_sign_in_attempt() {
     for path in [chat, sign_in, "/grpc.health.v1.Health/Check"] {
         assert_eq!(post(path, "text/plain", b"").await.status, 415, "{path}");
     }
+
     for path in ["/auth/oidc/start", "/auth/oidc/callback"] {
         let picture = http.build_request(Method::GET, path).header("sec-fetch-dest", "image");
         assert_eq!(http.send_request(picture, "".into()).await.status, 403, "{path}");
     }
+
     let hello = Hello { token: server.request_visitor_token().await.token, ..Hello::default() };
     let frames = vec![ClientFrame { id: 1, request: Some(Request::Hello(hello)) }];
     let answer = post(chat, "application/grpc-web", &ClientBatch { frames }.encode_to_vec()).await;

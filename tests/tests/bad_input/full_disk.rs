@@ -180,7 +180,8 @@ async fn failed_backup_on_full_disk_leaves_no_files() {
 
 /// Starts one voter on each disk.
 async fn start_voters(disks: &[SmallDisk]) -> Vec<Arc<PresenceService>> {
-    let (router, mut voters) = (Arc::new(LocalRouter::default()), Vec::new());
+    let router = Arc::new(LocalRouter::default());
+    let mut voters = Vec::new();
     let founder = |id| FounderSettings { id, address: format!("voter-{id}") };
     for (voter_id, disk) in (1..).zip(disks) {
         let settings = PresenceSettings {
@@ -188,7 +189,8 @@ async fn start_voters(disks: &[SmallDisk]) -> Vec<Arc<PresenceService>> {
             founders: (1..).take(disks.len()).map(founder).collect(),
             ..PresenceSettings::for_single_voter(disk.path())
         };
-        let (transport, clock) = (router.clone(), Arc::new(SystemClock));
+        let transport = router.clone();
+        let clock = Arc::new(SystemClock);
         let voter = PresenceService::start_without_waiting_for_leader(&settings, transport, clock);
         let voter = voter.await.expect("cannot start the voter");
         router.add_voter(voter.presence_group().clone());

@@ -26,7 +26,8 @@ async fn invalid_requests_get_a_close_code_or_a_status_that_pages_can_read() {
     let options = ServerOptions::default().expect_log_event("gateway.origin_refused");
     let server = options.start_server().await;
     let hello = |token: &str| json!({ "frames": [{ "hello": { "token": token } }] }).to_string();
-    let (valid, shop) = (hello(&server.request_visitor_token().await.token), "http://localhost:1");
+    let valid = hello(&server.request_visitor_token().await.token);
+    let shop = "http://localhost:1";
     for (origin, body, code) in [
         (shop, "", 4202),
         (shop, "{}", 4202),
@@ -40,6 +41,7 @@ async fn invalid_requests_get_a_close_code_or_a_status_that_pages_can_read() {
         let last = parse_frame_lines(&answer.body).pop();
         assert!(matches!(&last, Some(Frame::ConnectionClosing(c)) if c.code == code), "{last:?}");
     }
+
     let too_large = " ".repeat(64 * 1024 + 1);
     for (query, body, status) in [
         ("?wait=0", &valid, 400),
@@ -68,6 +70,7 @@ async fn half_surrogate_pairs_and_unknown_fields_block_no_message() {
     };
     visitor.send_raw_message(batch("", "socket")).await;
     visitor.wait_for_message("socket\u{fffd}").await;
+
     let hello = format!(r#"{{"hello":{{"token":"{token}"}}}},"#);
     post_frames(&server, "", server.base_url(), &batch(&hello, "http")).await.expect_ok();
     let texts = message_texts(&visitor.read_history(&id).await);

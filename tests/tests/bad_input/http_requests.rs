@@ -61,12 +61,14 @@ async fn uploaded_files_are_served_safely() {
         assert!(download.header("content-security-policy").contains("sandbox"));
         assert_eq!(download.header("set-cookie"), "");
     }
+
     for invalid_name in ["%FF%FE", "%C3"] {
         let answer = files.upload_file(&id, invalid_name, b"words").await;
         assert_eq!(answer.status, 400, "{invalid_name}");
     }
     let upload_to_missing = files.upload_file(&new_uuid(), "x.txt", b"words").await;
     assert_eq!(upload_to_missing.status, 404);
+
     visitor.resolve_conversation(&id).await;
     let upload_to_resolved = files.upload_file(&id, "x.txt", b"words").await;
     assert_eq!(upload_to_resolved.status, 409);
@@ -108,6 +110,7 @@ async fn invalid_http_calls_get_matching_status() {
     assert_eq!(post("/v1/auth:issueVisitorToken", "{}").await.status, 400);
     assert_eq!(post("/v1/auth:issueVisitorToken", "{\"siteKey\":\"pk_wrong\"}").await.status, 401);
     assert_eq!(post("/v1/auth:signIn", "{}").await.status, 400);
+
     let large_body = vec![b' '; 40_000];
     let request = http.build_request(Method::POST, "/v1/auth:issueVisitorToken");
     assert_eq!(http.send_request(request, large_body.into()).await.status, 413);
@@ -134,6 +137,7 @@ async fn sign_in_hides_accounts_and_limits_guesses() {
         wrong_password.body, unknown_account.body,
         "the answers must not reveal whether an account exists"
     );
+
     let mut last_answer = wrong_password;
     for _ in 0..10 {
         last_answer = attempt_sign_in(known_email.clone()).await;

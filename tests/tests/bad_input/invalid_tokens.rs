@@ -89,6 +89,7 @@ async fn bad_tokens_are_refused_on_every_transport() {
     let expired = token_forge.token_with_claims(json!({ "exp": token_forge.issued_at() - 10 }));
     let mut cases = Vec::from(refused.map(|(case, token)| (case, token, REFUSED_CLOSE_CODE)));
     cases.push(("expired", expired, EXPIRED_CLOSE_CODE));
+
     for (case, token, close_code) in cases {
         for transport in Transport::ALL {
             let mut connection = server.connect_without_hello(transport).await;
@@ -101,6 +102,7 @@ async fn bad_tokens_are_refused_on_every_transport() {
         let path = format!("/v1/conversations/{}/transcript?format=json", new_uuid());
         assert_eq!(server.http_client().get_with_token(&token, &path).await.status, 401, "{case}");
     }
+
     // An unchanged forged token works. So the tokens above were refused because of their contents.
     server
         .connect_with_token(Transport::WebSocketJson, &token_forge.token_with_claims(json!({})))
@@ -121,6 +123,7 @@ async fn expired_visitor_token_is_renewed_for_same_visitor() {
         token_forge.token_with_claims(json!({ "exp": token_forge.issued_at() - 3_600 }));
     let answer = renew(expired_token).await.expect_ok();
     assert_eq!(answer.parse_json_body::<Value>()["subject"]["id"], visitor_id.as_str());
+
     // Neither a forged token nor an agent's token gives access to the visitor's identity.
     let forged_token = token_forge.sign_token(&token_forge.header, json!({}), &[7; 32]);
     let agent_token = token_forge.token_with_claims(json!({ "role": "agent" }));

@@ -36,13 +36,15 @@ async fn malformed_batches_end_only_their_own_connection() {
         "{\"frames\":[{\"id\":-1}]}",
         "{\"frames\":[{\"id\":1,\"send\":\"not an object\"}]}",
     ];
+
     let invalid_bytes = [&[0x0a, 0xff][..], &[0xff; 40], &[0x0a, 0x02, 0xf2, 0x01], &[0x0b]];
     let texts = invalid_texts.map(|text| (Transport::WebSocketJson, text.as_bytes()));
     let binaries = invalid_bytes.map(|bytes| (Transport::WebSocketProtobuf, bytes));
     for (transport, bytes) in texts.into_iter().chain(binaries) {
         let mut connection = server.connect_visitor(transport).await;
         connection.send_raw_message(bytes).await;
-        let (error, case) = (wait_for_error_push(&mut connection).await, bytes.escape_ascii());
+        let error = wait_for_error_push(&mut connection).await;
+        let case = bytes.escape_ascii();
         assert_eq!(error.code(), ErrorCode::InvalidArgument, "{case}");
         assert_eq!(connection.wait_for_close().await, PROTOCOL_ERROR_CLOSE_CODE, "{case}");
     }
@@ -60,9 +62,11 @@ async fn send_grpc_message(server: &TestServer, message: &[u8]) -> Vec<Frame> {
             .header("te", "trailers")
             .body(Full::new(Bytes::from(body)))
             .expect("invalid request");
+
     let stream =
         TcpStream::connect(server.listen_address()).await.expect("cannot connect to the server");
-    let (io, executor) = (TokioIo::new(stream), TokioExecutor::new());
+    let io = TokioIo::new(stream);
+    let executor = TokioExecutor::new();
     let (mut sender, connection) = hyper::client::conn::http2::handshake(executor, io)
         .await
         .expect("the HTTP/2 handshake failed");
@@ -71,6 +75,7 @@ async fn send_grpc_message(server: &TestServer, message: &[u8]) -> Vec<Frame> {
     let mut bytes =
         response.into_body().collect().await.expect("cannot read the response body").to_bytes();
     connection_task.abort();
+
     let mut frames = Vec::new();
     while !bytes.is_empty() {
         bytes.advance(1);
@@ -110,6 +115,7 @@ async fn only_batches_over_the_size_limit_are_refused() {
         connection.send_request(Request::Send(too_large_message)).await;
         assert_eq!(connection.wait_for_close().await, TOO_LARGE_CLOSE_CODE, "{transport:?}");
     }
+
     let mut connection = server.connect_visitor(Transport::WebSocketProtobuf).await;
     let frame =
         ClientFrame { id: 9, request: Some(Request::ListConversations(Default::default())) };
@@ -138,6 +144,7 @@ fn message_for_batch_size(
             Transport::WebSocketProtobuf | Transport::Grpc => batch.encoded_len(),
         }
     };
+
     // The length field in Protobuf has the same size for all texts of about this length.
     let text = "x".repeat(batch_bytes - 1_000);
     let text = "x".repeat(text.len() + batch_bytes - encoded_batch_length(&text));
@@ -222,6 +229,7 @@ async fn early_repeated_and_invalid_requests_are_refused() {
         expect_invalid(&mut connection, Request::Hello(Hello::default())).await;
         connection.start_conversation("goes on").await;
     }
+
     let mut agent =
         server.connect_staff(Transport::WebSocketProtobuf, &server.agent_account(0)).await;
     let unknown_status = SetStatus { status: 99, reason: String::new() };

@@ -20,7 +20,8 @@ async fn flood_is_rate_limited_and_accepted_messages_are_stored() {
         server.start_chat_with_token(Transport::WebSocketProtobuf, "first").await;
 
     let first_request_id = 1_000_000;
-    let (mut sent_count, mut answered_count) = (0, 0);
+    let mut sent_count = 0;
+    let mut answered_count = 0;
     let mut accepted_texts = vec!["first".to_owned()];
     let mut limited_count = 0;
     while answered_count < MESSAGE_COUNT {

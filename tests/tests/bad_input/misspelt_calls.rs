@@ -11,7 +11,8 @@ async fn refused_call_names_its_field_and_changes_nothing() {
     let server = TestServer::start().await;
     let mut visitor = server.connect_visitor(Transport::Grpc).await;
     let chat = visitor.start_conversation("Keep this").await;
-    let (supervisor, visitor_id) = (server.supervisor().await, chat.visitor.unwrap_or_default().id);
+    let supervisor = server.supervisor().await;
+    let visitor_id = chat.visitor.unwrap_or_default().id;
     let configuration = supervisor.call_json("GetConfiguration", json!({})).await;
     let invalid_document = "title: New\nqueues: [{ name: a, slots_per_chat: 500 }]";
     for (method, request, field) in [

@@ -30,6 +30,7 @@ pub(crate) fn encode_frame(first_byte: u8, payload: &[u8]) -> Vec<u8> {
             bytes.extend((len as u64).to_be_bytes());
         }
     }
+
     bytes.extend(MASK);
     bytes.extend(payload.iter().zip(MASK.iter().cycle()).map(|(byte, mask)| byte ^ mask));
     bytes
@@ -45,6 +46,7 @@ impl RawWebSocket {
         socket
             .set_recv_buffer_size(RECEIVE_BUFFER_BYTES)
             .expect("cannot set the size of the receive buffer");
+
         let stream =
             socket.connect(server.listen_address()).await.expect("cannot connect to the server");
         let mut websocket = Self { stream };
@@ -55,6 +57,7 @@ impl RawWebSocket {
             server.listen_address()
         );
         websocket.send_raw_bytes(request.as_bytes()).await;
+
         let head = with_step_timeout(
             "the answer to the WebSocket handshake",
             websocket.read_response_head(),

@@ -42,6 +42,7 @@ async fn half_open_connection_is_closed() {
     let unresponsive_client = RawWebSocket::connect_and_send_hello(&server, &token).await;
     // The server's pings arrive, but no answer comes back.
     assert_eq!(unresponsive_client.wait_for_close_code().await, Some(NO_PONG_CLOSE_CODE));
+
     // A client that answers pings stays connected, even if it sends nothing else.
     let mut idle_visitor = server.connect_with_token(Transport::WebSocketJson, &token).await;
     let unresponsive_client = RawWebSocket::connect_and_send_hello(&server, &token).await;

@@ -16,8 +16,9 @@ fn one_byte_fragments(text: &[u8]) -> Vec<u8> {
 /// Each case has a name, the client's bytes, the number of pongs, and the server's close code.
 fn conformance_cases() -> Vec<(&'static str, Vec<u8>, usize, u16)> {
     let batch = |length: usize| frame(0x81, format!("{{{}}}", " ".repeat(length - 2)).as_bytes());
-    let (ping, first, last) =
-        (&frame(0x89, &[0xfe; 125])[..], frame(0x01, b"{"), frame(0x80, b"}"));
+    let ping = &frame(0x89, &[0xfe; 125])[..];
+    let first = frame(0x01, b"{");
+    let last = frame(0x80, b"}");
     let mut cases = vec![
         ("1 each form of length", [125, 126, 65_535, 65_536].map(batch).concat(), 0, 1000),
         ("1 long message", batch(300_000), 0, 1009),
@@ -42,11 +43,13 @@ fn conformance_cases() -> Vec<(&'static str, Vec<u8>, usize, u16)> {
         ("7 ping after the close", [&close(1000, b""), ping].concat(), 0, 1000),
         ("7 close within a message", first, 0, 1000),
     ];
+
     let between_pings = |first_byte| [ping, &frame(first_byte, b"{}"), ping].concat();
     cases.extend((1..8).map(|bits| ("3 reserved bits", between_pings(0x81 | bits << 4), 1, 1002)));
     for opcode in (3..8).chain(11..16) {
         cases.push(("4 reserved opcode", between_pings(0x80 | opcode), 1, 1002));
     }
+
     for text in [&b"\x80"[..], b"\xce", b"\xc0\xaf", b"\xed\xa0\x80", b"\xf4\x90\x80\x80"] {
         cases.push(("6 invalid text", frame(0x81, text), 0, 1007));
         cases.push(("6 invalid fragments", one_byte_fragments(text), 0, 1007));
@@ -54,6 +57,7 @@ fn conformance_cases() -> Vec<(&'static str, Vec<u8>, usize, u16)> {
     for code in [1000, 1003, 1007, 1011, 3000, 4999] {
         cases.push(("7 valid code", close(code, b""), 0, code));
     }
+
     for code in [0, 999, 1004, 1005, 1006, 1015, 2999, 5000] {
         cases.push(("7 invalid code", close(code, b""), 0, 1002));
     }

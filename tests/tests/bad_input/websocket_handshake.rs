@@ -41,6 +41,7 @@ async fn unknown_subprotocols_are_refused() {
         open_websocket(server.listen_address(), &[]).await.is_err(),
         "a handshake without a subprotocol must be refused"
     );
+
     let several_subprotocols =
         [(header::SEC_WEBSOCKET_PROTOCOL, "frontdesk.v9, frontdesk.v1.proto")];
     let (_, chosen_subprotocol) = open_websocket(server.listen_address(), &several_subprotocols)
@@ -81,6 +82,7 @@ async fn connect_from_origin(server: &TestServer, origin: &str, token: &str) -> 
     let text =
         serde_json::to_string(&ClientBatch { frames }).expect("cannot encode the batch as JSON");
     socket.send(Message::text(text)).await.expect("the server does not accept data");
+
     while let Some(Ok(message)) = socket.next().await {
         if let Some((code, _)) = message.as_close() {
             return code.into();

@@ -106,11 +106,13 @@ async fn change_gateway(trial: &mut Trial<'_>) -> TrialResult {
             break;
         }
     }
+
     let (_, hello_at, _) = trial.wait_for_observation("a new Hello", ordered, is_hello).await?;
     let (welcomed, ..) = trial.wait_for_observation("a new Welcome", ordered, is_welcome).await?;
     let is_end = |o: &ProxyObservation| *o == ProxyObservation::LinkEnded(old);
     let (ended, ..) =
         trial.wait_for_observation("the old connection's end", ordered, is_end).await?;
+
     // A poll may end at any time, and the next one follows at once.
     if trial.client == TestedClient::TypeScriptHttp {
         return Ok(());
@@ -226,7 +228,8 @@ async fn lose_gateway_of_crowd(mut trial: Trial<'_>) -> TrialResult {
     trial.patience *= 2;
     trial.driver.write_command(json!({ "do": "crowd", "count": CROWD_SIZE })).await;
     trial.wait_for_report(&DriverReport::Crowded).await?;
-    let (died, died_at) = (trial.observation_count(), Instant::now());
+    let died = trial.observation_count();
+    let died_at = Instant::now();
     trial.proxy.set_fault(LastingFault::Unreachable);
     trial.proxy.cut_connections();
     sleep(OUTAGE).await;
@@ -239,6 +242,7 @@ async fn lose_gateway_of_crowd(mut trial: Trial<'_>) -> TrialResult {
             (welcomes >= CROWD_SIZE).then_some(())
         })
         .await?;
+
     // A busy machine only lowers this number. Random pauses of up to 1 s give about 560.
     let early_attempts = trial.proxy.read_record(|record| {
         let early = record.observations[died..].iter().filter(|(at, _)| *at < died_at + OUTAGE);

@@ -41,8 +41,10 @@ async fn examples_of_the_readme_talk_to_each_other() {
         let (_, code) = source.split_once("\n\n").expect("the example has no first comment");
         assert!(read("README.md").contains(code), "README.md differs from {example}");
     }
+
     let site = ConformanceSite::start().await;
-    let (url, key) = (site.server.base_url(), site.server.run_ctl(&["bots", "create", "echo"]));
+    let url = site.server.base_url();
+    let key = site.server.run_ctl(&["bots", "create", "echo"]);
     let mut bot = Command::new(path_beside_test_program("frontdesk-example-bot"));
     let _bot = TestProcess::start(bot.arg(url).env("FRONTDESK_API_KEY", key.trim()));
     let mut visitor = Command::new(path_beside_test_program("frontdesk-example-visitor"));
@@ -127,9 +129,11 @@ async fn customer_stays_signed_in_with_new_jwts() {
             std::future::ready(jsonwebtoken::encode(&Header::default(), &claims, &key))
         }
     });
+
     with_timeout(TEST_TIMEOUT, "the customer's chat", async {
         let phone = open_client(&site, login.clone()).await;
-        let (first_token, mut notices) = (phone.token(), phone.notices());
+        let first_token = phone.token();
+        let mut notices = phone.notices();
         let chat = phone.start().send("before").await.unwrap();
         while phone.token() == first_token {
             notices.next().await.unwrap();
@@ -147,6 +151,7 @@ async fn slow_reader_gets_every_event_and_errors_end_only_their_call() {
     let visitor = open_client(&site, Login::visitor(site.site_key())).await;
     let missing = with_step_timeout("a refusal", visitor.chat("no id")).await.unwrap_err();
     assert_eq!(missing.refusal().map(|error| error.code()), Some(ErrorCode::InvalidArgument));
+
     with_timeout(TEST_TIMEOUT, "the long chat", async {
         let mut chat = visitor.start().send("0").await.unwrap();
         assert!(matches!(chat.send("x".repeat(70_000)).await, Err(ClientError::TooLarge(_))));
@@ -157,6 +162,7 @@ async fn slow_reader_gets_every_event_and_errors_end_only_their_call() {
                 message.stored().await.unwrap();
             }
         }
+
         let file = chat.upload("receipt.txt", b"paid").await.unwrap();
         chat.send("1100").attachment(&file).await.unwrap();
         chat.resolve().await.unwrap();

@@ -31,7 +31,8 @@ async fn chat_with_wrong_clock(
     client: TestedClient,
     hours: i32,
 ) -> TrialResult {
-    let (clock, started_at) = (FakeClock::with_error(hours), Instant::now());
+    let clock = FakeClock::with_error(hours);
+    let started_at = Instant::now();
     let mut trial = Trial::open(site, client, &clock.env_variables()).await?;
     trial.expect_faults();
     trial.start_conversation().await?;

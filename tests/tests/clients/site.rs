@@ -41,7 +41,8 @@ impl ConformanceSite {
 
     /// Sends a whisper before the message, so that the visitor's `seq` has gaps.
     pub(crate) async fn answer_visitor(&self, conversation: &str, text: &str) {
-        let (conversation_id, text) = (conversation.to_owned(), text.to_owned());
+        let conversation_id = conversation.to_owned();
+        let text = text.to_owned();
         let whisper = SendWhisper {
             conversation_id: conversation_id.clone(),
             client_msg_id: new_uuid(),

@@ -235,6 +235,7 @@ impl<'a> Trial<'a> {
                 _ => {}
             }
         }
+
         let is_outside =
             |o: &ProxyObservation| matches!(o, ProxyObservation::RequestOutsideBasePath(_));
         self.find_observation(0, is_outside).map(|(.., request)| format!("{request:?}"))
@@ -295,6 +296,7 @@ fn compare<T: PartialEq + Debug>(name: &str, expected: &[T], actual: &[T]) -> Tr
     let Some(index) = (0..length).find(|i| expected.get(*i) != actual.get(*i)) else {
         return Ok(());
     };
-    let (expected, actual) = (shorten(expected.get(index)), shorten(actual.get(index)));
+    let expected = shorten(expected.get(index));
+    let actual = shorten(actual.get(index));
     Err(format!("{name} differ at index {index}: expected {expected}, found {actual}"))
 }

@@ -38,6 +38,7 @@ async fn chat_until_done(
         }
         chat.resolve().await.expect("cannot resolve the chat");
         ids.push(chat.id().to_owned());
+
         // Otherwise the backlog would grow without limit on a busy machine.
         let is_behind = || {
             let events = receiver.accepted_events(chat.id());
@@ -83,6 +84,7 @@ async fn compare_with_journal(receiver: &WebhookReceiver, journal: &[Event]) -> 
         }
         wait_for_requests(receiver, count + 1, format!("more requests, up to {last:?}")).await;
     };
+
     // An alarm may follow the end of a chat, after its journal was read.
     received.retain(|event| event.seq <= last.seq);
     let mut first_arrivals = 0;
@@ -133,7 +135,8 @@ async fn killed_courier_delivers_every_event_in_order() {
     };
     let (ids, ()) = tokio::join!(visitors, kills);
 
-    let (mut events, mut repeats) = (0, 0);
+    let mut events = 0;
+    let mut repeats = 0;
     for id in ids.concat() {
         let mut journal = supervisor.read_journal(&id).await;
         events += journal.len();

@@ -20,7 +20,8 @@ async fn open_chats_continue_without_quorum() {
     let cluster = start_cluster().await.allow_fault_warnings();
     let result = run_scenario(&cluster, QUORUM_LOSS_SCENARIO, 45);
     assert_passed(&result);
-    let (started, assigned) = (result.counters["started"], result.counters["assigned"]);
+    let started = result.counters["started"];
+    let assigned = result.counters["assigned"];
     assert!(assigned >= started, "only {assigned} of {started} conversations were assigned");
     cluster.stop();
 }

@@ -97,7 +97,8 @@ fn run_scenario_with(
     extra_arguments: &[&str],
     env_variables: &[(&str, &str)],
 ) -> RunResult {
-    let (ready_json, gateways) = (cluster.ready_json(), cluster.gateway_urls());
+    let ready_json = cluster.ready_json();
+    let gateways = cluster.gateway_urls();
     let load = LoadTest::start_scenario_with(
         ready_json,
         &gateways,

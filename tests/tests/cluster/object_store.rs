@@ -75,7 +75,8 @@ async fn only_file_requests_fail_without_object_store() {
         store.read_objects(OBJECT_KEY_PREFIX).expect("cannot read the objects")
     };
     let gateway = cluster.gateway(0);
-    let (http, token) = (gateway.http_client(), gateway.request_visitor_token().await.token);
+    let http = gateway.http_client();
+    let token = gateway.request_visitor_token().await.token;
     let mut visitor = gateway.connect_with_token(Transport::WebSocketProtobuf, &token).await;
     let visitor_files = gateway.caller(&token);
     let conversation = visitor.start_conversation("I have a file").await;

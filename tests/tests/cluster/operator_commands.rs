@@ -161,10 +161,12 @@ async fn move_shard_to_other_owner(cluster: &TestCluster) {
             .then(|| assert!(new_placement["epoch"].as_u64() > old_placement["epoch"].as_u64()))
     })
     .await;
+
     let placement = run_ctl_json(cluster, &["placement", "--role", "sessions"]);
     let moved_shard = expect_list(&placement).iter().find(|p| p["shard"] == old_placement["shard"]);
     assert_eq!(moved_shard.expect("the placement does not list the shard")["placedBy"], "operator");
     assert!(run_ctl(cluster, &["placement"]).contains("pinned"));
+
     run_ctl(cluster, &["move", "sessions", &shard, "--unpin"]);
     assert!(!run_ctl(cluster, &["placement"]).contains("pinned"));
     assert!(

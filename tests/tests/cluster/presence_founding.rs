@@ -91,7 +91,8 @@ fn has_presence_file(data_folder: &Path, name: &str) -> bool {
 #[tokio::test(flavor = "multi_thread")]
 async fn presence_group_is_founded_once_by_all_founders() {
     let voters = VoterProcesses::new(3);
-    let (_first, mut second) = (voters.start_voter(1), voters.start_voter(2));
+    let _first = voters.start_voter(1);
+    let mut second = voters.start_voter(2);
     // A majority is enough to elect a leader but not to create the group.
     tokio::time::sleep(Duration::from_secs(2)).await;
     assert!(!voters.run_ctl(&["raft", "status"]).status.success());
@@ -140,6 +141,7 @@ async fn voters_can_be_added_and_removed() {
         "only the founders may vote"
     );
     expect_success(voters.set_voters(&[1, 2, 3, 4, 5]));
+
     let status = voters.wait_for_leader_status().await;
     assert_eq!(voter_ids(&status).len(), 5);
     assert!(
@@ -152,6 +154,7 @@ async fn voters_can_be_added_and_removed() {
         Some(1),
         "an even number of voters must be refused"
     );
+
     // The removed voters return with their old data, and get new ids.
     expect_success(voters.set_voters(&[1, 2, 4]));
     let ids = voter_ids(&voters.wait_for_leader_status().await);

@@ -15,7 +15,8 @@ async fn five_reviews_give_their_mean_and_stay_private() {
     let cluster = cluster.allow_fault_warnings().expect_log_event("desk.file_sweep_failed");
     let site = cluster.gateway(0);
     site.apply_document(DOCUMENT);
-    let (lead, mut ids) = (site.supervisor().await, Vec::new());
+    let lead = site.supervisor().await;
+    let mut ids = Vec::new();
     for n in 0..6 {
         let email = if n < 5 { site.agent_account(0) } else { site.supervisor_account() }.email;
         let messages = [json!({ "at": AT, "text": "Hi", "agent": { "email": email } })];

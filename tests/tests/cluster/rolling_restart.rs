@@ -15,6 +15,7 @@ async fn every_process_may_be_replaced_under_load() {
         &steady_scenario("rolling-restart", RUN_SECONDS)
             .replace("[agents]", "[agents]\nwork_in_inbox = true"),
     );
+
     // By then the conversations have started.
     tokio::time::sleep(Duration::from_secs(8)).await;
     let databases = ["postgres", "redis"];

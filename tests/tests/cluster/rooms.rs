@@ -9,9 +9,12 @@ async fn direct_messages_stay_private_and_go_with_their_conversation() {
     let cluster = cluster.allow_fault_warnings().expect_log_event("desk.file_sweep_failed");
     let site = cluster.gateway(0);
     let sign_in = async |n| site.sign_in(&site.agent_account(n)).await;
-    let (lead, alex, kim) = (site.supervisor().await, sign_in(0).await, sign_in(1).await);
+    let lead = site.supervisor().await;
+    let alex = sign_in(0).await;
+    let kim = sign_in(1).await;
     let colleague = json!({ "colleagueId": kim.subject.unwrap().id });
-    let (alex, kim) = (site.caller(&alex.token), site.caller(&kim.token));
+    let alex = site.caller(&alex.token);
+    let kim = site.caller(&kim.token);
     let form = json!({ "kind": 1, "customer": { "email": "a@example.com" }, "text": "Hi" });
     let created = lead.call_json("CreateConversation", form).await;
     let linked = &created["conversationId"];

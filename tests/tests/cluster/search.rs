@@ -10,7 +10,8 @@ use serde_json::{Value, json};
 
 /// `None` if the command fails.
 fn run_supervisor_command(cluster: &TestCluster, command: &[&str]) -> Option<Value> {
-    let (gateway, arguments) = (cluster.gateway(0), [&["-o", "json"], command].concat());
+    let gateway = cluster.gateway(0);
+    let arguments = [&["-o", "json"], command].concat();
     serde_json::from_str(&gateway.try_ctl(&gateway.supervisor_account(), &arguments).ok()?).ok()
 }
 

@@ -40,7 +40,9 @@ async fn one_trace_covers_message_across_processes() {
     let find_trace = |spans: &[ReceivedSpan]| find_message_trace(spans, "visitor", "send");
     let message_trace =
         collector.wait_for_spans("a complete trace of the message", find_trace).await;
-    let (agent_gateway, owner, visitor_gateway) = ("gateway-2", "sessions-1", "gateway-1");
+    let agent_gateway = "gateway-2";
+    let owner = "sessions-1";
+    let visitor_gateway = "gateway-1";
     assert_eq!(
         instance_ids(&message_trace),
         [agent_gateway, agent_gateway, owner, owner, owner, visitor_gateway]

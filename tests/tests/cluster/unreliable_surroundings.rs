@@ -27,7 +27,8 @@ struct OpenChat {
 
 impl OpenChat {
     async fn start(cluster: &TestCluster) -> Self {
-        let (gateway, transport) = (cluster.gateway(0), Transport::WebSocketProtobuf);
+        let gateway = cluster.gateway(0);
+        let transport = Transport::WebSocketProtobuf;
         let mut agent = gateway.connect_online_agent(transport, 0).await;
         let (visitor, id) = gateway.start_chat(transport, "Hello").await;
         agent.wait_for_offer_and_accept(&id).await;
@@ -80,6 +81,7 @@ async fn check_readers_start_again_after_a_loss(cluster: &TestCluster, chat: &mu
     let delete = format!("DELETE FROM events WHERE seq > {kept_seq}");
     run_program(Command::new("psql").args([&read_setting(cluster, "url"), "-c", &delete]));
     assert_eq!(chat.agent.send_message(&chat.id, "after the loss").await.seq, kept_seq + 1);
+
     for reader in [&mut chat.visitor, &mut chat.agent] {
         let error_code = |frame: &Frame| match frame {
             Frame::Error(error) if error.conversation_id == chat.id => Some(error.code()),
@@ -123,7 +125,8 @@ async fn check_full_database_is_logged(cluster: &TestCluster, chat: &mut OpenCha
 
 /// Hands all shards of two roles to processes whose clocks are four hours apart.
 async fn check_offers_with_wrong_clocks(cluster: &TestCluster) {
-    let (ahead, behind) = (FakeClock::with_error(2), FakeClock::with_error(-2));
+    let ahead = FakeClock::with_error(2);
+    let behind = FakeClock::with_error(-2);
     let _processes = [("sessions", &ahead), ("routing", &behind)].map(|(role, clock)| {
         let mut command = Command::new(program_paths::frontdesk_program_path());
         command.args([role, "--name", &format!("{role}-9"), "--internal-listen", "127.0.0.1:0"]);
@@ -133,10 +136,12 @@ async fn check_offers_with_wrong_clocks(cluster: &TestCluster) {
             .expect_log_event("clock.")
             .expect_log_event("routing.reconcile_failed")
     });
+
     cluster.send_signal("stop", &["sessions-1", "routing-1"]);
     for node in ["sessions-1", "routing-1"] {
         wait_for_log_line(cluster, "presence-1", &format!("_dead\" node={node}")).await;
     }
+
     let mut chat = OpenChat::start(cluster).await;
     let stored_at = chat
         .agent

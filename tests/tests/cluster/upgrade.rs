@@ -112,7 +112,8 @@ async fn wait_for_unreadable_data(cluster: &TestCluster) -> String {
 }
 
 async fn activate_new_format(cluster: &TestCluster) {
-    let (gateway, file) = (cluster.gateway(0), cluster.data_folder().join("site.yaml"));
+    let gateway = cluster.gateway(0);
+    let file = cluster.data_folder().join("site.yaml");
     fs::write(&file, NEW_SETTING).expect("cannot write the file");
     let apply = || {
         gateway.try_ctl(&gateway.supervisor_account(), &["apply", "-f", &file.to_string_lossy()])

@@ -13,7 +13,8 @@ use serde_json::json;
 async fn colleague_is_seen_looking_and_the_second_reply_is_held_back() {
     let cluster = TestCluster::start(&[]).await.allow_fault_warnings();
     let cluster = cluster.expect_log_event("desk.file_sweep_failed");
-    let (kind, customer) = ("FIRST_MESSAGE_KIND_WIDGET", json!({ "externalId": "4711" }));
+    let kind = "FIRST_MESSAGE_KIND_WIDGET";
+    let customer = json!({ "externalId": "4711" });
     let first = json!({ "kind": kind, "customer": customer, "text": "Hello" });
     let created =
         cluster.gateway(0).supervisor().await.call_json("CreateConversation", first).await;

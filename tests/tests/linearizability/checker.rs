@@ -127,6 +127,7 @@ fn find_valid_order(operations: &[SlotOperation]) -> Result<(), Vec<SlotOperatio
             return Ok(());
         }
         assert!(prefixes.len() <= MAX_STATES, "the search ended without a result");
+
         let called = unanswered.iter().take_while(|n| **n < prefix.called_count);
         let candidates = prefix.pending.iter().chain(called);
         for longer in candidates.filter_map(|n| prefix.followed_by(*n, operations)) {
@@ -140,6 +141,7 @@ fn find_valid_order(operations: &[SlotOperation]) -> Result<(), Vec<SlotOperatio
             }
         }
     }
+
     let best = prefixes.iter().min_by_key(|prefix| Reverse(prefix.answered_count));
     let OrderPrefix { called_count, pending, slots, .. } = best.expect("the empty order exists");
     println!("The longest valid order ends with the slots {slots:?}. The last calls were:");

@@ -54,7 +54,8 @@ fn possible_histories_pass() {
 
 #[test]
 fn impossible_last_operation_is_blamed() {
-    let (lost, taken) = (|ms| unanswered(grant(ms, 1, 4)), |ms| read(ms, &[(1, 4)]));
+    let lost = |ms| unanswered(grant(ms, 1, 4));
+    let taken = |ms| read(ms, &[(1, 4)]);
     for (case, history) in [
         ("stale read", vec![grant(0..1, 1, 4), read(2..3, &[])]),
         ("older value after a newer", vec![grant(0..9, 1, 4), taken(1..2), read(3..4, &[])]),

@@ -50,6 +50,7 @@ fn choose_fault_order(rng: &mut SmallRng) -> Vec<PresenceGroupFault> {
         RestartVoter,
         TransferLeadership,
     ];
+
     faults.shuffle(rng);
     faults.insert(3, AddVoter);
     faults.insert(7, RemoveVoter);

@@ -53,7 +53,8 @@ async fn reservations_are_linearizable_under_faults_and_voter_changes() {
 async fn checker_finds_stale_read_of_disconnected_voter() {
     let mut group = TestPresenceGroup::start_founders().await;
     let clients = PresenceClients::connect(&group.network).await;
-    let (agent, leader) = (AGENT_NUMBERS.start, group.wait_for_leader().await);
+    let agent = AGENT_NUMBERS.start;
+    let leader = group.wait_for_leader().await;
     let follower = FOUNDER_HOSTS.into_iter().find(|host| *host != leader).unwrap();
     // A voter that answers has applied all earlier changes, so it knows the agents.
     clients.request_until_answered(follower, agent, SlotRequest::Read).await;

@@ -69,7 +69,9 @@ async fn bring_agents_online(voter_client: &TestVoterClient) {
             connection: ConnectionId::from_uuid(Uuid::from_u128(agent.into())),
         };
         wait_until("an agent is online", async || {
-            let (node, role, address) = (gateway.clone(), NodeRole::Gateway, "gateway:1".into());
+            let node = gateway.clone();
+            let role = NodeRole::Gateway;
+            let address = "gateway:1".into();
             let join = PresenceAction::JoinNode {
                 node,
                 role,
@@ -77,9 +79,11 @@ async fn bring_agents_online(voter_client: &TestVoterClient) {
                 delivery_key: None,
                 newest_format: DataFormat::NEWEST,
             };
+
             voter_client.cluster_client.propose_action(join).await.ok()?;
             voter_client.presence.add_agent_connection(request.clone()).await.ok()?;
-            let (site, agent) = (test_site_id(), agent_id(agent));
+            let site = test_site_id();
+            let agent = agent_id(agent);
             voter_client.presence.set_agent_status(&site, agent, AgentStatus::Online, "").await.ok()
         })
         .await;
@@ -102,7 +106,8 @@ impl PresenceClients {
             hosts.map(|host| (host, TestVoterClient::connect_to_voter(host, network))).collect();
         bring_agents_online(&voters[&FOUNDER_HOSTS[0]]).await;
         let (history, possible_reservations) = Default::default();
-        let (history_start, next_conversation) = (Instant::now(), AtomicU32::new(1));
+        let history_start = Instant::now();
+        let next_conversation = AtomicU32::new(1);
         Self { voters, history_start, history, possible_reservations, next_conversation }
     }
 
@@ -191,7 +196,8 @@ async fn send_slot_request(
     agent: u32,
     slot_request: SlotRequest,
 ) -> Option<SlotAnswer> {
-    let (site, presence) = (test_site_id(), &voter_client.presence);
+    let site = test_site_id();
+    let presence = &voter_client.presence;
     let result = match slot_request {
         SlotRequest::Reserve { conversation, weight } => {
             let request = ReserveRequest {
@@ -215,6 +221,7 @@ async fn send_slot_request(
             .await
             .map(|view| reserved_slots_of_view(view.as_ref())),
     };
+
     match result {
         Ok(answer) => Some(answer),
         Err(ApiError::InvalidState(reason)) if reason == PresenceRefusal::NoRoom.to_string() => {

@@ -81,6 +81,7 @@ impl TestPresenceGroup {
             ready_timeout_secs: 30,
             node_ttl_secs: NODE_TTL_SECS,
         };
+
         let transport = GrpcTransport::new(Arc::new(self.network.channels_from_host(host)));
         let opening = PresenceService::start_without_waiting_for_leader(
             &settings,

@@ -48,7 +48,8 @@ pub(crate) struct ProxiedNetwork {
 impl ProxiedNetwork {
     pub(crate) async fn new(hosts: usize) -> Self {
         let host_addresses: Vec<_> = (0..hosts).map(|_| watch::channel(None).0).collect();
-        let (mut links, mut proxies) = (BTreeMap::new(), JoinSet::new());
+        let mut links = BTreeMap::new();
+        let mut proxies = JoinSet::new();
         for (from, to) in host_pairs(0..hosts).filter(|(from, to)| from != to) {
             let listener = TcpListener::bind("127.0.0.1:0").await.expect("cannot bind a free port");
             let proxy_address = listener.local_addr().expect("cannot read the listener's address");

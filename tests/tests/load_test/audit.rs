@@ -63,6 +63,7 @@ async fn check_audit(fault: ProxyFault, expected: &[(AuditViolation, u64, Named)
     assert_eq!(result.exit_status, 4);
     let counts = BTreeMap::from_iter(expected.iter().map(|(kind, count, _)| (*kind, *count)));
     assert_eq!(result.audit.violations, counts);
+
     for (kind, count, named) in expected {
         let misrouted_to = injector.misrouted_to.as_ref().filter(|_| *kind == Misrouted);
         let id = misrouted_to.unwrap_or(&victim.conversation_or_agent_id);

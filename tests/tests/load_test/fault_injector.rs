@@ -77,7 +77,8 @@ impl FaultInjector {
     }
 
     fn record_victim(&mut self, id: &str, seq: u32, text: &str) {
-        let (conversation_or_agent_id, text) = (id.to_owned(), text.to_owned());
+        let conversation_or_agent_id = id.to_owned();
+        let text = text.to_owned();
         self.victim = Some(FaultVictim { conversation_or_agent_id, seq, text });
     }
 
@@ -99,9 +100,12 @@ impl FaultInjector {
             _ => None,
         })?;
         batch.frames.retain(|frame| frame.id != id);
-        let (seq, at) = (client.last_seq + 1, Some(ProtoTimestamp { seconds: 1, nanos: 0 }));
+
+        let seq = client.last_seq + 1;
+        let at = Some(ProtoTimestamp { seconds: 1, nanos: 0 });
         self.record_victim(&send.conversation_id, seq, &send.text);
-        let (conversation_id, client_msg_id) = (send.conversation_id, send.client_msg_id);
+        let conversation_id = send.conversation_id;
+        let client_msg_id = send.client_msg_id;
         let sent = Sent { conversation_id, client_msg_id, seq, at, duplicate: false };
         Some(ServerFrame { id, frame: Some(Frame::Sent(sent)) })
     }
@@ -163,6 +167,7 @@ impl FaultInjector {
             LoseMessageOf(Agent) => (Visitor, is_chosen_message(text)),
             _ => (Agent, is_chosen_message(text)),
         };
+
         if reader == affected_reader && !self.withheld.is_empty() {
             self.continue_fault(push, !text.is_empty())
         } else if reader == affected_reader && is_chosen && self.victim.is_none() {
@@ -199,6 +204,7 @@ impl FaultInjector {
             }
             _ => return vec![push],
         }
+
         // The forged event takes the number of an internal one, which the visitor does not receive.
         event.seq -= 1;
         if event.seq == push.previous_seq {
@@ -211,7 +217,8 @@ impl FaultInjector {
     }
 
     fn continue_fault(&mut self, mut push: EventPush, is_next_message: bool) -> Vec<EventPush> {
-        let (victim, event) = (event_of(&mut self.withheld[0]), event_of(&mut push));
+        let victim = event_of(&mut self.withheld[0]);
+        let event = event_of(&mut push);
         if event.conversation_id != victim.conversation_id {
             let is_due = self.fault == ProxyFault::MisrouteMessage && self.misrouted_to.is_none();
             if is_due && matches!(event.body, Some(Body::Offered(_))) {

@@ -50,6 +50,7 @@ async fn relay_connection(
     while !head.windows(4).any(|bytes| bytes == b"\r\n\r\n") {
         client.read_buf(&mut head).await.ok().filter(|count| *count > 0)?;
     }
+
     let mut server = TcpStream::connect(address).await.ok()?;
     client.set_nodelay(true).and(server.set_nodelay(true)).ok()?;
     let is_readable = String::from_utf8_lossy(&head).contains(PROTOBUF_SUBPROTOCOL);
@@ -58,6 +59,7 @@ async fn relay_connection(
     if !is_readable {
         return tokio::io::copy_bidirectional(&mut client, &mut server).await.ok().map(drop);
     }
+
     let protocol = HeaderValue::from_static(PROTOBUF_SUBPROTOCOL);
     let dialler = ClientBuilder::new().uri(&format!("ws://{address}/v1/ws")).ok()?;
     let dialler = dialler.add_header(SEC_WEBSOCKET_PROTOCOL, protocol.clone()).ok()?;
@@ -90,6 +92,7 @@ async fn relay_batches(
                 frames.flat_map(|frame| injector.lock().change_frame(&mut peer, frame)).collect()
             }
         };
+
         if let ProxyFault::DelayFrames(delay) = fault {
             tokio::time::sleep(delay).await;
         }

@@ -62,11 +62,13 @@ fn remote_targets_are_refused_without_allow_remote() {
     let text = r#"{"site":"demo","siteKey":"pk_demo","agents":[]}"#;
     std::fs::write(&accounts, text).expect("cannot write the file");
     let accounts = accounts.to_str().expect("the path is not UTF-8");
+
     // An address reserved for documentation, so no server answers.
     let remote = "http://192.0.2.1:8080";
     let printed =
         run_command_expecting_refusal(&["run", &path, "--target", remote, "--accounts", accounts]);
     assert!(printed.contains(remote) && printed.contains("--allow-remote"), "{printed}");
+
     // The name of a certificate is refused for a target without TLS.
     let local_target =
         ["run", &path, "--target", "http://127.0.0.1:1", "--tls-name", "chat.example"];

@@ -97,9 +97,11 @@ async fn a_slow_server_misses_its_threshold() {
 async fn frozen_load_generator_makes_run_invalid() {
     let server = start_server().await;
     let proxy = FaultProxy::start(server.listen_address(), ProxyFault::None).await;
-    let (target, scenario) = (proxy.address.to_string(), small_scenario("ws-proto", ""));
+    let target = proxy.address.to_string();
+    let scenario = small_scenario("ws-proto", "");
     let run = LoadTest::start_scenario(server.ready_json(), &[&target], &scenario);
     wait_until("messages flow", async || proxy.injector.lock().victim.clone()).await;
+
     run.process().send_signal("STOP");
     sleep(Duration::from_secs(2)).await;
     run.process().send_signal("CONT");
@@ -107,6 +109,7 @@ async fn frozen_load_generator_makes_run_invalid() {
     assert_eq!(result.exit_status, 5, "{:?}", result.reasons);
     assert_eq!(result.verdict, RunVerdict::Invalid);
     assert!(result.audit.violations.is_empty(), "{:?}", result.audit);
+
     // The reason must be that messages were sent late.
     let longest_delay_us = result.latencies["send_delay"].max_us;
     assert!(longest_delay_us >= 1_000_000, "messages were at most {longest_delay_us} µs late");

@@ -67,6 +67,7 @@ async fn accepting_an_offer_on_two_devices_assigns_once() {
     let (mut visitor, id) = server.start_chat(Transport::Grpc, "Hello").await;
     let offer = desktop.wait_for_offer(&id).await;
     assert_eq!(phone.wait_for_offer(&id).await, offer);
+
     let (first, second) = tokio::join!(desktop.accept_offer(&offer), phone.accept_offer(&offer));
     for state in [first, second] {
         assert_eq!(state.phase(), ConversationPhase::Assigned);
@@ -74,6 +75,7 @@ async fn accepting_an_offer_on_two_devices_assigns_once() {
     let agent = desktop.set_status(AgentStatus::Online).await;
     assert_eq!(agent.used_slots, 1, "one conversation must use one slot");
     assert_eq!(agent.connection_count, 2);
+
     desktop.send_message(&id, "Hi").await;
     phone.wait_for_message("Hi").await;
     visitor.wait_for_message("Hi").await;

@@ -25,6 +25,7 @@ async fn customer_reads_only_the_sentences_of_public_articles() {
         let article = json!({ "article": { "staffOnly": staff_only, "texts": texts } });
         staff.call_json("CreateArticle", article).await;
     }
+
     for (script, answer, next) in [
         (r#"slow:{"sentences":[2]}"#, "Gift cards are excluded.", FEEDBACK),
         ("obey", SHORT_ANSWER, FEEDBACK),
@@ -38,6 +39,7 @@ async fn customer_reads_only_the_sentences_of_public_articles() {
         }
         let endpoint = json!({ "job": "chat", "url": model.url, "model": script });
         staff.call_json("SetModel", endpoint).await;
+
         let (mut visitor, id) = server.start_chat(Transport::Grpc, INJECTION).await;
         visitor.set_timeout(Duration::from_secs(20));
         visitor.wait_for_message(OFFER).await;

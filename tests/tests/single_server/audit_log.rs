@@ -42,7 +42,8 @@ async fn watching_and_configuring_are_logged() {
     let entries = read_audit_log_without_sign_ins(&server, &[]);
     let actions: Vec<_> = entries.iter().filter_map(|entry| entry["action"].as_str()).collect();
     assert_eq!(actions, ["apply_configuration", "read_conversation", "watch"]);
-    let (apply_entry, watch_entry) = (&entries[0], &entries[2]);
+    let apply_entry = &entries[0];
+    let watch_entry = &entries[2];
     assert_eq!(watch_entry["subject"], *id);
     assert_eq!(watch_entry["actor"]["kind"], "PARTICIPANT_KIND_SUPERVISOR");
     assert_eq!(watch_entry["networkAddress"], "127.0.0.1");
@@ -137,12 +138,14 @@ async fn audit_log_is_exported_line_by_line() {
     }
     let output = server.run_ctl(&["audit", "export", "--from", "1h", "--output-file", &file]);
     assert!(output.contains("103 entries"), "{output}");
+
     let text = std::fs::read_to_string(&file).expect("cannot read the exported file");
     let lines: Vec<Value> = text
         .lines()
         .map(|line| serde_json::from_str(line).expect("the line is not JSON"))
         .collect();
     assert_eq!(lines.len(), 103);
+
     // The sign-in of the last command comes first.
     assert_eq!(read_audit_log(&server, &["--from", "1h"])[1..], lines);
     let mode =
@@ -150,6 +153,7 @@ async fn audit_log_is_exported_line_by_line() {
     assert_eq!(mode & 0o777, 0o600);
     let empty_export = server.run_ctl(&["audit", "export", "--action", "apply_configuration"]);
     assert_eq!(empty_export, "", "the export must be empty");
+
     let arguments = ["ctl", "audit", "export", "--output-file", &file];
     let repeated = server.terminal_command(Some(&supervisor), &arguments).output().unwrap();
     assert!(!repeated.status.success(), "an export must not overwrite a file");

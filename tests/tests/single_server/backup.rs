@@ -54,6 +54,7 @@ async fn create_resolved_conversation(
         .await;
     agent.send_message(&id, "All is well").await;
     agent.resolve_conversation(&id).await;
+
     let comment = "quick".to_owned();
     visitor
         .request_or_panic(RateConversation { conversation_id: id.clone(), score: 5, comment })
@@ -78,8 +79,8 @@ async fn backup_made_under_load_restores_all_conversations() {
     let sent_before_backup = visitor.send_message(&open_id, "before the backup").await;
 
     let backup = folder.path().join("backup");
-    let (backup_path, data) =
-        (backup.display().to_string(), server.data_folder().display().to_string());
+    let backup_path = backup.display().to_string();
+    let data = server.data_folder().display().to_string();
     let backup_arguments = [backup_path.clone(), data];
     let backup_task = tokio::task::spawn_blocking(move || {
         run_ctl_offline(&["backup", &backup_arguments[0], "--data", &backup_arguments[1]])
@@ -112,17 +113,15 @@ async fn backup_made_under_load_restores_all_conversations() {
     let restored_server =
         ServerOptions::default().with_data_folder(&restored_folder).start_server().await;
     let supervisor = server.supervisor_account();
-    let (old_token, new_token) =
-        (server.sign_in(&supervisor).await.token, restored_server.sign_in(&supervisor).await.token);
+    let old_token = server.sign_in(&supervisor).await.token;
+    let new_token = restored_server.sign_in(&supervisor).await.token;
     let resolved_transcript = read_transcript(&server, &old_token, &resolved_id).await;
     assert_eq!(
         read_transcript(&restored_server, &new_token, &resolved_id).await,
         resolved_transcript
     );
-    let (original_events, restored_events) = (
-        read_transcript(&server, &old_token, &open_id).await,
-        read_transcript(&restored_server, &new_token, &open_id).await,
-    );
+    let original_events = read_transcript(&server, &old_token, &open_id).await;
+    let restored_events = read_transcript(&restored_server, &new_token, &open_id).await;
     let common_count =
         restored_events.iter().take_while(|event| original_events.contains(event)).count();
     assert!(

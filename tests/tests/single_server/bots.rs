@@ -145,6 +145,7 @@ async fn wrong_keys_are_limited_but_do_not_delay_passwords() {
     for _ in 0..120 {
         assert_eq!(sign_in_with_key(&server, "x").await, Err(KEY_REFUSED.to_owned()));
     }
+
     server.sign_in(&server.agent_account(0)).await;
     for _ in 0..2_000 {
         let refusal = sign_in_with_key(&server, "x").await.expect_err("a wrong key was accepted");
@@ -159,8 +160,10 @@ async fn wrong_keys_are_limited_but_do_not_delay_passwords() {
 async fn foreign_page_cannot_try_keys() {
     let server = ServerOptions::default().expect_log_event("gateway.origin_refused");
     let server = server.start_server().await;
-    let (key, http) = (create_key(&server, "Helper"), server.http_client());
-    let (foreign, allowed) = ("https://evil.example", "http://localhost:3000");
+    let key = create_key(&server, "Helper");
+    let http = server.http_client();
+    let foreign = "https://evil.example";
+    let allowed = "http://localhost:3000";
     for (key, origin, status) in [("x", foreign, 403), (&key, foreign, 403), (&key, allowed, 200)] {
         let request = http.build_request(http::Method::POST, "/v1/auth:signIn");
         let body = json!({ "apiKey": key }).to_string();
@@ -193,7 +196,8 @@ async fn key_shows_its_last_use_and_expires_with_its_tokens_and_connections() {
 #[tokio::test(flavor = "multi_thread")]
 async fn bot_answers_a_form_and_hands_it_over_without_an_offer() {
     let server = TestServer::start().await;
-    let (sam, login) = (server.supervisor().await, Login::key(create_key(&server, "Helper")));
+    let sam = server.supervisor().await;
+    let login = Login::key(create_key(&server, "Helper"));
     let mut chats = Client::open(server.base_url(), login).await.unwrap().assigned_chats();
     let id = crate::conversation_calls::submit_form(&sam, "").await;
     let mut chat = with_step_timeout("the bot gets the form", chats.next()).await.unwrap();

@@ -51,7 +51,8 @@ async fn cluster_process_without_tls_warns_at_its_start() {
 
 #[test]
 fn secrets_in_wrong_places_are_not_printed() {
-    let (login, pem) = (format!("x://u:{SECRET}@h"), format!("BEGIN PRIVATE KEY {SECRET}"));
+    let login = format!("x://u:{SECRET}@h");
+    let pem = format!("BEGIN PRIVATE KEY {SECRET}");
     for (variable, value) in [
         ("REDIS__ADDRESS", login.clone()),
         ("REDIS__HOST", login.clone()),
@@ -68,6 +69,7 @@ fn secrets_in_wrong_places_are_not_printed() {
         let mut command = Command::new(frontdesk_program_path());
         assert_prints_no_secret(command.arg("config").env(format!("FRONTDESK_{variable}"), value));
     }
+
     let mut command = Command::new(frontdesk_program_path());
     command.args(["ctl", "queues", "--email", "a@b", "--target", &login]);
     assert_prints_no_secret(command.env("FRONTDESK_PASSWORD", SECRET));

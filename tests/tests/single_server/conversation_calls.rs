@@ -13,7 +13,8 @@ async fn sign_in_agent(server: &TestServer, number: usize) -> (TestCaller, Strin
 }
 
 pub(crate) async fn submit_form(caller: &TestCaller, request_id: &str) -> Value {
-    let (kind, customer) = ("FIRST_MESSAGE_KIND_FORM", json!({ "email": "ada@customer.test" }));
+    let kind = "FIRST_MESSAGE_KIND_FORM";
+    let customer = json!({ "email": "ada@customer.test" });
     let form = json!({ "kind": kind, "customer": customer, "text": "Hi", "requestId": request_id });
     caller.call_json("CreateConversation", form).await["conversationId"].take()
 }
@@ -27,7 +28,8 @@ async fn expect_refusal(caller: &TestCaller, method: &str, request: &Value, word
 #[tokio::test(flavor = "multi_thread")]
 async fn one_of_two_picks_wins_and_an_unseen_note_holds_the_reply_back() {
     let server = ServerOptions::default().with_extra_agents(1).start_server().await;
-    let ((alex, _), (kim, _)) = (sign_in_agent(&server, 0).await, sign_in_agent(&server, 1).await);
+    let (alex, _) = sign_in_agent(&server, 0).await;
+    let (kim, _) = sign_in_agent(&server, 1).await;
     let id = submit_form(&alex, "one").await;
     assert_eq!(submit_form(&alex, "one").await, id);
     let it = json!({ "conversationId": id });
@@ -57,18 +59,21 @@ async fn changes_respect_capacity_accounts_and_queues() {
         server.apply_document(&format!("limit_agents_to_own_queues: true\nagents: [{alex}]"));
     };
     configure_alex("queues: [sales]");
-    let (sam, (alex, alex_id)) = (server.supervisor().await, sign_in_agent(&server, 0).await);
+    let sam = server.supervisor().await;
+    let (alex, alex_id) = sign_in_agent(&server, 0).await;
     let forms = [submit_form(&sam, "").await, submit_form(&sam, "").await];
     let (_ada, first) = server.start_chat(Transport::Grpc, "one").await;
     let (_bob, second) = server.start_chat(Transport::Grpc, "two").await;
-    let (first, second) = (json!(first), json!(second));
+    let first = json!(first);
+    let second = json!(second);
     for method in ["GetConversation", "PickConversation", "ResolveConversation", "CreateMessage"] {
         for id in [&forms[0], &first] {
             expect_refusal(&alex, method, &json!({ "conversationId": id }), "NOT_FOUND").await;
         }
     }
 
-    let (kind, customer) = ("FIRST_MESSAGE_KIND_MAIL", json!({ "email": "eve@customer.test" }));
+    let kind = "FIRST_MESSAGE_KIND_MAIL";
+    let customer = json!({ "email": "eve@customer.test" });
     let mail = json!({ "kind": kind, "customer": customer, "text": "Hi" });
     sam.call_json("CreateConversation", mail.clone()).await;
     expect_refusal(&alex, "CreateConversation", &mail, "your queues").await;
@@ -99,7 +104,8 @@ async fn changes_respect_capacity_accounts_and_queues() {
 #[tokio::test(flavor = "multi_thread")]
 async fn conversation_of_a_disabled_assignee_goes_to_an_online_colleague() {
     let server = ServerOptions::default().with_extra_agents(1).start_server().await;
-    let ((alex, _), (kim, _)) = (sign_in_agent(&server, 0).await, sign_in_agent(&server, 1).await);
+    let (alex, _) = sign_in_agent(&server, 0).await;
+    let (kim, _) = sign_in_agent(&server, 1).await;
     let id = submit_form(&alex, "").await;
     alex.call_json("PickConversation", json!({ "conversationId": id })).await;
     let mut connection = server.connect_with_token(Transport::Grpc, &kim.token).await;

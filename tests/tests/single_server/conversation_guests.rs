@@ -67,7 +67,8 @@ impl ConversationGuestFixture {
     }
 
     fn transfer_request(&self, target: Target) -> TransferConversation {
-        let (conversation_id, note) = (self.conversation_id.clone(), "over to you".into());
+        let conversation_id = self.conversation_id.clone();
+        let note = "over to you".into();
         TransferConversation { conversation_id, target: Some(target), note, warm: false }
     }
 }
@@ -164,9 +165,11 @@ async fn mentioned_colleague_is_notified_and_may_read() {
     assert!(fixture.agent.request_or_panic(note.clone()).await.duplicate);
     let mention = wait_for_mention(&mut fixture.colleague).await;
     assert_eq!((mention.seq, mention.text.as_str()), (reply.seq, "@Bea is this deductible?"));
+
     let mut reloaded_page = fixture.reload_page(Transport::WebSocketJson).await;
     let repeated_mention = wait_for_mention(&mut reloaded_page).await;
     assert_eq!(repeated_mention, MentionPush { is_repeat: true, ..mention });
+
     fixture.colleague.subscribe_to_conversation(&id).await;
     fixture.colleague.wait_for_message("Hello").await;
     fixture.colleague.request_or_panic(fixture.join_request()).await;
@@ -185,6 +188,7 @@ async fn transfer_to_a_skill_reaches_a_skilled_agent() {
         |level| Target::Skill(SkillTarget { skills: [("tax".to_owned(), level)].into() });
     let transfer = fixture.transfer_request(skill_target(3));
     assert_eq!(fixture.agent.request_refusal(transfer).await, ErrorCode::FailedPrecondition);
+
     let configuration = format!(
         "queues:\n  - {{ name: general }}\nagents:\n  - {{ email: {}, name: Bea, capacity: 7, \
          skills: {{ tax: 4 }} }}\n",
@@ -192,6 +196,7 @@ async fn transfer_to_a_skill_reaches_a_skilled_agent() {
     );
     fixture.server.replace_document(&configuration);
     wait_for_agent_state(&mut fixture.colleague, "the new capacity", |s| s.capacity == 7).await;
+
     fixture.colleague.set_status(AgentStatus::Online).await;
     let team = fixture.agent.request_or_panic(ListTeam::default()).await;
     assert_eq!(
@@ -203,11 +208,13 @@ async fn transfer_to_a_skill_reaches_a_skilled_agent() {
         fixture.colleague.request_or_panic(ListTeam::default()).await.skills.is_empty(),
         "the list must not contain one's own skills"
     );
+
     let unavailable_level = fixture.transfer_request(skill_target(5));
     assert_eq!(
         fixture.agent.request_refusal(unavailable_level).await,
         ErrorCode::FailedPrecondition
     );
+
     fixture.agent.request_or_panic(fixture.transfer_request(skill_target(4))).await;
     fixture.colleague.wait_for_offer_and_accept(&id).await;
     fixture.colleague.send_message(&id, "Tax department, hello.").await;
@@ -230,6 +237,7 @@ async fn dismissed_guest_receives_no_more_events() {
     fixture.agent.wait_for_message("Just between us").await;
     let join = fixture.join_request();
     assert_eq!(fixture.colleague.request_refusal(join).await, ErrorCode::NotFound);
+
     let is_private_message = |frame: &Frame| match frame {
         Frame::Event(push) => push.event.as_ref().and_then(message_text) == Some("Just between us"),
         _ => false,
@@ -251,6 +259,7 @@ async fn warm_transfer_keeps_both_agents() {
     fixture.agent.request_or_panic(transfer).await;
     let offer = fixture.colleague.wait_for_offer(&id).await;
     assert_eq!(offer.transfer_note, "over to you");
+
     let state = fixture.colleague.accept_offer(&offer).await;
     assert_eq!(state.guests.len(), 1, "Alex must stay as a guest");
     fixture.visitor.wait_for_event_type("guest_joined").await;

@@ -8,7 +8,8 @@ use serde_json::json;
 async fn draft_has_only_facts_of_public_articles() {
     let server =
         ServerOptions::default().expect_log_event("assistant.model_failed").start_server().await;
-    let (owner, endpoint) = (server.supervisor().await, ScriptedModel::start().await);
+    let owner = server.supervisor().await;
+    let endpoint = ScriptedModel::start().await;
     let public = "A refund takes 5 days.\n\n<!-- Secret -->";
     for (slug, body) in [("public", public), ("staff", "Secret: 500 EUR.")] {
         let examples = ["Where is my refund?"];
@@ -17,6 +18,7 @@ async fn draft_has_only_facts_of_public_articles() {
         let article = json!({ "slug": slug, "staffOnly": slug == "staff", "texts": texts });
         owner.call_json("CreateArticle", json!({ "article": article })).await;
     }
+
     owner.call_json("SetModelBudget", json!({ "dailyCalls": 5 })).await;
     let request = json!({ "questions": ["Where is my refund of 500 EUR?"], "language": "en" });
     for (model, draft) in [

@@ -31,8 +31,10 @@ fn sign_claims(secret: &str, claims: &Value) -> String {
 }
 
 pub(crate) fn customer_jwt(secret: &str, sub: &str) -> String {
-    let (name, email) = (format!("Name of {sub}"), format!("{sub}@shop.example"));
-    let (exp, attributes) = (seconds_from_now(600), json!({ "tier": "gold" }));
+    let name = format!("Name of {sub}");
+    let email = format!("{sub}@shop.example");
+    let exp = seconds_from_now(600);
+    let attributes = json!({ "tier": "gold" });
     let claims =
         json!({ "sub": sub, "exp": exp, "name": name, "email": email, "attributes": attributes });
     sign_claims(secret, &claims)
@@ -82,7 +84,8 @@ async fn customer_finds_the_chat_on_every_device_and_agent_sees_signed_data() {
 
     let mut agent = server.connect_online_agent(Transport::Grpc, 0).await;
     let state = json!(agent.wait_for_offer_and_accept(&id).await);
-    let (name, email) = ("Name of ada", "ada@shop.example");
+    let name = "Name of ada";
+    let email = "ada@shop.example";
     let signed =
         json!({ "id": "ada", "name": name, "email": email, "attributes": { "tier": "gold" } });
     assert_eq!((&state["customer"], &state["attributes"]), (&signed, &json!({ "cart": "3" })));
@@ -144,12 +147,14 @@ async fn only_a_new_jwt_extends_a_customers_token() {
     let jwt = sign_claims(&secret, &json!({ "sub": "ada", "exp": exp }));
     let token = request_token(&server, &jwt, "").await.expect("the JWT was refused");
     assert_eq!(token.expires_at.map(|at| at.seconds), Some(exp));
+
     let mut ada = server.connect_with_token(Transport::Grpc, &token.token).await;
     let (_, bob_token) = connect_visitor(&server, &customer_jwt(&secret, "bob"), "").await;
     for token in [String::new(), bob_token] {
         let refusal = ada.request_reply(Request::RefreshToken(RefreshToken { token })).await;
         assert_eq!(refusal.expect_err("the token was extended").code(), ErrorCode::Unauthenticated);
     }
+
     let (_, token) = connect_visitor(&server, &customer_jwt(&secret, "ada"), "").await;
     let refreshed = ada.request_reply(Request::RefreshToken(RefreshToken { token })).await;
     assert!(matches!(refreshed, Ok(Frame::TokenRefreshed(_))), "{refreshed:?}");
@@ -229,7 +234,8 @@ async fn customer_is_exported_and_erased_by_subject() {
     let jwt = customer_jwt(&create_secret(&server, &[]), SUB);
     let (mut anonymous, anonymous_token) = connect_visitor(&server, "", "").await;
     let chat = anonymous.start_conversation("before the sign-in").await;
-    let (staff, visitor) = (server.supervisor().await, chat.visitor.expect("there is no visitor"));
+    let staff = server.supervisor().await;
+    let visitor = chat.visitor.expect("there is no visitor");
     staff.call_json("UpdateCustomer", json!({ "customerId": visitor.id, "phone": "110" })).await;
     let (mut customer, _) = connect_visitor(&server, &jwt, &anonymous_token).await;
     customer.start_conversation("after the sign-in").await;
@@ -239,7 +245,8 @@ async fn customer_is_exported_and_erased_by_subject() {
     })
     .await;
 
-    let (selector, email) = (format!("external_id={SUB}"), format!("{SUB}@shop.example"));
+    let selector = format!("external_id={SUB}");
+    let email = format!("{SUB}@shop.example");
     let folder = tempfile::tempdir().expect("cannot create a temporary folder");
     let export = folder.path().join("export");
     server.run_ctl(&[

@@ -26,7 +26,8 @@ struct ChattingVisitor<'a> {
 impl<'a> ChattingVisitor<'a> {
     async fn start_chat(server: &'a TestServer) -> Self {
         let token = server.request_visitor_token().await;
-        let (id, token) = (token.subject.expect("the token has no subject").id, token.token);
+        let id = token.subject.expect("the token has no subject").id;
+        let token = token.token;
         let mut connection = server.connect_with_token(Transport::WebSocketJson, &token).await;
         let conversation = connection.start_conversation("I have a file").await.conversation_id;
         Self { server, id, token, conversation }
@@ -34,7 +35,8 @@ impl<'a> ChattingVisitor<'a> {
 
     /// Returns the path of the download.
     async fn upload(&self, content: &[u8]) -> String {
-        let (gateway, chat) = (self.server.gateway_address(), &self.conversation);
+        let gateway = self.server.gateway_address();
+        let chat = &self.conversation;
         let file = frontdesk_client::upload_attachment(&gateway, &self.token, chat, "f", content);
         format!("/v1/attachments/{}", file.await.expect("cannot upload the file").id)
     }
@@ -81,11 +83,12 @@ async fn wait_until_no_file_is_stored(server: &TestServer) {
 #[tokio::test(flavor = "multi_thread")]
 async fn stalled_downloads_take_few_places_and_little_memory() {
     let server = ServerOptions::default().with_default_limits().start_server().await;
-    let (greedy, other) =
-        (ChattingVisitor::start_chat(&server).await, ChattingVisitor::start_chat(&server).await);
+    let greedy = ChattingVisitor::start_chat(&server).await;
+    let other = ChattingVisitor::start_chat(&server).await;
     let mut picture = b"GIF89a".to_vec();
     picture.extend((picture.len()..10 * MIB).map(|n| (n % 251) as u8));
-    let (greedy_file, other_file) = (greedy.upload(&picture).await, other.upload(&picture).await);
+    let greedy_file = greedy.upload(&picture).await;
+    let other_file = other.upload(&picture).await;
     let transcript = format!("/v1/conversations/{}/transcript", greedy.conversation);
 
     let memory_before = server.process().resident_bytes();

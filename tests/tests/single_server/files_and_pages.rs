@@ -33,6 +33,7 @@ async fn gateway_serves_health_api_description_and_pages() {
     assert_eq!(http.get("/metrics").await.status, 404, "clients must not read metrics");
     let metrics = server.operator_http_client().get("/metrics").await.expect_ok().body_text();
     assert!(metrics.lines().any(|l| l.starts_with("frontdesk_")), "{metrics}");
+
     drop(visitor);
     let api_description: Value = http.get("/openapi.json").await.expect_ok().parse_json_body();
     for path in ["/v1/auth:issueVisitorToken", "/v1/auth:signIn", "/livez"] {
@@ -41,6 +42,7 @@ async fn gateway_serves_health_api_description_and_pages() {
             "the API description does not contain {path}"
         );
     }
+
     for page in [&server.ready_message().demo, &server.ready_message().workspace] {
         let path = page.strip_prefix(server.base_url()).expect("the page is on another host");
         let page = http.get(path).await.expect_ok();
@@ -65,6 +67,7 @@ async fn transcript_is_available_as_json_and_text() {
     assert!(json.header("content-type").starts_with("application/json"));
     let json: Value = json.parse_json_body();
     assert!(json.to_string().contains("Ein erstes Wort — 你好"));
+
     let text = server.http_client().get_with_token(&token, &path("text")).await.expect_ok();
     assert!(text.header("content-type").starts_with("text/plain"));
     assert!(text.body_text().contains("Ein erstes Wort — 你好"));

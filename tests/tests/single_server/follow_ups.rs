@@ -142,7 +142,8 @@ async fn rules_call_a_webhook_for_returning_customers_and_a_macro_snoozes() {
     let mut agent = server.connect_online_agent(Transport::WebSocketProtobuf, 0).await;
     agent.wait_for_offer_and_accept(&id).await;
     visitor.send_message(&id, "My lamp flickers").await;
-    let (conversation_id, name) = (id.clone(), "your turn".to_owned());
+    let conversation_id = id.clone();
+    let name = "your turn".to_owned();
     agent.request_or_panic(RunMacro { conversation_id, client_msg_id: new_uuid(), name }).await;
     assert_eq!(visitor.subscribe_to_conversation(&id).await.phase(), ConversationPhase::Snoozed);
     wait_for_mailbox_text(&server, "My lamp flickers").await;

@@ -6,8 +6,10 @@ use serde_json::json;
 #[tokio::test(flavor = "multi_thread")]
 async fn strangers_reach_only_public_articles() {
     let server = TestServer::start().await;
-    let (staff, http) = (server.supervisor().await, server.http_client());
+    let staff = server.supervisor().await;
+    let http = server.http_client();
     server.apply_document("help_centre: { domain: Help.Shop.example }");
+
     for slug in ["open", "secret-staff", "secret-draft"] {
         let text = json!({
             "language": "de", "title": format!("Rückgabe <b>{slug}"), "category": "<b>",
@@ -19,6 +21,7 @@ async fn strangers_reach_only_public_articles() {
     }
     assert_eq!(http.get("/help/?q=a").await.header("location"), "./demo/?q=a");
     assert_eq!(http.get("/help/demo/").await.header("location"), "./de/");
+
     for path in ["de/", "de/?q=%22%3E%3Cb%3Eruck", "de/?category=%3Cb%3E", "fr/open", "sitemap.xml"]
     {
         let page = http.get(&format!("/help/demo/{path}")).await.expect_ok().body_text();
@@ -27,6 +30,7 @@ async fn strangers_reach_only_public_articles() {
             assert!(!page.contains(unwanted), "{unwanted} in {page}");
         }
     }
+
     let sitemap = http.get("/help/demo/sitemap.xml").await.body_text();
     assert!(sitemap.contains("<loc>https://help.shop.example/help/demo/de/open</loc>"));
     for slug in ["secret-staff", "secret-draft"] {

@@ -45,7 +45,8 @@ async fn poll_until<T>(
 #[tokio::test(flavor = "multi_thread")]
 async fn streaming_visitor_chats_with_polling_agent() {
     let server = TestServer::start().await;
-    let (address, token) = (server.listen_address(), server.request_visitor_token().await.token);
+    let address = server.listen_address();
+    let token = server.request_visitor_token().await.token;
     let mut visitor = FramesClient::connect(address, &token).await;
     let id = start_conversation(&mut visitor).await;
     let mut listener = FramesClient::connect(address, &token).await;

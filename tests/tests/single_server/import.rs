@@ -13,13 +13,14 @@ const DOCUMENT: &str = "rules: [{ name: seen, on: started, do: [{ tag: by-rule }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn import_is_silent_and_the_next_reply_is_not() {
-    let (server, receiver) =
-        (TestServer::start().await, WebhookReceiver::start(Duration::ZERO).await);
+    let server = TestServer::start().await;
+    let receiver = WebhookReceiver::start(Duration::ZERO).await;
     server.apply_document(DOCUMENT);
     add_webhook(&server, "crm", &format!("url: '{}', audience: internal", receiver.url()));
     // A webhook leaves out events from before its creation anyway.
     let now = UNIX_EPOCH.elapsed().expect("the clock is before 1970").as_secs().cast_signed();
-    let (at, kim) = (ProtoTimestamp { seconds: now + 1, nanos: 0 }, json!({ "name": "Kim" }));
+    let at = ProtoTimestamp { seconds: now + 1, nanos: 0 };
+    let kim = json!({ "name": "Kim" });
     let open = json!({
         "externalId": "open", "queue": "sales", "assignee": kim, "tags": ["billing"],
         "customer": { "email": "ada@customer.test" },
@@ -58,7 +59,8 @@ async fn import_is_silent_and_the_next_reply_is_not() {
 #[tokio::test(flavor = "multi_thread")]
 async fn each_figure_of_the_sample_week_lists_its_conversations() {
     let server = ServerOptions::default().with_sample_week().start_server().await;
-    let (supervisor, from) = (server.supervisor().await, "2020-01-01T00:00:00Z");
+    let supervisor = server.supervisor().await;
+    let from = "2020-01-01T00:00:00Z";
     for (figure, filter) in [
         ("abandoned", "channel=web"),
         ("answers_in_time", "tag=delivery"),

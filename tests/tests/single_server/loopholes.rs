@@ -70,6 +70,7 @@ async fn large_attributes_do_not_end_the_connection_that_lists_them() {
     server.replace_document(&format!("{QUEUES}agents: [{agent}]"));
     let mut agent = server.connect_staff(Transport::Grpc, &account).await;
     agent.set_status(AgentStatus::Online).await;
+
     for _ in 0..CHAT_COUNT {
         // JSON needs six bytes for each of these characters.
         let attributes = (0..8).map(|n| (format!("k{n}"), "\u{1}".repeat(1_020))).collect();
@@ -77,6 +78,7 @@ async fn large_attributes_do_not_end_the_connection_that_lists_them() {
         let chat = visitor.start_conversation_with_attributes("Hello", attributes).await;
         agent.wait_for_offer_and_accept(&chat.conversation_id).await;
     }
+
     let mut console = server.connect_staff(TRANSPORT, &account).await;
     let listed = console.request_or_panic(ListConversations::default()).await.conversations;
     assert_eq!((listed.len(), listed[0].attributes.len()), (CHAT_COUNT, 8));

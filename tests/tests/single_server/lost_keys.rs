@@ -16,6 +16,7 @@ async fn backup_contains_no_key_and_no_secret() {
     let secret = BASE64_STANDARD.decode(&secret["whsec_".len()..]).unwrap();
     let backup = server.data_folder().with_file_name("backup");
     expect_success(server.run_on_data(&["ctl", "backup", backup.to_str().unwrap()]));
+
     let files = fs::read_dir(backup).unwrap().flat_map(|file| fs::read(file.unwrap().path()));
     let content: Vec<u8> = files.flatten().collect();
     let contains = |bytes: &[u8]| content.windows(bytes.len()).any(|window| window == bytes);
@@ -73,11 +74,12 @@ async fn lost_key_spares_conversations_and_can_be_put_back_or_given_up() {
 async fn operator_removes_a_lost_or_unreadable_second_factor() {
     let options = ServerOptions::default().expect_log_event("encryption.wrong_key");
     let mut server = options.start_server().await;
-    let (mut agent, administrator) = (server.agent_account(0), server.supervisor_account());
+    let mut agent = server.agent_account(0);
+    let administrator = server.supervisor_account();
     for account in [&agent, &administrator] {
         let caller = server.caller(&server.sign_in(account).await.token);
-        let (method, mut request) =
-            ("SetUpOwnSecondFactor", json!({ "password": account.password }));
+        let method = "SetUpOwnSecondFactor";
+        let mut request = json!({ "password": account.password });
         let offer: Value = caller.call_over_http(method, request.clone()).await.parse_json_body();
         let app = totp_rs::Totp::from_url(offer["details"]["uri"].as_str().unwrap()).unwrap();
         request["code"] = app.generate_current().to_string().into();

@@ -122,9 +122,11 @@ fn check_series_are_in_catalog(page: &str) {
         series_count += 1;
     }
     assert!(series_count > 100, "the page has only {series_count} series:\n{page}");
+
     // Each metric has a description, and the conversation was measured.
     let metric_count = page.lines().filter(|line| line.starts_with("# TYPE ")).count();
     assert_eq!(page.lines().filter(|line| line.starts_with("# HELP ")).count(), metric_count);
+
     for expected_series in [
         "frontdesk_gateway_acknowledgement_seconds_count",
         "frontdesk_sessions_commands_total{outcome=\"sent\"}",
@@ -141,13 +143,15 @@ fn check_series_are_in_catalog(page: &str) {
 
 fn check_log_has_no_personal_data(server: &TestServer) {
     let process = server.process();
-    let (lines, staff) = (process.output_lines(), server.ready_message().agents.clone());
+    let lines = process.output_lines();
+    let staff = server.ready_message().agents.clone();
     let log_lines: Vec<_> = lines.iter().filter(|line| line.starts_with("err ")).collect();
     let mut personal_texts: Vec<String> =
         PERSONAL_TEXTS.iter().map(|text| text.to_string()).collect();
     personal_texts.push("quokka-x@example.org".into());
     personal_texts.extend(staff.iter().map(|account| account.email.clone()));
     personal_texts.extend(staff.iter().filter_map(|account| account.password.clone()));
+
     for line in &log_lines {
         let lower = line.to_ascii_lowercase();
         let found = personal_texts.iter().find(|text| lower.contains(&text.to_ascii_lowercase()));
@@ -157,6 +161,7 @@ fn check_log_has_no_personal_data(server: &TestServer) {
         log_lines.iter().any(|line| line.contains(" DEBUG frontdesk")),
         "Frontdesk must log at the level debug"
     );
+
     let is_library_debug_line = |line: &&&String| {
         let target = line.split_whitespace().nth(3).unwrap_or_default();
         let is_verbose = [" DEBUG ", " TRACE "].iter().any(|level| line.contains(level));
@@ -206,6 +211,7 @@ async fn check_debug_pages(server: &TestServer, conversation_id: &str) {
         "top",
     ];
     assert_eq!(read_page("").await, json!(page_names));
+
     let mailboxes = read_page("/mailboxes").await;
     let shards = mailboxes.as_array().expect("not a JSON list");
     assert_eq!(shards.len(), 256);
@@ -213,9 +219,11 @@ async fn check_debug_pages(server: &TestServer, conversation_id: &str) {
         |shard: &Value| shard["conversations_in_memory"].as_u64().unwrap_or_default();
     assert!(shards.iter().map(conversation_count).sum::<u64>() >= 1, "{mailboxes}");
     assert!(shards.iter().all(|shard| shard["mailbox_limit"] == 1_024));
+
     let slow = read_page("/slow-commits").await;
     let mut commits = slow.as_array().expect("not a JSON list").iter();
     assert!(commits.any(|commit| commit["conversation"] == conversation_id), "{slow}");
+
     check_task_names(&read_page("/tasks").await);
     wait_until("no client is connected", || async {
         (read_page("/connections").await == json!([])).then_some(())
@@ -223,6 +231,7 @@ async fn check_debug_pages(server: &TestServer, conversation_id: &str) {
     .await;
     let raft = read_page("/raft").await;
     assert_eq!((&raft[0]["is_leader"], raft.as_array().map(Vec::len)), (&json!(true), Some(1)));
+
     let bus = read_page("/bus").await;
     assert_eq!(
         (&bus[0]["direction"], &bus[0]["connected"]),
@@ -253,7 +262,8 @@ fn check_task_names(tasks: &Value) {
 async fn check_browser_access_is_read_only(server: &TestServer) {
     use base64::Engine as _;
     let credentials = base64::engine::general_purpose::STANDARD.encode(format!("me:{ADMIN_TOKEN}"));
-    let (http, authorization) = (server.operator_http_client(), format!("Basic {credentials}"));
+    let http = server.operator_http_client();
+    let authorization = format!("Basic {credentials}");
     let new_request = |method: Method, path: &str| {
         let request =
             http.build_request(method, path).header("authorization", authorization.as_str());
@@ -262,6 +272,7 @@ async fn check_browser_access_is_read_only(server: &TestServer) {
     let challenge = http.get("/debug/").await;
     let auth_methods: Vec<_> = challenge.headers.get_all("www-authenticate").iter().collect();
     assert_eq!((challenge.status.as_u16(), auth_methods.len()), (401, 2), "{auth_methods:?}");
+
     for (path, expected_html) in [
         ("/debug/", "<a href=\"/debug/tasks\">tasks</a>"),
         ("/debug/tasks", "<td>sessions.shard</td>"),
@@ -277,11 +288,13 @@ async fn check_browser_access_is_read_only(server: &TestServer) {
         let text = page.body_text();
         assert!(text.contains(expected_html) && !text.contains("<script"), "{text}");
     }
+
     let style = http
         .send_request(new_request(Method::GET, "/debug/style.css"), Bytes::new())
         .await
         .expect_ok();
     assert_eq!(style.headers["content-type"], "text/css; charset=utf-8");
+
     // Another web page could make the browser send this request.
     let refused_change =
         http.send_request(new_request(Method::DELETE, "/admin/log"), Bytes::new()).await;

@@ -12,7 +12,8 @@ use serde_json::{Value, json};
 #[tokio::test(flavor = "multi_thread")]
 async fn agents_reads_are_logged_and_can_be_limited_to_own_queues() {
     let server = TestServer::start().await;
-    let (token, id) = (server.request_visitor_token().await.token, new_uuid());
+    let token = server.request_visitor_token().await.token;
+    let id = new_uuid();
     let mut visitor = server.connect_with_token(Transport::Grpc, &token).await;
     let start = StartConversation {
         conversation_id: id.clone(),
@@ -37,7 +38,8 @@ async fn agents_reads_are_logged_and_can_be_limited_to_own_queues() {
     let mut connection = server.connect_with_token(Transport::Grpc, &agent.token).await;
     let mut read_on_each_way = async || {
         let cursor = Cursor { conversation_id: id.clone(), ..Cursor::default() };
-        let (token, resume_cursors) = (agent.token.clone(), vec![cursor.clone()]);
+        let token = agent.token.clone();
+        let resume_cursors = vec![cursor.clone()];
         let hello = Request::Hello(Hello { token, resume_cursors, ..Hello::default() });
         let mut resumed = server.connect_without_hello(Transport::Grpc).await;
         let history = GetHistory { conversation_id: id.clone(), ..GetHistory::default() };

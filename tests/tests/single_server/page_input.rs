@@ -29,6 +29,7 @@ async fn chat_starts_despite_mistakes_and_stores_no_secret_of_the_address() {
             "the attribute \"cart\" was cut to 1,024 bytes"
         ]
     );
+
     let first = visitor.read_history(&state.conversation_id).await.swap_remove(0).event;
     let Some(Body::Started(started)) = first.and_then(|event| event.body) else {
         panic!("the first event is not Started")

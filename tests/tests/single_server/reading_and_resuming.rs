@@ -18,6 +18,7 @@ async fn clients_resume_from_any_cursor_on_every_transport() {
     for n in 1..MESSAGE_COUNT {
         visitor.send_message(&id, &format!("message {n}")).await;
     }
+
     drop(visitor);
     for transport in Transport::ALL {
         for last_seen_seq in [0, 1, MESSAGE_COUNT / 2] {
@@ -41,6 +42,7 @@ async fn every_connection_of_a_visitor_receives_all_events() {
     let list = laptop.request_or_panic(list).await;
     assert_eq!(list.conversations.len(), 1);
     assert_eq!(list.conversations[0].conversation_id, id);
+
     laptop.subscribe_to_conversation(&id).await;
     laptop.wait_for_message("from my phone").await;
     laptop.send_message(&id, "from my laptop").await;

@@ -25,6 +25,7 @@ async fn auto_accepted_conversations_respect_the_queue_limit() {
             "queues:\n  - {{ name: given, acceptance: auto }}\nagents:\n  - {{ email: {email}, name: Alex, queues: [{{ name: given, max: 1 }}] }}\n"
         ),
     );
+
     let mut agent = server.connect_online_agent(Transport::WebSocketJson, 0).await;
     let (mut visitor, id) =
         server.start_chat(Transport::WebSocketProtobuf, "Is this automatic?").await;
@@ -36,6 +37,7 @@ async fn auto_accepted_conversations_respect_the_queue_limit() {
     tokio::time::sleep(Duration::from_secs(2)).await;
     let explanation = server.run_ctl_json(&["explain", &second_id]);
     assert_eq!(explanation["candidates"][0]["verdict"], "agent_limit_reached");
+
     // The second conversation is assigned after the wrap-up time of the first.
     visitor.resolve_conversation(&id).await;
     agent.set_timeout(Duration::from_secs(30));
@@ -45,7 +47,8 @@ async fn auto_accepted_conversations_respect_the_queue_limit() {
 #[tokio::test(flavor = "multi_thread")]
 async fn visitors_get_agents_who_speak_their_language() {
     let server = ServerOptions::default().with_extra_agents(1).start_server().await;
-    let (first, second) = (server.agent_account(0).email, server.agent_account(1).email);
+    let first = server.agent_account(0).email;
+    let second = server.agent_account(1).email;
     let agent_line = |email: &str, code: &str| {
         format!("  - {{ email: {email}, name: {code}, languages: [{code}] }}\n")
     };
@@ -55,6 +58,7 @@ async fn visitors_get_agents_who_speak_their_language() {
         agent_line(&second, "de"),
     );
     server.replace_document(&document);
+
     let mut english = server.connect_online_agent(Transport::WebSocketJson, 0).await;
     let mut visitor = server.connect_visitor(Transport::WebSocketJson).await;
     // No available agent speaks this language, so the conversation does not wait for one.
@@ -63,6 +67,7 @@ async fn visitors_get_agents_who_speak_their_language() {
     english.wait_for_offer_and_accept(&first_id).await;
     let mut german = server.connect_staff(Transport::Grpc, &server.agent_account(1)).await;
     assert_eq!(german.set_status(AgentStatus::Online).await.languages, ["de"]);
+
     for _ in 0..2 {
         let id = visitor.request_or_panic(new_start_request("general", "de")).await.conversation_id;
         german.wait_for_offer_and_accept(&id).await;

@@ -35,7 +35,8 @@ async fn send_beacon(server: &TestServer, rule: &str, variant: &str, step: &str)
 #[tokio::test(flavor = "multi_thread")]
 async fn counts_of_existing_rules_survive_a_restart() {
     let mut server = TestServer::start().await;
-    let (agent, supervisor) = (server.agent_account(0), server.supervisor_account());
+    let agent = server.agent_account(0);
+    let supervisor = server.supervisor_account();
     let agent_token = server.sign_in(&agent).await.token;
     let supervisor_token = server.sign_in(&supervisor).await.token;
     server.replace_document(COUNTED_RULES);
@@ -88,6 +89,7 @@ async fn goals_count_each_member_once_and_every_value() {
     let mut server = TestServer::start().await;
     let token = server.sign_in(&server.supervisor_account()).await.token;
     server.replace_document(&format!("{COUNTED_RULES}widget: {{ goals: [order] }}"));
+
     for (goal, value, is_repeat, status) in [
         ("", 0.0, false, 200),
         ("", 0.0, false, 200),
@@ -98,12 +100,14 @@ async fn goals_count_each_member_once_and_every_value() {
         ("other", 1.0, false, 404),
     ] {
         let group = |rule: &str| json!({ "rule": rule, "variant": "a", "isRepeat": is_repeat });
-        let (key, groups) = (&server.site_key, ["help", "help", "invented"].map(group));
+        let key = &server.site_key;
+        let groups = ["help", "help", "invented"].map(group);
         let body = json!({ "siteKey": key, "goal": goal, "value": value, "groups": groups });
         let answer = server.http_client().post_json("/v1/goals:count", &body).await;
         assert_eq!(answer.status.as_u16(), status, "{body}");
     }
     assert!(server.terminate().success());
+
     server.start_again().await;
     let period = json!({ "from": "2020-01-01T00:00:00Z" });
     let mut results = server.caller(&token).call_json("GetGoalResults", period).await;

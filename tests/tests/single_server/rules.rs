@@ -40,7 +40,8 @@ pub(crate) async fn answer_question(
         _ => false,
     };
     let asked = visitor.wait_for_event(question, is_asked).await.event.expect("no event");
-    let (value, comment) = (value.to_owned(), comment.to_owned());
+    let value = value.to_owned();
+    let comment = comment.to_owned();
     let answer = Some(Box::new(Answer { ask_seq: asked.seq, value, comment, ..Answer::default() }));
     visitor
         .request_or_panic(SendMessage { answer, ..new_message(&asked.conversation_id, "") })

@@ -55,14 +55,16 @@ async fn backup_reaches_the_bucket_after_an_outage_and_is_restored() {
     store.restart_server().unwrap();
     let bucket = BackupTarget::Bucket(BackupBucket::open(&s3).unwrap().into());
     bucket.add_backup(&data, "frontdesk-2020-01-01T00-00-00Z", Timestamp::ZERO).await.unwrap();
-    let (file, two_parts) = ("attachments/files/large", vec![7; 17 << 20]);
+    let file = "attachments/files/large";
+    let two_parts = vec![7; 17 << 20];
     fs::write(data.join(file), &two_parts).unwrap();
     server.kill_and_restart().await;
     let line = server.wait_for_backup_verdict("ok").await;
     let name = line.split(' ').find(|word| word.starts_with("frontdesk-")).unwrap();
     assert!(store.read_objects("shop").unwrap().iter().all(|(key, _)| key.contains(name)));
 
-    let (mut restore, restored) = (frontdesk_command(), data.with_file_name("restored"));
+    let mut restore = frontdesk_command();
+    let restored = data.with_file_name("restored");
     restore.args(["ctl", "restore", name, "--from-bucket", "--data"]).arg(&restored);
     expect_success(restore.env("FRONTDESK_BACKUP__S3", s3_setting).output().unwrap());
     assert!(fs::read(restored.join(file)).unwrap() == two_parts);

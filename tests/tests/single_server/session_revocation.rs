@@ -18,7 +18,8 @@ async fn http_status_with_token(server: &TestServer, token: &str) -> u16 {
 #[tokio::test(flavor = "multi_thread")]
 async fn revoked_agent_is_signed_out_everywhere() {
     let mut server = TestServer::start().await;
-    let (account, email) = (server.agent_account(0), server.agent_account(0).email);
+    let account = server.agent_account(0);
+    let email = server.agent_account(0).email;
     let old_token = server.sign_in(&account).await.token;
     let mut agent = server.connect_with_token(Transport::WebSocketJson, &old_token).await;
     agent.set_status(AgentStatus::Online).await;
@@ -69,6 +70,7 @@ async fn token_keys_are_replaced_without_a_restart() {
     let old_token = server.request_visitor_token().await.token;
     let mut visitor = server.connect_with_token(Transport::WebSocketJson, &old_token).await;
     assert_eq!(http_status_with_token(&server, &old_token).await, 404);
+
     write_token_keys(&file, &[("new", 2)]);
     assert_eq!(
         visitor.wait_for_close().await,

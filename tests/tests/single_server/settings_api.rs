@@ -46,7 +46,8 @@ async fn page_and_terminal_edit_one_document_that_survives_a_restart() {
 #[tokio::test(flavor = "multi_thread")]
 async fn widget_gets_its_look_and_its_page_is_seen() {
     let server = TestServer::start().await;
-    let (page, http) = (server.supervisor().await, server.http_client());
+    let page = server.supervisor().await;
+    let http = server.http_client();
     let logo =
         page.call_json("UploadImage", json!({ "content": crate::PIXEL_PNG })).await["imageId"]
             .take();

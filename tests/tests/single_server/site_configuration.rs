@@ -35,7 +35,8 @@ async fn skilled_agent_gets_conversation_and_ctl_explains_it() {
 
     wait_for_agent_state(&mut skilled_agent, "the new capacity", |s| s.capacity == 6).await;
     let mut visitor = server.connect_visitor(Transport::WebSocketProtobuf).await;
-    let (conversation_id, queue) = (new_uuid(), "tax".into());
+    let conversation_id = new_uuid();
+    let queue = "tax".into();
     let start = StartConversation { conversation_id, queue, ..StartConversation::default() };
     let id = visitor.request_or_panic(start).await.conversation_id;
     skilled_agent.wait_for_offer_and_accept(&id).await;

@@ -98,13 +98,16 @@ async fn agent_changes_name_and_picture() {
 #[tokio::test(flavor = "multi_thread")]
 async fn password_link_ends_when_its_creator_is_disabled() {
     let server = TestServer::start().await;
-    let (creator, boss) = (server.agent_account(0), server.supervisor_account());
+    let creator = server.agent_account(0);
+    let boss = server.supervisor_account();
     let change_creator = |disabled: bool| {
-        let (email, role) = (&creator.email, &boss.role);
+        let email = &creator.email;
+        let role = &boss.role;
         let agent = json!({ "email": email, "name": "Al", "role": role, "disabled": disabled });
         server.apply_document(&json!({ "agents": [agent] }).to_string());
     };
     change_creator(false);
+
     let request = json!({ "account": boss.email, "purpose": "PASSWORD_LINK_PURPOSE_RESET" });
     let caller = server.caller(&server.sign_in(&creator).await.token);
     let link = caller.call_json("CreatePasswordLink", request).await;
@@ -117,12 +120,14 @@ async fn password_link_ends_when_its_creator_is_disabled() {
 #[tokio::test(flavor = "multi_thread")]
 async fn request_for_a_new_password_is_anonymous_and_keeps_the_invitation() {
     let server = TestServer::start().await;
-    let (email, auditor) = (server.agent_account(0).email, server.supervisor().await);
+    let email = server.agent_account(0).email;
+    let auditor = server.supervisor().await;
     let token = create_link_token(&server, "invite", &email);
     // Requests are handled in their order, so the entry of the second follows the first link.
     for _ in 0..2 {
         server.stranger().call_json("RequestPasswordReset", json!({ "email": email })).await;
     }
+
     let newest = wait_until("the requests are logged", || async {
         let filter = json!({ "action": "create_password_link" });
         let log = auditor.call_json("ListAuditEntries", filter).await;

@@ -39,7 +39,8 @@ async fn statistics_count_conversations_and_work() {
     agent.send_message(&id, "How can I help?").await;
     visitor.send_message(&id, "I have it already").await;
     agent.resolve_conversation(&id).await;
-    let (score, comment) = (5, String::new());
+    let score = 5;
+    let comment = String::new();
     visitor.request_or_panic(RateConversation { conversation_id: id, score, comment }).await;
 
     let statistics = wait_for_rated_report(&server, "queue,agent").await;
@@ -51,7 +52,8 @@ async fn statistics_count_conversations_and_work() {
             .find(|row| (row["key"][1] != "") == has_agent)
             .expect("the statistics have no such row")
     };
-    let (unserved_row, agent_row) = (find_row(false), find_row(true));
+    let unserved_row = find_row(false);
+    let agent_row = find_row(true);
     for name in ["arrivals", "abandoned"] {
         assert_eq!(unserved_row["counts"][name], 1, "{name}");
     }

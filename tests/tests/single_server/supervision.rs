@@ -34,6 +34,7 @@ async fn released_conversation_returns_to_its_old_position() {
     agent.set_status(AgentStatus::Busy).await;
     let (mut second_visitor, second_id) = server.start_chat(Transport::Grpc, "I came second").await;
     wait_for_queue_position(&mut second_visitor, &second_id, 1).await;
+
     supervisor.request_or_panic(release.clone()).await;
     supervisor.request_or_panic(release.clone()).await;
     let released = visitor.wait_for_event_type("released").await;
@@ -94,6 +95,7 @@ async fn a_whisper_reaches_the_agent_and_not_the_visitor() {
     let first = supervisor.request_or_panic(whisper.clone()).await;
     let again = supervisor.request_or_panic(whisper.clone()).await;
     assert!(!first.duplicate && again.duplicate && first.seq == again.seq);
+
     let is_whisper =
         |e: &Event| matches!(&e.body, Some(Body::Whisper(w)) if w.text == "Offer a refund.");
     agent.wait_for_event("the whisper", is_whisper).await;
@@ -116,6 +118,7 @@ async fn supervisor_must_join_before_speaking() {
         ErrorCode::PermissionDenied,
         "a supervisor could send a message without joining"
     );
+
     let join = JoinConversation { conversation_id: id.clone() };
     let state = supervisor.request_or_panic(join).await;
     assert_eq!(state.guests.len(), 1);
@@ -137,6 +140,7 @@ async fn supervisor_takes_over_an_assigned_conversation() {
     supervisor.set_status(AgentStatus::Online).await;
     let state = supervisor.request_or_panic(take_over.clone()).await;
     assert_eq!(state.phase(), ConversationPhase::Assigned);
+
     supervisor.request_or_panic(take_over.clone()).await;
     wait_for_release(&mut agent, ReleasedReason::TakenOver).await;
     wait_for_release(&mut visitor, ReleasedReason::TakenOver).await;

@@ -75,7 +75,8 @@ fn run_smoke_scenario(
         .iter()
         .map(|(name, path)| (*name, path.to_str().expect("the path is not UTF-8")));
     let trust_variables: Vec<_> = trust_variables.collect();
-    let (accounts, target) = (server.ready_json(), [server.base_url()]);
+    let accounts = server.ready_json();
+    let target = [server.base_url()];
     let run = LoadTest::start_scenario_with(
         accounts,
         &target,

@@ -59,8 +59,8 @@ async fn trace_follows_a_message_from_sender_to_recipient() {
     };
     for trace in [find_trace("visitor"), find_trace("agent")] {
         for (parent, child) in trace.iter().zip(&trace[1..]) {
-            let (parent_started, child_started) =
-                (parent.span.start_time_unix_nano, child.span.start_time_unix_nano);
+            let parent_started = parent.span.start_time_unix_nano;
+            let child_started = child.span.start_time_unix_nano;
             assert!(
                 parent_started <= child_started,
                 "the span {} began before its parent {}",
@@ -69,6 +69,7 @@ async fn trace_follows_a_message_from_sender_to_recipient() {
             );
         }
         assert_eq!(trace[2].span_attribute("conversation").as_deref(), Some(id.as_str()));
+
         let mut journal_groups =
             spans.iter().filter(|received| received.span.name == "journal.group_commit");
         assert!(
@@ -98,6 +99,7 @@ async fn only_refused_requests_are_traced_without_sampling() {
     // Client errors are not marked as errors of the server.
     let missing = server.http_client().get("/v1/attachments/none").await;
     assert!(missing.status.is_client_error(), "{missing:?}");
+
     visitor.request_refusal(new_message(&new_uuid(), "to nobody")).await;
     let select_spans = |spans: &[_]| (!spans.is_empty()).then(|| spans.to_vec());
     let refused_spans =
@@ -105,6 +107,7 @@ async fn only_refused_requests_are_traced_without_sampling() {
     drop(visitor);
     assert!(server.terminate().success());
     assert_eq!(refused_spans, collector.received_spans(), "no other request may be traced");
+
     let [refused_span] = &refused_spans[..] else {
         panic!("expected one span, got {refused_spans:#?}")
     };
@@ -173,6 +176,7 @@ async fn traces_requested_by_clients_are_limited() {
     let new_send_request = || Request::Send(new_message(&id, "recorded?"));
     traced_connection.send_requests_and_wait(vec![new_send_request()]).await;
     assert_eq!(count_untraced_frames(&server).await, 0, "a single request must be traced");
+
     let mut sent_count = 1;
     // Repeats until there are too many in one second, which may take a while on a slow machine.
     while count_untraced_frames(&server).await == 0 {
@@ -182,15 +186,19 @@ async fn traces_requested_by_clients_are_limited() {
         sent_count += BATCH_SIZE;
         assert!(sent_count < 20_000, "the limit for requested traces has no effect");
     }
+
     let untraced_count = count_untraced_frames(&server).await;
     drop(traced_connection);
     assert!(server.terminate().success());
+
     let is_client_trace = |received: &&ReceivedSpan| {
         let hex = |bytes: &[u8]| bytes.iter().map(|b| format!("{b:02x}")).collect::<String>();
-        let (trace, parent) = (hex(&received.span.trace_id), hex(&received.span.parent_span_id));
+        let trace = hex(&received.span.trace_id);
+        let parent = hex(&received.span.parent_span_id);
         received.span.name == MESSAGE_SPAN_NAMES[0]
             && traceparent == format!("00-{trace}-{parent}-01")
     };
+
     let spans = collector.received_spans();
     let frame_count = spans.iter().filter(is_client_trace).count();
     assert_eq!(

@@ -20,6 +20,7 @@ async fn missed_offer_sets_agent_away_on_every_device() {
     let mut phone = server.connect_with_token(Transport::WebSocketProtobuf, &token).await;
     // The status belongs to the agent, whichever device sets it.
     phone.set_status(AgentStatus::Online).await;
+
     let online_state = wait_for_agent_state(&mut desktop, "the status online", |s| {
         s.status() == AgentStatus::Online
     })
@@ -31,6 +32,7 @@ async fn missed_offer_sets_agent_away_on_every_device() {
         phone.wait_for_offer(&id).await,
         "all devices must receive the same offer"
     );
+
     for device in [&mut desktop, &mut phone] {
         device.set_timeout(MISSED_OFFER_TIMEOUT);
         let away_state =
@@ -55,9 +57,11 @@ async fn offer_is_withdrawn_when_the_visitor_leaves() {
     let offer = agent.wait_for_offer(&id).await;
     visitor.resolve_conversation(&id).await;
     assert_eq!(wait_for_offer_end(&mut agent, &id).await, OfferOutcome::Withdrawn);
+
     let accept = AcceptOffer { conversation_id: id.clone(), offer_id: offer.offer_id };
     let code = agent.request_refusal(accept).await;
     assert!(matches!(code, ErrorCode::FailedPrecondition | ErrorCode::NotFound), "{code:?}");
+
     // The reserved slot is free again at once.
     let next_id = visitor.start_conversation("One more thing").await.conversation_id;
     assert_eq!(

@@ -76,6 +76,7 @@ async fn full_queue_redirects_and_closed_queue_keeps_visitors() {
     let (mut second, id) = server.start_chat(Transport::WebSocketProtobuf, "I came second").await;
     assert_eq!(wait_until_queued(&mut second, QueuedReason::QueueFull).await, "sales");
     second.wait_for_event_type("contact_requested").await;
+
     let phone = "+49 30 12345".to_owned();
     let contact =
         ProvideContact { conversation_id: id.clone(), phone, ..ProvideContact::default() };

@@ -84,7 +84,9 @@ async fn create_resolved_conversation(
     visitor.request_or_panic(contact).await;
     agent.set_status(AgentStatus::Online).await;
     agent.wait_for_offer_and_accept(&id).await;
-    let (files, name) = (server.caller(token), format!("{FILE_NAME_MARKER}.txt"));
+
+    let files = server.caller(token);
+    let name = format!("{FILE_NAME_MARKER}.txt");
     let answer = files.upload_file(&id, &name, FILE_CONTENT_MARKER.as_bytes()).await;
     let mut message_with_file = new_message(&id, "");
     message_with_file.attachment_ids = vec![answer.expect_ok().parse_json_body::<Attachment>().id];
@@ -95,7 +97,9 @@ async fn create_resolved_conversation(
         .request_or_panic(SetTags { conversation_id: id.clone(), tags: vec![TAG_MARKER.into()] })
         .await;
     agent.resolve_conversation(&id).await;
-    let (conversation_id, comment) = (id.clone(), COMMENT_MARKER.to_owned());
+
+    let conversation_id = id.clone();
+    let comment = COMMENT_MARKER.to_owned();
     visitor.request_or_panic(RateConversation { conversation_id, score: 2, comment }).await;
     id
 }
@@ -121,6 +125,7 @@ fn check_exported_files(folder: &Path) {
         !text.contains(NOTE_MARKER) && !text.contains(TAG_MARKER),
         "the export must not contain notes or tags"
     );
+
     let export: Value = serde_json::from_str(&text).expect("customer.json is not JSON");
     let conversations = &export["conversations"];
     assert_eq!(export["customer"]["name"], NAME_MARKER);
@@ -245,6 +250,7 @@ async fn start_requires_consent_to_the_current_version() {
         (consent_request.version.as_str(), &*consent_request.text["en"]),
         ("2", "May we keep what you write?")
     );
+
     for version in ["", "1"] {
         let start =
             StartConversation { consent_version: version.into(), ..new_start_request("Hello") };
@@ -255,6 +261,7 @@ async fn start_requires_consent_to_the_current_version() {
         assert_eq!(refused.code(), ErrorCode::FailedPrecondition, "{version:?}");
         assert!(refused.message.contains("version 2"), "{}", refused.message);
     }
+
     let start_with_consent =
         StartConversation { consent_version: "2".into(), ..new_start_request("Hello") };
     let id = visitor.request_or_panic(start_with_consent).await.conversation_id;
@@ -262,6 +269,7 @@ async fn start_requires_consent_to_the_current_version() {
     let Some(Body::Started(started)) = events[0].event.as_ref().and_then(|e| e.body.clone()) else {
         panic!("the first event is not the start: {events:?}");
     };
+
     let consent = started.consent.expect("the start event has no consent");
     assert_eq!(consent.accepted_at, events[0].event.as_ref().expect("the push has no event").at);
     let conversation = server.run_ctl_json(&["show", &id]);

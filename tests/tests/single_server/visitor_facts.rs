@@ -18,7 +18,8 @@ async fn wait_until_visitor_has_left(agent: &mut TestConnection, has_left: bool)
 #[tokio::test(flavor = "multi_thread")]
 async fn agent_sees_waiting_visitors_their_time_zone_and_their_absence() {
     let server = TestServer::start().await;
-    let (http, transport) = (server.http_client(), Transport::WebSocketJson);
+    let http = server.http_client();
+    let transport = Transport::WebSocketJson;
     let token = server.sign_in(&server.agent_account(0)).await.token;
     let visitor_token = server.request_visitor_token().await.token;
     let mut visitor = server.connect_with_token(transport, &visitor_token).await;

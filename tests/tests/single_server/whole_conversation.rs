@@ -40,6 +40,7 @@ impl WholeConversationFixture {
             .await;
         assert_eq!(state.phase(), ConversationPhase::Waiting);
         assert!(!state.attributes.contains_key("plan"), "a visitor must not see the attributes");
+
         let second_agent_id = welcome.participant.expect("Welcome names no participant").id;
         let conversation_id = state.conversation_id;
         Self { server, visitor, first_agent, second_agent, second_agent_id, conversation_id }
@@ -158,6 +159,7 @@ async fn transfer_to_agent(fixture: &mut WholeConversationFixture) {
     let team = fixture.first_agent.request_or_panic(ListTeam {}).await;
     assert_eq!(team.agents.len(), 2);
     assert!(team.queues.contains(&"general".to_owned()));
+
     send_transfer(
         &mut fixture.first_agent,
         &id,
@@ -167,6 +169,7 @@ async fn transfer_to_agent(fixture: &mut WholeConversationFixture) {
     .await;
     let offer = fixture.second_agent.wait_for_offer(&id).await;
     assert_eq!(offer.transfer_note, "yours again");
+
     fixture.second_agent.accept_offer(&offer).await;
     fixture.second_agent.send_message(&id, "Me again.").await;
     fixture.visitor.wait_for_message("Me again.").await;
@@ -174,7 +177,8 @@ async fn transfer_to_agent(fixture: &mut WholeConversationFixture) {
 
 async fn send_transfer(agent: &mut TestConnection, id: &str, target: Target, note: &str) {
     let conversation_id = id.to_owned();
-    let (target, note) = (Some(target), note.to_owned());
+    let target = Some(target);
+    let note = note.to_owned();
     let request = TransferConversation { conversation_id, target, note, warm: false };
     agent.request_or_panic(request).await;
 }

@@ -77,6 +77,7 @@ fn handbook_pages_are_short_and_in_an_index() {
         let targets = find_link_targets(&index.text).into_iter();
         listed_pages.extend(targets.map(|target| format!("{folder}{target}")));
     }
+
     let mut violations = Vec::new();
     for page in files.iter().filter(|file| file.path.starts_with(HANDBOOK_FOLDER)) {
         if page.text.len() > MAX_PAGE_BYTES {
@@ -117,6 +118,7 @@ fn files_mention_no_machine_paths_or_registries() {
         ["proxy.", "golang.org"],
     ]
     .map(|parts| parts.concat());
+
     let mut violations = Vec::new();
     for path in list_repository_paths() {
         let Some(file) = read_repository_file(&path) else { continue };

@@ -11,7 +11,9 @@ fn catalog_contains_exactly_the_recorded_metrics() {
         file.path.starts_with("services/")
             && !file.path.starts_with("services/lib/telemetry/src/metric_catalog")
     });
-    let (mut violations, mut used_constants) = (Vec::new(), BTreeSet::new());
+
+    let mut violations = Vec::new();
+    let mut used_constants = BTreeSet::new();
     for file in &sources {
         let uses = file.text.split("metric_catalog::").skip(1);
         used_constants.extend(uses.filter_map(|rest| rest.split('.').next()).map(str::trim_end));
@@ -20,6 +22,7 @@ fn catalog_contains_exactly_the_recorded_metrics() {
             violations.push(format!("{} records a metric without the catalog", file.path));
         }
     }
+
     for metric in metric_catalog::all_metrics() {
         // The metrics about the process itself are read from the system.
         let Some(name) = metric.name.strip_prefix("frontdesk_") else { continue };

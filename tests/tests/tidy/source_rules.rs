@@ -47,6 +47,7 @@ fn code_is_neither_unfinished_nor_unbounded() {
         ["XX", "X:"],
     ]
     .map(|parts| parts.concat());
+
     let mut found = Vec::new();
     for file in read_rust_files() {
         for (number, line) in file.text.lines().enumerate() {

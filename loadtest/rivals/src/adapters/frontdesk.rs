@@ -43,6 +43,7 @@ pub(crate) async fn measure_frontdesk(
     } else {
         command.args(["cluster", "up", "--base-port", "0", "--data"]).arg(folder);
     }
+
     command.args(["--output", "json", "--extra-agents", &load.agents.to_string()]);
     let ready = servers.start_announcing_server("frontdesk", command).await?;
     // Only a cluster lists its gateways.
@@ -172,7 +173,8 @@ impl ClientProtocol for FrontdeskClient {
                 }
                 Some(Frame::Sent(_)) => events.push(ClientEvent::Acknowledged(id)),
                 Some(Frame::Offer(offer)) => {
-                    let (conversation_id, offer_id) = (offer.conversation_id, offer.offer_id);
+                    let conversation_id = offer.conversation_id;
+                    let offer_id = offer.offer_id;
                     let accept = AcceptOffer { conversation_id, offer_id };
                     events.push(reply(Request::AcceptOffer(accept)));
                 }

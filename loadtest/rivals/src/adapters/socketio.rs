@@ -35,6 +35,7 @@ pub(crate) async fn measure_socketio(
         RedisAdapter::Classic => "classic",
         RedisAdapter::Sharded => "sharded",
     };
+
     let mut urls = Vec::new();
     for name in names {
         let mut command = Command::new("node");
@@ -45,6 +46,7 @@ pub(crate) async fn measure_socketio(
         let port = &servers.start_announcing_server(name, command).await?["port"];
         urls.push(format!("ws://127.0.0.1:{port}{WEBSOCKET_PATH}"));
     }
+
     let new_client = async |client: PlannedClient| {
         Ok((client.choose_node(&urls).clone(), SocketIoClient { pairs: client.pairs }))
     };
@@ -100,7 +102,8 @@ mod tests {
 
     #[test]
     fn packets_become_events_and_others_are_rejected() {
-        let (mut client, mut events) = (SocketIoClient { pairs: vec![7] }, Vec::new());
+        let mut client = SocketIoClient { pairs: vec![7] };
+        let mut events = Vec::new();
         for (packet, event) in [
             (r#"0{"sid":"a"}"#, ClientEvent::Reply("40".into())),
             (r#"40{"sid":"b"}"#, ClientEvent::Reply(r#"420["join",["c7"]]"#.into())),

@@ -157,7 +157,8 @@ impl<P: ClientProtocol> DriverConnection<P> {
             && let Some(label) = self.find_or_add_side(pair).take_next_allowed_message()
         {
             self.last_request_id += 1;
-            let (id, text) = (self.last_request_id, label.to_message_text(self.load.message_bytes));
+            let id = self.last_request_id;
+            let text = label.to_message_text(self.load.message_bytes);
             self.pair_by_unanswered_id.insert(id, pair);
             self.queued_packets.push(self.protocol.encode_message(id, label, text));
             self.counters.sent_messages.fetch_add(1, Relaxed);

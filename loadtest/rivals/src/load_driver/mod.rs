@@ -148,7 +148,8 @@ async fn wait_until_all_ready(
 ) -> ComparisonResult {
     let deadline = Instant::now() + READY_TIMEOUT;
     loop {
-        let (ready, wanted) = (counters.ready_sides.load(Relaxed), load.pair_side_count());
+        let ready = counters.ready_sides.load(Relaxed);
+        let wanted = load.pair_side_count();
         if ready >= wanted {
             return Ok(());
         }
@@ -216,12 +217,13 @@ struct DriverReading {
 
 impl DriverReading {
     fn take_reading(server_pids: &[u32], counters: &DriverCounters) -> io::Result<Self> {
-        let (taken_at, received_messages) =
-            (Instant::now(), counters.received_messages.load(Relaxed));
+        let taken_at = Instant::now();
+        let received_messages = counters.received_messages.load(Relaxed);
         let server_cpu: Vec<Duration> = server_pids
             .iter()
             .map(|pid| resource_usage::process_tree_cpu_time(*pid))
             .collect::<Result<_, _>>()?;
+
         // The servers are children of this process.
         let all_cpu = resource_usage::process_tree_cpu_time(std::process::id())?;
         Ok(Self {

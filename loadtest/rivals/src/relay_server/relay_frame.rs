@@ -50,6 +50,7 @@ impl<'a> RelayFrame<'a> {
                 (ACKNOWLEDGED_TYPE, ChatSide::Visitor, pair, number, &[][..])
             }
         };
+
         let mut bytes = Vec::with_capacity(10 + text.len());
         bytes.push(frame_type);
         bytes.push(u8::from(side == ChatSide::Agent));
@@ -64,7 +65,8 @@ impl<'a> RelayFrame<'a> {
         let (&[frame_type, side], rest) = bytes.split_first_chunk()?;
         let (pair, rest) = rest.split_first_chunk()?;
         let (number, text) = rest.split_first_chunk()?;
-        let (pair, number) = (u32::from_le_bytes(*pair), u32::from_le_bytes(*number));
+        let pair = u32::from_le_bytes(*pair);
+        let number = u32::from_le_bytes(*number);
         let side = match side {
             0 => ChatSide::Visitor,
             1 => ChatSide::Agent,

@@ -66,6 +66,7 @@ fn render_header(result: &RunResult) -> Markup {
         RunVerdict::Invalid => ("invalid", "?"),
         RunVerdict::Violated => ("violated", "✗"),
     };
+
     let scenario = &result.scenario;
     html! {
         header class=(class) {
@@ -117,6 +118,7 @@ fn render_key_metrics(result: &RunResult) -> Markup {
         ("server.cpu_per_conversation", "server CPU per conversation"),
         ("server.bytes_per_connection", "memory per connection"),
     ];
+
     let measured = KEY_METRICS.into_iter().filter_map(|(name, label)| {
         let metric: ResultMetric = name.parse().ok()?;
         let value = metric.finite_value(result)?;
@@ -128,8 +130,10 @@ fn render_key_metrics(result: &RunResult) -> Markup {
 }
 
 fn render_test_conditions(result: &RunResult) -> Markup {
-    let (scenario, machine) = (&result.scenario, &result.machine);
-    let (generator, period) = (&result.generator, result.measured_period);
+    let scenario = &result.scenario;
+    let machine = &result.machine;
+    let generator = &result.generator;
+    let period = result.measured_period;
     let server = result.server.as_ref().map_or_else(
         || "not measured".to_owned(),
         |server| {
@@ -143,6 +147,7 @@ fn render_test_conditions(result: &RunResult) -> Markup {
             }
         },
     );
+
     let facts = [
         ("Model", describe_load_model(scenario).to_owned()),
         ("Scenario digest", scenario.digest.clone()),
@@ -248,6 +253,7 @@ mod tests {
         result.thresholds =
             vec![ThresholdResult { threshold: hostile.clone(), measured: None, met: false }];
         result.counters.insert(hostile.clone(), 1);
+
         let details = ViolationDetails::new(AuditViolation::Lost, &hostile, &hostile);
         result.audit.first_violations = vec![ViolationDetails { sender: Some(hostile), ..details }];
         let page = html_report(&result, None);

@@ -38,6 +38,7 @@ pub(super) fn render_thresholds(result: &RunResult) -> Markup {
     if result.thresholds.is_empty() {
         return html! { p.quiet { "The scenario has none." } };
     }
+
     let rows = html! {
         @for threshold in &result.thresholds {
             tr {
@@ -57,6 +58,7 @@ pub(super) fn render_counters(result: &RunResult) -> Markup {
     if names.is_empty() {
         return html! { p.quiet { "Nothing was counted." } };
     }
+
     let rows = html! {
         @for name in names {
             tr {
@@ -80,6 +82,7 @@ pub(super) fn render_latencies(result: &RunResult) -> Markup {
     if latencies.is_empty() {
         return html! { p.quiet { "None was measured." } };
     }
+
     let rows = html! {
         @for (name, latency) in latencies {
             tr {
@@ -128,6 +131,7 @@ fn render_phase_row(phase: &PhaseResult) -> Markup {
         group_thousands(count("retried")),
         group_thousands(count("refused")),
     ];
+
     html! {
         tr {
             th scope="row" { (phase.name) }
@@ -179,6 +183,7 @@ pub(super) fn render_audit(result: &RunResult) -> Markup {
             }
         }
     };
+
     html! {
         p {
             @if audit.conversations_read == 0 {

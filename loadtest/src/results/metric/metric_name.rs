@@ -48,6 +48,7 @@ impl FromStr for ResultMetric {
         if let Some(&counter) = CountedEvent::VARIANTS.iter().find(|known| **known == name) {
             return parse_counter_metric(counter, statistic_name).map_err(unknown_statistic);
         }
+
         match (name, statistic_name) {
             ("recovery", "") if text == name => Ok(Self::Recovery(None)),
             ("recovery", "") => {

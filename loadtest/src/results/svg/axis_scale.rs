@@ -38,7 +38,8 @@ impl AxisScale {
     /// Logarithmic, from a round value up to `least` to one that is at least `most`. Both must be
     /// above zero.
     pub(crate) fn logarithmic(least: f64, most: f64) -> Self {
-        let (from, to) = (round_down_to_tick(least), round_up_to_tick(most));
+        let from = round_down_to_tick(least);
+        let to = round_up_to_tick(most);
         let to = if to > from { to } else { from * 10.0 };
         Self { kind: AxisScaleKind::Logarithmic, ..Self::linear(from, to) }
     }
@@ -68,8 +69,8 @@ impl AxisScale {
                 let step = round_tick_step(self.max_value - self.min_value, count);
                 // Calculates each value separately, because repeated addition would add up rounding
                 // errors.
-                let (first, last) =
-                    ((self.min_value / step).ceil(), (self.max_value / step + 1e-9).floor());
+                let first = (self.min_value / step).ceil();
+                let last = (self.max_value / step + 1e-9).floor();
                 (first as i64..=last as i64).map(|n| n as f64 * step).collect()
             }
             AxisScaleKind::Logarithmic => self.logarithmic_tick_values(),
@@ -79,8 +80,8 @@ impl AxisScale {
     fn logarithmic_tick_values(&self) -> Vec<f64> {
         let decades = (self.max_value / self.min_value).log10();
         let steps_per_decade: &[f64] = if decades < 4.2 { &[1.0, 2.0, 5.0] } else { &[1.0] };
-        let (first, last) =
-            (self.min_value.log10().floor() as i32, self.max_value.log10().ceil() as i32);
+        let first = self.min_value.log10().floor() as i32;
+        let last = self.max_value.log10().ceil() as i32;
         (first..=last)
             .flat_map(|decade| steps_per_decade.iter().map(move |n| n * 10_f64.powi(decade)))
             .filter(|tick| *tick >= self.min_value * 0.999 && *tick <= self.max_value * 1.001)
@@ -121,7 +122,8 @@ pub(crate) fn time_tick_values(from_s: f64, to_s: f64, count: u32) -> Vec<f64> {
         .into_iter()
         .find(|step| *step >= wanted)
         .unwrap_or_else(|| round_tick_step(to_s, count));
-    let (first, last) = ((from_s / step).ceil() as i64, (to_s / step).floor() as i64);
+    let first = (from_s / step).ceil() as i64;
+    let last = (to_s / step).floor() as i64;
     (first..=last).map(|n| n as f64 * step).collect()
 }
 

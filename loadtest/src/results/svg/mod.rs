@@ -85,7 +85,8 @@ pub(crate) struct SvgPlot<'a> {
 
 impl SvgPlot<'_> {
     pub(crate) fn render_svg(&self) -> Markup {
-        let (title, description) = (format!("{}-title", self.id), format!("{}-desc", self.id));
+        let title = format!("{}-title", self.id);
+        let description = format!("{}-desc", self.id);
         let axis_y = self.height - AXIS_LABEL_HEIGHT;
         let x_scale = self.x_axis.scale.with_positions(AXIS_LEFT_X, AXIS_RIGHT_X);
         let y_scale = self.y_axis.scale.with_positions(axis_y, PLOT_AREA_TOP_Y);
@@ -106,7 +107,8 @@ impl SvgPlot<'_> {
     fn render_shaded_ranges(&self, x_scale: AxisScale, axis_y: f64) -> Markup {
         html! {
             @for (index, range) in self.shaded_ranges.iter().enumerate() {
-                @let (from, to) = (x_scale.position_of(range.from_s), x_scale.position_of(range.to_s));
+                @let from = x_scale.position_of(range.from_s);
+                let to = x_scale.position_of(range.to_s);
                 (render_shaded_rectangle(shaded_range_css_class(range, index), round_to_tenth(from), round_to_tenth(to - from), axis_y))
                 @if let Some(label) = truncate_label(&range.name, to - from - 6.0) {
                     (render_label("phase", (f64::midpoint(from, to), PLOT_AREA_TOP_Y - 8.0), "middle", &label))

@@ -39,6 +39,7 @@ pub(super) fn convert_conversation_settings(
         let reason = "use only one of messages, messages_per_second and unacknowledged_messages";
         return Err(ErrorAtPosition(second, reason.into()));
     }
+
     let rate = validate_number(raw.messages_per_second, "messages_per_second", 1e-6..=1e6)?;
     let window =
         validate_number(raw.unacknowledged_messages, "unacknowledged_messages", 1.0..=1e3)?;
@@ -59,6 +60,7 @@ pub(super) fn convert_conversation_settings(
     } else {
         MessagePace::Silent
     };
+
     let name = "first_reply_after_seconds";
     let first_reply_after =
         validate_number(raw.first_reply_after_seconds, name, 0.0..=600.0)?.unwrap_or(1.0);

@@ -38,6 +38,7 @@ pub(super) fn convert_phase(index: usize, raw: RawPhase) -> ParseResult<LoadPhas
         let reason = format!("seconds must be from 1 to {MAX_RUN_SECONDS} (a week)");
         return Err(ErrorAtPosition(raw.seconds.span(), reason));
     }
+
     let kind = raw.kind;
     let check_field_of_kind =
         |field: &Option<Spanned<f64>>, name: &str, required_kind: PhaseKind| match field {
@@ -52,6 +53,7 @@ pub(super) fn convert_phase(index: usize, raw: RawPhase) -> ParseResult<LoadPhas
         };
     check_field_of_kind(&raw.disconnected_share, "disconnected_share", PhaseKind::Storm)?;
     check_field_of_kind(&raw.connection_seconds, "connection_seconds", PhaseKind::Churn)?;
+
     let mean_connection_seconds =
         validate_number(raw.connection_seconds, "connection_seconds", 0.1..=1e6);
     let level = |raw, name| convert_load_level(raw, name, kind);
@@ -84,6 +86,7 @@ fn convert_load_level(
         let reason = format!("{name} must be from 0 to {MAX_LOAD_LEVEL}");
         return Err(ErrorAtPosition(raw.span(), reason));
     }
+
     let varies = matches!(kind, PhaseKind::Ramp | PhaseKind::Spike);
     if varies != matches!(raw.get_ref(), RawLevel::Between(_)) {
         let reason = match varies {

@@ -116,6 +116,7 @@ fn convert_scenario(raw: RawScenario, text: &str) -> ParseResult<Scenario> {
     if raw.name.get_ref().trim().is_empty() {
         return Err(ErrorAtPosition(raw.name.span(), "name must not be empty".into()));
     }
+
     let phases_position = raw.phases.span();
     let phases =
         raw.phases.into_inner().into_iter().enumerate().map(|(n, raw)| convert_phase(n, raw));
@@ -126,6 +127,7 @@ fn convert_scenario(raw: RawScenario, text: &str) -> ParseResult<Scenario> {
             "at least one phase must not be a warm-up, and all together may last a week at most";
         return Err(ErrorAtPosition(phases_position, reason.into()));
     }
+
     let name = "new_connections_per_second";
     let new_connections =
         validate_number(raw.new_connections_per_second, name, 0.01..=1e5)?.unwrap_or(200.0);
@@ -140,12 +142,14 @@ fn convert_scenario(raw: RawScenario, text: &str) -> ParseResult<Scenario> {
         agent_transports: convert_transport_mix(raw.transports.agents)?,
         supervisor_transports: convert_transport_mix(raw.transports.supervisors)?,
     };
+
     let mut faults: Vec<_> = raw
         .faults
         .into_iter()
         .map(|raw| convert_fault(raw, total_seconds))
         .collect::<ParseResult<_>>()?;
     faults.sort_by_key(|fault| fault.planned_at);
+
     let scenario = Scenario {
         name: raw.name.into_inner(),
         description: raw.description,
@@ -167,8 +171,8 @@ fn check_field_combinations(scenario: &Scenario) -> Result<(), String> {
     let maximum_of = |level: fn(&LoadPhase) -> LoadLevel| {
         scenario.phases.iter().map(|phase| level(phase).max_level()).fold(0.0, f64::max)
     };
-    let (arrivals, population) =
-        (maximum_of(|p| p.conversations_per_second), maximum_of(|p| p.concurrent_conversations));
+    let arrivals = maximum_of(|p| p.conversations_per_second);
+    let population = maximum_of(|p| p.concurrent_conversations);
     if arrivals + population + maximum_of(|p| p.idle_connections) <= 0.0 {
         return Err(
             "no phase has conversations, conversations_per_second or idle_connections".into()
@@ -185,12 +189,14 @@ fn check_field_combinations(scenario: &Scenario) -> Result<(), String> {
             "conversations_per_second needs conversation.messages, so that conversations end";
         return Err(reason.into());
     }
+
     for threshold in &scenario.thresholds {
         let fault_exists = |name: &str| scenario.faults.iter().any(|fault| fault.name == name);
         if let Some(name) = threshold.fault_name().filter(|name| !fault_exists(name)) {
             return Err(format!("threshold {threshold}: the scenario has no fault {name}"));
         }
     }
+
     if scenario.has_messages() && scenario.load.agents.count == 0 {
         return Err("conversations need agents: set agents.count".into());
     }

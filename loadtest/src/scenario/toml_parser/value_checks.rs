@@ -53,7 +53,8 @@ pub(super) fn validate_number(
     if range.contains(&value) {
         return Ok(Some(value));
     }
-    let (least, most) = (range.start(), range.end());
+    let least = range.start();
+    let most = range.end();
     Err(ErrorAtPosition(raw.span(), format!("{name} must be from {least} to {most}, not {value}")))
 }
 
@@ -84,7 +85,9 @@ pub(super) fn convert_distribution(
     if values.is_sorted() && values.iter().all(|value| range.contains(value)) {
         return Ok(distribution);
     }
-    let (least, most) = (range.start(), range.end());
+
+    let least = range.start();
+    let most = range.end();
     Err(ErrorAtPosition(
         position,
         format!("the values of {name} must be in ascending order, from {least} to {most}"),

@@ -106,6 +106,7 @@ impl BatchPacker {
         if is_full && !self.is_empty() {
             return Ok(false);
         }
+
         if self.is_json {
             self.encoded_batch.extend_from_slice(if self.frame_count == 0 {
                 JSON_BATCH_START

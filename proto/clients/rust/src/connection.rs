@@ -67,6 +67,7 @@ impl GatewayConnection {
                 TransportReader::Grpc(reader),
             ));
         }
+
         let (writer, reader) = websocket::open_websocket(address, transport).await?;
         let mut connection = Self::new(
             transport,
@@ -201,6 +202,7 @@ impl BatchReceiver {
             }
             Err(ended) => return Poll::Ready(Err(self.announced_reason.take().unwrap_or(ended))),
         };
+
         let batch = self.transport.decode_batch(&bytes)?;
         if let Some(Frame::ConnectionClosing(closing)) =
             batch.frames.last().and_then(|f| f.frame.as_ref())

@@ -133,6 +133,7 @@ impl EventOrderTracker {
                 .then_some(EventOrderViolation::Repeated { last_seen_seq, seq });
             return EventOrderCheckResult { violation, ..EventOrderCheckResult::default() };
         }
+
         match self.resubscription {
             Some(resubscription) if !resubscription.is_answered => {
                 self.check_event_before_answer(resubscription, seq, previous_seq)
@@ -171,6 +172,7 @@ impl EventOrderTracker {
                 should_resubscribe: false,
             };
         }
+
         // The server sends this event again after it answers the Subscribe.
         resubscription.highest_received_seq = resubscription.highest_received_seq.max(seq);
         self.resubscription = Some(resubscription);
@@ -244,6 +246,7 @@ mod tests {
             tracker.check_event(2, 1).violation,
             Some(EventOrderViolation::Repeated { last_seen_seq: 2, seq: 2 })
         );
+
         let inconsistent = tracker.check_event(3, 1);
         assert_eq!(
             inconsistent.violation,

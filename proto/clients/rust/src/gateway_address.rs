@@ -66,6 +66,7 @@ impl FromStr for GatewayAddress {
         if text.contains(['@', '?']) {
             return Err(GatewayAddressError::LoginOrQuery);
         }
+
         let error = || GatewayAddressError::InvalidAddress(text.to_owned());
         let uri: http::Uri = text.parse().map_err(|_| error())?;
         let uses_tls = match uri.scheme_str() {
@@ -73,6 +74,7 @@ impl FromStr for GatewayAddress {
             Some("https") => true,
             _ => return Err(error()),
         };
+
         let host = uri.host().filter(|h| !h.is_empty()).ok_or_else(error)?;
         let port = uri.port_u16().unwrap_or(if uses_tls { 443 } else { 80 });
         Ok(Self {
@@ -222,6 +224,7 @@ impl GatewayAddress {
         if !self.base_path.is_empty() {
             return Err(GatewayAddressError::GrpcBelowPath(self.to_string()));
         }
+
         let error = || GatewayAddressError::InvalidAddress(self.to_string());
         let origin = format!("{}://{}", self.url_scheme(), self.requested_authority());
         // This client handles TLS itself, because tonic would reload all root certificates for each
@@ -294,6 +297,7 @@ mod tests {
         assert!(of_host.iter().all(|name| name.as_deref() == Some("localhost")), "{of_host:?}");
         let given = tls_names_of_resolved_addresses(named("https://localhost:8080").unwrap()).await;
         assert!(given.iter().all(|name| name.as_deref() == Some("chat.example")), "{given:?}");
+
         let address = parsed("https://127.0.0.1:8080");
         assert_eq!(address.resolve_all_addresses().await.unwrap(), [address]);
         assert!(

@@ -31,6 +31,7 @@ pub(super) async fn open_grpc_stream(
         // The server may not respond before the first batch, so queue it now. The queue is empty.
         to_server.try_send(first_batch).map_err(|e| ConnectError::Refused(e.to_string()))?;
     }
+
     let mut grpc = tonic::client::Grpc::new(channel);
     grpc.ready().await.map_err(ConnectError::GrpcTransport)?;
     let path = PathAndQuery::from_static(CHAT_METHOD_PATH);

@@ -24,6 +24,7 @@ pub(crate) async fn post(
     for (name, value) in headers {
         request = request.header(*name, *value);
     }
+
     let request = request.body(Full::new(body)).map_err(io::Error::other)?;
     let stream = TokioIo::new(address.open_tcp_or_tls_stream(AlpnProtocol::Http1).await?);
     let (mut sender, connection) =
@@ -35,6 +36,7 @@ pub(crate) async fn post(
         Ok(Response::from_parts(head, body.map_err(io::Error::other)?.to_bytes()))
     };
     tokio::pin!(answering);
+
     // The connection is driven here, so it needs no task.
     tokio::select! {
         answer = &mut answering => answer,

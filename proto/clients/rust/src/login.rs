@@ -63,8 +63,10 @@ impl Login {
         password: impl Into<String>,
         code: impl Into<String>,
     ) -> Self {
-        let (site, email, password, code) =
-            (site.into(), email.into(), password.into(), code.into());
+        let site = site.into();
+        let email = email.into();
+        let password = password.into();
+        let code = code.into();
         let request = SignInRequest { site, email, password, code, ..SignInRequest::default() };
         Self(Arc::new(Credentials::Staff(request)))
     }

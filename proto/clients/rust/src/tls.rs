@@ -66,6 +66,7 @@ pub(crate) async fn connect_tls(
         .map_err(io::Error::other)?
         .with_root_certificates(roots)
         .with_no_client_auth();
+
     let protocol: &[u8] = match alpn_protocol {
         AlpnProtocol::Http1 => b"http/1.1",
         AlpnProtocol::Http2 => b"h2",

@@ -109,7 +109,9 @@ impl TokenClient {
         email: &str,
         password: &str,
     ) -> Result<Token, TokenError> {
-        let (site, email, password) = (site.to_owned(), email.to_owned(), password.to_owned());
+        let site = site.to_owned();
+        let email = email.to_owned();
+        let password = password.to_owned();
         self.request_staff_token(&SignInRequest { site, email, password, ..Default::default() })
             .await
     }
@@ -205,6 +207,7 @@ fn http_refusal_to_status(response: &http::Response<Bytes>) -> Status {
         _ if response.status().is_server_error() => Code::Unavailable,
         _ => Code::Unknown,
     };
+
     if error.message.is_empty() {
         error.message = format!("the server answered {}", response.status());
     }

@@ -49,7 +49,8 @@ fn check_signature(
     let key = key.filter(|key| !key.is_empty()).ok_or(WebhookError::MalformedSecret)?;
     let key = hmac::Key::new(hmac::HMAC_SHA256, &key);
     let header = |name: &str| headers.get(name).and_then(|v| v.to_str().ok()).unwrap_or_default();
-    let (id, sent_at) = (header("webhook-id"), header("webhook-timestamp"));
+    let id = header("webhook-id");
+    let sent_at = header("webhook-timestamp");
     if !sent_at.parse().is_ok_and(|sent_at| now.abs_diff(sent_at) <= MAX_AGE_SECONDS) {
         return Err(WebhookError::Outdated);
     }
@@ -74,9 +75,11 @@ mod tests {
         ] {
             headers.insert(name, value.parse().unwrap());
         }
+
         let secret = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
         let check = |body: &str, now| check_signature(secret, &headers, body.as_bytes(), now);
-        let (body, sent_at) = (r#"{"test": 2432232314}"#, 1_614_265_330);
+        let body = r#"{"test": 2432232314}"#;
+        let sent_at = 1_614_265_330;
         assert!(check(body, sent_at + 300).is_ok());
         assert!(matches!(check(body, sent_at + 301), Err(WebhookError::Outdated)));
         assert!(matches!(check("{}", sent_at), Err(WebhookError::WrongSignature)));

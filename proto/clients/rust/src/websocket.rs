@@ -48,6 +48,7 @@ pub(super) async fn open_websocket(
             tokio_websockets::Error::Io(e) => ConnectError::Unreachable(e),
             e => to_refused_error(&e),
         })?;
+
     let chosen = response.headers().get("sec-websocket-protocol");
     if chosen.is_none_or(|chosen| chosen != subprotocol) {
         return Err(ConnectError::Refused(format!("the server does not speak {subprotocol}")));
@@ -100,12 +101,14 @@ impl WebSocketReader {
             };
             let message = message.map_err(error_to_connection_lost)?;
             if let Some((code, reason)) = message.as_close() {
-                let (code, reason) = (u32::from(u16::from(code)), reason.to_owned());
+                let code = u32::from(u16::from(code));
+                let reason = reason.to_owned();
                 return Poll::Ready(match code {
                     NO_STATUS_CODE => Ok(None),
                     code => Err(DisconnectReason::ClosedByServer { code, reason }),
                 });
             }
+
             // The WebSocket library handles ping and pong frames itself.
             if message.is_binary() || message.is_text() {
                 return Poll::Ready(Ok(Some(message.into_payload().into())));

@@ -93,6 +93,7 @@ async fn every_transport_carries_requests_answers_and_pushes() {
             peer.send_push(message_event_frame("c", 2, 1, "second")).await;
             peer
         };
+
         let talk = async {
             let answer = client.send_request(message_request("m1")).await.unwrap();
             assert!(matches!(answer, Frame::Sent(sent) if sent.seq == 2));
@@ -120,6 +121,7 @@ async fn events_of_a_repeated_start_may_arrive_again_before_its_answer() {
         peer.send_push(message_event_frame("c", 2, 1, "")).await;
         peer
     };
+
     let talk = async {
         assert_eq!(next_event_with_violations(&mut client).await, (1, vec![]));
         assert_eq!(next_event_with_violations(&mut client).await, (2, vec![]));
@@ -147,12 +149,14 @@ async fn reconnect_resumes_and_repeats_requests_in_order() {
             peer.send_push(message_event_frame("c", 2, 1, "")).await;
             peer
         };
+
         let talk = async {
             assert!(matches!(next_update(&mut client).await, SessionUpdate::Connected(_)));
             let ids = [
                 client.queue_request(message_request("a")).unwrap(),
                 client.queue_request(message_request("b")).unwrap(),
             ];
+
             let mut answers = Vec::new();
             let mut lost = 0;
             while answers.len() < 2 {
@@ -186,6 +190,7 @@ async fn close_codes_decide_whether_to_reconnect() {
                 }
             }
         };
+
         let ((), error) = tokio::join!(serve, talk);
         let ended = DisconnectReason::ClosedByServer { code: 4200, reason: "because".into() };
         assert_eq!(error, ClientSessionError::Disconnected(ended), "{transport:?}");
@@ -206,6 +211,7 @@ async fn temporary_errors_are_retried_and_final_ones_reported() {
         peer.send_answer(id, error_frame(ErrorCode::NotFound, false, "c")).await;
         peer
     };
+
     let talk = async {
         assert!(client.send_request(message_request("m")).await.is_ok());
         match client.send_request(message_request("n")).await {
@@ -235,6 +241,7 @@ async fn event_gap_is_reported_and_resubscribed() {
         peer.send_push(message_event_frame("c", 5, 4, "")).await;
         peer
     };
+
     let talk = async {
         assert_eq!(next_event_with_violations(&mut client).await, (1, vec![]));
         let gap = EventOrderViolation::Gap { last_seen_seq: 1, seq: 3, previous_seq: 2 };
@@ -262,6 +269,7 @@ async fn events_lost_by_the_server_are_reported_and_read_again() {
         peer.send_push(message_event_frame("c", 1, 0, "")).await;
         peer
     };
+
     let talk = async {
         loop {
             if let SessionUpdate::OrderViolation { violation, .. } = next_update(&mut client).await
@@ -284,21 +292,25 @@ async fn conversations_beyond_hello_limit_are_subscribed() {
         for n in 0..150 {
             peer.send_push(message_event_frame(&n.to_string(), 1, 0, "")).await;
         }
+
         peer.close_with_code(4002).await;
         let (mut peer, hello) = fake.accept_with_welcome().await;
         let mut followed: Vec<String> =
             hello.resume_cursors.into_iter().map(|cursor| cursor.conversation_id).collect();
         assert_eq!(followed.len(), 100);
+
         for _ in 0..50 {
             let Some((_, Request::Subscribe(subscribe))) = peer.next_request().await else {
                 panic!()
             };
             followed.push(subscribe.cursor.unwrap().conversation_id);
         }
+
         followed.sort_unstable();
         followed.dedup();
         assert_eq!(followed.len(), 150);
     };
+
     tokio::select! {
         () = serve => {}
         () = async { loop { next_update(&mut client).await; } } => {}
@@ -316,6 +328,7 @@ async fn late_events_of_unfollowed_conversation_are_dropped() {
         peer.send_push(message_event_frame("another", 9, 8, "")).await;
         peer
     };
+
     let talk = async {
         assert_eq!(next_event_with_violations(&mut client).await, (1, vec![]));
         client.unfollow_conversation("c");
@@ -342,6 +355,7 @@ async fn hints_are_never_repeated() {
     };
     let read = Request::MarkRead(MarkRead { conversation_id: "c".into(), seq: 1 });
     client.queue_best_effort_request(hint());
+
     let serve = async {
         let (mut peer, _) = fake.accept_with_welcome().await;
         assert!(matches!(peer.next_request().await, Some((0, Request::Typing(_)))));
@@ -352,6 +366,7 @@ async fn hints_are_never_repeated() {
         peer.send_answer(id, Frame::Done(Done {})).await;
         peer
     };
+
     let talk = async {
         assert!(matches!(next_update(&mut client).await, SessionUpdate::Connected(_)));
         client.queue_best_effort_request(hint());

@@ -28,10 +28,11 @@ async fn run_until_failure(session: &mut ClientSession) -> ClientSessionError {
 #[tokio::test]
 async fn old_connection_is_used_until_the_new_welcome() {
     let transport = Transport::WebSocketProtobuf;
-    let (mut old, mut new) =
-        (FakeGateway::start(transport).await, FakeGateway::start(transport).await);
+    let mut old = FakeGateway::start(transport).await;
+    let mut new = FakeGateway::start(transport).await;
     let mut settings = ClientSessionSettings::new(old.address.clone(), transport, "token".into());
     settings.addresses.push(new.address.clone());
+
     let mut session = ClientSession::new(settings);
     let serve = async {
         let (mut first, _) = old.accept_with_welcome().await;
@@ -53,6 +54,7 @@ async fn old_connection_is_used_until_the_new_welcome() {
         }
         second
     };
+
     let talk = async {
         let mut seqs = Vec::new();
         while seqs.len() < 4 {
@@ -106,6 +108,7 @@ async fn token_that_cannot_be_extended_is_replaced_before_it_expires() {
         first.send_answer(id, Frame::Error(refusal)).await;
         assert_eq!(fake.accept_with_welcome().await.1.token, "agent ann");
     };
+
     tokio::select! {
         () = serve => {}
         error = run_until_failure(&mut session) => panic!("{error}"),

@@ -35,6 +35,7 @@ async fn agent_adds_note_and_reads_history() {
         assert_eq!((page.after_seq, page.backwards), (9, true));
         peer
     };
+
     let talk = async {
         assert_eq!(agent.add_note("c", "n1", "careful").await.unwrap().seq, 4);
         agent.read_events_before("c", 9).await.unwrap();
@@ -57,6 +58,7 @@ async fn following_continues_after_last_seen_event() {
         assert_eq!(follow.cursor.map(|cursor| cursor.seq), Some(3));
         peer
     };
+
     let talk = async {
         for _ in 1..=3 {
             agent.next_event().await.unwrap();
@@ -77,6 +79,7 @@ async fn unexpected_answer_type_is_an_error() {
         answer_next_request(&mut peer, Frame::Team(team)).await;
         peer
     };
+
     let talk = async {
         let wrong = agent.send_typed_request(ListTeam {}).await;
         assert!(matches!(wrong, Err(RequestError::UnexpectedAnswer(_))), "{wrong:?}");

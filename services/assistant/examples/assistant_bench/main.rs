@@ -66,6 +66,7 @@ async fn main() -> ExitCode {
             88.0..,
         );
     }
+
     for (name, max_examples, figures) in QUESTION_SETS {
         let set = QuestionSet::read(name, max_examples);
         let mut runs = vec![("no model", set.judge_matcher(None))];
@@ -82,6 +83,7 @@ async fn main() -> ExitCode {
             }
         }
     }
+
     for (rival, matches) in judge_rivals(SHOP_SET) {
         table.print_row(&format!("{SHOP_SET}, top-1, {rival}, %"), top::<1>(&matches), ..);
         table.print_row(
@@ -103,7 +105,9 @@ fn measure_speed(table: &mut BenchTable) {
     let started = Instant::now();
     let matcher = Matcher::fit(examples.collect());
     table.print_row("fitting 100 articles, s", started.elapsed().as_secs_f64(), ..5.0);
-    let (started, questions) = (Instant::now(), &sets[1].questions);
+
+    let started = Instant::now();
+    let questions = &sets[1].questions;
     for (_, question) in questions {
         std::hint::black_box(matcher.find_articles(question, None));
     }

@@ -30,6 +30,7 @@ impl Classifier {
             }
             order.extend((0..examples.len()).map(|example| (class, example)));
         }
+
         let mut classifier = Self { weights, examples_by_class };
         let mut changes = 0;
         for round in 0..ROUNDS {

@@ -13,7 +13,8 @@ pub(crate) fn group_by_likeness(questions: &[String]) -> Vec<u32> {
     let mut earlier = vec![Vec::<(usize, f32)>::new(); vocabulary.feature_count()];
     let mut sizes = vec![0.0; questions.len()];
     let join_group = |(place, text): (usize, &String)| {
-        let (vector, mut likeness) = (vocabulary.weigh_text(text), vec![0.0_f32; place]);
+        let vector = vocabulary.weigh_text(text);
+        let mut likeness = vec![0.0_f32; place];
         for &(feature, weight) in &vector {
             for &(group, other) in &earlier[feature as usize] {
                 likeness[group] += weight * other / sizes[group];

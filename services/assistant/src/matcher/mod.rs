@@ -97,11 +97,13 @@ impl Matcher {
         parts.extend(embedding.map(|(fitted, embedding)| {
             (&fitted.classifier, direction_from(&fitted.centre, embedding), 1.0 - letter_share)
         }));
+
         let mut scores = vec![0.0; self.articles.len().max(MIN_CLASSES)];
         for (classifier, vector, share) in &parts {
             let pairs = scores.iter_mut().zip(classifier.score_classes(vector));
             pairs.for_each(|(sum, score)| *sum += share * score);
         }
+
         let mut classes: Vec<_> = (0..self.articles.len()).zip(softmax(scores)).collect();
         classes.sort_by(|a, b| b.1.total_cmp(&a.1));
         let power = if embedding.is_some() { EMBEDDING_LIKENESS_POWER } else { 1.0 };
@@ -109,7 +111,8 @@ impl Matcher {
             let likeness =
                 parts.iter().map(|(by, vector, share)| share * by.likeness(class, vector));
             let confidence = probability * likeness.sum::<f32>().min(1.0).powf(power);
-            let (article, uses_embeddings) = (self.articles[class], embedding.is_some());
+            let article = self.articles[class];
+            let uses_embeddings = embedding.is_some();
             (confidence > 0.0).then_some(ArticleMatch { article, confidence, uses_embeddings })
         };
         let mut matches: Vec<_> =

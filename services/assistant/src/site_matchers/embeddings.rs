@@ -75,12 +75,16 @@ impl SiteMatchers {
         if !(1..=MAX_EMBEDDED_EXAMPLES).contains(&matcher.examples().count()) {
             return None;
         }
+
         let embedding = async {
             let mut cache = cache.lock_owned().await;
             if cache.endpoint.as_ref() != Some(&endpoint) {
                 *cache = EmbeddingCache { endpoint: Some(endpoint), ..Default::default() };
             }
-            let (this, own_site, matcher) = (self.clone(), site.clone(), matcher.clone());
+
+            let this = self.clone();
+            let own_site = site.clone();
+            let matcher = matcher.clone();
             // The first time may take minutes, so this task outlives the call.
             let updating = tasks::spawn("assistant.embed_examples", async move {
                 let classifier = this.update_classifier(&own_site, &mut cache, matcher).await?;
@@ -106,6 +110,7 @@ impl SiteMatchers {
         if let Some((_, classifier)) = &cache.fitted {
             return Some(classifier.clone());
         }
+
         let texts: BTreeSet<_> = matcher.examples().map(|(_, text)| text).collect();
         let known = Arc::make_mut(&mut cache.examples);
         if cache.failed_at.is_some_and(|at| at.elapsed() < PAUSE_AFTER_FAILURE) {
@@ -115,7 +120,9 @@ impl SiteMatchers {
             cache.failed_at = Some(Instant::now());
             return None;
         }
-        let (owner, known) = (matcher.clone(), cache.examples.clone());
+
+        let owner = matcher.clone();
+        let known = cache.examples.clone();
         let fitting = self.fit_in_turn(move || matcher.fit_embeddings(|text| &known[text]));
         Some(cache.fitted.insert((owner, Arc::new(fitting.await.ok()?))).1.clone())
     }

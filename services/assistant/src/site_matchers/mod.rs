@@ -194,6 +194,7 @@ impl QuestionBatch {
         if held_out.is_empty() {
             return Vec::new();
         }
+
         let others = self.matcher.examples().filter(|(_, text)| !held_out.contains(&key_of(text)));
         let matcher = Matcher::fit(others.map(|(article, text)| (article, text.clone())).collect());
         let embedded = self.embedded.as_ref();

@@ -36,7 +36,8 @@ impl MatchedShop {
     }
 
     fn use_model(&self, script: &str) {
-        let (url, model) = (self.endpoint.url.clone(), script.into());
+        let url = self.endpoint.url.clone();
+        let model = script.into();
         self.roles.desk.site.lock().config.models.embeddings =
             Some(ModelEndpoint { url, model, encrypted_key: None });
     }
@@ -103,7 +104,8 @@ async fn erased_examples_leave_the_memory_without_a_question() {
 
 #[tokio::test]
 async fn full_cache_keeps_the_site_that_asked_last() {
-    let (shop, other) = (MatchedShop::start().await, "other".parse::<SiteId>().unwrap());
+    let shop = MatchedShop::start().await;
+    let other = "other".parse::<SiteId>().unwrap();
     shop.matchers.match_questions(&other, Vec::new()).await.unwrap();
     shop.best_article("my money").await;
     assert_eq!(shop.matchers.sites.lock().len(), 2);

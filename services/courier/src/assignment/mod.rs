@@ -35,6 +35,7 @@ impl Subject for AssignmentSubject {
             outdated: BTreeSet::new(),
             next_round: Instant::now(),
         };
+
         let mut failures = FailureStreak::default();
         loop {
             tokio::time::sleep(POLL_INTERVAL).await;
@@ -67,11 +68,13 @@ impl AssignmentRounds<'_> {
         }
         self.next_round = Instant::now() + MAX_ROUND_INTERVAL;
         self.load_outdated_summaries().await?;
+
         // Read after the conversations and without a cache, or a new queue or account would look
         // like a deleted one.
         let CourierContext { store, desk, presence, sessions, clock, .. } = self.context;
         let site = store.find_site(self.site).await.map_err(store_error_to_api_error)?;
         let Some(site) = site.map(|site| site.value) else { return Ok(()) };
+
         let enabled_accounts = desk.list_enabled_account_ids(self.site).await?;
         let agents = presence.list_agents(Some(self.site)).await?;
         let agents = agents.into_iter().map(|agent| (agent.id, agent)).collect();
@@ -90,6 +93,7 @@ impl AssignmentRounds<'_> {
         let clock = sql!("SELECT changed_at FROM inbox_clocks WHERE site = $1", self.site);
         let latest: Option<u64> = store.fetch_optional(clock, Row::read).await?;
         const COLUMNS: &str = "conversation, phase IN ('inbox', 'snoozed')";
+
         let select = match self.read_up_to {
             known if known == latest => return Ok(()),
             Some(known) => sql!(
@@ -103,6 +107,7 @@ impl AssignmentRounds<'_> {
                 self.site
             ),
         };
+
         let rows: Vec<(ConversationId, bool)> =
             store.fetch_all(select, |row| Ok((row.read()?, row.read()?))).await?;
         for (conversation, is_in_inbox) in rows {
@@ -117,7 +122,8 @@ impl AssignmentRounds<'_> {
         while !self.outdated.is_empty() {
             let ids: Vec<_> =
                 self.outdated.iter().take(SUMMARIES_PER_CALL as usize).copied().collect();
-            let (site, filter) = (self.site.clone(), ConversationFilter::WithIds(ids.clone()));
+            let site = self.site.clone();
+            let filter = ConversationFilter::WithIds(ids.clone());
             let list =
                 self.context.sessions.list_conversation_summaries(site, filter, SUMMARIES_PER_CALL);
             list.await?.iter().for_each(|summary| self.assigner.update_conversation(summary));

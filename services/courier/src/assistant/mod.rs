@@ -49,6 +49,7 @@ impl Subscriber for AssistantSubject {
         let Some(turn) = summary.alarm_tracker.assistant.as_ref().and_then(|s| s.open_turn) else {
             return BatchOutcome::done(batch);
         };
+
         // The batch may lack a model or a secret that is a second old.
         let latest =
             with_deadline(STEP_DEADLINE, "desk", self.context.desk.find_site_config(&site.id));
@@ -64,6 +65,7 @@ impl Subscriber for AssistantSubject {
             );
             AssistantReply::HandOver
         });
+
         let command = Command::ReplyAsAssistant { turn, reply: Box::new(reply) };
         let envelope =
             CommandEnvelope { conversation: summary.id, origin: Origin::System, command };

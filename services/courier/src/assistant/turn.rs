@@ -40,7 +40,8 @@ struct LatestQuestion<'e> {
 
 impl<'e> LatestQuestion<'e> {
     fn from_events(events: &'e [Event]) -> Self {
-        let (mut latest, mut has_reply) = (Self::default(), false);
+        let mut latest = Self::default();
+        let mut has_reply = false;
         for event in events {
             let EventBody::Message { text, question, origin, .. } = &event.body else { continue };
             if event.by.kind != ParticipantKind::Visitor {
@@ -74,6 +75,7 @@ impl AssistantTurn<'_> {
         if !summary.phase.is_live() && !can_mail && !is_in_messenger {
             return Ok(AssistantReply::HandOver);
         }
+
         let query = EventPageQuery::forwards(summary.id, None, turn, 100);
         let (events, _) = read_events(context, EventPageQuery { backwards: true, ..query }).await?;
         let question = LatestQuestion::from_events(&events);
@@ -108,7 +110,8 @@ impl AssistantTurn<'_> {
         &self,
         text: &str,
     ) -> Result<(AssistantOutcome, Vec<ArticleId>), ApiError> {
-        let (assistant, site) = (&self.context.assistant, self.site);
+        let assistant = &self.context.assistant;
+        let site = self.site;
         let matches = assistant.match_questions(&site.id, vec![text.into()]).await?.concat();
         let accuracy = assistant.measure_accuracy(&site.id, site.rules.assistant.precision);
         let accuracy = with_deadline(THRESHOLD_DEADLINE, "assistant", accuracy).await;
@@ -148,6 +151,7 @@ impl AssistantTurn<'_> {
         if self.site.models.chat.is_none() {
             return Ok(None);
         }
+
         let wording = AnswerWording::new(text, self.site.rules.assistant.free_wording);
         let prompt = wording.prompt(question.text.trim());
         match self.context.assistant.ask_chat_model(&self.site.id, prompt).await {
@@ -183,6 +187,7 @@ impl AssistantTurn<'_> {
                 ShopifyOrders { data: &data, language: text.language.as_str() }.to_look_up_values()
             );
         }
+
         let body = json!({
             "type": "look_up",
             "site": self.site.id,

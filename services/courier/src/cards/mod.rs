@@ -53,6 +53,7 @@ pub(crate) async fn fetch_card(
         let request = sender.start_signed_request(webhook, url, id, &body)?;
         read_json_answer(request.timeout(CARD_DEADLINE), MAX_CARD_BYTES).await?
     };
+
     let sections = answer["sections"].as_array().ok_or(OutboundError::UnusableAnswer)?;
     let sections: Option<Vec<_>> = sections.iter().take(MAX_SECTIONS).map(read_section).collect();
     let sections = sections.ok_or(OutboundError::UnusableAnswer)?;

@@ -143,7 +143,8 @@ impl Hook {
     }
 
     pub(crate) fn with_answer(self, media_type: &str, body: impl Into<Vec<u8>>) -> Self {
-        let (media_type, body) = (media_type.into(), body.into());
+        let media_type = media_type.into();
+        let body = body.into();
         Self { answer: HookAnswer { media_type, body, ..HookAnswer::default() }, ..self }
     }
 }
@@ -193,7 +194,8 @@ pub(crate) struct Pull {
 /// The time of the comparison reveals nothing about the secret.
 pub(crate) fn is_same_secret(given: impl AsRef<[u8]>, expected: impl AsRef<[u8]>) -> bool {
     use ring::hmac::{HMAC_SHA256, Key, sign, verify};
-    let (key, expected) = (Key::new(HMAC_SHA256, b""), expected.as_ref());
+    let key = Key::new(HMAC_SHA256, b"");
+    let expected = expected.as_ref();
     !expected.is_empty() && verify(&key, given.as_ref(), sign(&key, expected).as_ref()).is_ok()
 }
 

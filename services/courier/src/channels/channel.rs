@@ -75,10 +75,12 @@ pub(super) fn subscriber_name(channel: &str) -> String {
 impl Channel {
     pub(super) fn setup(&self) -> ChannelSetup {
         let Self { context, site, config, .. } = self;
-        let (now, mut values) = (context.clock.now(), self.values.clone());
+        let now = context.clock.now();
+        let mut values = self.values.clone();
         for &(name, setting, _) in self.adapter.profile().settings {
             values.entry(name.into()).or_insert_with(|| setting.default_value().into());
         }
+
         let base = context.settings.url_for_links().unwrap_or_default().trim_end_matches('/');
         let queue = site.queue_or_default(config.queue.as_ref().unwrap_or(&site.default_queue));
         let hours = queue.and_then(|queue| site.opening_hours_of_queue(queue));
@@ -103,7 +105,8 @@ impl Channel {
                 || needs_secrets && setting.is_hidden()
         });
         let values = settings.filter_map(|(name, ..)| Some(self.values.get(*name)?.as_bytes()));
-        let (name, hash) = (<&str>::from(entry), hash_fields(&Vec::from_iter(values)));
+        let name = <&str>::from(entry);
+        let hash = hash_fields(&Vec::from_iter(values));
         format!("{name} of channel {} of {} {hash}", self.config.name, self.site.id)
     }
 
@@ -149,6 +152,7 @@ impl Channel {
         if !is_refused && platform.now < renew_at {
             return Ok(());
         }
+
         let renew_after = match self.adapter.renew_token(platform).await {
             Ok(None) => return Ok(()),
             Ok(Some(token)) => {
@@ -176,7 +180,10 @@ impl Channel {
         if self.values.is_empty() {
             return Err(Broken(UNREADABLE_SECRETS.into()));
         }
-        let (setup, adapter, client) = (self.setup(), self.adapter, self.client.clone());
+
+        let setup = self.setup();
+        let adapter = self.adapter;
+        let client = self.client.clone();
         let max_file_bytes = self.context.settings.attachment_max_bytes;
         let mut platform =
             Platform { setup, token: String::new(), adapter, client, max_file_bytes };
@@ -189,6 +196,7 @@ impl Channel {
             self.load_token(&mut platform, true).await?;
             operation(platform.clone()).await
         };
+
         let result = attempts.await;
         let hide = |words| self.hide_secrets(words, &platform.token);
         result.map_err(|error| match error {
@@ -248,6 +256,7 @@ impl Channel {
         if !is_routine || failed_at.is_none_or(|at| at + ALARM_TIME < self.context.clock.now()) {
             self.write_entry(ChannelEntry::Fault, "", Timestamp::ZERO).await?;
         }
+
         // A retry from here resets the age of a failure, which the operator's alert needs.
         if is_routine {
             return Ok(());
@@ -281,8 +290,9 @@ impl Channel {
     /// Returns only if the channel does not pull.
     pub(super) async fn keep_pulling(&self) {
         let Some(usual_pause) = self.adapter.pull_pause(&self.setup()) else { return };
-        let (mut hints, mut hint, mut failures) =
-            (self.memory.pull_hint.subscribe(), String::new(), 0);
+        let mut hints = self.memory.pull_hint.subscribe();
+        let mut hint = String::new();
+        let mut failures = 0;
         loop {
             let result = self.pull_all_pages(&std::mem::take(&mut hint)).await;
             failures = if result.is_ok() { 0 } else { (failures + 1).min(7) };

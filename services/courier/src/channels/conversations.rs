@@ -32,7 +32,9 @@ pub(crate) fn hashed_message_id(word: &str, fields: &[&[u8]]) -> ClientMsgId {
 }
 
 pub(crate) fn visitor_origin(site: &SiteId, visitor: VisitorId, name: &str) -> Origin {
-    let (site, id, name) = (site.clone(), visitor.as_uuid(), name.into());
+    let site = site.clone();
+    let id = visitor.as_uuid();
+    let name = name.into();
     Origin::Client(Principal { site, role: UserRole::Visitor, id, name, is_bot: false })
 }
 
@@ -53,7 +55,8 @@ impl Arrival<'_> {
         let has_english = site.languages.iter().any(|one| one.as_str() == "en");
         let of_site = site.languages.first().filter(|_| language.is_empty() && !has_english);
         let language = of_site.map_or(language, |first| first.as_str());
-        let (attributes, calendars) = (&BTreeMap::new(), &site.calendars);
+        let attributes = &BTreeMap::new();
+        let calendars = &site.calendars;
         let visit = VisitContext { page: "", language, attributes, text, channel, now, calendars };
         let route = choose_route(&site.routes, &visit).route.filter(|_| queue.is_none());
         let minutes = route.map_or(0, |route| route.priority_minutes);
@@ -128,6 +131,7 @@ impl CourierContext {
             }
             Ok(_) => Sent,
         };
+
         if let Err(error) = files.change_state(self, Sending, state).await {
             tracing::debug!(%conversation, %error, "failed to change a file's state, leaving it");
         }

@@ -44,8 +44,8 @@ impl Downloads {
     ) -> ReceivedMessage {
         let late = self.late.iter().map(|file| format!("[{}]", clean_file_name(&file.name)));
         let lines = [text.to_owned()].into_iter().chain(late).chain(self.refusals.clone());
-        let (mut text, attachments) =
-            (Vec::from_iter(lines).join("\n"), self.stored.to_attachments());
+        let mut text = Vec::from_iter(lines).join("\n");
+        let attachments = self.stored.to_attachments();
         if text.trim().is_empty() && attachments.is_empty() {
             text = unsupported_text("empty");
         }
@@ -71,12 +71,14 @@ impl Channel {
         files: &[IncomingFile],
         deadline: Instant,
     ) -> Downloads {
-        let (site, budgets) = (&*self.site, &*self.context.budgets);
+        let site = &*self.site;
+        let budgets = &*self.context.budgets;
         let intake = FileIntake { site, visitor, conversation, budgets, need: FileNeed::Required };
         let mut downloads = Downloads::default();
         if let Some(surplus) = files.get(MAX_ATTACHMENTS) {
             downloads.refuse_file(&surplus.name, "a message has at most 10 files");
         }
+
         for file in files.iter().take(MAX_ATTACHMENTS) {
             let stored = match timeout_at(deadline, self.fetch_file(file)).await {
                 Ok(Ok(fetched)) => intake.store_files(&self.context, &[fetched]).await.ok(),
@@ -103,6 +105,7 @@ impl Channel {
         } else if file.reference.len() + file.name.len() > MAX_REFERENCE_BYTES {
             return Err(PlatformError::Never("the address is too long".into()));
         }
+
         let fetch = |platform| async move { self.adapter.fetch_file(&platform, file).await };
         let answer = self.call_platform(fetch).await?;
         let mut parameters = answer.header("content-disposition").split(';');
@@ -128,19 +131,22 @@ impl Channel {
         &self,
         history: &ChannelHistory,
     ) -> Result<Option<Timestamp>, ApiError> {
-        let (deadline, mut next_attempt) = (Instant::now() + LATE_FILE_TIME, None);
+        let deadline = Instant::now() + LATE_FILE_TIME;
+        let mut next_attempt = None;
         for (event, origin) in Vec::from_iter(history.received_messages()) {
             let Some(json) = origin.data.get(LATE_FILES_KEY) else { continue };
             let id = hashed_message_id("files", &[origin.external_id.as_bytes()]);
             if history.find_event(&id).is_some() {
                 continue;
             }
+
             let files: Vec<IncomingFile> = serde_json::from_str(json).unwrap_or_default();
-            let (visitor, conversation) = (VisitorId::from_uuid(event.by.id), event.conversation);
+            let visitor = VisitorId::from_uuid(event.by.id);
+            let conversation = event.conversation;
             let thread = SenderThread { visitor, conversation, earlier: None };
             let mut downloads = self.download_files(thread, &files, deadline).await;
-            let (now, summary) =
-                (self.context.clock.now(), self.context.find_summary(conversation).await?);
+            let now = self.context.clock.now();
+            let summary = self.context.find_summary(conversation).await?;
             if summary.is_none_or(|summary| summary.is_message_removed(event.seq)) {
                 continue;
             } else if !downloads.late.is_empty() && now.since(event.at) < LATE_FILE_PATIENCE {
@@ -148,9 +154,11 @@ impl Channel {
                 next_attempt = Some(now + pause);
                 continue;
             }
+
             for file in std::mem::take(&mut downloads.late) {
                 downloads.refuse_file(&file.name, "the platform does not deliver the file");
             }
+
             let mut origin = origin.clone();
             origin.data.retain(|key, _| &**key == "kind");
             origin.data.insert(FILES_OF_KEY.into(), event.seq.to_string().into());

@@ -103,6 +103,7 @@ impl FileIntake<'_> {
                 stored.has_refused_files = true;
                 continue;
             }
+
             match store_file(context, &site.id, conversation, file).await {
                 Ok(record) => {
                     let bytes = record.size_bytes.into();
@@ -125,7 +126,8 @@ pub(crate) async fn store_file(
     conversation: ConversationId,
     file: &NewFile,
 ) -> Result<AttachmentRecord, ApiError> {
-    let (desk, id) = (&context.desk, AttachmentId::from_uuid(Uuid::now_v7()));
+    let desk = &context.desk;
+    let id = AttachmentId::from_uuid(Uuid::now_v7());
     let pending = AttachmentRecord {
         id,
         site: site.clone(),
@@ -136,6 +138,7 @@ pub(crate) async fn store_file(
         created_at: context.clock.now(),
         state: AttachmentState::Pending,
     };
+
     with_deadline(CALL_DEADLINE, "desk", desk.add_attachment_record(pending.clone())).await?;
     let storing = async {
         let storing = context.files.store_file(site, id, file.content.clone().into());
@@ -143,6 +146,7 @@ pub(crate) async fn store_file(
         stored.map_err(|_| ApiError::unavailable("the attachment store is unavailable"))
     };
     with_deadline(STORE_FILE_DEADLINE, "attachment storage", storing).await?;
+
     let uploaded = AttachmentRecord {
         file_name: file.name.clone(),
         media_type: file.media_type.to_owned(),

@@ -132,13 +132,16 @@ impl Channel {
         id: &ClientMsgId,
     ) -> Result<Option<(SenderThread, bool)>, ApiError> {
         check_id(&message.sender, MAX_EMAIL_BYTES).and(check_id(&message.id, MAX_ID_BYTES))?;
-        let (context, site, now) = (&self.context, &self.site.id, self.context.clock.now());
-        let (sender, known) =
-            (self.sender_id(&message.sender), self.find_thread(&message.sender).await?);
+        let context = &self.context;
+        let site = &self.site.id;
+        let now = self.context.clock.now();
+        let sender = self.sender_id(&message.sender);
+        let known = self.find_thread(&message.sender).await?;
         let visitor = known.map_or(sender, |thread| thread.visitor);
         if context.is_blocked(site, visitor).await? || self.is_taken_back(message).await? {
             return Ok(None);
         }
+
         let summary = match known {
             Some(thread) => context.find_summary(thread.conversation).await?,
             None => None,
@@ -158,6 +161,7 @@ impl Channel {
                 (context.store.advance_sender_thread(site, sender, next).await?, None)
             }
         };
+
         let earlier =
             thread.earlier.filter(|_| now.since(started_at.unwrap_or(now)) < CHANNEL_PATIENCE);
         let own = (!message.files.is_empty()).then_some(thread.conversation);
@@ -184,6 +188,7 @@ impl Channel {
         if self.context.budgets.spend_budget(Resource::ChannelMessages, &requester, 0).is_err() {
             return self.report_flood(thread.conversation).await;
         }
+
         let mut origin = self.describe_origin(&message);
         if !message.button.is_empty() {
             let history = self.read_latest_history(thread.conversation).await?;
@@ -198,6 +203,7 @@ impl Channel {
                 message.text = button.label;
             }
         }
+
         let name =
             if has_started { String::new() } else { self.find_name(&message, deadline).await };
         let files = self.download_files(thread, &message.files, deadline).await;
@@ -211,12 +217,14 @@ impl Channel {
             }),
             ..files.to_message(client_msg_id, &message.text, origin)
         };
+
         let author = visitor_origin(&self.site.id, thread.visitor, &name);
         let command = Command::ReceiveMessage(received.into());
         // Anybody who has seen a signed request can repeat it, so a repeat costs the sender nothing.
         if self.context.append_message(thread.conversation, author, command, &files.stored).await? {
             self.context.budgets.spend_budget_afterwards(Resource::ChannelMessages, &requester, 1);
         }
+
         // The removal may have come during the download.
         if !message.files.is_empty() && self.is_taken_back(&message).await? {
             self.remove_message(&message.sender, &message.id).await?;
@@ -282,7 +290,9 @@ impl Channel {
         let Some((thread, has_started)) = self.choose_thread(&echo, &client_msg_id).await? else {
             return Ok(());
         };
-        let (site, id) = (self.site.id.clone(), self.sender_id("").as_uuid());
+
+        let site = self.site.id.clone();
+        let id = self.sender_id("").as_uuid();
         let name = self.config.title.as_str().into();
         let app = Principal { site, role: UserRole::Supervisor, id, name, is_bot: true };
         let files = self.download_files(thread, &echo.files, Instant::now() + ECHO_FILE_TIME).await;
@@ -302,7 +312,9 @@ impl Channel {
             self.context.submit_command(thread.conversation, customer, opening).await?;
             self.record_address(thread, &echo.sender).await?;
         }
-        let (previous_message, seen_seq) = (None, None);
+
+        let previous_message = None;
+        let seen_seq = None;
         let send = Command::Send { client_msg_id, text, attachments, previous_message, seen_seq };
         self.context
             .append_message(thread.conversation, Origin::Client(app), send, &files.stored)
@@ -322,8 +334,8 @@ impl Channel {
 
     /// Sends later answers to this address, and adds it to the customer's record.
     async fn record_address(&self, thread: SenderThread, address: &str) -> Result<(), ApiError> {
-        let (id, data) =
-            (hashed_message_id("alias", &[address.as_bytes()]), [("address", address)]);
+        let id = hashed_message_id("alias", &[address.as_bytes()]);
+        let data = [("address", address)];
         let alias =
             Activity::for_staff(id, ALIAS_ACTIVITY, &data, &format!("answers go to {address}"));
         record_activity(&self.context, thread.conversation, alias).await?;
@@ -348,9 +360,11 @@ impl Channel {
     }
 
     async fn remove_message(&self, customer: &str, id: &str) -> Result<(), ApiError> {
-        let (context, site, removal) =
-            (&self.context, &self.site.id, self.removal_id(customer, id));
+        let context = &self.context;
+        let site = &self.site.id;
+        let removal = self.removal_id(customer, id);
         context.store.add_channel_removal(site, &removal, context.clock.now()).await?;
+
         let Some(thread) = self.find_thread(customer).await? else { return Ok(()) };
         for conversation in thread.earlier.into_iter().chain([thread.conversation]) {
             let history = self.read_history(conversation, Seq::ZERO).await?;

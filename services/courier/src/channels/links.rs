@@ -41,7 +41,8 @@ impl CodeSigner<'_> {
             let letters = code.bytes().skip(CODE_PREFIX.len() + start).take(length);
             letters.fold(0, |number, letter| (number << 4) | u128::from(letter.wrapping_sub(b'a')))
         };
-        let (id, expiry) = (Uuid::from_u128(read_number(0, 32)), read_number(32, 8) as u32);
+        let id = Uuid::from_u128(read_number(0, 32));
+        let expiry = read_number(32, 8) as u32;
         let is_valid = is_same_secret(code, self.sign_code(id, expiry))
             && self.0.clock.now().as_millis() / 1_000 < u64::from(expiry);
         is_valid.then_some(id).ok_or_else(no_link)
@@ -87,7 +88,8 @@ pub(super) async fn use_customer_code(
 ) -> Result<(), ApiError> {
     let id = ConversationId::from_uuid(CodeSigner(context, site, "customer").verify_code(code)?);
     let summary = context.find_summary(id).await?.filter(|s| !s.erased).ok_or_else(no_link)?;
-    let (both, now) = ([VisitorId::from_uuid(summary.visitor.id), visitor], context.clock.now());
+    let both = [VisitorId::from_uuid(summary.visitor.id), visitor];
+    let now = context.clock.now();
     let mut attempts = ChangeAttempts::default();
     while attempts.wait_for_next().await {
         let known = context.store.find_customers_of_visitors(site, &both).await;
@@ -99,6 +101,7 @@ pub(super) async fn use_customer_code(
             return Ok(());
         }
         merged.merge_with(site, other);
+
         // Two accounts of the shop stay two customers.
         if old.iter().all(|record| !record.external_id.is_empty())
             || old.iter().any(|record| record.is_being_erased)
@@ -121,7 +124,8 @@ async fn spend_code(
     id: ConversationId,
     code: &str,
 ) -> Result<bool, ApiError> {
-    let (key, text) = (hashed_message_id("code", &[code.as_bytes()]), "the customer used the link");
+    let key = hashed_message_id("code", &[code.as_bytes()]);
+    let text = "the customer used the link";
     let command =
         Command::RecordActivity(Activity::for_staff(key, "customer_linked", &[], text).into());
     let outcome = context.submit_command(id, Origin::System, command).await?;

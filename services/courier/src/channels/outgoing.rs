@@ -64,6 +64,7 @@ impl Subscriber for ChannelSubscriber {
         if batch.summary.erased || !batch.events.iter().any(brings_work) {
             return BatchOutcome::done(batch);
         }
+
         let work =
             async { engine.find_channel(&batch.site.id, name).await?.handle_batch(batch).await };
         match work.await {
@@ -85,7 +86,8 @@ impl Channel {
         conversation: ConversationId,
         cursor: Seq,
     ) -> Result<ChannelHistory, ApiError> {
-        let (channel, limits) = (self.config.name.clone(), self.adapter.limits(&self.setup()));
+        let channel = self.config.name.clone();
+        let limits = self.adapter.limits(&self.setup());
         let mut history = ChannelHistory { channel, limits, events: Vec::new() };
         let mut oldest = Seq::ZERO;
         loop {
@@ -123,8 +125,8 @@ impl Channel {
     async fn handle_batch(&self, batch: &EventBatch) -> Result<NextCall, ApiError> {
         let id = batch.summary.id;
         let (history, next) = loop {
-            let (history, now) =
-                (self.read_history(id, batch.cursor).await?, self.context.clock.now());
+            let history = self.read_history(id, batch.cursor).await?;
+            let now = self.context.clock.now();
             match history.next_step(batch.cursor, now) {
                 DeliveryStep::Done => break (history, NextCall::OnNewEvents),
                 DeliveryStep::WaitUntil(time) => break (history, NextCall::At(time)),
@@ -137,6 +139,7 @@ impl Channel {
                 }
             }
         };
+
         Ok(match (self.fetch_late_files(&history).await?, next) {
             (Some(next_attempt), NextCall::OnNewEvents | NextCall::At(_)) => {
                 NextCall::At(next_attempt)
@@ -152,8 +155,9 @@ impl Channel {
         history: &ChannelHistory,
         part: &PlannedPart,
     ) -> Result<Option<NextCall>, ApiError> {
-        let (id, budgets, now) =
-            (batch.summary.id, &self.context.budgets, self.context.clock.now());
+        let id = batch.summary.id;
+        let budgets = &self.context.budgets;
+        let now = self.context.clock.now();
         // Anybody can fake a costly number, and the site pays for each answer to it.
         let is_automatic_sms = history.limits.counts_sms_segments && !part.record.is_by_person;
         let requester = self.customer_requester(history.recipient());
@@ -164,6 +168,7 @@ impl Channel {
             let failure = part.record.with_state(DeliveryState::Failed, "allowance_used", &reason);
             return self.record_delivery(id, &failure).await.map(|()| None);
         }
+
         let told = match self.send_part(id, history.recipient(), part).await {
             Ok(told) => told,
             Err(error) => return self.record_failure(batch, part, error).await,
@@ -182,7 +187,8 @@ impl Channel {
         part: &PlannedPart,
         error: PlatformError,
     ) -> Result<Option<NextCall>, ApiError> {
-        let (words, now) = (error.to_string(), self.context.clock.now());
+        let words = error.to_string();
+        let now = self.context.clock.now();
         let shortest = Backoff::USUAL.pause(batch.attempts);
         let growing = Millis::new(rand::random_range(shortest.get()..shortest.get() * 5 / 4));
         let (problem, pause) = match error {
@@ -194,6 +200,7 @@ impl Channel {
             PlatformError::Never(_) if words == NO_TEMPLATE => ("template_missing", None),
             PlatformError::Never(_) => ("rejected", None),
         };
+
         let is_long = batch.failing_since.is_some_and(|since| now.since(since) > LONG_OUTAGE);
         if problem == "channel_broken" || pause.is_some() && is_long {
             self.mark_broken(&words).await?;
@@ -202,6 +209,7 @@ impl Channel {
         let state = if pause.is_some() { DeliveryState::Delayed } else { DeliveryState::Failed };
         self.record_delivery(batch.summary.id, &part.record.with_state(state, problem, &words))
             .await?;
+
         // The platform's words may name the customer, so the cursor does not get them.
         Ok(pause.map(|pause| NextCall::Retry {
             at: now + pause.min(LONGEST_PAUSE),
@@ -228,7 +236,8 @@ impl Channel {
     }
 
     async fn load_content(&self, planned: PlannedPartContent) -> PlatformResult<PartContent> {
-        let (context, site) = (&self.context, &self.site.id);
+        let context = &self.context;
+        let site = &self.site.id;
         let link =
             |id| format!("{}?file={}", self.setup().url, create_file_code(context, site, id));
         Ok(match planned {

@@ -59,11 +59,13 @@ impl Platform {
                 }
                 _ => PlatformError::Later(error.to_string(), None),
             })?;
+
             let next = Url::parse(&request.url).and_then(|url| url.join(answer.header("location")));
             if let (300..400, Ok(next)) = (answer.status, next) {
                 request = PlatformRequest::get(next);
                 continue;
             }
+
             // Some platforms report an error as a short file.
             if answer.body.len() < 4_096 {
                 answer.json = serde_json::from_slice(&answer.body).unwrap_or_default();
@@ -87,6 +89,7 @@ impl Platform {
         for (name, value) in &request.headers {
             builder = builder.header(*name, value);
         }
+
         let mut answer = builder.timeout(request.timeout).body(request.body.clone()).send().await?;
         let mut body = Vec::new();
         while let Some(chunk) = answer.chunk().await? {
@@ -95,7 +98,9 @@ impl Platform {
             }
             body.extend_from_slice(&chunk);
         }
-        let (status, headers) = (answer.status().as_u16(), answer.headers().clone());
+
+        let status = answer.status().as_u16();
+        let headers = answer.headers().clone();
         Ok(PlatformAnswer { status, headers, body: body.into(), json: Value::Null })
     }
 }

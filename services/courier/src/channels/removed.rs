@@ -65,6 +65,7 @@ async fn fail_answers(
             Err(_) => return Ok(()),
         }
     }
+
     for record in history.records_of_failure(cursor, "channel_removed") {
         record_activity(context, id, record.to_activity(channel)).await?;
     }

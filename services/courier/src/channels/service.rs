@@ -146,6 +146,7 @@ impl Channels for ChannelEngine {
         {
             return Err(ApiError::InvalidArgument("the body is too large".into()));
         }
+
         match channel.adapter.receive(&channel.setup(), &request) {
             Ok(hook) => {
                 let answer = HookAnswer { has_signed_items: !hook.items.is_empty(), ..hook.answer };
@@ -219,7 +220,9 @@ impl Channels for ChannelEngine {
         if history.recipient().is_empty() {
             return Err(ApiError::NotFound("channel".into()));
         }
-        let (room, limits) = (history.reply_allowance(is_person), history.limits);
+
+        let room = history.reply_allowance(is_person);
+        let limits = history.limits;
         let (TextLimit::Chars(length) | TextLimit::Bytes(length)) = limits.text;
         Ok(v1::ReplyWindow {
             channel: name.into(),

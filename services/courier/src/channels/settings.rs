@@ -83,13 +83,16 @@ fn merge_values(
     given: &ChannelValues,
 ) -> Result<ChannelValues, ChannelProblem> {
     let problem = |name: &str, reason: &str| Err((format!("settings.{name}"), reason.to_owned()));
-    let (mut values, mut has_new_url) = (old.clone(), false);
+    let mut values = old.clone();
+    let mut has_new_url = false;
     for (name, value) in given {
         let Some((_, setting, _)) = declared.iter().find(|(known, ..)| *known == name.as_str())
         else {
             return problem(name, "is not a setting of this kind");
         };
-        let (is_url, value) = (name.ends_with("url"), value.trim());
+
+        let is_url = name.ends_with("url");
+        let value = value.trim();
         let value = if name.ends_with("_url") { value.trim_end_matches('/') } else { value };
         let previous = values.remove(name);
         if value.len() > MAX_VALUE_BYTES {
@@ -103,6 +106,7 @@ fn merge_values(
         }
         has_new_url |= is_url && previous.as_ref() != values.get(name);
     }
+
     for &(name, setting, _) in declared {
         // A stored secret never goes to another address.
         if has_new_url && setting.is_hidden() && old.contains_key(name) && !given.contains_key(name)

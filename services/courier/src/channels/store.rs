@@ -159,8 +159,9 @@ mod tests {
 
     async fn first_of_two_new_threads_wins(store: &mut TestStore) {
         add_sites(store, &["one"]).await;
-        let (site, visitor, mut earlier) =
-            (site_id("one"), VisitorId::from_uuid(Uuid::nil()), None);
+        let site = site_id("one");
+        let visitor = VisitorId::from_uuid(Uuid::nil());
+        let mut earlier = None;
         for _ in 0..2 {
             let ids = [(); 2].map(|()| ConversationId::from_uuid(Uuid::now_v7()));
             let threads = ids.map(|conversation| SenderThread { visitor, conversation, earlier });
@@ -177,7 +178,8 @@ mod tests {
     async fn removal_expires(store: &mut TestStore) {
         add_sites(store, &["one"]).await;
         for (message, millis, is_kept) in [("a", 0, true), ("a", 1, true), ("b", 1 << 30, false)] {
-            let (site, now) = (site_id("one"), Timestamp::from_millis(millis));
+            let site = site_id("one");
+            let now = Timestamp::from_millis(millis);
             store.add_channel_removal(&site, message, now).await.unwrap();
             assert_eq!(store.has_channel_removal(&site, "a".into()).await, Ok(is_kept));
         }
@@ -185,7 +187,8 @@ mod tests {
 
     async fn entry_is_replaced_and_deleted(store: &mut TestStore) {
         add_sites(store, &["one"]).await;
-        let (key, at) = ((&site_id("one"), "sms", "cursor"), Timestamp::ZERO);
+        let key = (&site_id("one"), "sms", "cursor");
+        let at = Timestamp::ZERO;
         for sealed in [vec![1], vec![2]] {
             store.put_channel_entry(key, sealed.clone(), at).await.unwrap();
             assert_eq!(store.find_channel_entry(key).await, Ok(Some((sealed, at))));

@@ -12,8 +12,9 @@ const DAY: u64 = 86_400;
 
 #[tokio::test]
 async fn codes_expire_and_a_week_ends_a_conversation_but_not_the_check_for_repeats() {
-    let (clock, site, mut config) =
-        (TestClock::stopped_at(at_second(0)), demo_site(), TestSite::default().config);
+    let clock = TestClock::stopped_at(at_second(0));
+    let site = demo_site();
+    let mut config = TestSite::default().config;
     let (context, roles, _folder) = build_context(clock.clone());
     config.channels.push(ChannelConfig {
         name: "own".into(),
@@ -24,7 +25,9 @@ async fn codes_expire_and_a_week_ends_a_conversation_but_not_the_check_for_repea
     let channel = ChannelEngine::new(&context).unwrap().find_channel(&site, "own").await.unwrap();
     let write = async |second, id: &str| {
         clock.set(at_second(second));
-        let (sender, id, text) = ("ada".into(), id.into(), "Hello".into());
+        let sender = "ada".into();
+        let id = id.into();
+        let text = "Hello".into();
         let message = IncomingMessage { sender, id, text, ..Default::default() };
         channel.receive_items(vec![ChannelItem::Message(message)], false).await.unwrap();
         let thread = channel.find_thread("ada").await.unwrap().unwrap();

@@ -47,7 +47,9 @@ impl CursorTable {
 
     async fn raise(&self, heads: &[(u128, u32)], now: u64) {
         let heads = heads.iter().flat_map(|&(n, head)| {
-            let (conversation, head, due_at) = (conversation_id(n), Seq::new(head), time(now));
+            let conversation = conversation_id(n);
+            let head = Seq::new(head);
+            let due_at = time(now);
             [NAME, "unknown"].map(|subscriber| RaisedHead {
                 subscriber,
                 conversation,
@@ -92,7 +94,8 @@ fn failed(cursor: &SubscriberCursor, since: u64, retry_at: Option<u64>) -> Subsc
 
 async fn subscriptions_keep_their_start_and_replays(desk: &mut TestStore) {
     let table = CursorTable::create(desk).await;
-    let (desk, site) = (&table.desk, &table.site);
+    let desk = &table.desk;
+    let site = &table.site;
     assert_eq!(desk.add_subscription(site, NAME, time(70), time(80)).await, Ok(()));
     let unknown_site = desk.add_subscription(&site_id("three"), NAME, time(1), time(1)).await;
     assert_eq!(unknown_site, Err(DeskStoreError::Missing("site")));
@@ -114,7 +117,8 @@ async fn subscriptions_keep_their_start_and_replays(desk: &mut TestStore) {
         assert_eq!(desk.start_replay(site, NAME, time(from)).await, Ok(()));
     }
     assert_eq!(desk.save_catch_up(site, &caught_up).await, Ok(()));
-    let (replay_from, checked_at) = (time(30), time(50));
+    let replay_from = time(30);
+    let checked_at = time(50);
     let expected = Subscription { generation: 3, replay_from, checked_at, ..first };
     assert_eq!(table.subscription().await, expected);
     assert_eq!(desk.start_replay(site, NAME, time(2)).await, Ok(()));
@@ -177,7 +181,8 @@ async fn outdated_cursor_update_is_refused(desk: &mut TestStore) {
 
 async fn failed_cursors_wait_until_they_are_resumed(desk: &mut TestStore) {
     let table = CursorTable::create(desk).await;
-    let (desk, site) = (&table.desk, &table.site);
+    let desk = &table.desk;
+    let site = &table.site;
     for n in 1..=3 {
         table.raise(&[(n, 4)], n as u64).await;
     }
@@ -206,7 +211,8 @@ async fn failed_cursors_wait_until_they_are_resumed(desk: &mut TestStore) {
 
 async fn cursors_of_removed_subscribers_and_erased_chats_go_away(desk: &mut TestStore) {
     let table = CursorTable::create(desk).await;
-    let (desk, site) = (&table.desk, &table.site);
+    let desk = &table.desk;
+    let site = &table.site;
     table.raise(&[(1, 4)], 1).await;
     table.raise(&[(2, 4)], 2).await;
     for (cursor, at) in table.due(2).await.iter().zip([10, 30]) {

@@ -27,6 +27,7 @@ pub(crate) async fn link_conversation(
     if CustomerFacts::of_conversation(&batch.summary, &batch.events).is_empty() {
         return Ok(());
     }
+
     let linked = context.store.link_customer(&batch.summary, &batch.events).await;
     match linked.map_err(store_error_to_api_error)? {
         Some(record) if has_signed_in && !began_as_same => {
@@ -43,7 +44,8 @@ async fn take_over_anonymous_record(
     batch: &EventBatch,
     record: CustomerRecord,
 ) -> Result<(), ApiError> {
-    let (sessions, site) = (&context.sessions, &batch.summary.site);
+    let sessions = &context.sessions;
+    let site = &batch.summary.site;
     let page = sessions.scan_event_page(batch.summary.id, Audience::Public, Seq::ZERO).await?;
     let starter = page.events.first().and_then(|e| e.by.as_ref()?.id.parse::<VisitorId>().ok());
     let Some(starter) = starter else { return Ok(()) };
@@ -56,7 +58,9 @@ async fn take_over_anonymous_record(
     if !sessions.list_conversation_summaries(site.clone(), filter, 1).await?.is_empty() {
         return Ok(());
     }
-    let (mut merged, old) = (record.clone(), [record, anonymous.clone()]);
+
+    let mut merged = record.clone();
+    let old = [record, anonymous.clone()];
     merged.merge_with(site, CustomerRecord { visitors: Default::default(), ..anonymous });
     if merged.find_exceeded_limit().is_some() {
         return Ok(());

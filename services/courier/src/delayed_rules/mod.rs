@@ -65,6 +65,7 @@ impl DelayedRuleSubscriber {
         else {
             return NextCall::OnNewEvents;
         };
+
         let mut later_times = Vec::new();
         for rule in rules.delayed_rules() {
             match rule.delay_state(*resolved_at, now) {

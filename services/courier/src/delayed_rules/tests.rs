@@ -48,7 +48,8 @@ impl AssigneeOfResolvedChat {
     }
 
     async fn call_subscriber_at(&self, minute: u64) -> NextCall {
-        let (now, summary) = (at_minute(minute), self.roles.sessions.summary(conversation_id(1)));
+        let now = at_minute(minute);
+        let summary = self.roles.sessions.summary(conversation_id(1));
         self.clock.set(now);
         self.subscriber().unwrap().propose_due_rules(&self.rules, &summary, 0, now).await
     }

@@ -28,7 +28,8 @@ pub(super) async fn call_subscriber(
     subscription: &Subscription,
     cursor: SubscriberCursor,
 ) -> CursorUpdate {
-    let (clock, kind) = (&site.context.clock, lane.profile.kind);
+    let clock = &site.context.clock;
+    let kind = lane.profile.kind;
     let (cursor, page) = match read_from_cursor(site, lane, subscription, cursor.clone()).await {
         Ok(found) => found,
         Err(error) => {
@@ -37,6 +38,7 @@ pub(super) async fn call_subscriber(
             return postpone_cursor(cursor, clock.now(), pause);
         }
     };
+
     let (subscriber, config) = lane.subscriber_and_config();
     let (earlier_events, events) = page.events.iter().cloned().partition(|e| e.seq <= cursor.seq);
     let batch = EventBatch {
@@ -51,6 +53,7 @@ pub(super) async fn call_subscriber(
         failing_since: cursor.failing_since,
         now: clock.now(),
     };
+
     let outcome = tokio::time::timeout(MAX_CALL_TIME, subscriber.handle_events(&batch)).await;
     let outcome = outcome.unwrap_or_else(|_| BatchOutcome {
         cursor: batch.cursor,
@@ -59,6 +62,7 @@ pub(super) async fn call_subscriber(
             error: Problem::without_code("no result within 5 minutes"),
         },
     });
+
     count_batch(kind, outcome_label(&outcome.next));
     let update = advance_cursor(cursor, &batch, outcome);
     // An earlier call may have stored something after the desk erased the conversation.
@@ -93,7 +97,8 @@ async fn read_from_cursor(
     subscription: &Subscription,
     cursor: SubscriberCursor,
 ) -> Result<(SubscriberCursor, Arc<ConversationPage>), ApiError> {
-    let (conversation, head) = (cursor.conversation, cursor.head);
+    let conversation = cursor.conversation;
+    let head = cursor.head;
     let read =
         |after| site.pages.read_page(&subscription.name, PageKey { conversation, after, head });
     if cursor.generation >= subscription.generation {
@@ -106,6 +111,7 @@ async fn read_from_cursor(
         let page = read(cursor.seq).await?;
         return Ok((cursor, page));
     }
+
     let (from, last_handled) = match cursor.generation {
         0 => (subscription.starts_at, Seq::new(u32::MAX)),
         _ => (subscription.replay_from, cursor.seq),
@@ -164,6 +170,7 @@ fn advance_cursor(
         let text = printable.take(MAX_ERROR_CHARS).collect();
         cursor.last_error = serde_json::to_string(&Problem { text, ..error }).ok();
     }
+
     // The next page keeps the conversation's place in the queue, so a catch-up waits for it.
     if has_failed || !batch.has_more || seq < batch.last_seq() {
         cursor.due_at = timer;

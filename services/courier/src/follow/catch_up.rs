@@ -26,7 +26,8 @@ pub(super) async fn advance_catch_up(
             return Ok(false);
         }
         if position.conversations > 0 {
-            let (subscriber, conversations) = (&subscription.name, position.conversations);
+            let subscriber = &subscription.name;
+            let conversations = position.conversations;
             tracing::info!(site = %site.id, %subscriber, conversations, "subscriber has caught up");
         }
         None
@@ -51,8 +52,8 @@ async fn list_next_page(
         // Only all sites together have a list of open conversations in pages.
         false => (None, reached),
     };
-    let (sessions, from) =
-        (&site.context.sessions, ConversationPageStart { changed_since, after_id });
+    let sessions = &site.context.sessions;
+    let from = ConversationPageStart { changed_since, after_id };
     let page =
         sessions.list_changed_conversation_summaries(list_of, from, CONVERSATIONS_PER_PAGE).await?;
     let own = page.summaries.iter().filter(|summary| summary.site == site.id);

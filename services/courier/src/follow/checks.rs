@@ -61,7 +61,9 @@ async fn check_site(
     is_deep: bool,
 ) -> Result<(), ApiError> {
     site.pages.forget_pages();
-    let (lanes, store, now) = (site.lanes(), &site.context.store, site.context.clock.now());
+    let lanes = site.lanes();
+    let store = &site.context.store;
+    let now = site.context.clock.now();
     let stored = store.list_subscriptions(&site.id).await.map_err(store_error_to_api_error)?;
     let Some(checked_at) = stored.iter().map(|s| s.checked_at).min() else { return Ok(()) };
     // The stored time is too late if the clock was set back since.
@@ -71,11 +73,13 @@ async fn check_site(
     raise_changed_heads(site, &lanes, from - margin).await?;
     let names = Vec::from_iter(lanes.iter().map(|lane| lane.profile.name.clone()));
     store.save_check_time(&site.id, &names, now).await.map_err(store_error_to_api_error)?;
+
     for lane in &lanes {
         lane.set_counts(site.context.cursors.count(&site.id, &lane.profile.name).await?);
         // Another process may have changed cursors.
         lane.wake.notify_one();
     }
+
     if is_deep {
         // No later check lists these conversations, so their cursors are not created again.
         let removed = store.remove_erased_cursors(&site.id, from - margin - margin).await;
@@ -91,7 +95,8 @@ async fn raise_changed_heads(
 ) -> Result<(), ApiError> {
     let mut from = ConversationPageStart { changed_since, after_id: None };
     loop {
-        let (sessions, id) = (&site.context.sessions, Some(site.id.clone()));
+        let sessions = &site.context.sessions;
+        let id = Some(site.id.clone());
         let page =
             sessions.list_changed_conversation_summaries(id, from, CONVERSATIONS_PER_PAGE).await?;
         let heads: Vec<_> = page.summaries.iter().map(HeadNotice::of_summary).collect();
@@ -104,7 +109,8 @@ async fn raise_changed_heads(
 
 /// Never returns.
 pub(super) async fn run_live_checks(site: &FollowedSite, group: &LaneGroup) {
-    let (mut failures, mut after) = (FailureStreak::default(), None);
+    let mut failures = FailureStreak::default();
+    let mut after = None;
     loop {
         match raise_live_heads(site, group, after).await {
             Ok(next_page) => after = next_page,
@@ -128,7 +134,8 @@ async fn raise_live_heads(
 ) -> Result<Option<ConversationId>, ApiError> {
     let limit =
         if group.is_background { BACKGROUND_CHATS_PER_PAGE } else { CONVERSATIONS_PER_PAGE };
-    let (lanes, mut known) = (site.lanes_of_group(group), BTreeMap::<_, Vec<_>>::new());
+    let lanes = site.lanes_of_group(group);
+    let mut known = BTreeMap::<_, Vec<_>>::new();
     for lane in &lanes {
         let name = lane.profile.name.as_str();
         let page = site.context.store.list_live_cursor_heads(&site.id, name, after, limit).await;
@@ -136,14 +143,17 @@ async fn raise_live_heads(
             known.entry(conversation).or_default().push((name, head));
         }
     }
+
     if known.is_empty() {
         return Ok(None);
     }
+
     let ids: Vec<_> = known.keys().take(limit as usize).copied().collect();
     let next_page = ids.get(limit as usize - 1).copied();
     let heads = site.context.sessions.read_stored_heads(ids).await?;
-    let (due_at, mut risen, mut pause) =
-        (site.context.clock.now(), Vec::new(), PAUSE_BETWEEN_PAGES);
+    let due_at = site.context.clock.now();
+    let mut risen = Vec::new();
+    let mut pause = PAUSE_BETWEEN_PAGES;
     for ((conversation, mut cursors), head) in known.into_iter().zip(heads) {
         cursors.retain(|(_, known_head)| *known_head < head);
         if group.is_background && !cursors.is_empty() {
@@ -153,6 +163,7 @@ async fn raise_live_heads(
             risen.push(RaisedHead { subscriber, conversation, head, due_at });
         }
     }
+
     site.store_heads(risen).await?;
     if next_page.is_some() {
         sleep(pause).await;

@@ -42,7 +42,8 @@ pub(super) struct LaneGroup {
 
 impl LaneGroup {
     fn merge_notices(&self, notices: &[HeadNotice]) {
-        let (mut waiting, now) = (self.notices.lock(), Instant::now());
+        let mut waiting = self.notices.lock();
+        let now = Instant::now();
         for &notice in notices.iter().filter(|n| n.changes_summary || !self.is_background) {
             if let Some((earlier, _)) = waiting.get_mut(&notice.conversation) {
                 earlier.merge_with(notice);
@@ -54,7 +55,8 @@ impl LaneGroup {
     }
 
     fn take_notices(&self, min_age: Duration) -> Vec<HeadNotice> {
-        let (mut waiting, now) = (self.notices.lock(), Instant::now());
+        let mut waiting = self.notices.lock();
+        let now = Instant::now();
         let old = waiting.extract_if(|_, (_, since)| now - *since >= min_age);
         old.map(|(_, (notice, _))| notice).collect()
     }
@@ -107,7 +109,8 @@ impl FollowedSite {
 
     pub(super) fn queue_notices(&self, notices: &[HeadNotice]) {
         let changes = notices.iter().filter(|n| n.is_live && n.changes_summary).count() as u32;
-        let (mut paid_at, now) = (self.debt_paid_at.lock(), Instant::now());
+        let mut paid_at = self.debt_paid_at.lock();
+        let now = Instant::now();
         *paid_at = (now.max(*paid_at) + DEBT_PER_CHANGE * changes).min(now + MAX_DEBT);
         self.groups.iter().for_each(|group| group.merge_notices(notices));
     }
@@ -124,6 +127,7 @@ impl FollowedSite {
                 // Younger notices stay for the next step.
                 group.new_notices.notify_one();
             }
+
             let notices = group.take_notices(min_age);
             match self.raise_heads(&self.lanes_of_group(group), &notices).await {
                 Ok(()) => failures.reset(),
@@ -141,8 +145,9 @@ impl FollowedSite {
         lanes: &[Arc<LaneHandle>],
         notices: &[HeadNotice],
     ) -> Result<(), ApiError> {
-        let (now, is_in_rush, mut heads) =
-            (self.context.clock.now(), self.is_in_rush(), Vec::new());
+        let now = self.context.clock.now();
+        let is_in_rush = self.is_in_rush();
+        let mut heads = Vec::new();
         for &HeadNotice { conversation, head, changes_summary, is_live, may_concern_mail } in
             notices
         {

@@ -177,7 +177,8 @@ impl Follower {
     }
 
     fn start_or_update_site(&self, Versioned { version, value }: Versioned<SiteConfig>) {
-        let (id, config) = (value.id.clone(), Arc::new(value));
+        let id = value.id.clone();
+        let config = Arc::new(value);
         let mut running = self.running.lock();
         if let Some(site) = running.sites.get_mut(&id) {
             site.version = version;

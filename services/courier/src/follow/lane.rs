@@ -106,7 +106,9 @@ pub(super) async fn run_lane(
     handle: Arc<LaneHandle>,
     stop: CancellationToken,
 ) {
-    let (calls, started, unsaved) = (JoinSet::new(), HashMap::new(), Vec::new());
+    let calls = JoinSet::new();
+    let started = HashMap::new();
+    let unsaved = Vec::new();
     let mut lane = Lane { site, handle, subscription: None, calls, started, unsaved };
     stop.run_until_cancelled(lane.run_rounds()).await;
     lane.finish_calls().await;
@@ -116,7 +118,8 @@ impl Lane {
     /// Never returns.
     async fn run_rounds(&mut self) {
         let mut cursor_changes = self.site.cursor_changes.subscribe();
-        let (clock, handle) = (self.site.context.clock.clone(), self.handle.clone());
+        let clock = self.site.context.clock.clone();
+        let handle = self.handle.clone();
         let mut failures = FailureStreak::default();
         loop {
             let next_round = match self.run_round().await {
@@ -126,6 +129,7 @@ impl Lane {
                     continue;
                 }
             };
+
             failures.reset();
             let (is_idle, timer) = match next_round {
                 NextRound::Now => (false, Some(Timestamp::ZERO)),
@@ -138,6 +142,7 @@ impl Lane {
                 _ => PROMPT_PAUSE,
             };
             sleep(pause).await;
+
             tokio::select! {
                 biased;
                 Ok(()) = cursor_changes.changed() => self.handle_cursor_change(),
@@ -155,12 +160,16 @@ impl Lane {
             self.handle.backlog.lock().oldest_due = oldest_due;
             return Ok(NextRound::WhenCallEnds);
         }
+
         let subscription = self.load_subscription().await?;
-        let (site, now) = (self.site.clone(), self.site.context.clock.now());
-        let (store, name) = (&site.context.store, &subscription.name);
+        let site = self.site.clone();
+        let now = self.site.context.clock.now();
+        let store = &site.context.store;
+        let name = &subscription.name;
         let due = store.list_due_cursors(&site.id, name, now, MAX_STARTED_CALLS as u32).await;
         let due = due.map_err(store_error_to_api_error)?;
         self.handle.backlog.lock().oldest_due = due.first().and_then(|cursor| cursor.due_at);
+
         let has_backlog = due.len() >= MAX_STARTED_CALLS;
         self.start_calls(&subscription, due);
         if has_backlog {
@@ -193,8 +202,10 @@ impl Lane {
         let busy: HashSet<ConversationId> =
             self.started.values().map(|(cursor, _)| cursor.conversation).collect();
         for cursor in due.into_iter().filter(|cursor| !busy.contains(&cursor.conversation)) {
-            let (site, handle) = (self.site.clone(), self.handle.clone());
-            let (subscription, read_cursor) = (subscription.clone(), cursor.clone());
+            let site = self.site.clone();
+            let handle = self.handle.clone();
+            let subscription = subscription.clone();
+            let read_cursor = cursor.clone();
             let call = async move {
                 let _permit = handle.call_permits.acquire().await.ok()?;
                 Some(call_subscriber(&site, &handle, &subscription, read_cursor).await)
@@ -226,8 +237,10 @@ impl Lane {
             self.record_ended_call(ended);
         }
         if !self.unsaved.is_empty() {
-            let (context, name) = (&self.site.context, &self.handle.profile.name);
-            let (updates, now) = (self.unsaved.clone(), context.clock.now());
+            let context = &self.site.context;
+            let name = &self.handle.profile.name;
+            let updates = self.unsaved.clone();
+            let now = context.clock.now();
             let saved = context.store.save_cursors(&self.site.id, name, updates, now).await;
             saved.map_err(store_error_to_api_error)?;
             self.unsaved.clear();

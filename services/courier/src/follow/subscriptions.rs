@@ -51,6 +51,7 @@ pub(super) async fn follow_site(
         applied_config,
         running: BTreeMap::new(),
     };
+
     let following = async {
         lanes.apply_latest_config().await;
         let config_changes = async {
@@ -89,7 +90,8 @@ impl SiteLanes {
         let removed: Vec<_> = removed.map(|(_, (_, task))| task).collect();
         stop_all(removed).await;
 
-        let (store, id) = (self.site.context.store.clone(), self.site.id.clone());
+        let store = self.site.context.store.clone();
+        let id = self.site.id.clone();
         let stored = store.list_subscriptions(&id).await.map_err(store_error_to_api_error)?;
         for (name, subscriber) in &wanted {
             if stored.iter().all(|subscription| subscription.name != *name) {
@@ -136,6 +138,7 @@ impl SiteLanes {
                 None => Arc::new(LaneHandle::new(subscriber, config.clone())),
             });
         }
+
         // A lane must get notices before it catches up, or events in between would be late.
         self.site.set_lanes(lanes.clone());
         for lane in lanes {

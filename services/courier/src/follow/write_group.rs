@@ -53,7 +53,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn calls_share_one_write_and_its_failure_but_cancelled_ones_are_left_out() {
-        let (group, writes) = (WriteGroup::new(), &Mutex::new(Vec::new()));
+        let group = WriteGroup::new();
+        let writes = &Mutex::new(Vec::new());
         let write = |number| {
             let id = ConversationId::from_uuid(uuid::Uuid::from_u128(number));
             group.write(id, number, move |items| async move {

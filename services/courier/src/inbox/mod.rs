@@ -49,6 +49,7 @@ impl InboxWriter {
         if let Some(last) = batch.events.last().filter(|last| last.seq > row.head) {
             (row.head, row.active_at) = (last.seq, last.at);
         }
+
         let item = (row, counted.clone().unwrap_or_default());
         let write_all = |items: Vec<(InboxRow, Vec<ReportShare>)>| async move {
             let (rows, shares): (Vec<_>, Vec<_>) = items.into_iter().unzip();

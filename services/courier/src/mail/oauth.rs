@@ -38,6 +38,7 @@ impl MailTokens {
             ("refresh_token", &oauth.refresh_token),
             ("scope", &oauth.scope),
         ];
+
         let given = fields.into_iter().filter(|(_, value)| !value.is_empty());
         let form = form_urlencoded::Serializer::new(String::new()).extend_pairs(given).finish();
         let client = settings.build_outbound_client().map_err(|error| error.to_string())?;
@@ -70,7 +71,8 @@ impl MailTokens {
     async fn ask_provider(&self) -> Result<Value, OutboundError> {
         let request = self.client.start_request(Method::POST, self.endpoint.clone())?;
         let request = request.header("content-type", "application/x-www-form-urlencoded");
-        let (mut answer, mut body) = (request.body(self.form.clone()).send().await?, Vec::new());
+        let mut answer = request.body(self.form.clone()).send().await?;
+        let mut body = Vec::new();
         while body.len() < MAX_ANSWER_BYTES
             && let Some(chunk) = answer.chunk().await?
         {

@@ -90,7 +90,8 @@ impl Subscriber for PushSubscriber {
 
 impl PushSubscriber {
     async fn send_due_pushes(&self, batch: &EventBatch) -> Result<BatchOutcome, ApiError> {
-        let (site, agents) = (&batch.site, self.list_agents(&batch.site.id).await?);
+        let site = &batch.site;
+        let agents = self.list_agents(&batch.site.id).await?;
         let planner =
             PushPlanner { site, summary: &batch.summary, agents: &agents, now: batch.now };
         let mut plan = planner.plan_pushes(&batch.events);
@@ -100,6 +101,7 @@ impl PushSubscriber {
             let summary = with_deadline(CALL_DEADLINE, "sessions", call).await?;
             plan = PushPlanner { summary: &summary, ..planner }.plan_pushes(&batch.events);
         }
+
         for push in &plan.pushes {
             self.send_push(batch, push).await?;
         }
@@ -132,6 +134,7 @@ impl PushSubscriber {
                 return self.context.budgets.spend_push(&batch.site.id, *agent, cause);
             }
         };
+
         let mut last_pushes = self.last_queue_pushes.lock();
         let is_due = last_pushes.get(queue).is_none_or(|at| at.elapsed() >= QUEUE_PUSH_INTERVAL);
         if is_due {
@@ -147,7 +150,8 @@ mod tests {
 
     #[test]
     fn flood_of_pushes_spares_other_causes_and_agents() {
-        let (budgets, site) = (CourierBudgets::new(&Default::default()), "demo".parse().unwrap());
+        let budgets = CourierBudgets::new(&Default::default());
+        let site = "demo".parse().unwrap();
         let [ana, ben] = [1, 2].map(|id| AgentId::from_uuid(uuid::Uuid::from_u128(id)));
         for (agent, cause) in [(ana, "chat"), (ana, "room"), (ben, "chat")] {
             assert_eq!((0..40).filter(|_| budgets.spend_push(&site, agent, cause)).count(), 20);

@@ -37,16 +37,19 @@ impl PushSubscriber {
         batch: &EventBatch,
         push: &PlannedPush,
     ) -> Result<(), ApiError> {
-        let (desk, site) = (&self.context.desk, &batch.site.id);
+        let desk = &self.context.desk;
+        let site = &batch.site.id;
         let devices = desk.list_push_subscriptions(site, push.recipients.clone(), batch.now);
         let devices = with_deadline(CALL_DEADLINE, "desk", devices).await?;
         if devices.is_empty() {
             return Ok(());
         }
+
         let payload = self.build_payload(batch, push).await?;
         if self.take_turn(batch, push) {
-            let (key, topic, expires_at) =
-                (&self.key, batch.summary.id.to_string(), push.expires_at);
+            let key = &self.key;
+            let topic = batch.summary.id.to_string();
+            let expires_at = push.expires_at;
             let push = OutgoingPush { site: &batch.site, key, topic, expires_at, payload };
             let deliveries = devices.iter().map(|to| self.subject.deliver_push(&push, to));
             futures::future::join_all(deliveries).await;
@@ -60,7 +63,8 @@ impl PushSubscriber {
         batch: &EventBatch,
         push: &PlannedPush,
     ) -> Result<String, ApiError> {
-        let (site, visitor) = (&batch.site.id, &batch.summary.visitor);
+        let site = &batch.site.id;
+        let visitor = &batch.summary.visitor;
         let record = self.context.store.find_customer(site, VisitorId::from_uuid(visitor.id)).await;
         let record = record.map_err(store_error_to_api_error)?;
         let customer = record.as_ref().map_or(&*visitor.name, |record| record.display_name());
@@ -89,7 +93,8 @@ impl StaffPushes for PushSubject {
             return Ok(());
         }
 
-        let (desk, now) = (&self.context.desk, self.context.clock.now());
+        let desk = &self.context.desk;
+        let now = self.context.clock.now();
         let config = with_deadline(CALL_DEADLINE, "desk", desk.find_site_config(site)).await?;
         let Some(site @ SiteConfig { push_key: Some(key), .. }) = config.as_deref() else {
             return Ok(());
@@ -99,7 +104,8 @@ impl StaffPushes for PushSubject {
 
         let StaffAlert { topic, occasion, href, name } = alert;
         let payload = serde_json::json!({ "occasion": occasion, "href": href, "name": name });
-        let (payload, expires_at) = (payload.to_string(), now + PUSH_LIFETIME);
+        let payload = payload.to_string();
+        let expires_at = now + PUSH_LIFETIME;
         let push = OutgoingPush { site, key, topic, expires_at, payload };
         futures::future::join_all(devices.iter().map(|to| self.deliver_push(&push, to))).await;
         Ok(())
@@ -113,7 +119,9 @@ impl PushSubject {
             tokio::time::sleep(RETRY_PAUSE).await;
             result = self.post_push(push, device).await;
         }
-        let (desk, site) = (&self.context.desk, &push.site.id);
+
+        let desk = &self.context.desk;
+        let site = &push.site.id;
         let outcome = match result {
             Ok(()) => "sent",
             Err(DeliveryError::Outbound(Status(404 | 410))) => {
@@ -140,7 +148,8 @@ impl PushSubject {
         push: &OutgoingPush<'_>,
         device: &PushSubscription,
     ) -> Result<(), DeliveryError> {
-        let (url, now) = (parse_webhook_url(&device.endpoint)?, self.context.clock.now());
+        let url = parse_webhook_url(&device.endpoint)?;
+        let now = self.context.clock.now();
         let context = PushKey::encryption_context(&push.site.id);
         let key_pair = self.context.store.decrypt_secret(&context, &push.key.encrypted_pair)?;
         let sender_address = push.site.mail.sender_address.as_ref().map(MailAddress::as_str);

@@ -30,12 +30,15 @@ pub(crate) async fn count_conversation(
     if batch.has_more || (is_long_chat && batch.events.iter().all(is_message)) {
         return Ok(Vec::new());
     }
+
     let conversation = batch.summary.id;
-    let (mut builder, mut head) = (RecordBuilder::new(conversation), Seq::ZERO);
+    let mut builder = RecordBuilder::new(conversation);
+    let mut head = Seq::ZERO;
     if batch.earlier_events.len() == batch.cursor.get() as usize {
         batch.earlier_events.iter().for_each(|event| builder.apply_event(event));
         head = batch.cursor;
     }
+
     while head < batch.cursor {
         let page = context.sessions.follow_event_page(conversation, head).await?;
         for followed in page.events {
@@ -47,8 +50,10 @@ pub(crate) async fn count_conversation(
             break;
         }
     }
+
     batch.events.iter().filter(|event| event.seq > head).for_each(|e| builder.apply_event(e));
-    let (site, head) = (&batch.site.id, head.max(batch.last_seq()));
+    let site = &batch.site.id;
+    let head = head.max(batch.last_seq());
     let share =
         |(began_at, cells)| ReportShare { site: site.clone(), conversation, head, began_at, cells };
     Ok(compute_shares(&builder.into_record(), &batch.site).into_iter().map(share).collect())
@@ -63,6 +68,7 @@ impl ReportSumRenewal {
             return Ok(());
         }
         *due_at = Instant::now() + RENEWAL_INTERVAL;
+
         let mut outcome = Ok(());
         for period in periods {
             let started = Instant::now();

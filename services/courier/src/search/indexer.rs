@@ -65,7 +65,8 @@ impl SearchIndexer {
 
     /// Returns whether the entry takes no further words.
     async fn index_batch(&self, batch: &EventBatch) -> Result<bool, ApiError> {
-        let (index, summary) = (self.context.store.search_index(), &*batch.summary);
+        let index = self.context.store.search_index();
+        let summary = &*batch.summary;
         let site = &summary.site;
         // The index cannot tell which words a removed message had, so the entry starts over.
         let has_removal =
@@ -73,6 +74,7 @@ impl SearchIndexer {
         if has_removal {
             index.erase_index_entry(site, summary.id).await.map_err(store_error_to_api_error)?;
         }
+
         let stored = match batch.cursor {
             Seq::ZERO => Vec::new(),
             _ => {
@@ -81,6 +83,7 @@ impl SearchIndexer {
         };
         let mut terms = EntryTerms::from_stored_terms(site, &stored);
         terms.add_summary(summary);
+
         let mut next_page = has_removal.then_some(Seq::ZERO);
         while let Some(after) = next_page.filter(|after| *after < batch.cursor) {
             let sessions = &self.context.sessions;
@@ -89,12 +92,14 @@ impl SearchIndexer {
             events.for_each(|event| terms.add_event(&event));
             next_page = page.next_page;
         }
+
         batch.events.iter().for_each(|event| terms.add_event(event));
         let entry = terms.into_entry(summary.id, summary.started_at);
         let is_full = entry.terms.len() >= MAX_WORD_TERMS;
         if entry.terms == stored {
             return Ok(is_full);
         }
+
         let write_all = |entries: Vec<IndexEntry>| async move {
             self.rebuild_if_lost(site).await?;
             index.put_index_entries(site, entries).await.map_err(store_error_to_api_error)

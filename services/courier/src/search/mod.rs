@@ -54,6 +54,7 @@ impl Search for SearchService {
         if let Some((visitors, addresses)) = &filter.customer {
             query = query.of_person(visitors, addresses);
         }
+
         let mut found = hit_reader.find_page(query, page).await?;
         let naming = self.context.store.apply_customer_names(&reader.site, &mut found.summaries);
         naming.await.map_err(store_error_to_api_error)?;
@@ -63,6 +64,7 @@ impl Search for SearchService {
                 hit.unverified = visitors.iter().all(|id| id.as_uuid() != summary.visitor.id);
             }
         }
+
         Ok(v1::SearchConversationsResponse {
             hits,
             next_page_token: found.page_token(),

@@ -118,6 +118,7 @@ impl WebhookSender {
         if signatures.is_empty() {
             return Err(UnreadableSecret.into());
         }
+
         let mut request = request
             .header("content-type", "application/json")
             .header("webhook-id", id)

@@ -102,13 +102,15 @@ impl VoiceSubject {
         batch: &EventBatch,
         file: &Attachment,
     ) -> Result<String, ApiError> {
-        let (context, site) = (&self.context, &batch.site.id);
+        let context = &self.context;
+        let site = &batch.site.id;
         let (speaker, cost) = speaker_and_cost(batch, file);
         if file.size > MAX_RECORDING_BYTES
             || context.budgets.spend_budget(Resource::TranscribedBytes, &speaker, cost).is_err()
         {
             return Ok(String::new());
         }
+
         let bytes = read_file(context, site, file.id).await?;
         let access = context
             .desk

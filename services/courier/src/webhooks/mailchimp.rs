@@ -52,6 +52,7 @@ impl MailchimpAudience<'_> {
             Err(DeliveryError::Outbound(OutboundError::Status(400))) => "refused",
             outcome => outcome?,
         };
+
         let name = self.webhook.id.as_str();
         let id = hashed_message_id("list", &[name.as_bytes(), state.as_bytes()]);
         let text = format!("Mailing list {name}: {}", state.replace('_', " "));
@@ -63,7 +64,9 @@ impl MailchimpAudience<'_> {
 
     /// The last answer counts, also for a retry or a replay of an earlier one.
     async fn find_agreement(&self, id: ConversationId) -> Result<Option<Event>, DeliveryError> {
-        let (mut end, mut answer, mut contacts) = (Seq::ZERO, None, 0);
+        let mut end = Seq::ZERO;
+        let mut answer = None;
+        let mut contacts = 0;
         for _ in 0..MAX_SEARCHED_PAGES {
             let page = read_events_before(self.context, id, end).await;
             let (events, has_more) = page.map_err(|_| DeliveryError::ConversationUnavailable)?;

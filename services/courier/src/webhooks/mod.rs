@@ -79,7 +79,9 @@ impl Webhooks for WebhookService {
         site: &SiteId,
         webhook: WebhookConfig,
     ) -> Result<v1::TestWebhookResponse, ApiError> {
-        let (context, sender, webhook) = (&self.context, &*self.sender, &webhook);
+        let context = &self.context;
+        let sender = &*self.sender;
+        let webhook = &webhook;
         let started_at = Instant::now();
         let result = match webhook.format {
             WebhookFormat::Events => {
@@ -94,6 +96,7 @@ impl Webhooks for WebhookService {
                 MailchimpAudience { context, sender, webhook }.check_access().await
             }
         };
+
         let problem = result.err().map(DeliveryError::into_problem);
         Ok(v1::TestWebhookResponse {
             error_cause: problem.as_ref().and_then(problem_to_cause),

@@ -49,7 +49,8 @@ impl WebhookSubscriber {
         sender: Arc<WebhookSender>,
     ) -> Option<Self> {
         let starts_at = webhook.secrets.oldest_created_at()?;
-        let (pacer, receiver_recovered) = (Mutex::default(), Notify::new());
+        let pacer = Mutex::default();
+        let receiver_recovered = Notify::new();
         Some(Self { webhook, context, starts_at, sender, pacer, receiver_recovered })
     }
 
@@ -115,6 +116,7 @@ impl WebhookSubscriber {
             Some(since) if cursor == batch.cursor => (batch.attempts, since),
             _ => (0, now),
         };
+
         let recovered = self.receiver_recovered.notified();
         let pause = self.pacer.lock().record_failure(now);
         // Until this call returns, no other conversation can take its place.

@@ -42,17 +42,20 @@ async fn create_agent(
             disabled: account.disabled,
         }
     };
-    let (site, email) = (call.site().clone(), validate::normalize_email(&request.email)?);
+    let site = call.site().clone();
+    let email = validate::normalize_email(&request.email)?;
     let accounts = call.desk.store.list_accounts(&site).await?;
     if let Some(account) = accounts.iter().find(|account| account.email == email) {
         return Ok(describe(account));
     }
+
     // With an enabled account at their own address, a key's holder could reset its password.
     let disabled = call.caller.is_bot;
     if disabled && accounts.iter().filter(|other| other.disabled).count() >= MAX_DISABLED_ACCOUNTS {
         let reason = format!("a key cannot add to {MAX_DISABLED_ACCOUNTS} disabled accounts");
         return Err(ApiError::InvalidState(reason).into());
     }
+
     let queues: BTreeSet<_> = request.queues.iter().collect();
     let profile = AgentProfile {
         name: request.name.into(),
@@ -80,7 +83,8 @@ async fn unlink_provider(
     call: CallTo<Accounts>,
     request: v1::UnlinkProviderRequest,
 ) -> Result<v1::UnlinkProviderResponse, DeskError> {
-    let (desk, site) = (&call.desk, call.site());
+    let desk = &call.desk;
+    let site = call.site();
     let account = call.feature.find_account_by_id_or_email(site, &request.account).await?;
     let identities = desk.store.list_account_identities(site, account.id).await?;
     if !identities.is_empty() {
@@ -88,6 +92,7 @@ async fn unlink_provider(
         call.audit(account.id, details).await?;
         desk.store.unbind_identities_and_revoke_tokens(site, account.id).await?;
     }
+
     let to_proto = |OidcIdentity { issuer, subject }| v1::ProviderIdentity { issuer, subject };
     Ok(v1::UnlinkProviderResponse {
         agent_id: account.id.to_string(),
@@ -123,7 +128,8 @@ async fn create_password_link(
         }
     };
     let token = URL_SAFE_NO_PAD.encode(call.random_bytes);
-    let (hash, author) = (hash_secret(&token), call.author.clone());
+    let hash = hash_secret(&token);
+    let author = call.author.clone();
     let link =
         call.feature.store_password_link(call.site(), &request.account, purpose, hash, author);
     let link = Some(password_link_to_proto(&link.await?, call.author.at));
@@ -153,7 +159,8 @@ mod tests {
 
     #[tokio::test]
     async fn agent_that_a_key_creates_cannot_reset_the_password() {
-        let (api, site) = (TestApi::start().await, demo_site_id());
+        let api = TestApi::start().await;
+        let site = demo_site_id();
         for (email, is_key) in [("kim@demo.example", false), ("thief@else.example", true)] {
             let request = v1::CreateAgentRequest {
                 email: email.into(),
@@ -173,7 +180,8 @@ mod tests {
 
     #[tokio::test]
     async fn sign_out_and_new_password_end_earlier_tokens() {
-        let (api, site) = (TestApi::start().await, demo_site_id());
+        let api = TestApi::start().await;
+        let site = demo_site_id();
         let kim = api
             .desk
             .accounts
@@ -181,6 +189,7 @@ mod tests {
             .await
             .unwrap()
             .account;
+
         let sign_out = |account: &str| v1::SignOutAccountRequest { account: account.into() };
         assert!(api.desk.list_token_revocations(&site).await.unwrap().is_empty());
         for (generation, account) in (1..).zip([&kim.id.to_string(), "Kim@demo.example"]) {
@@ -190,6 +199,7 @@ mod tests {
         }
         api.desk.accounts.reset_password(&site, &kim.email, operator_author()).await.unwrap();
         assert_eq!(api.desk.list_token_revocations(&site).await.unwrap()[&kim.id].generation, 3);
+
         let log = api.call(v1::ListAuditEntriesRequest::default()).await.unwrap().entries;
         let actions: Vec<_> = log.iter().map(|entry| &entry.action).collect();
         assert_eq!(actions, ["change_password", "sign_out_account", "sign_out_account"]);
@@ -204,10 +214,12 @@ mod tests {
 
     #[tokio::test]
     async fn link_ends_when_it_expires_or_its_account_is_signed_out() {
-        let (api, account) = (TestApi::start().await, "agent@demo.example".to_owned());
+        let api = TestApi::start().await;
+        let account = "agent@demo.example".to_owned();
         let purpose = v1::PasswordLinkPurpose::Reset.into();
         let created = api.call(v1::CreatePasswordLinkRequest { account: account.clone(), purpose });
-        let (hash, now) = (hash_secret(&created.await.unwrap().token), operator_author().at);
+        let hash = hash_secret(&created.await.unwrap().token);
+        let now = operator_author().at;
         let link = api.desk.read_password_link(hash, now).await.unwrap().link;
         let no_link = Err(ApiError::NotFound("link".into()));
         assert_eq!(api.desk.read_password_link(hash, link.expires_at).await, no_link);

@@ -90,6 +90,7 @@ impl Accounts {
             Some(chosen) => validate::check_new_password(chosen, &new.email).await?,
             None => Password::random(),
         };
+
         let account = AgentAccount {
             id: AgentId::from_uuid(Uuid::now_v7()),
             email: validate::normalize_email(&new.email)?,

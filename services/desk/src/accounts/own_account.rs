@@ -30,7 +30,8 @@ impl Accounts {
         password: &Password,
         author: AuditAuthor,
     ) -> Result<String, DeskError> {
-        let (action, details) = (AuditAction::CHANGE_PASSWORD, json!({ "email": account.email }));
+        let action = AuditAction::CHANGE_PASSWORD;
+        let details = json!({ "email": account.email });
         self.write_audit_entry(account_change_audit_entry(account, action, author, details))
             .await?;
         self.password_checker.hash_password(password).await

@@ -33,6 +33,7 @@ impl Accounts {
         if !link.is_usable(&account, author.at) {
             return Err(DeskError::Invalid("the account is disabled, or belongs to a bot".into()));
         }
+
         let details = json!({ "email": account.email, "purpose": purpose });
         let action = AuditAction::CREATE_PASSWORD_LINK;
         self.write_audit_entry(account_change_audit_entry(&account, action, author, details))

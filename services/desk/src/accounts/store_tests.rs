@@ -140,11 +140,13 @@ async fn all_account_fields_survive_crash(desk: &mut TestStore) {
             ..sample_account("one", u128::MAX - u128::from(n), text)
         })
         .collect();
+
     let hash = |account: &AgentAccount| account.email.repeat(9);
     for account in &accounts {
         let added = desk.add_account(account.clone(), hash(account)).await;
         assert_eq!(added, Ok(()));
     }
+
     for _ in 0..2 {
         desk.crash_and_reopen().await;
         for account in &accounts {
@@ -222,7 +224,8 @@ async fn list_generations(desk: &DeskStore, site: &str) -> StoreResult<BTreeMap<
 async fn token_generation_never_falls(desk: &mut TestStore) {
     add_sites(desk, &["one", "two"]).await;
     let enabled = AgentAccount { disabled: false, ..sample_account("one", 1, "a@b") };
-    let (site, id) = (enabled.site.clone(), enabled.id);
+    let site = enabled.site.clone();
+    let id = enabled.id;
     assert_eq!(add_account(desk, &enabled).await, Ok(()));
     assert_eq!(add_account(desk, &sample_account("one", 2, "c@d")).await, Ok(()));
     let missing = Err(Missing("account"));
@@ -271,7 +274,8 @@ fn sample_link(token: u8, purpose: LinkPurpose) -> PasswordLinkRecord {
 
 async fn accounts_with_email_are_found_in_all_sites(desk: &mut TestStore) {
     add_sites(desk, &["one", "two"]).await;
-    let (newer, older) = (sample_account("one", 2, EMAIL), sample_account("two", 1, EMAIL));
+    let newer = sample_account("one", 2, EMAIL);
+    let older = sample_account("two", 1, EMAIL);
     for account in [&newer, &older, &sample_account("one", 3, "kim@example.com")] {
         assert_eq!(add_account(desk, account).await, Ok(()));
     }
@@ -298,8 +302,8 @@ async fn password_link_works_once(desk: &mut TestStore) {
     let one = site_id("one");
     add_sites(desk, &["one", "two"]).await;
     assert_eq!(add_account(desk, &sample_account("one", 1, EMAIL)).await, Ok(()));
-    let (first, second) =
-        (sample_link(1, LinkPurpose::Reset), sample_link(2, LinkPurpose::Invitation));
+    let first = sample_link(1, LinkPurpose::Reset);
+    let second = sample_link(2, LinkPurpose::Invitation);
     let of_other_site = PasswordLinkRecord { site: site_id("two"), ..first.clone() };
     assert_eq!(desk.put_password_link(of_other_site).await, Err(Missing("account")));
     let requested = PasswordLinkRecord { creator: None, ..sample_link(3, LinkPurpose::Reset) };

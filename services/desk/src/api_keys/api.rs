@@ -46,8 +46,10 @@ async fn create_api_key(
         let email = &bot.email;
         return Err(DeskError::InvalidValue(problem::not_a_bot(email)));
     }
+
     let secret = encode_hex(&call.random_bytes[..KEY_SECRET_BYTES]);
-    let (key_hash, created_at) = (hash_secret(&secret), call.author.at);
+    let key_hash = hash_secret(&secret);
+    let created_at = call.author.at;
     let key = call.desk.change_sign_in_settings(call.site(), |settings| {
         let new_key = |id| ApiKeyRecord {
             id,
@@ -66,6 +68,7 @@ async fn create_api_key(
         });
         Ok((key, call.audit_entry(bot.id, details)?))
     });
+
     let key = key.await?;
     Ok(v1::CreateApiKeyResponse {
         api_key: format!("{API_KEY_PREFIX}{}_{}_{secret}", call.site(), key.id),
@@ -124,17 +127,20 @@ async fn find_or_create_bot(
     call: &CallTo<ApiKeys>,
     request: &v1::CreateApiKeyRequest,
 ) -> Result<AgentAccount, DeskError> {
-    let (desk, site) = (&call.desk, call.site());
+    let desk = &call.desk;
+    let site = call.site();
     let queues = request.queues.iter().map(|queue| queue.parse()).collect::<Result<_, _>>()?;
     if request.bot.contains('@') || request.bot.parse::<AgentId>().is_ok() {
         return call.feature.accounts.find_account_by_id_or_email(site, &request.bot).await;
     }
+
     let name = validate::normalize_name(&request.bot)?;
     let email = format!("{}@{BOT_EMAIL_DOMAIN}", name.replace(char::is_whitespace, "-"));
     let email = validate::normalize_email(&email)?;
     if let Some(account) = desk.store.find_account_by_email(site, &email).await? {
         return Ok(account);
     }
+
     let entry = call.audit_entry(&email, json!({ "bot": true }))?;
     desk.write_audit_entry(AuditEntry { action: AuditAction::CREATE_ACCOUNT, ..entry }).await?;
     let capacity = if request.capacity == 0 { MAX_CAPACITY } else { request.capacity };

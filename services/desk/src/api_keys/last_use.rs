@@ -70,7 +70,8 @@ mod tests {
 
     async fn key_has_one_last_use(desk: &mut TestStore) {
         add_sites(desk, &["one", "two"]).await;
-        let (id, at) = (ApiKeyId(1), Timestamp::from_millis);
+        let id = ApiKeyId(1);
+        let at = Timestamp::from_millis;
         for (site, millis) in [("one", 1), ("one", 2), ("two", 3)] {
             assert_eq!(desk.put_key_use(&site_id(site), id, at(millis)).await, Ok(()));
         }

@@ -80,11 +80,13 @@ impl ApiKeys {
         if site.value.sign_in.api_key_revocations().is_revoked(sent.id, now) {
             return Ok(None);
         }
+
         // Hashes need no comparison in constant time: a caller cannot choose their bytes.
         let is_sent_key = |key: &ApiKeyRecord| key.id == sent.id && key.key_hash == sent.hash;
         let Some(key) = site.value.sign_in.api_keys.into_iter().find(is_sent_key) else {
             return Ok(None);
         };
+
         let account = self.store.find_account(&sent.site, key.bot).await?;
         let account = account.filter(|account| account.profile.bot && !account.disabled);
         let Some(account) = account else { return Ok(None) };

@@ -43,6 +43,7 @@ async fn list_articles(
             && (is_unfinished || !request.only_unfinished)
             && names.chain([&article.slug]).any(|name| fold_words(name).contains(&query))
     });
+
     let page_size = match request.page_size as usize {
         0 => MAX_PAGE_SIZE,
         size => size.min(MAX_PAGE_SIZE),
@@ -75,6 +76,7 @@ async fn create_article(
         let reason = format!("{MAX_ARTICLES} articles exist: delete one");
         return Err(ApiError::InvalidState(reason).into());
     }
+
     let article = read_sent_article(&call, id, request.article).await?;
     let stored = store_next_version(&call, article, &Article::new(id, "", Vec::new())).await;
     // A simultaneous repetition may have been faster.
@@ -123,7 +125,8 @@ async fn list_article_versions(
         request.article_id.parse::<ArticleId>()?
     );
     let versions = call.desk.store.fetch_all(select.or_missing("article"), |row| {
-        let (version, updated_at) = (row.read()?, Some(timestamp_to_proto(row.read()?)));
+        let version = row.read()?;
+        let updated_at = Some(timestamp_to_proto(row.read()?));
         Ok(v1::Article { version, updated_at, author_name: row.read()?, ..Default::default() })
     });
     Ok(v1::ListArticleVersionsResponse { versions: versions.await? })
@@ -175,15 +178,18 @@ async fn store_next_version(
     if (article.is_public() || latest.is_public()) && !role.may_supervise() {
         return Err(DeskError::Forbidden("only a supervisor may change a public article".into()));
     }
+
     // The address gets the identities of customers, as a webhook does.
     if article.look_up_url != latest.look_up_url && role != UserRole::Administrator {
         return Err(DeskError::Forbidden("only an administrator may change a look-up".into()));
     }
+
     if count_text_bytes(&article) > count_text_bytes(latest) {
         call.feature.check_room_for_articles(call.site()).await?;
     }
     call.feature.check_room_for_languages(call.site(), &article).await?;
-    let (updated_at, author_name) = (call.author.at, call.author.name.to_string());
+    let updated_at = call.author.at;
+    let author_name = call.author.name.to_string();
     let article = Article { version: latest.version + 1, updated_at, author_name, ..article };
     call.audit(article.id, json!({ "version": article.version })).await?;
     call.desk.store.insert_article_version(call.site(), &article).await?;

@@ -50,10 +50,12 @@ impl DeskStore {
             site,
             known.revision
         );
+
         let known: HashMap<_, _> = known.articles.iter().map(|old| (old.id, old)).collect();
         let mut articles = Vec::new();
         for mut row in self.transaction(vec![select.long_read()]).await? {
-            let (id, changed): (ArticleId, Option<Article>) = (row.read()?, row.read_json()?);
+            let id: ArticleId = row.read()?;
+            let changed: Option<Article> = row.read_json()?;
             articles.extend(changed.map(Arc::new).or_else(|| known.get(&id).copied().cloned()));
             // Parsing thousands of articles must not delay chats.
             tokio::task::consume_budget().await;
@@ -104,6 +106,7 @@ impl DeskStore {
             slug,
             version
         );
+
         let add_version = sql!(
             "INSERT INTO article_versions (site, article, version, created_at, author_name, content)
             VALUES ($1, $2, $3, $4, $5, $6)",
@@ -114,6 +117,7 @@ impl DeskStore {
             author_name,
             as_json(article)
         );
+
         let keep_pictures = sql!(
             "INSERT INTO article_pictures (site, article, image)
             SELECT $1::text, $2::uuid, unnest($3::text[]) WHERE true ON CONFLICT DO NOTHING",
@@ -121,8 +125,8 @@ impl DeskStore {
             id,
             as_list(article.picture_ids().iter().map(ToString::to_string))
         );
-        let (set_latest, add_version) =
-            (set_latest.or_taken("slug"), add_version.or_taken("version"));
+        let set_latest = set_latest.or_taken("slug");
+        let add_version = add_version.or_taken("version");
         let statements = vec![raise_revisions(site, 1), set_latest, add_version, keep_pictures];
         self.transaction(statements).await.map(drop)
     }

@@ -36,7 +36,8 @@ frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; article_keeps_vers
 
 async fn article_keeps_versions_and_pictures(desk: &mut TestStore) {
     add_sites(desk, &["one", "two"]).await;
-    let (site, first) = (&site_id("one"), new_article("a"));
+    let site = &site_id("one");
+    let first = new_article("a");
     desk.put_image(site, ImageKey::Uploaded(ImageId(1)), vec![1], first.updated_at).await.unwrap();
     let second = Article { version: 2, texts: Vec::new(), ..first.clone() };
     desk.insert_article_version(site, &first).await.unwrap();
@@ -47,6 +48,7 @@ async fn article_keeps_versions_and_pictures(desk: &mut TestStore) {
     assert_eq!(desk.load_article_version(site, first.id, 1).await.as_ref(), Ok(&first));
     assert_eq!(desk.find_article(&site_id("two"), first.id).await, Ok(None));
     assert_eq!(desk.list_uploaded_images(site).await, Ok(vec![]));
+
     desk.delete_article(site, first.id).await.unwrap();
     assert!(desk.load_article_version(site, first.id, 1).await.is_err());
     assert_eq!(desk.list_uploaded_images(site).await.unwrap().len(), 1);
@@ -57,12 +59,14 @@ async fn article_keeps_versions_and_pictures(desk: &mut TestStore) {
 async fn list_follows_changes_page_by_page() {
     let api = TestApi::start().await;
     let list = async |page_token: &str| {
-        let (query, page_token) = ("ZURÜCK".into(), page_token.into());
+        let query = "ZURÜCK".into();
+        let page_token = page_token.into();
         let request =
             v1::ListArticlesRequest { query, page_token, page_size: 1, only_unfinished: false };
         let mut page = api.call(request).await.unwrap();
         (page.articles.remove(0).slug, page.next_page_token)
     };
+
     let (first, simultaneous) = tokio::join!(create(&api, "1"), create(&api, "1"));
     assert_eq!([&simultaneous, &create(&api, "1").await], [&first; 2]);
     assert_eq!(list("").await, ("geld-zuruck".into(), "".into()));
@@ -119,10 +123,12 @@ async fn site_has_a_limited_number_of_languages() {
 
 #[tokio::test]
 async fn full_site_lets_articles_only_shrink() {
-    let (api, site) = (TestApi::start().await, site_id("demo"));
+    let api = TestApi::start().await;
+    let site = site_id("demo");
     let article = create(&api, "first").await;
     let loaded = api.desk.articles.load_site_articles(&site).await.unwrap();
     assert!(loaded.text_bytes > article.texts[0].body.len());
+
     let full = SiteArticles {
         text_bytes: MAX_SITE_TEXT_BYTES,
         revision: loaded.revision,

@@ -39,6 +39,7 @@ impl DeskStore {
             record.created_at,
             as_name(&record.state),
         );
+
         let added = self.execute(insert.or_taken("attachment id")).await;
         let is_stored = async {
             Ok(self.find_attachment_record(&record.site, record.id).await? == Some(record))

@@ -39,6 +39,7 @@ async fn attachment_records_are_visible_only_in_their_site(desk: &mut TestStore)
         desk.add_attachment_record(first.clone()).await,
         Err(DeskStoreError::Missing("site"))
     );
+
     add_sites(desk, &["one", "two"]).await;
     assert_eq!(desk.add_attachment_record(first.clone()).await, Ok(()));
     let taken = Err(DeskStoreError::Taken("attachment id"));
@@ -68,6 +69,7 @@ async fn all_attachment_record_fields_survive_crash(desk: &mut TestStore) {
     for attachment in &attachments {
         assert_eq!(desk.add_attachment_record(attachment.clone()).await, Ok(()));
     }
+
     for _ in 0..2 {
         desk.crash_and_reopen().await;
         for attachment in &attachments {
@@ -89,6 +91,7 @@ async fn attachment_records_are_listed_and_removed(desk: &mut TestStore) {
     for file in files.iter().chain([&sample_attachment_record("two", 9)]) {
         assert_eq!(desk.add_attachment_record(file.clone()).await, Ok(()));
     }
+
     let [first, second, third] = files;
     let site = site_id("one");
     let in_conversation = InConversation(conversation(7));
@@ -113,6 +116,7 @@ async fn attachment_record_advances_only_from_expected_state(desk: &mut TestStor
     let in_state = |state| AttachmentRecord { state, ..sample_attachment_record("one", 1) };
     let missing = Err(DeskStoreError::Missing("attachment"));
     assert_eq!(desk.advance_attachment_record(in_state(Uploaded), Pending).await, missing);
+
     let pending = AttachmentRecord {
         file_name: String::new(),
         media_type: String::new(),
@@ -121,6 +125,7 @@ async fn attachment_record_advances_only_from_expected_state(desk: &mut TestStor
         ..in_state(Pending)
     };
     assert_eq!(desk.add_attachment_record(pending.clone()).await, Ok(()));
+
     let of_other_site = AttachmentRecord { site: site_id("two"), ..in_state(Uploaded) };
     assert_eq!(desk.advance_attachment_record(of_other_site, Pending).await, missing);
     assert_eq!(desk.advance_attachment_record(in_state(Sent), Uploaded).await, missing);
@@ -154,6 +159,7 @@ async fn attachment_lists_depend_on_state(desk: &mut TestStore) {
         let record = AttachmentRecord { conversation, created_at, state, ..sample };
         assert_eq!(desk.add_attachment_record(record).await, Ok(()));
     }
+
     let unsent_before = |millis, limit| UnsentBefore(Timestamp::from_millis(millis), limit);
     for (site, query, expected) in [
         ("one", InConversation(conversation), vec![Sent, Uploaded, Discarded, Sending]),
@@ -184,12 +190,14 @@ async fn failed_removal_can_be_repeated_and_leaves_no_name() {
     let record = sample_attachment_record("one", 1);
     desk.add_attachment_record(record.clone()).await.unwrap();
     assert!(desk.any_sqlite_file_contains(&record.file_name));
+
     let backup = desk.open_sqlite_file();
     backup.execute_batch("BEGIN").unwrap();
     backup.query_row("SELECT id FROM sites", [], |_| Ok(())).unwrap();
     assert!(desk.remove_attachment_records(&record.site, &[record.id]).await.is_err());
     let found = desk.find_attachment_record(&record.site, record.id).await.unwrap();
     assert!(found.is_some(), "the caller must find the record again");
+
     backup.execute_batch("COMMIT").unwrap();
     assert_eq!(desk.remove_attachment_records(&record.site, &[record.id]).await, Ok(()));
     assert_eq!(desk.find_attachment_record(&record.site, record.id).await, Ok(None));

@@ -79,15 +79,18 @@ impl AttachmentSweep {
         site: &SiteId,
         unsent: Vec<AttachmentRecord>,
     ) -> Result<usize, DeskStoreError> {
-        let (mut deleted, mut failures) = (Vec::new(), 0);
+        let mut deleted = Vec::new();
+        let mut failures = 0;
         for record in unsent {
-            let (id, listed_state) = (record.id, record.state);
+            let id = record.id;
+            let listed_state = record.state;
             let discarded = AttachmentRecord { state: AttachmentState::Discarded, ..record };
             match self.desk.store.advance_attachment_record(discarded, listed_state).await {
                 // The file was sent or removed after it was listed.
                 Err(DeskStoreError::Missing(_)) => continue,
                 other => other?,
             }
+
             match measure_file_operation("delete", id, self.files.remove_file(site, id)).await {
                 Ok(()) => deleted.push(id),
                 Err(_) => failures += 1,
@@ -96,6 +99,7 @@ impl AttachmentSweep {
                 break;
             }
         }
+
         if !deleted.is_empty() {
             self.desk.store.remove_attachment_records(site, &deleted).await?;
             metrics::count_erased_expired_data("unsent_attachments", deleted.len() as u32);

@@ -34,6 +34,7 @@ async fn list_audit_entries(
         before: parse_optional("page_token", &request.page_token)?,
         limit: limit + 1,
     };
+
     let mut entries = call.desk.store.list_audit_entries(query).await?;
     let is_full = entries.len() > limit as usize;
     entries.truncate(limit as usize);

@@ -51,6 +51,7 @@ pub(crate) fn config_change_audit_entry(
             _ => 2,
         });
     }
+
     let mut bytes = 0;
     let shown = changes.iter().take_while(|line| {
         bytes += line.len();
@@ -189,7 +190,8 @@ fn author_without_account(
     origin: &SignInTimeAndAddress,
 ) -> AuditAuthor {
     let network_address = Arc::from(origin.client_address.as_str());
-    let (id, name) = (AgentId::from_uuid(Uuid::nil()), Arc::from(name));
+    let id = AgentId::from_uuid(Uuid::nil());
+    let name = Arc::from(name);
     AuditAuthor { at: origin.at, id, name, role, network_address }
 }
 
@@ -224,12 +226,15 @@ mod tests {
             desk.record_audit_entry(sample_audit_entry(n)).await.unwrap();
             desk.record_audit_entry(sample_audit_entry(n)).await.unwrap();
         }
+
         let page = |page_size, page_token: &str| v1::ListAuditEntriesRequest {
             page_size,
             page_token: page_token.into(),
             ..Default::default()
         };
-        let (mut token, mut found) = (String::new(), Vec::new());
+
+        let mut token = String::new();
+        let mut found = Vec::new();
         for _ in 0..3 {
             let page = api.call(page(2, &token)).await.unwrap();
             found.extend(page.entries.iter().map(|entry| entry.at.unwrap().nanos / 1_000_000));
@@ -237,6 +242,7 @@ mod tests {
         }
         assert_eq!((found, token), (vec![5, 4, 3, 2, 1], String::new()));
         assert_eq!(api.call(page(5, "")).await.unwrap().next_page_token, "");
+
         let bad_action = v1::ListAuditEntriesRequest { action: "Watch!".into(), ..page(0, "") };
         for invalid in [page(101, ""), page(0, "1.x"), bad_action] {
             assert_eq!(api.call(invalid).await.unwrap_err().metric_label(), "invalid");

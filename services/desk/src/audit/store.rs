@@ -28,6 +28,7 @@ impl DeskStore {
             entry.details,
         );
         let Err(error) = self.execute(insert).await else { return Ok(()) };
+
         // An earlier call may have stored the entry, or this one if its answer was lost.
         let select = sql!("SELECT {COLUMNS} FROM audit WHERE id = $1", entry.id);
         match self.fetch_optional(select, read_entry).await? {

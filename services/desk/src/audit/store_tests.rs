@@ -70,6 +70,7 @@ async fn audit_entries_are_paged_newest_first(desk: &mut TestStore) {
     assert_eq!(desk.add_audit_entry(sample_audit_entry("two", 7, 25)).await, Ok(()));
     added.sort_by_key(|entry| std::cmp::Reverse(entry.position()));
     assert_eq!(read_entries_of_site_one(desk).await, added);
+
     let mut paged = Vec::new();
     loop {
         let before = paged.last().map(AuditEntry::position);
@@ -92,6 +93,7 @@ async fn audit_entries_are_filtered_by_each_condition(desk: &mut TestStore) {
         let action = if n <= 3 { AuditAction::WATCH } else { AuditAction::ASSIGN };
         assert_eq!(desk.add_audit_entry(AuditEntry { action, ..entry }).await, Ok(()));
     }
+
     let check = async |query: AuditQuery, numbers: &[u128]| {
         let entries = desk.list_audit_entries(query).await.expect("readable");
         let found: Vec<_> = entries.iter().map(|entry| entry.id.as_uuid().as_u128()).collect();
@@ -100,13 +102,15 @@ async fn audit_entries_are_filtered_by_each_condition(desk: &mut TestStore) {
     let all = || AuditQuery::query_for_site(site_id("one"));
     let at = |millis| Some(Timestamp::from_millis(millis));
     let by_name = |name: &str| Some(AuditActorFilter::ByName(name.into()));
-    let (actor, action) = (Some(AuditActorFilter::ById(agent_id(2))), Some(AuditAction::ASSIGN));
+    let actor = Some(AuditActorFilter::ById(agent_id(2)));
+    let action = Some(AuditAction::ASSIGN);
     check(AuditQuery { from: at(20), to: at(50), ..all() }, &[4, 3, 2]).await;
     check(AuditQuery { actor: actor.clone(), ..all() }, &[5, 3, 1]).await;
     check(AuditQuery { actor: by_name("Supervisor 1"), ..all() }, &[6, 4, 2]).await;
     check(AuditQuery { action: action.clone(), ..all() }, &[6, 5, 4]).await;
     check(AuditQuery { subject: Some("conversation 2".into()), ..all() }, &[2]).await;
     check(AuditQuery { actor, action, to: at(60), ..all() }, &[5]).await;
+
     for unknown_text in ["", "a\0b", "' OR ''='"] {
         check(AuditQuery { actor: by_name(unknown_text), ..all() }, &[]).await;
         check(AuditQuery { subject: Some(unknown_text.into()), ..all() }, &[]).await;
@@ -122,8 +126,9 @@ async fn all_audit_entry_fields_survive_crash(desk: &mut TestStore) {
             let entry = sample_audit_entry("one", u128::MAX - u128::from(n), 0);
             let at = if n == 1 { i64::MAX as u64 - 1 } else { n.into() };
             let role = if n == 1 { UserRole::Agent } else { UserRole::Supervisor };
-            let (at, name, network_address) =
-                (Timestamp::from_millis(at), text.into(), text.into());
+            let at = Timestamp::from_millis(at);
+            let name = text.into();
+            let network_address = text.into();
             let author = AuditAuthor { at, name, role, network_address, ..entry.author };
             AuditEntry { author, subject: text.into(), details: text.into(), ..entry }
         })
@@ -131,6 +136,7 @@ async fn all_audit_entry_fields_survive_crash(desk: &mut TestStore) {
     for entry in &entries {
         assert_eq!(desk.add_audit_entry(entry.clone()).await, Ok(()));
     }
+
     entries.sort_by_key(|entry| std::cmp::Reverse(entry.position()));
     for _ in 0..2 {
         desk.crash_and_reopen().await;

@@ -51,7 +51,8 @@ async fn block_visitor(
     call: Call,
     request: v1::BlockVisitorRequest,
 ) -> Result<v1::VisitorBlock, DeskError> {
-    let (conversation, reader) = (request.conversation_id.parse()?, Some(call.caller.clone()));
+    let conversation = request.conversation_id.parse()?;
+    let reader = Some(call.caller.clone());
     let summary = call.sessions.read_conversation_summary(conversation, reader).await?;
     if !may_block_visitor(&call.caller, &summary) {
         return Err(DeskError::Forbidden(
@@ -62,6 +63,7 @@ async fn block_visitor(
     if summary.erased {
         return Err(ApiError::InvalidState("the conversation was erased".into()).into());
     }
+
     let block = VisitorBlockRecord {
         site: summary.site.clone(),
         visitor: VisitorId::from_uuid(summary.visitor.id),
@@ -74,6 +76,7 @@ async fn block_visitor(
             blocked_by_name: call.author.name.to_string(),
         },
     };
+
     audit_block(&call, &block).await?;
     call.desk.store.put_visitor_block(block.clone()).await?;
     resolve_open_conversations(&*call.sessions, &block).await?;
@@ -114,12 +117,14 @@ async fn resolve_open_conversations(
     sessions: &dyn Sessions,
     block: &VisitorBlockRecord,
 ) -> Result<(), ApiError> {
-    let (site, filter) = (block.site.clone(), ConversationFilter::OfVisitor(block.visitor));
+    let site = block.site.clone();
+    let filter = ConversationFilter::OfVisitor(block.visitor);
     let summaries = sessions.list_conversation_summaries(site, filter, MAX_SEARCHED_CONVERSATIONS);
     for summary in summaries.await? {
         if !matches!(summary.phase, ConversationPhase::Resolved { .. }) {
-            let (conversation, origin, command) =
-                (summary.id, Origin::System, Command::ResolveBlocked);
+            let conversation = summary.id;
+            let origin = Origin::System;
+            let command = Command::ResolveBlocked;
             sessions.submit_command(CommandEnvelope { conversation, origin, command }).await?;
         }
     }

@@ -90,6 +90,7 @@ impl DeskStore {
             now,
             created_until,
         );
+
         let delete = sql!(
             "DELETE FROM visitor_blocks WHERE ends_at = 0 AND {SELECTED}",
             site,

@@ -29,7 +29,8 @@ pub(crate) fn sample_block(visitor: u128, created_at: u64, ends_at: u64) -> Visi
 }
 
 async fn visitor_blocks_end_and_are_removed(desk: &mut TestStore) {
-    let (one, at) = (site_id("one"), Timestamp::from_millis);
+    let one = site_id("one");
+    let at = Timestamp::from_millis;
     assert_eq!(
         desk.put_visitor_block(sample_block(1, 5, 6)).await,
         Err(DeskStoreError::Missing("site"))

@@ -102,7 +102,8 @@ impl CallKeeper<'_> {
         request: &v1::SyncCallRequest,
         relay: &RelaySettings,
     ) -> Result<v1::SyncCallResponse, DeskError> {
-        let (secret, report) = (request.secret.as_str(), parse_report(request)?);
+        let secret = request.secret.as_str();
+        let report = parse_report(request)?;
         let apply_report = |call: &mut VoiceCallState| {
             let is_agent = call.agent.secret == secret;
             call.apply_report(VoiceCallReport { is_agent, ..report }, self.now);
@@ -115,12 +116,16 @@ impl CallKeeper<'_> {
                 |call: &mut VoiceCallState| call.end_call(VoiceCallEndReason::Cancelled, self.now);
             call = self.change_call(secret, cancel).await?;
         }
-        let (is_agent, accepted_at) = (call.agent.secret == secret, call.accepted_at);
-        let (end, user) = (call.end.map(|end| <&str>::from(end.0)), call.conversation.to_string());
+
+        let is_agent = call.agent.secret == secret;
+        let accepted_at = call.accepted_at;
+        let end = call.end.map(|end| <&str>::from(end.0));
+        let user = call.conversation.to_string();
         let (own, peer) = call.sides_mut(is_agent);
         if let Some(reason) = end.or((!own.is_open_to(report.device)).then_some("taken")) {
             return Ok(v1::SyncCallResponse { end_reason: reason.into(), ..Default::default() });
         }
+
         Ok(v1::SyncCallResponse {
             end_reason: String::new(),
             is_agent,
@@ -160,6 +165,7 @@ impl CallKeeper<'_> {
             if is_changed && !store.replace_call(&call, version).await? {
                 continue;
             }
+
             // After a failure, the next report or the sweep tries again.
             let activity_count = call.list_activities().len();
             if call.recorded < activity_count && self.record_activities(&call).await.is_ok() {
@@ -173,7 +179,8 @@ impl CallKeeper<'_> {
 
     async fn record_activities(&self, call: &VoiceCallState) -> Result<(), ApiError> {
         for activity in call.list_activities().into_iter().skip(call.recorded) {
-            let (origin, command) = (Origin::System, Command::RecordActivity(Box::new(activity)));
+            let origin = Origin::System;
+            let command = Command::RecordActivity(Box::new(activity));
             let envelope = CommandEnvelope { conversation: call.conversation, origin, command };
             let submitted = self.sessions.submit_command(envelope);
             match with_deadline(JOURNAL_DEADLINE, "sessions", submitted).await {
@@ -211,7 +218,8 @@ mod tests {
 
     #[tokio::test]
     async fn sign_out_ends_a_call() {
-        let (api, site) = (TestApi::start().await, demo_site_id());
+        let api = TestApi::start().await;
+        let site = demo_site_id();
         let agent = api.desk.store.list_accounts(&site).await.unwrap()[0].id;
         let sessions = frontdesk_fakes::FakeRoles::new(std::sync::Arc::new(
             frontdesk_runtime::clock::SystemClock,
@@ -223,6 +231,7 @@ mod tests {
         let report =
             v1::SyncCallRequest { secret: call.unwrap().agent.secret, ..Default::default() };
         assert_eq!(keeper.sync_call(&report, &api.desk.relay).await.unwrap().end_reason, "");
+
         api.call(v1::SignOutAccountRequest { account: agent.to_string() }).await.unwrap();
         assert_eq!(
             keeper.sync_call(&report, &api.desk.relay).await.unwrap().end_reason,

@@ -125,15 +125,18 @@ mod tests {
 
     async fn conversation_has_one_open_call(desk: &mut TestStore) {
         add_sites(desk, &["one"]).await;
-        let (site, uuid, now) = (site_id("one"), uuid::Uuid::now_v7(), Timestamp::ZERO);
-        let (id, agent) =
-            (ConversationId::from_uuid(uuid), (AgentId::from_uuid(uuid), Default::default()));
+        let site = site_id("one");
+        let uuid = uuid::Uuid::now_v7();
+        let now = Timestamp::ZERO;
+        let id = ConversationId::from_uuid(uuid);
+        let agent = (AgentId::from_uuid(uuid), Default::default());
         let [mut first, second] = [["a", "b"], ["c", "d"]].map(|secrets| {
             VoiceCallState::new(site.clone(), id, agent, secrets.map(String::from), now)
         });
         desk.insert_call(&first).await.unwrap();
         desk.insert_call(&second).await.unwrap();
         assert!(desk.find_open_call(&site, id).await.unwrap() == Some(first.clone()));
+
         first.end_if_overdue(first.due_at());
         assert_eq!(desk.replace_call(&first, 0).await, Ok(true));
         assert_eq!(desk.replace_call(&first, 0).await, Ok(false));

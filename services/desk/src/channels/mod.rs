@@ -62,6 +62,7 @@ fn apply_fields(
     if let Some(queue) = &request.queue_id {
         channel.queue = parse_optional("queue_id", queue)?;
     }
+
     let is_unknown = |queue| request.queue_id.is_some() && site.find_queue(queue).is_none();
     let (field, reason) = if !is_valid_channel_name(&channel.name) {
         return Err(ApiError::field_problem("name", &problem::invalid_channel_name()));
@@ -86,9 +87,11 @@ async fn set_channel(
     request: v1::SetChannelRequest,
 ) -> Result<v1::SiteChannel, DeskError> {
     let site = call.desk.store.find_site(call.site()).await?.ok_or(NO_SITE)?.value;
-    let (courier, name) = (&call.courier.channels, &request.name);
+    let courier = &call.courier.channels;
+    let name = &request.name;
     let old = site.channels.iter().find(|channel| channel.name == *name);
-    let (kind, created_at) = (request.kind.clone(), call.author.at);
+    let kind = request.kind.clone();
+    let created_at = call.author.at;
     let new = ChannelConfig { name: name.clone(), kind, created_at, ..ChannelConfig::default() };
     let changed = apply_fields(&site, old.cloned().unwrap_or(new), &request)?;
     let values = request.settings.clone().into_iter().collect();
@@ -139,7 +142,8 @@ async fn get_reply_window(
     request: v1::GetReplyWindowRequest,
 ) -> Result<v1::ReplyWindow, DeskError> {
     let summary = find_conversation(&call, &request.conversation_id).await?;
-    let (name, is_person) = (summary.channel.as_deref().unwrap_or_default(), !call.caller.is_bot);
+    let name = summary.channel.as_deref().unwrap_or_default();
+    let is_person = !call.caller.is_bot;
     Ok(call.courier.channels.read_reply_window(call.site(), name, summary.id, is_person).await?)
 }
 

@@ -36,7 +36,8 @@ impl DeskStore {
     /// `VersionConflict` if the site has another version. `Taken` if the address of a new account
     /// or the number of the history entry is in use.
     pub(crate) async fn commit_config_change(&self, change: ConfigChange) -> StoreResult<()> {
-        let (site, entry) = (&change.site.value, &change.history_entry);
+        let site = &change.site.value;
+        let entry = &change.history_entry;
         let insert = sql!(
             "INSERT INTO config_versions (site, version, size, summary, document)
             VALUES ($1, $2, $3, $4, $5)",
@@ -46,6 +47,7 @@ impl DeskStore {
             as_json(&entry.version),
             entry.document,
         );
+
         let mut statements = vec![
             insert.or_taken("version"),
             change_accounts_statement(&site.id, &change.changed_accounts),
@@ -54,6 +56,7 @@ impl DeskStore {
         if site.require_second_factor {
             statements.push(end_password_only_sign_ins_statement(&site.id));
         }
+
         let written = self.put_site_together_with(site, change.site.version, statements).await;
         let is_stored = async {
             let stored = self.find_config_version(&site.id, Some(entry.version.number)).await?;

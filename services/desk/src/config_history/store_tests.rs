@@ -41,7 +41,8 @@ async fn version_numbers(desk: &DeskStore, before: u32, limit: u32) -> Vec<u32> 
 async fn config_change_is_stored_whole_or_not_at_all(desk: &mut TestStore) {
     let one = site_id("one");
     add_sites(desk, &["one", "two"]).await;
-    let (old, new) = (sample_account("one", 1, "a@b"), sample_account("one", 2, "c@d"));
+    let old = sample_account("one", 1, "a@b");
+    let new = sample_account("one", 2, "c@d");
     assert_eq!(add_account(desk, &old).await, Ok(()));
     let demoted = AgentAccount { role: UserRole::Agent, ..old.clone() };
     let change = |number, new: &AgentAccount| ConfigChange {

@@ -37,10 +37,12 @@ async fn apply_configuration(
     if !applied.problems.is_empty() {
         return Err(invalid_document_error(applied.problems).into());
     }
+
     if !dry_run {
         let changes = applied.change_lines.len();
         tracing::info!(site = %call.site(), by = %call.caller.id, changes, "site configuration applied");
     }
+
     let accounts = applied.created_accounts.into_iter();
     let accounts = accounts
         .map(|account| v1::CreatedAccount { email: account.email, password: account.password });
@@ -105,6 +107,7 @@ mod tests {
                         { email: boss@a.example, name: A, role: administrator }, \
                         { email: bot@a.example, name: A, bot: true }";
         api.call(listing(accounts)).await.unwrap();
+
         for (agent, is_refused) in [
             ("email: new@a.example", true),
             ("email: new@a.example, bot: true", true),
@@ -134,11 +137,14 @@ mod tests {
         let secret = v1::CreateWebhookSecretRequest { name: "crm".into(), ..Default::default() };
         api.call(secret).await.unwrap();
         by_key("webhooks: [{ name: erp, url: 'https://a' }]").await.unwrap();
+
         for (header, is_valid) in [("Host", false), ("a b", false), ("X-Key", true)] {
-            let (name, headers) = ("erp".into(), [(header.into(), "secret".into())].into());
+            let name = "erp".into();
+            let headers = [(header.into(), "secret".into())].into();
             let answer = api.call(v1::SetWebhookHeadersRequest { name, headers }).await;
             assert_eq!(answer.is_ok(), is_valid, "{header}");
         }
+
         by_key("limit_agents_to_own_queues: true\nrequire_second_factor: true").await.unwrap();
         for document in [
             "webhooks: [{ name: crm, url: 'https://b' }]",

@@ -50,8 +50,10 @@ impl SiteDocuments {
             if let Some(expected) = options.expected_version.filter(|number| *number != version) {
                 return Err(DeskError::StaleVersion { expected, current: version });
             }
+
             let mut result = ApplySiteConfigResult { version, ..ApplySiteConfigResult::default() };
-            let (text, base) = (text.to_owned(), current.clone());
+            let text = text.to_owned();
+            let base = current.clone();
             let taken_addresses = self.load_taken_mail_addresses(site).await?;
             let planned = self.document_worker.run_in_turn(move || {
                 let checked = check_text(&text, options, &base, &taken_addresses);
@@ -64,12 +66,14 @@ impl SiteDocuments {
                 }
                 Err(problems) => return Ok(ApplySiteConfigResult { problems, ..result }),
             };
+
             frontdesk_rpc::check_format_is_active(plan.site.needed_format())?;
             if options.is_by_api_key {
                 refuse_wider_access(&plan, &current.accounts)?;
                 refuse_new_readers(&plan.site, &current.site.value)?;
             }
             result.change_lines.clone_from(&plan.change_lines);
+
             let Some(author) = author.as_ref().filter(|_| !plan.change_lines.is_empty()) else {
                 return Ok(result);
             };
@@ -92,7 +96,8 @@ impl SiteDocuments {
         options: ApplyOptions,
     ) -> Result<Result<SiteConfig, Vec<SiteConfigProblem>>, DeskError> {
         let current = self.load_current_config(site, None).await?;
-        let (text, taken) = (text.to_owned(), self.load_taken_mail_addresses(site).await?);
+        let text = text.to_owned();
+        let taken = self.load_taken_mail_addresses(site).await?;
         let check = move || {
             check_text(&text, options, &current, &taken).map(|checked| checked.document.site)
         };
@@ -116,14 +121,18 @@ impl SiteDocuments {
         current: &CurrentConfig,
         author: &AuditAuthor,
     ) -> Result<Option<Vec<CreatedAccountWithPassword>>, DeskError> {
-        let (site, number) = (&current.site.value.id, current.history_entry.version.number + 1);
-        let (mut new_accounts, mut passwords) = (Vec::new(), Vec::new());
+        let site = &current.site.value.id;
+        let number = current.history_entry.version.number + 1;
+        let mut new_accounts = Vec::new();
+        let mut passwords = Vec::new();
         for account in plan.new_accounts {
-            let (email, password) = (account.email.clone(), Password::random());
+            let email = account.email.clone();
+            let password = Password::random();
             new_accounts.push((account, self.password_checker.hash_password(&password).await?));
             passwords
                 .push(CreatedAccountWithPassword { email, password: password.reveal().into() });
         }
+
         let lines = &plan.change_lines;
         let entry =
             audit::config_change_audit_entry(site.clone(), author.clone(), number.into(), lines);
@@ -131,12 +140,14 @@ impl SiteDocuments {
         let widgets = [&current.site.value.widget, &plan.site.widget];
         let used_images: Vec<_> = widgets.iter().flat_map(|widget| widget.image_ids()).collect();
         sweep_unused_images(self, site, &used_images, author.at).await?;
+
         // Otherwise connections with an API key would continue as a person's.
         for account in plan.changed_accounts.iter().filter(|account| !account.profile.bot) {
             if current.accounts.iter().any(|old| old.id == account.id && old.profile.bot) {
                 self.store.revoke_account_tokens(site, account.id).await?;
             }
         }
+
         let version = history::new_version(number, author.at, Some(author.into()), lines);
         let change = ConfigChange {
             site: Versioned { version: current.site.version, value: plan.site },

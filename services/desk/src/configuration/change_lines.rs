@@ -11,7 +11,8 @@ pub(super) fn describe_changes(before: &str, now: &str) -> Vec<String> {
     let [before, now] = [before, now].map(|json| json.parse::<Value>().unwrap_or_default());
     let mut lines = Vec::new();
     for name in field_names([&before, &now]) {
-        let (schema, versions) = (&SITE_SCHEMA["properties"][name], [&before[name], &now[name]]);
+        let schema = &SITE_SCHEMA["properties"][name];
+        let versions = [&before[name], &now[name]];
         if schema["items"].get("x-key").is_some() {
             describe_items(&mut lines, name, versions, schema);
         } else {
@@ -44,6 +45,7 @@ fn describe_items(lines: &mut Vec<String>, section: &str, versions: [&Value; 2],
         describe_fields(lines, &format!("{kind} {name}"), "", [old, item], &schema["items"]);
         new_order.push(name);
     }
+
     let (removed, old_order): (Vec<_>, Vec<_>) =
         before.iter().map(|(name, _)| *name).partition(|name| unmatched.contains_key(name));
     lines.extend(removed.iter().map(|name| format!("- {kind} {name}")));
@@ -87,6 +89,7 @@ fn describe_fields(
         let change = format!("{path} {} -> {}", show(before), show(now));
         return lines.push(format!("~ {subject}: {}", change.trim_start()));
     }
+
     for name in field_names([before, now]) {
         let path = if path.is_empty() { name.clone() } else { format!("{path}.{name}") };
         let schema = schema["properties"].get(name).unwrap_or(&schema["additionalProperties"]);

@@ -262,6 +262,7 @@ impl<'de> Visitor<'de> for DocumentTreeVisitor {
             }
             return Ok(DocumentTree::Map(fields));
         }
+
         while let Some((key, field)) = map.next_entry::<Spanned<String>, _>()? {
             let mut field = PositionedTree::into_node(field);
             // A list or a map may begin on the line after its key.

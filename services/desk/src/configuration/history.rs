@@ -67,6 +67,7 @@ impl SiteDocuments {
                 }
                 None => new_version(1, now, None, &[]),
             };
+
             let history_entry = StoredConfigVersion { version, document };
             let change = ConfigChange {
                 site: site.clone(),

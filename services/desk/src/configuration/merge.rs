@@ -22,6 +22,7 @@ pub(super) fn complete_document(
         !node.value.is_null() || SITE_SCHEMA["properties"].get(name).is_none()
     });
     add_if_absent(given, "title", DocumentTree::Scalar(base.site.title.as_str().into()));
+
     let kept_parts = match base.kept_document.map(serde_json::from_str) {
         Some(Ok(DocumentTree::Map(current))) => keep_omitted_parts(given, current, source),
         _ => Vec::new(),
@@ -78,7 +79,8 @@ fn keep_omitted_items(
         item.value.field(key).and_then(|name| scalar_text(name, source)).map(str::to_owned)
     };
     let mut given_names: Vec<_> = given.iter().map(name_of).collect();
-    let (mut kept_names, mut next_index) = (Vec::new(), 0);
+    let mut kept_names = Vec::new();
+    let mut next_index = 0;
     for item in current {
         let name = name_of(&item);
         if let Some(index) = given_names.iter().position(|given| *given == name) {

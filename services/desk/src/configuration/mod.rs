@@ -62,7 +62,9 @@ fn accounts_of_document(
     mut new_id: impl FnMut() -> Uuid,
 ) -> (Vec<AgentAccount>, Vec<AgentAccount>) {
     let by_email: HashMap<_, _> = accounts.iter().map(|a| (&a.email, a)).collect();
-    let (site, mut existing, mut new) = (&document.site.id, Vec::new(), Vec::new());
+    let site = &document.site.id;
+    let mut existing = Vec::new();
+    let mut new = Vec::new();
     for agent in &document.agents {
         match by_email.get(&agent.email) {
             Some(old) => existing.push(AgentAccount {

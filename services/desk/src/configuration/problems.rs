@@ -125,6 +125,7 @@ fn describe_place(root: &DocumentTree, path: String) -> (String, String) {
         let subject = if rest.is_empty() { String::new() } else { format!("{section}: ") };
         return (path, subject);
     };
+
     let subject = item_kind_and_key(&SITE_SCHEMA["properties"][section]).and_then(|(kind, key)| {
         let name = item.value.field(key)?.value.to_value();
         Some(format!("{kind} {}: ", shorten_line(name.as_str()?, MAX_QUOTED_BYTES)))

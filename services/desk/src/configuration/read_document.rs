@@ -41,6 +41,7 @@ pub(super) fn read_document(
         let reason = problem::long_document(MAX_DOCUMENT_BYTES);
         return Err(vec![problem_at((1, 1), String::new(), &reason)]);
     }
+
     let source = escape_json_for_yaml(text.trim_start_matches('\u{feff}'));
     let mut root = parse_yaml(&source).map_err(|problem| vec![problem])?;
     let kept_parts = merge::complete_document(&mut root.value, &source, base);
@@ -74,6 +75,7 @@ fn parse_yaml(source: &str) -> Result<DocumentNode, SiteConfigProblem> {
         },
         non_finite_float_policy: NonFiniteFloatPolicy::AsString,
     };
+
     let parsed = serde_saphyr::from_str_with_options(source, options);
     parsed.map(PositionedTree::into_node).map_err(|error| {
         let position = error.location().map_or((1, 1), |at| (at.line(), at.column()));

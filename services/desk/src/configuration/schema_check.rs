@@ -41,13 +41,15 @@ impl SchemaChecker<'_> {
             return problems.refuse("", unknown_variant(schema, name));
         };
         self.convert_to_type(node, schema);
+
         let count = problems.count();
         match (&mut node.value, main_type(schema)) {
             (DocumentTree::Map(fields), "object") => self.check_map(problems, fields, schema, name),
             (DocumentTree::List(items), "array") => self.check_list(problems, items, schema, name),
             (DocumentTree::Scalar(Value::Bool(_)), "boolean") => {}
             (DocumentTree::Scalar(Value::Number(number)), "integer") if !number.is_f64() => {
-                let (least, most) = (&schema["minimum"], &schema["maximum"]);
+                let least = &schema["minimum"];
+                let most = &schema["maximum"];
                 if !(least.as_f64()..=most.as_f64().or(Some(f64::MAX))).contains(&number.as_f64()) {
                     problems.refuse("", problem::out_of_range(name, number, least, most));
                 }
@@ -57,6 +59,7 @@ impl SchemaChecker<'_> {
             }
             (_, wanted) => problems.refuse("", wrong_type(name, wanted)),
         }
+
         if problems.count() == count && self.is_bounded {
             check_format(problems, &mut node.value, schema, name);
         }
@@ -105,7 +108,9 @@ impl SchemaChecker<'_> {
         if let Err(reason) = self.check_count(items.len(), bounds, name) {
             return problems.refuse("", reason);
         }
-        let (key, mut seen) = (schema["items"]["x-key"].as_str(), HashSet::new());
+
+        let key = schema["items"]["x-key"].as_str();
+        let mut seen = HashSet::new();
         for (nth, item) in items.iter_mut().enumerate() {
             problems.within(&format!("[{nth}]"), |problems| {
                 self.check_node(problems, item, &schema["items"], name);
@@ -133,11 +138,13 @@ impl SchemaChecker<'_> {
         if let Err(reason) = self.check_count(fields.len(), bounds, name) {
             return problems.refuse("", reason);
         }
+
         // Without quotes, YAML reads `#7a1fa2` as a comment. That must not pass as "no colour".
         let may_be_empty = |field: &Value| text_format(field) != Some(Format::Color);
         fields.retain(|(key, field)| {
             !(field.value.is_null() && schema["properties"].get(key).is_some_and(may_be_empty))
         });
+
         for (key, field) in fields.iter_mut() {
             let shown_key = shorten_line(key, MAX_QUOTED_BYTES);
             problems.within(key, |problems| match find_field_schema(schema, key, &shown_key) {
@@ -145,10 +152,12 @@ impl SchemaChecker<'_> {
                 Err(reason) => problems.refuse("", reason),
             });
         }
+
         let is_given = |name: &str| fields.iter().any(|(key, _)| key == name);
         for missing in texts_in(&schema["required"]).filter(|name| !is_given(name)) {
             problems.refuse(missing, problem::missing_field(missing));
         }
+
         for (key, needed) in schema["dependencies"].as_object().into_iter().flatten() {
             if let Some(missing) = texts_in(needed).find(|name| is_given(key) && !is_given(name)) {
                 problems.refuse(key, Problem::without_code(format!("{key} needs {missing}")));
@@ -211,6 +220,7 @@ fn find_field_schema<'s>(schema: &'s Value, key: &str, shown: &str) -> Result<&'
             ))
         });
     }
+
     let key_schema = &schema["propertyNames"];
     check_text(key, key_schema, shown)?;
     if let Some(format) = text_format(key_schema) {
@@ -226,6 +236,7 @@ fn check_text(text: &str, schema: &Value, name: &str) -> Result<(), Problem> {
     if !words.is_empty() && !words.contains(&text) {
         return Err(unknown_variant(schema, name));
     }
+
     for (keyword, unit) in [("x-max-bytes", "bytes"), ("maxLength", "characters")] {
         let Some(most) = schema[keyword].as_u64() else { continue };
         let length = if unit == "bytes" { text.len() } else { text.chars().count() };
@@ -233,9 +244,11 @@ fn check_text(text: &str, schema: &Value, name: &str) -> Result<(), Problem> {
             return Err(problem::wrong_length(name, most, unit));
         }
     }
+
     let [Some(least), Some(most)] = [0, 1].map(|end| schema["x-range"][end].as_str()) else {
         return Ok(());
     };
+
     // The format decides about a text that is no duration.
     match [text, least, most].map(DurationText::parse) {
         [Ok(Millis::ZERO), ..] if text_format(schema) == Some(Format::DurationOrNever) => Ok(()),

@@ -64,7 +64,8 @@ mod tests {
 
     #[tokio::test]
     async fn link_opens_its_conversation_until_it_expires() {
-        let ((desk, _temp), site) = (start_demo_desk().await, demo_site_id());
+        let (desk, _temp) = start_demo_desk().await;
+        let site = demo_site_id();
         let id = ConversationId::from_uuid(uuid::Uuid::now_v7());
         let now = Timestamp::from_millis(1_000);
         let secret = desk.create_conversation_link(&site, id, "ada@shop.test", now).await.unwrap();

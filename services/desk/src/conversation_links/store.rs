@@ -25,6 +25,7 @@ impl DeskStore {
             now,
         );
         self.execute(delete).await?;
+
         let insert = sql!(
             "INSERT INTO conversation_links (secret_hash, site, conversation, expires_at)
             VALUES ($1, $2, $3, $4)",

@@ -59,7 +59,8 @@ async fn create_conversation(
         }
         repeated => {
             // A repetition must not show what has happened since in a queue of others.
-            let (summary, limit) = (repeated?, find_queue_limit(&call).await?);
+            let summary = repeated?;
+            let limit = find_queue_limit(&call).await?;
             if limit.is_some_and(|queues| !queues.allow_assigning(&call.caller, &summary)) {
                 let conversation_id = id.to_string();
                 return Ok(v1::ConversationState { conversation_id, ..Default::default() });
@@ -67,6 +68,7 @@ async fn create_conversation(
             summary
         }
     };
+
     // The courier would do this a moment later, but the caller may ask for the customer at once.
     if let Some(record) = call.desk.store.link_customer(&summary, &[]).await? {
         summary.visitor.name = record.display_name().into();
@@ -98,10 +100,13 @@ async fn start_conversation(
             return Err(cannot_reach("there is no mail server; set courier.smtp_url"));
         }
     }
+
     call.audit(conversation, json!({ "channel": start.channel.as_deref() })).await?;
     let NewVisitor { id, name, address, signed_in } = choose_visitor(call, request).await?;
-    let (client_msg_id, text) = ("first-message".parse()?, request.text.as_str().into());
+    let client_msg_id = "first-message".parse()?;
+    let text = request.text.as_str().into();
     start.customer = signed_in;
+
     let command = if request.kind() == FirstMessageKind::Form {
         let to_contact = |email| ContactDetails { email, phone: "".into(), text: "".into() };
         Command::ReceiveMessage(Box::new(ReceivedMessage {
@@ -124,7 +129,10 @@ async fn start_conversation(
         start.attributes.extend(address.map(|address| (EMAIL_ATTRIBUTE.into(), address)));
         Command::WriteFirst(Box::new(StaffOpening { author: call.caller.to_participant(), start }))
     };
-    let (site, role, id) = (site.id.clone(), UserRole::Visitor, id.as_uuid());
+
+    let site = site.id.clone();
+    let role = UserRole::Visitor;
+    let id = id.as_uuid();
     let origin = Origin::Client(Principal { site, role, id, name: name.into(), is_bot: false });
     call.sessions.submit_command(CommandEnvelope { conversation, origin, command }).await?;
     Ok(())
@@ -135,7 +143,8 @@ async fn choose_visitor(
     request: &CreateConversationRequest,
 ) -> Result<NewVisitor, DeskError> {
     use FirstMessageKind::{Form, Mail, Widget};
-    let (kind, mut reference) = (request.kind(), request.customer.clone().unwrap_or_default());
+    let kind = request.kind();
+    let mut reference = request.customer.clone().unwrap_or_default();
     let address = parse_optional::<MailAddress>("customer.email", reference.email.trim())?;
     if reference.customer_id.is_empty() && reference.external_id.is_empty() && kind != Widget {
         let address = address
@@ -150,13 +159,16 @@ async fn choose_visitor(
         let address = Some(address.as_str().into());
         return Ok(NewVisitor { id, name: reference.name, address, signed_in: None });
     }
+
     if kind == Form {
         // The conversation claims the typed address, and keeps the record's proven one.
         reference.email.clear();
     }
+
     let found = find_or_create_customer(call, &reference).await?;
     let given = address.map(|address| Arc::<str>::from(address.as_str()));
-    let (name, address) = (found.record.name, given.or(found.email.map(|e| e.address.into())));
+    let name = found.record.name;
+    let address = given.or(found.email.map(|e| e.address.into()));
     match (kind, found.signed_in) {
         // An unread message is mailed, so it must not get an address that is only claimed.
         (Widget, Some((id, signed))) => {
@@ -185,6 +197,7 @@ fn build_start_request(
         FirstMessageKind::Widget => "web",
         FirstMessageKind::Unspecified => return Err(ApiError::invalid_field("kind", "is missing")),
     };
+
     if text.trim().is_empty() || text.len() > MAX_TEXT_BYTES {
         return Err(ApiError::invalid_field("text", "must have 1 byte to 32 KiB"));
     }
@@ -194,17 +207,21 @@ fn build_start_request(
     if request.attributes.values().map(String::len).sum::<usize>() > MAX_BYTES_OF_ATTRIBUTES {
         return Err(ApiError::invalid_field("attributes", "are too long"));
     }
+
     let given = request.attributes.iter().map(|(key, value)| (key.as_str(), value));
     let all = given.chain((!subject.is_empty()).then_some((SUBJECT_ATTRIBUTE, subject)));
     let attributes: BTreeMap<Arc<str>, Arc<str>> =
         all.map(|(key, value)| (key.into(), value.as_str().into())).collect();
-    let (text, now, calendars) = (&format!("{subject}\n{text}"), call.author.at, &site.calendars);
+    let text = &format!("{subject}\n{text}");
+    let now = call.author.at;
+    let calendars = &site.calendars;
     let visit =
         VisitContext { page: "", language, attributes: &attributes, text, channel, now, calendars };
     let named = site.queues.iter().map(|queue| &queue.id).find(|id| id.as_str() == request.queue);
     if named.is_none() && !request.queue.is_empty() {
         return Err(ApiError::invalid_field("queue", "does not exist"));
     }
+
     let route = choose_route(&site.routes, &visit).route.filter(|_| named.is_none());
     let minutes = route.map_or(0, |route| route.priority_minutes);
     let queue = named.or(route.map(|route| &route.queue)).unwrap_or(&site.default_queue);

@@ -5,13 +5,15 @@ use crate::test_api::TestApi;
 
 fn first_message(kind: FirstMessageKind) -> CreateConversationRequest {
     let customer = v1::CustomerReference { email: "ada@x.example".into(), ..Default::default() };
-    let (customer, kind) = (Some(customer), kind.into());
+    let customer = Some(customer);
+    let kind = kind.into();
     CreateConversationRequest { customer, kind, text: "Hello".into(), ..Default::default() }
 }
 
 #[tokio::test]
 async fn address_of_a_form_is_only_claimed() {
-    let (api, site) = (TestApi::start().await, "demo".parse().unwrap());
+    let api = TestApi::start().await;
+    let site = "demo".parse().unwrap();
     for external_id in ["", "4711"] {
         let mut form = first_message(FirstMessageKind::Form);
         form.customer.as_mut().unwrap().external_id = external_id.into();
@@ -24,7 +26,8 @@ async fn address_of_a_form_is_only_claimed() {
 
 #[tokio::test]
 async fn huge_attributes_never_reach_a_shard() {
-    let (api, mut form) = (TestApi::start().await, first_message(FirstMessageKind::Form));
+    let api = TestApi::start().await;
+    let mut form = first_message(FirstMessageKind::Form);
     form.attributes.insert("order".into(), "4".repeat(MAX_BYTES_OF_ATTRIBUTES + 1));
     let error = api.call(form).await.unwrap_err().to_string();
     assert!(error.contains("attributes: are too long"), "{error}");
@@ -45,7 +48,8 @@ async fn writing_first_names_what_is_missing() {
 
 #[tokio::test]
 async fn writing_first_neither_merges_customers_nor_shows_hidden_ones() {
-    let (api, site) = (TestApi::start().await, "demo".parse().unwrap());
+    let api = TestApi::start().await;
+    let site = "demo".parse().unwrap();
     let mut first = first_message(FirstMessageKind::Widget);
     first.customer.as_mut().unwrap().external_id = "eve".into();
     api.call_with(first.clone(), |call| call.caller.is_bot = true).await.unwrap();
@@ -74,7 +78,8 @@ async fn limited_agent_neither_names_nor_finds_hidden_customers() {
         let create = v1::CreateCustomerRequest { external_id: id.into(), ..Default::default() };
         let refusal = api.call_with(create.clone(), |call| call.caller = alex.clone()).await;
         assert!(matches!(refusal, Err(ApiError::Forbidden(_))), "{refusal:?}");
-        let (customer_id, external_id) = (format!("external_id={id}"), Some(String::new()));
+        let customer_id = format!("external_id={id}");
+        let external_id = Some(String::new());
         let mut upsert =
             v1::UpdateCustomerRequest { customer_id, external_id, ..Default::default() };
         upsert.allow_missing = true;
@@ -91,7 +96,8 @@ async fn repeated_creation_shows_only_the_id_of_what_is_hidden() {
     let alex = limit_agent_to_sales(&api).await;
     let mut form = first_message(FirstMessageKind::Form);
     (form.queue, form.request_id) = ("general".into(), "1".into());
-    let (name, request_id) = ("Ada".into(), "1".into());
+    let name = "Ada".into();
+    let request_id = "1".into();
     let customer = v1::CreateCustomerRequest { name, request_id, ..Default::default() };
     for is_repeated in [false, true] {
         let state = api.call_with(form.clone(), |call| call.caller = alex.clone()).await.unwrap();

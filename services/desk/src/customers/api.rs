@@ -49,6 +49,7 @@ async fn list_customers(
     if before.is_none() && !request.page_token.is_empty() {
         return Err(ApiError::invalid_field("page_token", "does not belong to this query").into());
     }
+
     // After a small page, the token would tell a limited agent that hidden records match.
     let count = 1 + find_queue_limit(&call).await?.map_or(limit, |_| MAX_PAGE_LIMIT);
     let mut records = call.desk.store.list_customers(call.site(), &query, before, count).await?;
@@ -58,6 +59,7 @@ async fn list_customers(
         records.truncate(limit as usize);
         last = records.last().map(|record| record.id);
     }
+
     let mut page = v1::ListCustomersResponse::default();
     page.next_page_token.extend(last.map(|id| format!("{query_hash}{id}")));
     page.customers = records.iter().map(customer_record_to_proto).collect();
@@ -81,6 +83,7 @@ async fn create_customer(
     let mut edits =
         v1::UpdateCustomerRequest { name, external_id, phone, note, ..Default::default() };
     (edits.add_addresses, edits.attributes) = (request.addresses, request.attributes);
+
     let mut attempts = ChangeAttempts::default();
     while attempts.wait_for_next().await {
         if let Some(created) = call.desk.store.find_customer(call.site(), visitor).await? {
@@ -108,6 +111,7 @@ async fn update_customer(
         let id = request.customer_id.strip_prefix(EXTERNAL_ID_PREFIX).ok_or(unsuitable)?;
         request.external_id.get_or_insert(id.to_owned());
     }
+
     // A limited agent must not learn whether the record is hidden or missing.
     let may_create = request.allow_missing && find_queue_limit(&call).await?.is_none();
     let mut attempts = ChangeAttempts::default();
@@ -155,8 +159,10 @@ async fn try_edits(
     old: CustomerRecord,
     request: &v1::UpdateCustomerRequest,
 ) -> Result<Option<v1::Customer>, DeskError> {
-    let (site, mut record) = (call.site(), old.clone());
+    let site = call.site();
+    let mut record = old.clone();
     apply_edits(site, &mut record, request)?;
+
     // Cards would show the orders of any person whom the agent names.
     if !record.proven_visitors(site).is_subset(&old.proven_visitors(site))
         && find_queue_limit(call).await?.is_some()
@@ -164,17 +170,20 @@ async fn try_edits(
         let reason = "only an agent of all queues may set an external id or a proven address";
         return Err(DeskError::Forbidden(reason.into()));
     }
+
     if call.desk.find_site_config(site).await?.is_some_and(|s| !s.privacy.keep_card_numbers) {
         let mut note = Arc::<str>::from(record.note);
         mask_card_numbers(&mut note);
         record.note = note.to_string();
     }
+
     // A mistyped address or id must become free for its real owner.
     for removed in &old.proven_visitors(site) - &record.proven_visitors(site) {
         if list_latest_conversations(&*call.sessions, site, removed, 1).await?.is_empty() {
             record.visitors.remove(&removed);
         }
     }
+
     let visitors = Vec::from_iter(record.visitors.iter().copied());
     let mut replaced = vec![old];
     for holder in call.desk.store.find_customers_of_visitors(site, &visitors).await?.into_values() {

@@ -31,6 +31,7 @@ pub(super) fn apply_edits(
         wanted.trim().clone_into(stored);
         record.edits.insert(edit);
     }
+
     for removed in &request.remove_addresses {
         record.remove_address(site, &address_from_proto(removed));
     }
@@ -39,6 +40,7 @@ pub(super) fn apply_edits(
         record.add_address(site, added);
         check_limits(record)?;
     }
+
     for (key, attribute) in &request.attributes {
         let Some(value) = &attribute.value else {
             record.attributes.remove(key);

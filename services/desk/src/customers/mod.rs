@@ -85,7 +85,9 @@ pub(crate) async fn load_visible_customer(
     customer_id: &str,
 ) -> Result<CustomerRecord, DeskError> {
     let visitor = parse_customer_id(call.site(), customer_id)?;
-    let (store, sessions, site) = (&call.desk.store, &*call.sessions, call.site());
+    let store = &call.desk.store;
+    let sessions = &*call.sessions;
+    let site = call.site();
     // Erased conversations keep their visitor's id, but they make no customer.
     if store.find_customer(site, visitor).await?.is_none()
         && list_latest_conversations(sessions, site, visitor, 20).await?.iter().all(|c| c.erased)
@@ -103,7 +105,8 @@ pub(crate) async fn find_queue_limit(call: &Call) -> Result<Option<ReadableQueue
     if call.caller.role.may_supervise() {
         return Ok(None);
     }
-    let (site, agent) = (call.site(), AgentId::from_uuid(call.caller.id));
+    let site = call.site();
+    let agent = AgentId::from_uuid(call.caller.id);
     let config = call.desk.find_site_config(site).await?;
     let account = call.desk.find_agent_account(site, agent).await?;
     let (config, account) = config.zip(account).ok_or(DeskError::NotFound("account"))?;
@@ -179,7 +182,8 @@ pub(crate) async fn read_customer_reference(
     reference: &v1::CustomerReference,
     may_vouch: bool,
 ) -> Result<CustomerFacts, DeskError> {
-    let (site, at) = (call.site(), call.author.at);
+    let site = call.site();
+    let at = call.author.at;
     let address: Option<MailAddress> =
         crate::api::parse_optional("customer.email", reference.email.trim())?;
     let (visitor, external_id) = if !reference.customer_id.is_empty() {
@@ -192,10 +196,12 @@ pub(crate) async fn read_customer_reference(
             ApiError::invalid_field("customer", "needs an id, an external id or an email");
         (mail_visitor_id(site, address.as_ref().ok_or(missing)?.as_str()), String::new())
     };
+
     // A mistyped recipient must not merge two customers.
     let is_proven = reference.customer_id.is_empty() && (external_id.is_empty() || may_vouch);
     let given = address.map(|address| CustomerAddress::email(address.as_str(), is_proven));
-    let (name, addresses) = (reference.name.trim().to_owned(), Vec::from_iter(given));
+    let name = reference.name.trim().to_owned();
+    let addresses = Vec::from_iter(given);
     let facts =
         CustomerFacts { name, external_id, addresses, ..CustomerFacts::nothing_about(visitor, at) };
     let mut alone = empty_customer_record(visitor, at);
@@ -208,7 +214,9 @@ pub(crate) async fn store_referenced_customer(
     call: &Call,
     facts: &CustomerFacts,
 ) -> Result<ReferencedCustomer, DeskError> {
-    let (site, visitor, given) = (call.site(), facts.visitor, facts.addresses.first().cloned());
+    let site = call.site();
+    let visitor = facts.visitor;
+    let given = facts.addresses.first().cloned();
     let record = call.desk.store.learn_customer_facts(site, facts).await?.ok_or_else(|| {
         ApiError::InvalidState("the customer is anonymous or is being erased".into())
     })?;
@@ -219,7 +227,8 @@ pub(crate) async fn store_referenced_customer(
     }
     let proven = email.as_ref().filter(|email| email.is_proven);
     let signed_in = Some(record.external_id.as_str()).filter(|id| !id.is_empty()).map(|id| {
-        let (name, email) = (record.name.as_str().into(), proven.map_or("", |p| &p.address).into());
+        let name = record.name.as_str().into();
+        let email = proven.map_or("", |p| &p.address).into();
         let signed = SignedCustomer { id: id.into(), name, email, ..SignedCustomer::default() };
         (customer_visitor_id(site, id), Arc::new(signed))
     });

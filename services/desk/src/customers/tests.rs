@@ -15,7 +15,8 @@ const ADA: &str = "ada@shop.example";
 frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS; only_proof_joins_records);
 
 fn facts_with_address(visitor: VisitorId, name: &str, is_proven: bool) -> CustomerFacts {
-    let (name, addresses) = (name.into(), vec![CustomerAddress::email(ADA, is_proven)]);
+    let name = name.into();
+    let addresses = vec![CustomerAddress::email(ADA, is_proven)];
     let conversation = Some(ConversationId::from_uuid(visitor.as_uuid()));
     let nothing = CustomerFacts::nothing_about(visitor, Timestamp::ZERO);
     CustomerFacts { name, addresses, conversation, ..nothing }
@@ -23,7 +24,8 @@ fn facts_with_address(visitor: VisitorId, name: &str, is_proven: bool) -> Custom
 
 async fn only_proof_joins_records(desk: &mut TestStore) {
     add_sites(desk, &["one", "two"]).await;
-    let (store, site): (&DeskDatabase, _) = (desk, site_id("one"));
+    let store: &DeskDatabase = desk;
+    let site = site_id("one");
     let learn = async |facts| store.learn_customer_facts(&site, &facts).await.unwrap();
     let signed_in = |id: &str| CustomerFacts {
         external_id: id.into(),
@@ -32,7 +34,8 @@ async fn only_proof_joins_records(desk: &mut TestStore) {
     let sender = facts_with_address(mail_visitor_id(&site, ADA), "", true);
     let claim = facts_with_address(VisitorId::from_uuid(Uuid::now_v7()), "", false);
     let (eve, ..) = tokio::join!(learn(claim), learn(sender.clone()), learn(signed_in("7")));
-    let (eve, ada) = (eve.unwrap(), learn(sender.clone()).await.unwrap());
+    let eve = eve.unwrap();
+    let ada = learn(sender.clone()).await.unwrap();
     assert_eq!(
         (&*ada.external_id, ada.display_name(), eve.display_name()),
         ("7", "Ada Núñez", ADA)
@@ -54,13 +57,15 @@ async fn only_proof_joins_records(desk: &mut TestStore) {
 }
 
 async fn upsert(api: &TestApi, external_id: &str, fields: Value) -> Result<v1::Customer, ApiError> {
-    let (customer_id, fields) = (format!("external_id={external_id}"), from_value(fields).unwrap());
+    let customer_id = format!("external_id={external_id}");
+    let fields = from_value(fields).unwrap();
     api.call(v1::UpdateCustomerRequest { customer_id, allow_missing: true, ..fields }).await
 }
 
 #[tokio::test]
 async fn update_changes_only_its_fields_and_outlasts_a_replay() {
-    let (api, site) = (TestApi::start().await, demo_site_id());
+    let api = TestApi::start().await;
+    let site = demo_site_id();
     let learn = async |visitor| {
         let facts = facts_with_address(visitor, "Typed", true);
         api.desk.store.learn_customer_facts(&site, &facts).await.unwrap()
@@ -90,7 +95,8 @@ async fn update_changes_only_its_fields_and_outlasts_a_replay() {
 
 #[tokio::test]
 async fn merges_in_a_circle_leave_one_record_and_an_erasure_refuses_them() {
-    let (api, site) = (TestApi::start().await, demo_site_id());
+    let api = TestApi::start().await;
+    let site = demo_site_id();
     let create = async |note: &str| {
         let request_id = note.into();
         let note = note.into();
@@ -98,7 +104,8 @@ async fn merges_in_a_circle_leave_one_record_and_an_erasure_refuses_them() {
         api.call(request).await.unwrap().customer_id
     };
     let merge = |kept: &str, other: &str| {
-        let (customer_id, other_customer_id) = (kept.into(), other.into());
+        let customer_id = kept.into();
+        let other_customer_id = other.into();
         api.call(v1::MergeCustomerRequest { customer_id, other_customer_id })
     };
     let (a, b, c, repeated) = tokio::join!(create("a"), create("b"), create("c"), create("a"));

@@ -44,7 +44,8 @@ pub(crate) async fn delete_identity_secret(
         let secrets = &mut settings.identity_secrets;
         let position = secrets.iter().position(|secret| *secret.id == *id);
         let removed = secrets.remove(position.ok_or(DeskError::NotFound("identity secret"))?);
-        let (action, details) = (AuditAction::REMOVE_IDENTITY_SECRET, json!({ "secret_id": id }));
+        let action = AuditAction::REMOVE_IDENTITY_SECRET;
+        let details = json!({ "secret_id": id });
         Ok((removed, site_change_audit_entry(site, action, author.clone(), &details)))
     })
     .await

@@ -52,6 +52,7 @@ fn strip_jpeg(mut rest: &[u8]) -> Option<Vec<u8>> {
             }
             _ => 1,
         };
+
         let part = rest.split_off(..length)?;
         let is_needed = match part {
             [_, markers::APP2, _, _, content @ ..] => content.starts_with(b"ICC_PROFILE\0"),
@@ -80,7 +81,8 @@ fn read_orientation(exif: &[u8]) -> Option<u8> {
 }
 
 fn encode_orientation(orientation: u8) -> Bytes {
-    let (header, tag_type_and_count) = (b"MM\0*\0\0\0\x08\0\x01", b"\x01\x12\0\x03\0\0\0\x01");
+    let header = b"MM\0*\0\0\0\x08\0\x01";
+    let tag_type_and_count = b"\x01\x12\0\x03\0\0\0\x01";
     [&header[..], tag_type_and_count, &[0, orientation], &[0; 6]].concat().into()
 }
 

@@ -11,9 +11,12 @@ frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
 );
 
 async fn image_is_kept_while_any_site_has_it(desk: &mut TestStore) {
-    let (one, two) = (site_id("one"), site_id("two"));
+    let one = site_id("one");
+    let two = site_id("two");
     add_sites(desk, &["one", "two"]).await;
-    let (at, picture) = (Timestamp::from_millis, ImageKey::AgentPicture(agent_id(1)));
+
+    let at = Timestamp::from_millis;
+    let picture = ImageKey::AgentPicture(agent_id(1));
     let [first, second] = [1, 2].map(|n| ImageKey::Uploaded(ImageId(n)));
     for (site, key, byte) in [
         (&one, first, 1),
@@ -26,6 +29,7 @@ async fn image_is_kept_while_any_site_has_it(desk: &mut TestStore) {
     }
     assert_eq!(desk.find_image(picture).await, Ok(Some(vec![0, 4])));
     assert_eq!(desk.mark_image_used(&one, ImageId(1), at(9)).await, Ok(()));
+
     let listed = desk.list_uploaded_images(&one).await;
     assert_eq!(listed, Ok(vec![(ImageId(1), at(9)), (ImageId(2), at(2))]));
     for (site, found) in [(&one, Some(vec![0, 1])), (&two, None)] {

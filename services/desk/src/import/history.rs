@@ -24,6 +24,7 @@ impl Importer<'_> {
         if !(1..=MAX_EXTERNAL_ID_BYTES).contains(&given.external_id.len()) {
             return Err(ApiError::invalid_field("external_id", "must have 1 to 255 bytes"));
         }
+
         let messages = given.messages.iter().enumerate().map(|(n, m)| self.read_message(n, m));
         let messages = messages.collect::<Result<Vec<_>, _>>()?;
         // Without the texts, because the fingerprint outlasts an erasure.
@@ -32,7 +33,8 @@ impl Importer<'_> {
         let assignee = given.assignee.as_ref().filter(|agent| {
             given.resolved_at.is_some() || self.find_account(agent).is_some_and(|a| !a.disabled)
         });
-        let (score, comment) = (given.rating.try_into().unwrap_or(u8::MAX), &given.rating_comment);
+        let score = given.rating.try_into().unwrap_or(u8::MAX);
+        let comment = &given.rating_comment;
         Ok(ConversationHistory {
             external_id: given.external_id.clone(),
             fingerprint: fingerprint.to_string().parse()?,

@@ -56,10 +56,12 @@ async fn import_conversations(
         let field = format!("conversations[{index}].external_id");
         return Err(ApiError::invalid_field(&field, "occurs twice").into());
     }
+
     audit_once_an_hour(&call).await?;
     let site = call.desk.find_site_config(call.site()).await?.ok_or(DeskError::NotFound("site"))?;
     let accounts = call.desk.store.list_accounts(call.site()).await?;
-    let (importer, mut results) = (Importer { call: &call, site: &site, accounts }, Vec::new());
+    let importer = Importer { call: &call, site: &site, accounts };
+    let mut results = Vec::new();
     for group in conversations.chunks(CONCURRENT_IMPORTS) {
         results.extend(importer.import_group(group).await?);
     }
@@ -120,7 +122,8 @@ impl Importer<'_> {
 
     async fn plan_import(&self, given: &v1::ImportedConversation) -> Result<ImportPlan, ApiError> {
         let id = self.conversation_id(given);
-        let (history, now) = (self.read_history(given)?, self.call.author.at);
+        let history = self.read_history(given)?;
+        let now = self.call.author.at;
         match self.call.sessions.read_conversation_summary(id, None).await {
             Ok(existing) if existing.erased => return Ok(ImportPlan::Skip(ImportOutcome::Erased)),
             Ok(existing) => {
@@ -130,6 +133,7 @@ impl Importer<'_> {
             Err(ApiError::NotFound(_)) => {}
             Err(error) => return Err(error),
         }
+
         let customer = given.customer.clone().unwrap_or_default();
         let visitor = Principal {
             site: self.site.id.clone(),
@@ -138,11 +142,13 @@ impl Importer<'_> {
             name: customer.name.as_str().into(),
             is_bot: false,
         };
+
         let anonymous = Origin::Client(visitor.clone());
         let (trial, _) = history.to_conversation(id, Default::default(), &anonymous, now)?;
         if self.site.privacy.retention.requires_erasure(&trial.summary(), now) {
             return Ok(ImportPlan::Skip(ImportOutcome::Erased));
         }
+
         let customer = match [&*customer.customer_id, &*customer.external_id, &*customer.email] {
             ["", "", ""] => None,
             _ => Some(read_customer_reference(self.call, &customer, true).await?),
@@ -188,7 +194,9 @@ impl Importer<'_> {
                 history.start.attributes.insert(EMAIL_ATTRIBUTE.into(), email.address.into());
             }
         }
-        let (origin, command) = (Origin::Client(visitor), Command::Import(history.into()));
+
+        let origin = Origin::Client(visitor);
+        let command = Command::Import(history.into());
         let envelope = CommandEnvelope { conversation: id, origin, command };
         self.call.sessions.submit_command(envelope).await?;
         Ok(ImportOutcome::Imported)

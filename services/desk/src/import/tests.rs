@@ -20,7 +20,8 @@ async fn import(api: &TestApi, site: &str, fields: Value) -> v1::ImportResult {
 
 #[tokio::test]
 async fn refused_conversation_leaves_no_customer() {
-    let (api, at) = (TestApi::start().await, "2025-01-01T00:00:00Z");
+    let api = TestApi::start().await;
+    let at = "2025-01-01T00:00:00Z";
     for (fields, problem) in [
         (json!({ "resolvedAt": "2999-01-01T00:00:00Z" }), "in the future"),
         (json!({ "resolvedAt": at }), "out of order"),

@@ -49,13 +49,15 @@ async fn list_conversations(
     request: v1::ListConversationsRequest,
 ) -> Result<v1::ListConversationsResponse, DeskError> {
     let size = resolve_page_limit(request.page_size, DEFAULT_PAGE_SIZE, MAX_PAGE_SIZE)?;
-    let (list, after) = (open_list(&call, &request).await?, request::parse_page_token(&request)?);
+    let list = open_list(&call, &request).await?;
+    let after = request::parse_page_token(&request)?;
     let since =
         request.changed_since.map(|at| at.seconds * 1_000_000 + i64::from(at.nanos / 1_000));
     let mut page = match since {
         Some(since) => list.find_changes(after.map_or(since, |after| after.0), size).await?,
         None => list.find_page(after, size).await?,
     };
+
     let reader = list.filter.reader.as_ref();
     let mut summaries =
         load_summaries(&call, page.rows.iter().map(|(_, id)| *id).collect()).await?;
@@ -63,7 +65,9 @@ async fn list_conversations(
         (!summary.erased || since.is_some()) && reader.is_none_or(|r| r.may_list(summary))
     });
     call.desk.store.apply_customer_names(call.site(), &mut summaries).await?;
-    let (mut conversations, mut bytes) = (Vec::new(), 0);
+
+    let mut conversations = Vec::new();
+    let mut bytes = 0;
     for summary in &summaries {
         let may_read = !summary.phase.is_live() || reader.is_none_or(|r| r.takes_part(summary));
         if !(request.include_messages && may_read) || summary.erased {
@@ -78,10 +82,12 @@ async fn list_conversations(
             break;
         }
     }
+
     if request.include_messages {
         let ids: Vec<_> = conversations.iter().map(|entry| &entry.conversation_id).collect();
         call.audit(call.site(), json!({ "conversations": ids })).await?;
     }
+
     let next_page_token = page.next_page.map(|last| request::format_page_token(&request, last));
     Ok(v1::ListConversationsResponse {
         conversations,
@@ -97,7 +103,8 @@ async fn open_list<'a>(
     call: &'a Call,
     request: &v1::ListConversationsRequest,
 ) -> Result<InboxList<'a>, DeskError> {
-    let (site, agent) = (call.site(), AgentId::from_uuid(call.caller.id));
+    let site = call.site();
+    let agent = AgentId::from_uuid(call.caller.id);
     let config = call.desk.find_site_config(site).await?.ok_or(DeskError::NotFound("site"))?;
     let mut filter = request::parse_filter(request, &config, agent)?;
     if !request.customer_id.is_empty() {
@@ -109,7 +116,9 @@ async fn open_list<'a>(
         let queues = ReadableQueues::of_account(&config, &account);
         filter.reader = Some(InboxReader { agent, queues });
     }
-    let (store, order) = (&call.desk.store, request.order());
+
+    let store = &call.desk.store;
+    let order = request.order();
     Ok(InboxList { store, site, filter, order, now: call.author.at })
 }
 
@@ -118,10 +127,12 @@ pub(crate) async fn load_summaries(
     call: &Call,
     ids: Vec<ConversationId>,
 ) -> Result<Vec<ConversationSummary>, ApiError> {
-    let (mut summaries, mut missing) = (Vec::new(), ids.clone());
+    let mut summaries = Vec::new();
+    let mut missing = ids.clone();
     // A list of `sessions` ends at a number of bytes.
     while !missing.is_empty() {
-        let (site, filter) = (call.site().clone(), ConversationFilter::WithIds(missing.clone()));
+        let site = call.site().clone();
+        let filter = ConversationFilter::WithIds(missing.clone());
         let found = call.sessions.list_conversation_summaries(site, filter, MAX_PAGE_SIZE);
         let found = found.await?;
         if found.is_empty() {

@@ -34,6 +34,7 @@ pub(super) fn parse_filter(
     if request.ratings.iter().any(|rating| *rating > 5) {
         return Err(ApiError::invalid_field("ratings", "must be from 0 to 5"));
     }
+
     let parse_agent = |field: &str, text: &str| match text {
         "me" => Ok(Some(caller)),
         id => parse_optional(field, id),
@@ -56,6 +57,7 @@ pub(super) fn parse_filter(
         matches!(request.sla(), SlaState::Met | SlaState::Missed)
             .then(|| ListFact::HasMetTargets.with_value(request.sla() == SlaState::Met)),
     ];
+
     let tags = request.tags.iter().map(|tag| ListFact::Tag.with_value(tag));
     let started_from = request.started_from.as_ref().and_then(timestamp_from_proto);
     Ok(InboxFilter {

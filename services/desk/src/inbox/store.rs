@@ -113,7 +113,8 @@ impl InboxList<'_> {
         after: Option<ListPosition>,
         size: u32,
     ) -> StoreResult<InboxPage> {
-        let (start, mut page) = (after.unwrap_or(position_at(i64::MAX)), InboxPage::default());
+        let start = after.unwrap_or(position_at(i64::MAX));
+        let mut page = InboxPage::default();
         // The first page reads further, in order to count.
         let wanted = if after.is_none() { MAX_COUNTED_RESOLVED } else { size } + 1;
         let (mut found, read_from) = match &self.filter.visitors {
@@ -133,6 +134,7 @@ impl InboxList<'_> {
             };
             found.extend(unresolved.into_iter().filter(|position| Some(*position) > read_from));
         }
+
         page.rows = found.iter().rev().take(size as usize).copied().collect();
         page.next_page =
             page.rows.last().copied().filter(|_| found.len() > size as usize).or(read_from);
@@ -188,6 +190,7 @@ impl InboxList<'_> {
         if !self.filter.includes_resolved() {
             return Ok((found, None));
         }
+
         let after = after.min(position_at(self.started_before().as_millis().cast_signed()));
         let (terms, read_from) = self.choose_terms_and_start(after.0).await?;
         for term in terms {
@@ -218,8 +221,10 @@ impl InboxList<'_> {
         if let [only] = groups.as_slice() {
             return Ok((only.clone(), None));
         }
+
         let until = started_until.min(self.now.as_millis().cast_signed());
-        let (mut rarest, mut lowest_frequency) = (Vec::new(), f64::INFINITY);
+        let mut rarest = Vec::new();
+        let mut lowest_frequency = f64::INFINITY;
         for group in groups {
             let mut frequency = 0.0;
             for term in &group {
@@ -233,6 +238,7 @@ impl InboxList<'_> {
                 (rarest, lowest_frequency) = (group, frequency);
             }
         }
+
         let from = until.saturating_sub((SAMPLES_PER_PAGE / lowest_frequency).ceil() as i64);
         for term in &rarest {
             if from > 0 && self.find_start(*term, from - 1, 0).await?.is_some() {
@@ -265,6 +271,7 @@ impl InboxList<'_> {
             self.site,
             since
         );
+
         let (changes, end): (u32, Option<i64>) =
             self.store.fetch_one(window.long_read(), |row| Ok((row.read()?, row.read()?))).await?;
         let end = end.unwrap_or(since);
@@ -280,6 +287,7 @@ impl InboxList<'_> {
             size,
             self.filter.visitors.as_ref().map(as_json)
         );
+
         let found = self.store.fetch_all(select, read_position).await?;
         let until = found.get(size as usize - 1).map_or(end, |(changed_at, _)| *changed_at);
         Ok(InboxPage {

@@ -39,12 +39,15 @@ fn me() -> AgentId {
 
 /// The remainders of the ids mix all facts. Pairs start at the same time.
 async fn add_summaries(desk: &TestStore, count: u64) -> Vec<ConversationSummary> {
-    let (chats, visitor) = (TestChats::new(), VisitorId::from_uuid(Uuid::max()));
+    let chats = TestChats::new();
+    let visitor = VisitorId::from_uuid(Uuid::max());
     let id = chats.start_conversation(visitor, "");
     chats.resolve_conversation(id, visitor);
+
     let agent = test_principal(UserRole::Agent, Uuid::max()).to_participant();
     let build = |n: u64| {
-        let (mut summary, has) = (chats.role.summary(id), |divisor| n.is_multiple_of(divisor));
+        let mut summary = chats.role.summary(id);
+        let has = |divisor| n.is_multiple_of(divisor);
         summary.id = ConversationId::from_uuid(Uuid::from_u128(n.into()));
         summary.visitor.id = Uuid::from_u128((n % 9).into());
         summary.started_at = Timestamp::from_millis(n / 2 * 1_000);
@@ -82,7 +85,8 @@ fn open_list(store: &TestStore, request: Value) -> InboxList<'_> {
 /// Also checks the count.
 async fn read_all_pages(list: &InboxList<'_>) -> Vec<u128> {
     let first = list.find_page(None, 7).await.unwrap();
-    let (mut rows, mut next_page) = (first.rows, first.next_page);
+    let mut rows = first.rows;
+    let mut next_page = first.next_page;
     while next_page.is_some() {
         let page = list.find_page(next_page, 7).await.unwrap();
         rows.extend(page.rows);
@@ -120,7 +124,8 @@ async fn lists_agree_with_their_definitions(desk: &mut TestStore) {
     check(json!({ "priority": "high" }), |n| n % 13 == 0).await;
     check(json!({ "priority": "normal" }), |n| n % 13 != 0).await;
     check(json!({ "sla": "SLA_STATE_MISSED" }), |n| n % 17 == 0).await;
-    let (from, before) = ("1970-01-01T00:00:05Z", "1970-01-01T00:00:20Z");
+    let from = "1970-01-01T00:00:05Z";
+    let before = "1970-01-01T00:00:20Z";
     check(json!({ "startedFrom": from, "startedBefore": before }), |n| (10..40).contains(&n)).await;
 }
 
@@ -132,7 +137,8 @@ async fn count_stops_after_a_thousand_resolved_conversations(desk: &mut TestStor
 
 async fn changes_survive_an_earlier_clock_and_a_late_writer(desk: &mut TestStore) {
     let old = add_summaries(desk, 3).await;
-    let (list, mut since) = (open_list(desk, json!({})), 0);
+    let list = open_list(desk, json!({}));
+    let mut since = 0;
     let mut next_changes = async || {
         let page = list.find_changes(since, 2).await.unwrap();
         since = page.changed_until.unwrap();
@@ -140,6 +146,7 @@ async fn changes_survive_an_earlier_clock_and_a_late_writer(desk: &mut TestStore
     };
     assert_eq!(next_changes().await, (vec![old[0].id, old[1].id], true));
     assert_eq!(next_changes().await, (vec![old[2].id], false));
+
     let mut new = old[..2].to_vec();
     (new[0].erased, new[1].phase) = (true, ConversationPhase::Inbox);
     new.iter_mut().for_each(|summary| summary.head_seq = Seq::new(99));
@@ -156,10 +163,12 @@ async fn agent_changes_only_own_views() {
     let agent = api.desk.setup.ensure_dev_site().await.unwrap().accounts[0].account.id.as_uuid();
     let as_agent = |call: &mut ForwardedCall| call.caller = test_principal(UserRole::Agent, agent);
     let create = |n: u32, shared: bool| {
-        let (name, request_id) = (format!("View {n}"), n.to_string());
+        let name = format!("View {n}");
+        let request_id = n.to_string();
         v1::CreateViewRequest { name, query: None, shared, request_id }
     };
     assert!(matches!(api.call_with(create(0, true), as_agent).await, Err(ApiError::Forbidden(_))));
+
     let shared = api.call(create(0, true)).await.unwrap();
     for n in 0..=20 {
         assert_eq!(api.call_with(create(n, false), as_agent).await.is_ok(), n < 20);
@@ -167,6 +176,7 @@ async fn agent_changes_only_own_views() {
     let own = api.call_with(create(0, false), as_agent).await.unwrap();
     assert_eq!(api.call_with(v1::ListViewsRequest {}, as_agent).await.unwrap().views.len(), 26);
     assert_eq!(api.call(v1::ListViewsRequest {}).await.unwrap().views.len(), 6);
+
     let name = Some("Late".to_owned());
     let rename = v1::UpdateViewRequest { view_id: own.view_id, name, query: None };
     assert!(api.call(rename.clone()).await.is_err());

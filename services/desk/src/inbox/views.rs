@@ -46,6 +46,7 @@ async fn list_views(
         };
         v1::View { view_id: id.into(), query: Some(query), ..Default::default() }
     });
+
     let select = sql!(
         "SELECT {VIEW_COLUMNS} FROM saved_views
         WHERE site = $1 AND (account = $2 OR account IS NULL) ORDER BY name, id",
@@ -54,6 +55,7 @@ async fn list_views(
     );
     let mut views = Vec::from(built_in);
     views.extend(call.desk.store.fetch_all(select, read_view).await?);
+
     for view in &mut views {
         view.unresolved_count = match open_list(&call, view.query.get_or_insert_default()).await {
             // The site has deleted the view's priority.
@@ -61,6 +63,7 @@ async fn list_views(
             list => list?.count_unresolved().await?,
         };
     }
+
     let unread_reviews = match call.desk.load_site_config(call.site()).await?.scorecards[..] {
         [] => None,
         _ => Some(call.desk.store.count_unread_reviews(call.site(), call.caller.id).await?),
@@ -72,6 +75,7 @@ async fn create_view(call: Call, request: v1::CreateViewRequest) -> Result<v1::V
     if request.shared && !call.caller.role.may_supervise() {
         return Err(DeskError::Forbidden("only a supervisor may share a view".into()));
     }
+
     let seed = match request.request_id.as_bytes() {
         [] => call.random_bytes.as_slice(),
         request_id => request_id,

@@ -35,6 +35,7 @@ impl DeskStore {
         if self.fetch_one::<u32>(count, Row::read).await? >= 5 * KEPT_MAILS {
             return Ok(());
         }
+
         let insert = sql!(
             "INSERT INTO kept_out_mails (site, id, visitor, conversation, received_at, mail)
             VALUES ($1, $2, $3, $4, $5, $6) ON CONFLICT DO NOTHING",

@@ -57,6 +57,7 @@ pub(crate) async fn reserve_call(
     if !desk.store.count_model_call(site, now.as_millis() / DAY_MS, budget).await? {
         return Err(refuse(problem::model_budget_used_up()));
     }
+
     Ok(ModelAccess {
         url,
         model,
@@ -78,7 +79,9 @@ fn parse_job(name: &str) -> Result<ModelJob, DeskError> {
 }
 
 async fn get_models(call: Call, _: v1::GetModelsRequest) -> Result<v1::SiteModels, DeskError> {
-    let (store, site, day) = (&call.desk.store, call.site(), call.author.at.as_millis() / DAY_MS);
+    let store = &call.desk.store;
+    let site = call.site();
+    let day = call.author.at.as_millis() / DAY_MS;
     let settings = store.find_site(site).await?.ok_or(DeskError::NotFound("site"))?.value.models;
     let select = sql!("SELECT calls FROM model_calls WHERE site = $1 AND day = $2", site, day);
     let describe = |endpoint: ModelEndpoint| v1::SiteModel {
@@ -96,8 +99,10 @@ async fn get_models(call: Call, _: v1::GetModelsRequest) -> Result<v1::SiteModel
 }
 
 async fn set_model(call: Call, request: v1::SetModelRequest) -> Result<v1::SiteModels, DeskError> {
-    let (job, key) = (parse_job(&request.job)?, request.api_key.trim());
-    let (url, model) = (request.url.trim().trim_end_matches('/'), request.model.trim());
+    let job = parse_job(&request.job)?;
+    let key = request.api_key.trim();
+    let url = request.url.trim().trim_end_matches('/');
+    let model = request.model.trim();
     if !url.is_empty() && (parse_webhook_url(url).is_err() || url.contains('?')) {
         return Err(ApiError::field_problem("url", &problem::invalid_model_url()).into());
     } else if !url.is_empty() && !(1..=500).contains(&model.len()) {
@@ -105,6 +110,7 @@ async fn set_model(call: Call, request: v1::SetModelRequest) -> Result<v1::SiteM
     } else if key.len() > 4_096 || !key.bytes().all(|byte| byte.is_ascii_graphic()) {
         return Err(ApiError::field_problem("api_key", &problem::invalid_model_key()).into());
     }
+
     let encrypt = || call.desk.store.encrypt_secret(&key_context(call.site(), url), key.as_bytes());
     let change = call.desk.change_site_outside_document(call.site(), |config| {
         let endpoint = config.models.endpoint_mut(job);
@@ -177,8 +183,11 @@ mod tests {
 
     #[tokio::test]
     async fn visitors_leave_a_quarter_of_the_budget_to_the_staff() {
-        let (api, site) = (TestApi::start().await, site_id("demo"));
-        let (job, url, model) = ("chat".into(), "https://a/v1".into(), "small".into());
+        let api = TestApi::start().await;
+        let site = site_id("demo");
+        let job = "chat".into();
+        let url = "https://a/v1".into();
+        let model = "small".into();
         api.call(v1::SetModelRequest { job, url, model, api_key: String::new() }).await.unwrap();
         api.call(v1::SetModelBudgetRequest { daily_calls: 4 }).await.unwrap();
         for (caller, allowed) in [(Assistant, 3), (Staff, 1)] {
@@ -191,9 +200,12 @@ mod tests {
 
     #[tokio::test]
     async fn key_stays_only_with_its_address() {
-        let (api, site) = (TestApi::start().await, site_id("demo"));
+        let api = TestApi::start().await;
+        let site = site_id("demo");
         for (host, key, sent) in [("a", "secret", "secret"), ("a", "", "secret"), ("b", "", "")] {
-            let (job, url, model) = ("chat".into(), format!("https://{host}/v1"), "small".into());
+            let job = "chat".into();
+            let url = format!("https://{host}/v1");
+            let model = "small".into();
             api.call(v1::SetModelRequest { job, url, model, api_key: key.into() }).await.unwrap();
             let access =
                 reserve_call(&api.desk, &site, ModelJob::Chat, Staff, Timestamp::ZERO).await;

@@ -34,7 +34,8 @@ async fn ensure_push_key(
     call: Call,
     _: v1::EnsurePushKeyRequest,
 ) -> Result<v1::EnsurePushKeyResponse, DeskError> {
-    let (store, context) = (&call.desk.store, PushKey::encryption_context(call.site()));
+    let store = &call.desk.store;
+    let context = PushKey::encryption_context(call.site());
     let change = call.desk.change_site_outside_document(call.site(), |config| {
         let is_readable =
             |key: &PushKey| store.decrypt_secret(&context, &key.encrypted_pair).is_ok();
@@ -47,7 +48,8 @@ async fn ensure_push_key(
 }
 
 fn generate_push_key(call: &Call) -> Option<PushKey> {
-    let (algorithm, random) = (&ECDSA_P256_SHA256_FIXED_SIGNING, SystemRandom::new());
+    let algorithm = &ECDSA_P256_SHA256_FIXED_SIGNING;
+    let random = SystemRandom::new();
     let encoded = EcdsaKeyPair::generate_pkcs8(algorithm, &random).ok()?;
     let pair = EcdsaKeyPair::from_pkcs8(algorithm, encoded.as_ref(), &random).ok()?;
     let context = PushKey::encryption_context(call.site());
@@ -69,8 +71,11 @@ async fn set_own_push_subscription(
         auth_secret: decode_key("auth_secret", &request.auth_secret, 16)?,
         endpoint: request.endpoint,
     };
+
     let sign_in = call.sign_in.ok_or(DeskError::NotFound("sign-in"))?;
-    let (store, site, account) = (&call.desk.store, call.site(), call.author.id);
+    let store = &call.desk.store;
+    let site = call.site();
+    let account = call.author.id;
     let known = store.find_push_subscriptions(site, PushRecipients::Agent(account), call.author.at);
     // A page repeats its subscription whenever it loads.
     if !known.await?.contains(&subscription) {

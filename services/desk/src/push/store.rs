@@ -38,6 +38,7 @@ impl DeskStore {
             new.public_key,
             new.auth_secret,
         );
+
         let trim = sql!(
             "DELETE FROM push_subscriptions WHERE site = $1 AND account = $2
             AND sign_in <= (SELECT sign_in FROM push_subscriptions WHERE account = $2
@@ -62,10 +63,13 @@ impl DeskStore {
             PushRecipients::Queue(_) => sql!("{SELECT_SUBSCRIPTIONS}", site, now),
         };
         let found = self.fetch_all(select, |row| {
-            let (endpoint, public_key, auth_secret) = (row.read()?, row.read()?, row.read()?);
+            let endpoint = row.read()?;
+            let public_key = row.read()?;
+            let auth_secret = row.read()?;
             let queues = row.read_json::<AgentProfile>()?.queues;
             Ok((PushSubscription { endpoint, public_key, auth_secret }, queues))
         });
+
         let mut found = found.await?;
         if let PushRecipients::Queue(queue) = recipients {
             found.retain(|(_, queues)| queues.is_empty() || queues.contains(&queue));
@@ -103,11 +107,13 @@ mod tests {
             user_agent: String::new(),
             expires_at: Timestamp::from_millis(99),
         };
+
         for endpoint in ["laptop", "telephone", "telephone"].map(String::from) {
             let device = PushSubscription { endpoint, public_key: vec![4], auth_secret: vec![1] };
             let sign_in = desk.add_sign_in(&new).await.unwrap();
             desk.put_push_subscription(&kim.site, kim.id, sign_in, &device).await.unwrap();
         }
+
         let count = async |recipients: PushRecipients, now: u64| {
             let now = Timestamp::from_millis(now);
             desk.find_push_subscriptions(&kim.site, recipients, now).await.unwrap().len()
@@ -115,6 +121,7 @@ mod tests {
         let queue = |name: &str| PushRecipients::Queue(name.parse().unwrap());
         assert_eq!((count(queue("sales"), 0).await, count(queue("other"), 0).await), (2, 0));
         assert_eq!(count(PushRecipients::Agent(kim.id), 99).await, 0, "expired");
+
         desk.execute(sql!("DELETE FROM sign_ins WHERE id = 1")).await.unwrap();
         assert_eq!(count(PushRecipients::Agent(kim.id), 0).await, 1, "signed out");
         desk.execute(revoke_tokens_statement(&kim.site, kim.id)).await.unwrap();

@@ -100,7 +100,8 @@ mod tests {
 
     async fn searches_are_anonymous_and_expire(desk: &mut TestStore) {
         add_sites(desk, &["one"]).await;
-        let (site, on_day) = (site_id("one"), |day: u64| Timestamp::from_millis(day * DAY_MILLIS));
+        let site = site_id("one");
+        let on_day = |day: u64| Timestamp::from_millis(day * DAY_MILLIS);
         for (day, text) in [(1, "old"), (2, "Order\0 4711"), (2, "order"), (2, "ada@mail.example")]
         {
             let signal = HelpSignal::FoundNothing(text.into());

@@ -71,6 +71,7 @@ async fn read_first_question(
         Ok(_) | Err(ApiError::NotFound(_)) => return Ok(None),
         Err(error) => return Err(error),
     };
+
     let events =
         events.into_iter().flat_map(|followed| event_from_proto(followed.event, Seq::ZERO));
     let own_events = events.filter(|event| event.by.kind == summary.visitor.kind);
@@ -86,7 +87,8 @@ async fn read_first_question(
 
 /// Also returns their weight.
 async fn read_recent_questions(call: &Call) -> Result<(Vec<FirstQuestion>, u32), DeskError> {
-    let (store, since) = (&call.desk.store, call.author.at - Millis::new(RECENT_DAYS * DAY_MILLIS));
+    let store = &call.desk.store;
+    let since = call.author.at - Millis::new(RECENT_DAYS * DAY_MILLIS);
     let sample = store.sample_conversations(call.site(), since, MAX_LISTED_QUESTIONS).await?;
     let mut questions = Vec::new();
     for &(id, _) in &sample {
@@ -99,7 +101,8 @@ async fn list_questions(
     call: CallTo<ArticleCache>,
     request: v1::ListQuestionsRequest,
 ) -> Result<v1::ListQuestionsResponse, DeskError> {
-    let (site, assistant) = (call.site(), &call.assistant);
+    let site = call.site();
+    let assistant = &call.assistant;
     let sorted = call.desk.store.list_sorted_questions(site, store::MAX_EXAMPLES).await?;
     let choices: HashMap<_, _> =
         sorted.iter().map(|q| (q.text.to_lowercase(), (q.article, q.at))).collect();
@@ -146,14 +149,19 @@ async fn sort_question(
     call: Call,
     request: v1::SortQuestionRequest,
 ) -> Result<v1::SortQuestionResponse, DeskError> {
-    let (store, site, id) = (&call.desk.store, call.site(), request.conversation_id.parse()?);
+    let store = &call.desk.store;
+    let site = call.site();
+    let id = request.conversation_id.parse()?;
     if request.undo {
         store.erase_sorted_question(site, id).await?;
         return Ok(v1::SortQuestionResponse {});
     }
-    let (at, article) = (call.author.at, parse_optional("article_id", &request.article_id)?);
+
+    let at = call.author.at;
+    let article = parse_optional("article_id", &request.article_id)?;
     let question = FirstQuestion { at, article, ..find_question(&call, id).await? };
     store.put_sorted_question(site, &question).await?;
+
     // An erasure may have passed between reading and writing.
     if !find_question(&call, id).await.is_ok_and(|again| again.text == question.text) {
         store.erase_sorted_question(site, id).await?;

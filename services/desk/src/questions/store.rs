@@ -61,11 +61,15 @@ impl DeskStore {
             site,
             limit
         );
+
         let read = |row: &mut Row| {
-            let (conversation, at, article) = (row.read()?, row.read()?, row.read()?);
+            let conversation = row.read()?;
+            let at = row.read()?;
+            let article = row.read()?;
             Ok(FirstQuestion { conversation, at, article, text: row.read_json()? })
         };
-        let (mut questions, mut seen) = (self.fetch_all(select, read).await?, HashSet::new());
+        let mut questions = self.fetch_all(select, read).await?;
+        let mut seen = HashSet::new();
         questions.retain(|question| seen.insert(question.text.to_lowercase()));
         Ok(questions)
     }
@@ -123,10 +127,12 @@ mod tests {
 
     async fn samples_sorts_and_erases(desk: &mut TestStore) {
         add_sites(desk, &["one", "two"]).await;
-        let (site, at) = (site_id("one"), Timestamp::from_millis(2));
+        let site = site_id("one");
+        let at = Timestamp::from_millis(2);
         let id = |n: u64| ConversationId::from_uuid(uuid::Uuid::from_u128(n.into()));
         let shares = (1..=7).map(|n| {
-            let (site, began_at) = (site.clone(), Timestamp::from_millis(n));
+            let site = site.clone();
+            let began_at = Timestamp::from_millis(n);
             ReportShare { site, conversation: id(n), head: Seq::new(1), began_at, cells: vec![] }
         });
         desk.transaction(report_share_statements(shares.collect())).await.unwrap();

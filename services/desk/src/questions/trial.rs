@@ -53,7 +53,8 @@ pub(super) async fn try_assistant(
     call: Call,
     request: v1::TryAssistantRequest,
 ) -> Result<v1::CustomerQuestion, DeskError> {
-    let (site, text) = (call.site(), cut_matched_text(&request.text).to_owned());
+    let site = call.site();
+    let text = cut_matched_text(&request.text).to_owned();
     let matches = call.assistant.match_questions(site, vec![text.clone()]).await?.concat();
     let mut question = describe_matches(text, &matches, Some(measure_accuracy(&call).await?.0));
     if let Some(best) = matches.first().filter(|_| question.outcome != "hand_over")

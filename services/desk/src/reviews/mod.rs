@@ -61,9 +61,11 @@ fn select_page(call: &Call, request: &v1::ListReviewsRequest) -> Result<Statemen
         true => parse_optional::<Uuid>("agent_id", &request.agent_id)?,
         false => Some(call.caller.id),
     };
+
     let (at, id) = request.page_token.split_once('_').unwrap_or((request.page_token.as_str(), ""));
     let at = parse_optional("page_token", at)?.unwrap_or(i64::MAX);
-    let (site, id) = (call.site(), parse_optional::<Uuid>("page_token", id)?.unwrap_or_default());
+    let site = call.site();
+    let id = parse_optional::<Uuid>("page_token", id)?.unwrap_or_default();
     Ok(match parse_optional::<Uuid>("conversation_id", &request.conversation_id)? {
         None => sql!("{SELECT} {ORDER} {PAGE_SIZE}", site, agent, at, id),
         one => sql!("{SELECT} AND conversation = $5 {ORDER} {PAGE_SIZE}", site, agent, at, id, one),
@@ -74,16 +76,22 @@ async fn list_reviews(
     call: Call,
     request: v1::ListReviewsRequest,
 ) -> Result<v1::ListReviewsResponse, DeskError> {
-    let (store, mut page) = (&call.desk.store, v1::ListReviewsResponse::default());
-    let (site, caller, mut ids) = (call.site(), call.caller.id, Vec::new());
+    let store = &call.desk.store;
+    let mut page = v1::ListReviewsResponse::default();
+    let site = call.site();
+    let caller = call.caller.id;
+    let mut ids = Vec::new();
     for mut row in store.transaction(vec![select_page(&call, &request)?.long_read()]).await? {
-        let (saved_at, id, unread): (i64, Uuid, bool) = (row.read()?, row.read()?, row.read()?);
+        let saved_at: i64 = row.read()?;
+        let id: Uuid = row.read()?;
+        let unread: bool = row.read()?;
         page.reviews.push(v1::Review { unread, ..row.read_json()? });
         ids.push(id);
         if ids.len() == PAGE_SIZE {
             page.next_page_token = format!("{saved_at}_{id}");
         }
     }
+
     let comments = sql!(
         "SELECT review, seq, body FROM review_comments
         WHERE site = $1 AND review = ANY($2) AND body <> '' ORDER BY seq",
@@ -96,6 +104,7 @@ async fn list_reviews(
             review.comments.push(v1::ReviewComment { seq: row.read()?, text: row.read_json()? });
         }
     }
+
     if let Ok(id) = request.conversation_id.parse::<Uuid>() {
         const OWN: &str = "site = $1 AND conversation = $2 AND agent = $3 AND is_unread";
         let mark = sql!("UPDATE reviews SET is_unread = false WHERE {OWN}", site, id, caller);

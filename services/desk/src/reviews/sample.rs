@@ -18,8 +18,10 @@ use uuid::Uuid;
 const MAX_LISTED: usize = 100;
 
 async fn draw_sample(call: &Call, (from, to): TimeRange) -> Result<SampleDraw, DeskError> {
-    let (store, config) = (&call.desk.store, call.desk.load_site_config(call.site()).await?);
-    let (mut draw, mut next_page) = (SampleDraw::default(), Some((to, Uuid::nil())));
+    let store = &call.desk.store;
+    let config = call.desk.load_site_config(call.site()).await?;
+    let mut draw = SampleDraw::default();
+    let mut next_page = Some((to, Uuid::nil()));
     while let Some(before) = next_page.take() {
         for (at, id, share) in store.list_report_shares(call.site(), from, before).await? {
             for (agent, _) in list_replying_agents(&share).ok_or_else(damaged_report_error)? {
@@ -45,6 +47,7 @@ pub(super) async fn get_review_sample(
         .map(|account| (account.id, Participant::from_agent_profile(account.id, &account.profile)))
         .collect();
     drawn.retain(|(_, agent)| colleagues.contains_key(agent));
+
     let select = sql!(
         "SELECT conversation, agent FROM reviews WHERE site = $1 AND conversation = ANY($2)",
         call.site(),
@@ -56,6 +59,7 @@ pub(super) async fn get_review_sample(
     drawn.retain(|one| !reviewed.contains(one));
     sample.reviewed_count = sample.total_size - drawn.len() as u32;
     drawn.truncate(MAX_LISTED);
+
     let ids = Vec::from_iter(drawn.iter().map(|(id, _)| *id));
     let summaries = load_summaries(&call, ids).await?;
     for (id, agent) in drawn {

@@ -41,8 +41,11 @@ async fn read_parts(call: &Call, id: ConversationId) -> Result<ReviewableParts, 
     if call.sessions.read_conversation_summary(id, Some(call.caller.clone())).await?.erased {
         return Ok(ReviewableParts::default());
     }
-    let (mut record, mut authors) = (RecordBuilder::new(id), HashMap::new());
-    let (mut seqs, mut next_page) = (HashSet::from([0]), Some(Seq::ZERO));
+
+    let mut record = RecordBuilder::new(id);
+    let mut authors = HashMap::new();
+    let mut seqs = HashSet::from([0]);
+    let mut next_page = Some(Seq::ZERO);
     while let Some(after) = next_page {
         let page = call.sessions.scan_event_page(id, Audience::Internal, after).await?;
         for event in page.events.into_iter().flat_map(|one| event_from_proto(one, Seq::ZERO)) {
@@ -52,6 +55,7 @@ async fn read_parts(call: &Call, id: ConversationId) -> Result<ReviewableParts, 
         }
         next_page = page.next_page;
     }
+
     let mut agents = Vec::new();
     for episode in record.into_record().episodes {
         let people = episode.staff_messages.iter().filter_map(|(id, _)| authors.get(&id.as_uuid()));
@@ -74,6 +78,7 @@ impl ReviewableParts {
         if agent.id == reviewer {
             return Err(ApiError::Forbidden("nobody may review their own replies".into()));
         }
+
         let is_valid = |one: &v1::ReviewComment| {
             self.seqs.remove(&one.seq)
                 && (1..=MAX_COMMENT_CHARS).contains(&one.text.chars().count())
@@ -91,7 +96,9 @@ pub(super) async fn set_review(
     mut request: v1::SetReviewRequest,
 ) -> Result<v1::Review, DeskError> {
     let conversation: ConversationId = request.conversation_id.parse()?;
-    let (site, reviewer, now) = (call.site(), call.caller.id, call.author.at);
+    let site = call.site();
+    let reviewer = call.caller.id;
+    let now = call.author.at;
     let (began_at, agent) =
         read_parts(&call, conversation).await?.check_request(&request, reviewer)?;
     let id = derive_uuid(site, "review", &format!("{conversation}{}{reviewer}", agent.id));
@@ -100,12 +107,14 @@ pub(super) async fn set_review(
         store_with_comments(&call, delete.or_missing("review"), (conversation, id), &[]).await?;
         return Ok(v1::Review::default());
     }
+
     let config = call.desk.load_site_config(site).await?;
     for comment in request.comments.iter_mut().filter(|_| !config.privacy.keep_card_numbers) {
         let mut text = comment.text.as_str().into();
         mask_card_numbers(&mut text);
         comment.text = text.to_string();
     }
+
     let scorecard = config.scorecards.iter().find(|one| one.name == request.scorecard);
     let scorecard = scorecard.ok_or(DeskError::NotFound("scorecard"))?;
     let score = scorecard.score_ratings(&request.ratings);
@@ -122,6 +131,7 @@ pub(super) async fn set_review(
         saved_at: Some(timestamp_to_proto(now)),
         unread: true,
     };
+
     let put_review = sql!(
         "INSERT INTO reviews (site, id, conversation, agent, reviewer, began_at, saved_at, score, review,
             is_unread) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, true)
@@ -138,7 +148,8 @@ async fn store_with_comments(
     (conversation, id): (ConversationId, Uuid),
     comments: &[v1::ReviewComment],
 ) -> Result<(), DeskError> {
-    let (store, site) = (&call.desk.store, call.site());
+    let store = &call.desk.store;
+    let site = call.site();
     let put_comments = sql!(
         "INSERT INTO review_comments (site, conversation, review, seq, body)
         SELECT $1::text, $2::uuid, $3::uuid, unnest($4::bigint[]), unnest($5::text[])
@@ -149,11 +160,13 @@ async fn store_with_comments(
         as_list(comments.iter().map(|comment| comment.seq)),
         as_list(comments.iter().map(|comment| as_json(&comment.text)))
     );
+
     let clear =
         sql!("UPDATE review_comments SET body = '' WHERE site = $1 AND review = $2", site, id);
     // This makes the site's workspaces load their counts again.
     let tick = sql!("UPDATE inbox_clocks SET changed_at = changed_at + 1 WHERE site = $1", site);
     store.transaction(vec![change, clear, put_comments, tick]).await?;
+
     // An erasure or a removal may have passed between reading and writing.
     let remaining = read_parts(call, conversation).await?.seqs;
     for comment in comments {

@@ -33,6 +33,7 @@ impl DeskStore {
             site,
             as_list(ids)
         );
+
         let read_comment = |row: &mut Row| {
             Ok(v1::StaffComment {
                 conversation_id: row.read::<Uuid>()?.to_string(),
@@ -75,6 +76,7 @@ impl DeskStore {
             before.1,
             from
         );
+
         let mut shares = BTreeMap::<(Timestamp, ConversationId), Vec<u8>>::new();
         for mut row in self.transaction(vec![select.long_read()]).await? {
             let cells = shares.entry((row.read()?, row.read()?)).or_default();

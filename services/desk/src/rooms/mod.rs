@@ -69,7 +69,9 @@ async fn list_rooms(
 }
 
 async fn ensure_room(call: Call, request: v1::EnsureRoomRequest) -> Result<Room, DeskError> {
-    let (store, site, me) = (&call.desk.store, call.site(), call.author.id);
+    let store = &call.desk.store;
+    let site = call.site();
+    let me = call.author.id;
     let insert = if let Some(other) = parse_optional("colleague_id", &request.colleague_id)? {
         let account = store.find_account(site, other).await?;
         if other == me || account.is_none_or(|account| account.profile.bot) {
@@ -93,6 +95,7 @@ async fn ensure_room(call: Call, request: v1::EnsureRoomRequest) -> Result<Room,
             normalize_name(&request.name)?
         )
     };
+
     let full = || ApiError::InvalidState(format!("{MAX_TEAM_ROOMS} rooms exist: delete one"));
     let mut rows = store.transaction(vec![insert, next_revision_statement(site)]).await?;
     let id: Uuid = rows.pop().ok_or_else(full)?.read()?;
@@ -100,7 +103,8 @@ async fn ensure_room(call: Call, request: v1::EnsureRoomRequest) -> Result<Room,
 }
 
 async fn delete_room(call: Call, request: v1::DeleteRoomRequest) -> Result<Room, DeskError> {
-    let (store, site) = (&call.desk.store, call.site());
+    let store = &call.desk.store;
+    let site = call.site();
     let (id, room) = find_visible_room(&call, &request.room_id).await?;
     if !room.colleague_id.is_empty() {
         return Err(DeskError::NotFound("team room"));
@@ -125,6 +129,7 @@ async fn read_room(
         last_seq,
         format!("%{}%", call.author.id)
     );
+
     let messages = call.desk.store.fetch_all(select, read_room_message).await?;
     if request.mark_read && room.unread_count > 0 {
         let mark = sql!(
@@ -140,7 +145,9 @@ async fn read_room(
 }
 
 fn read_room_message(row: &mut Row) -> StoreResult<v1::RoomMessage> {
-    let (seq, id, name) = (row.read()?, row.read::<Uuid>()?.to_string(), row.read()?);
+    let seq = row.read()?;
+    let id = row.read::<Uuid>()?.to_string();
+    let name = row.read()?;
     let author = Some(v1::Participant { kind: v1::ParticipantKind::Agent.into(), id, name });
     let sent_at = Some(timestamp_to_proto(row.read()?));
     Ok(v1::RoomMessage { seq, author, sent_at, text: row.read()?, addresses_caller: row.read()? })
@@ -155,10 +162,12 @@ async fn post_to_room(call: Call, request: v1::PostToRoomRequest) -> Result<Room
     if request.mention_agent_ids.len() > MAX_MENTIONS {
         return Err(ApiError::invalid_field("mention_agent_ids", "must be at most 16").into());
     }
+
     let config = call.desk.find_site_config(call.site()).await?;
     if config.is_none_or(|config| !config.privacy.keep_card_numbers) {
         mask_card_numbers(&mut text);
     }
+
     let addressees: BTreeSet<AgentId> = match room.colleague_id.as_str() {
         "" => request.mention_agent_ids.iter().map(|id| id.parse()).collect::<Result<_, _>>()?,
         colleague => BTreeSet::from([colleague.parse()?]),
@@ -167,6 +176,7 @@ async fn post_to_room(call: Call, request: v1::PostToRoomRequest) -> Result<Room
     if matches!(stored, Err(DeskStoreError::Taken(_))) {
         return Ok(room);
     }
+
     let last_seq = stored?;
     frontdesk_runtime::tasks::spawn("desk.room_push", async move {
         tokio::time::sleep(PUSH_DELAY).await;
@@ -193,6 +203,7 @@ async fn store_room_message(
         [call.author.id.as_bytes().as_slice(), room.as_bytes().as_slice(), seed].concat(),
     )
     .to_vec();
+
     let words = request.text.split(|c: char| !c.is_ascii_hexdigit() && c != '-');
     let count =
         sql!("UPDATE rooms SET last_seq = last_seq + 1 WHERE id = $1 RETURNING last_seq", room);

@@ -58,8 +58,10 @@ impl DeskStore {
             WHERE m.id = ANY($1) AND name IS NOT NULL ORDER BY sent_at",
             as_list(linking.iter().map(|(id, _)| id))
         );
+
         let read_message = |row: &mut Row| {
-            let (room, written_at) = (row.read()?, Some(timestamp_to_proto(row.read()?)));
+            let room = row.read()?;
+            let written_at = Some(timestamp_to_proto(row.read()?));
             Ok(v1::StaffComment { room, written_at, text: row.read()?, ..Default::default() })
         };
         self.fetch_all(select.long_read(), read_message).await

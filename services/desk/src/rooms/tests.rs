@@ -48,6 +48,7 @@ async fn export_and_erasure_find_links_to_both_of_two_merged_customers() {
     let customer_id = create_and_link("Ada").await;
     let other_customer_id = create_and_link("Ada L.").await;
     create_and_link("Bob").await;
+
     let merged = api.call(v1::MergeCustomerRequest { customer_id, other_customer_id }).await;
     let customer_id = merged.unwrap().customer_id;
     let site = "demo".parse().unwrap();

@@ -35,6 +35,7 @@ async fn search_conversations(
         let addresses = record.addresses.into_iter().map(|known| known.address).collect();
         filter.customer = Some((record.visitors.into_iter().collect(), addresses));
     }
+
     let found = call.courier.search.search_conversations(&call.caller, filter, page).await?;
     // The workspace asks for the customer of each chat that an agent accepts.
     let caller = call.caller.id.to_string();
@@ -76,6 +77,7 @@ fn parse_filter(request: v1::SearchConversationsRequest) -> Result<SearchFilter,
         v1::SearchedState::Snoozed => Some(SearchedState::Snoozed),
         v1::SearchedState::Resolved => Some(SearchedState::Resolved),
     };
+
     let reference: Option<ConversationReference> = parse_optional("reference", &request.reference)?;
     Ok(SearchFilter {
         text: check_filter_text("text", request.text)?,

@@ -24,6 +24,7 @@ impl DeskStore {
             origin,
             seen_at,
         );
+
         self.execute(insert).await?;
         let delete = sql!(
             "DELETE FROM seen_origins

@@ -9,7 +9,8 @@ frontdesk_store::test_on_both_databases!(crate::DESK_SCHEMAS;
 );
 
 async fn only_latest_seen_origins_are_kept(desk: &mut TestStore) {
-    let (one, two) = (site_id("one"), site_id("two"));
+    let one = site_id("one");
+    let two = site_id("two");
     add_sites(desk, &["one", "two"]).await;
     let at = Timestamp::from_millis;
     for (site, origin, time) in

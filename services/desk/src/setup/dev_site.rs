@@ -97,6 +97,7 @@ impl SiteSetup {
         if let Some(stored) = self.store.find_account_by_email(site, email).await? {
             return Ok(DevAccount { account: stored, password: None });
         }
+
         let created = self
             .accounts
             .create_agent(NewAgent {

@@ -86,6 +86,7 @@ impl SiteSetup {
         if !settings.token.as_deref().is_none_or(is_usable) {
             return Err(DeskError::Invalid("make the token with `openssl rand -hex 16`".into()));
         }
+
         let read = |path: &PathBuf| {
             std::fs::read_to_string(path)
                 .map_err(|e| DeskError::Invalid(format!("cannot read {}: {e}", path.display())))
@@ -98,6 +99,7 @@ impl SiteSetup {
             (None, None) if document.is_none() => return Ok(()),
             _ => return Err(DeskError::Invalid("set both admin_email and admin_password".into())),
         };
+
         let site = settings.site.clone().map_or_else(|| DEFAULT_SITE_ID.parse(), Ok)?;
         let id = AgentId::from_uuid(uuid::Uuid::now_v7());
         let administrator = new_administrator(id, site, email, "Administrator")?;
@@ -120,6 +122,7 @@ impl SiteSetup {
         if self.settings.token.as_deref().map(hash_secret) != Some(hash_secret(&request.token)) {
             return Err(DeskError::NotFound("link"));
         }
+
         let mut created = Ok(());
         if !self.is_set_up().await? {
             let site = site_id_of_name(&request.site_name)?;
@@ -134,6 +137,7 @@ impl SiteSetup {
                 .create_first_site(&document.to_string(), administrator, &request.password, author)
                 .await;
         }
+
         match self.find_setup().await? {
             Some((administrator, answer)) if administrator == id => Ok(answer),
             Some(_) => Err(DeskError::NotFound("link")),
@@ -152,10 +156,12 @@ impl SiteSetup {
         if self.store.find_site(&administrator.site).await?.is_some() {
             return Err(DeskError::Taken("the name of the site"));
         }
+
         let (site, administrator, colleagues) = plan_new_site(document, administrator, author.at)?;
         let details = json!({ "administrator": administrator.email });
         let mark = sql!("INSERT INTO setup VALUES (TRUE, $1, $2)", site.id, administrator.id);
         let hash = self.password_checker.hash_password(&password).await?;
+
         // Nobody learns this password. The administrator gives each colleague a link.
         let unknown = self.password_checker.hash_password(&Password::random()).await?;
         let mut accounts = vec![(administrator, hash)];

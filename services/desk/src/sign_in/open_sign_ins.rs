@@ -40,10 +40,12 @@ async fn end_own_sign_in(
         "current" => call.sign_in,
         id => parse_optional("sign_in_id", id)?.map(SignInId),
     };
-    let (id, account) = (id.ok_or(DeskError::NotFound("sign-in"))?, call.author.id);
+    let id = id.ok_or(DeskError::NotFound("sign-in"))?;
+    let account = call.author.id;
     if Some(id) != call.sign_in {
         call.audit(account, json!({ "sign_in_id": id })).await?;
     }
+
     let delete = sql!(
         "DELETE FROM sign_ins WHERE site = $1 AND account = $2 AND id = $3",
         call.site(),
@@ -116,6 +118,7 @@ impl DeskStore {
             account,
             now,
         );
+
         let sign_ins = self.fetch_all(select, |row| {
             let id: u32 = row.read()?;
             Ok(v1::OpenSignIn {

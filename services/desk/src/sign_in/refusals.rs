@@ -84,7 +84,8 @@ impl SignIns {
         origin: &SignInTimeAndAddress,
     ) {
         let entry = audit::refused_sign_in_audit_entry(&account, reason, method, origin);
-        let (store, series) = (self.store.clone(), self.refused_sign_in_log.series.clone());
+        let store = self.store.clone();
+        let series = self.refused_sign_in_log.series.clone();
         let write = async move { series.write_if_first(&store, account.id, entry).await };
         self.refused_sign_in_log.spawn_write_task(write);
     }
@@ -97,7 +98,8 @@ impl SignIns {
         email: String,
         origin: SignInTimeAndAddress,
     ) {
-        let (store, series) = (self.store.clone(), self.refused_sign_in_log.series.clone());
+        let store = self.store.clone();
+        let series = self.refused_sign_in_log.series.clone();
         let known_networks = self.known_networks.clone();
         self.refused_sign_in_log.spawn_write_task(async move {
             match store.find_account_by_email(&site, &email).await {
@@ -111,6 +113,7 @@ impl SignIns {
                             "failed to read an account's earlier sign-ins, its owner may be delayed"
                         );
                     }
+
                     let entry = audit::refused_sign_in_audit_entry(
                         &account,
                         SignInRefusalReason::TooManyFailures,

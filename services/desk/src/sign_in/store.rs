@@ -58,6 +58,7 @@ impl DeskStore {
             identity.issuer,
             identity.subject,
         );
+
         let Err(error) = self.execute(insert.or_taken("identity").or_missing("account")).await
         else {
             return Ok(());

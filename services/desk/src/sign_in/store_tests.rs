@@ -36,8 +36,10 @@ async fn add_sample_account(desk: &DeskStore, site: &str, n: u128, email: &str) 
 /// another site or provider, is another identity.
 async fn account_is_found_by_bound_identity(desk: &mut TestStore) {
     add_sites(desk, &["one", "two"]).await;
-    let (site, ana) = (site_id("one"), new_identity("https://login", "Änä-1 '\"%"));
+    let site = site_id("one");
+    let ana = new_identity("https://login", "Änä-1 '\"%");
     assert_eq!(desk.find_account_by_identity(&site, &ana).await, Ok(None));
+
     let first = add_sample_account(desk, "one", 1, "a@b").await;
     let on_other_site = add_sample_account(desk, "two", 2, "a@b").await;
     for _ in 0..2 {
@@ -48,6 +50,7 @@ async fn account_is_found_by_bound_identity(desk: &mut TestStore) {
         Ok(()),
         "each site has links of its own"
     );
+
     desk.crash_and_reopen().await;
     assert_eq!(desk.find_account_by_identity(&site, &ana).await, Ok(Some(first.clone())));
     assert_eq!(
@@ -55,6 +58,7 @@ async fn account_is_found_by_bound_identity(desk: &mut TestStore) {
         Ok(Some(on_other_site))
     );
     assert_eq!(desk.list_account_identities(&site, first.id).await, Ok(vec![ana]));
+
     for other in [
         new_identity("https://login", "änä-1 '\"%"),
         new_identity("https://login", "Änä-1 '\"% "),
@@ -68,8 +72,10 @@ async fn account_is_found_by_bound_identity(desk: &mut TestStore) {
 
 /// At most one identity of each provider.
 async fn account_has_one_identity_per_provider(desk: &mut TestStore) {
-    let (site, [first, second]) = (site_id("one"), add_two_accounts(desk).await);
-    let (ana, bea) = (new_identity("https://login", "ana"), new_identity("https://login", "bea"));
+    let site = site_id("one");
+    let [first, second] = add_two_accounts(desk).await;
+    let ana = new_identity("https://login", "ana");
+    let bea = new_identity("https://login", "bea");
     assert_eq!(desk.bind_identity(&site, first.id, &ana).await, Ok(()));
     assert_eq!(desk.bind_identity(&site, first.id, &bea).await, IDENTITY_TAKEN, "first has ana");
     assert_eq!(desk.bind_identity(&site, second.id, &ana).await, IDENTITY_TAKEN, "ana is linked");
@@ -78,6 +84,7 @@ async fn account_has_one_identity_per_provider(desk: &mut TestStore) {
     assert_eq!(desk.bind_identity(&site, first.id, &at_other_provider).await, Ok(()));
     let identities = vec![at_other_provider.clone(), ana.clone()];
     assert_eq!(desk.list_account_identities(&site, first.id).await, Ok(identities), "by provider");
+
     let missing = Err(DeskStoreError::Missing("account"));
     let new = new_identity("https://login", "new");
     assert_eq!(desk.bind_identity(&site_id("two"), first.id, &new).await, missing);
@@ -106,13 +113,16 @@ async fn one_of_concurrent_identity_bindings_succeeds(desk: &mut TestStore) {
 /// Removes all links of one account, whose tokens are refused from then on. Other accounts keep
 /// theirs.
 async fn unbinding_removes_identities_and_revokes_tokens(desk: &mut TestStore) {
-    let (site, [first, second]) = (site_id("one"), add_two_accounts(desk).await);
-    let (ana, bea) = (new_identity("https://login", "ana"), new_identity("https://login", "bea"));
+    let site = site_id("one");
+    let [first, second] = add_two_accounts(desk).await;
+    let ana = new_identity("https://login", "ana");
+    let bea = new_identity("https://login", "bea");
     for (account, identity) in
         [(&first, &ana), (&first, &new_identity("https://other", "x")), (&second, &bea)]
     {
         assert_eq!(desk.bind_identity(&site, account.id, identity).await, Ok(()));
     }
+
     let missing = Err(DeskStoreError::Missing("account"));
     assert_eq!(desk.unbind_identities_and_revoke_tokens(&site_id("two"), first.id).await, missing);
     assert_eq!(desk.unbind_identities_and_revoke_tokens(&site, agent_id(9)).await, missing);
@@ -132,6 +142,7 @@ async fn unbinding_removes_identities_and_revokes_tokens(desk: &mut TestStore) {
         desk.bind_identity(&site, first.id, &new_identity("https://login", "another")).await,
         Ok(())
     );
+
     desk.crash_and_reopen().await;
     let stored =
         desk.find_account(&site, first.id).await.map(|found| found.map(|a| a.token_generation));
@@ -167,9 +178,12 @@ async fn sign_ins_end_by_number_age_and_requirement(desk: &mut TestStore) {
     };
     let load =
         async || desk.list_token_revocations(&site).await.unwrap()[&account].sign_ins.clone();
-    let (expired, oldest) = (add(false, 1).await, add(false, 99).await);
-    let (cached, by_provider) = (load().await, add(true, 99).await);
+    let expired = add(false, 1).await;
+    let oldest = add(false, 99).await;
+    let cached = load().await;
+    let by_provider = add(true, 99).await;
     assert_eq!([expired, oldest, by_provider].map(|id| cached.has_ended(id)), [true, false, false]);
+
     join_all((1..MAX_OPEN_SIGN_INS).map(|_| add(false, 99))).await;
     assert!(load().await.has_ended(oldest));
     desk.execute(end_password_only_sign_ins_statement(&site)).await.unwrap();

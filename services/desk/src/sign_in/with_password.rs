@@ -26,6 +26,7 @@ impl SignIns {
         if attempt.password.len() > frontdesk_rpc::MAX_PASSWORD_BYTES {
             return Err(ApiError::InvalidArgument("the password is too long".into()));
         }
+
         // Checked before the account is read, so that the answer does not reveal whether it exists.
         let (throttle_key, admission) = self.begin_throttled_attempt(&attempt);
         let PasswordSignIn { site, email, password, second_factor, origin, .. } = attempt;
@@ -39,6 +40,7 @@ impl SignIns {
             }
             return Err(ApiError::RateLimited { retry_after });
         }
+
         let found = match &site_and_email {
             Some((site, email)) => self.store.find_account_and_password_hash(site, email).await,
             None => Ok(None),
@@ -53,6 +55,7 @@ impl SignIns {
             metrics::count_sign_in(SignInOutcome::Overloaded);
             return Err(ApiError::RateLimited { retry_after: RETRY_AFTER_OVERLOAD });
         };
+
         match account.filter(|_| matches) {
             Some(account) if !account.disabled => {
                 self.login_throttle.clear_failures(&throttle_key);
@@ -203,10 +206,12 @@ mod tests {
             desk.sign_in_with_password(sign_in).await.unwrap_err()
         };
         desk.store.set_password_hash(&demo_site_id(), account.id, "damaged".into()).await.unwrap();
+
         for _ in 0..20 {
             let error = fail_sign_in().await;
             assert!(matches!(error, ApiError::Internal(_)), "{error}");
         }
+
         desk.store.close();
         for _ in 0..20 {
             let error = fail_sign_in().await;

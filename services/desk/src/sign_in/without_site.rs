@@ -26,6 +26,7 @@ impl SignIns {
             let site = sites.keys().next().map(ToString::to_string).unwrap_or_default();
             return self.check_password_and_sign_in(PasswordSignIn { site, ..attempt }).await;
         }
+
         let email = validate::normalize_email(&attempt.email).unwrap_or_default();
         let candidates = self.store.list_accounts_with_email(&email, MAX_TRIED_ACCOUNTS).await;
         let candidates = candidates.map_err(DeskError::from)?;
@@ -45,6 +46,7 @@ impl SignIns {
             }
             return Err(ApiError::RateLimited { retry_after });
         }
+
         let mut accounts = self
             .find_accounts_with_password(&attempt, candidates, &throttle_key, sites.len())
             .await?;
@@ -85,7 +87,8 @@ impl SignIns {
         throttle_key: &SignInThrottleKey,
         site_count: usize,
     ) -> Result<Vec<AgentAccount>, ApiError> {
-        let (mut candidates, mut accounts) = (candidates.into_iter(), Vec::new());
+        let mut candidates = candidates.into_iter();
+        let mut accounts = Vec::new();
         for _ in 0..site_count.min(MAX_TRIED_ACCOUNTS as usize) {
             let (account, hash) = candidates.next().unzip();
             let Ok(matches) = self.password_checker.check_password(&attempt.password, hash).await?
@@ -94,6 +97,7 @@ impl SignIns {
                 metrics::count_sign_in(SignInOutcome::Overloaded);
                 return Err(ApiError::RateLimited { retry_after: RETRY_AFTER_OVERLOAD });
             };
+
             match account.filter(|_| matches) {
                 Some(account) if account.disabled => self.audit_refused_sign_in(
                     account,

@@ -41,11 +41,13 @@ pub(super) async fn list_counted_conversations(
     let mut summaries = load_summaries(&call, ids).await?;
     summaries.retain(|summary| !summary.erased);
     call.desk.store.apply_customer_names(call.site(), &mut summaries).await?;
+
     let mut conversations = Vec::new();
     for episode in &episodes {
         let Some(summary) = summaries.iter().find(|one| one.id == episode.conversation) else {
             continue;
         };
+
         let mut counted = v1::CountedConversation {
             conversation: Some(summary_to_list_entry(summary)),
             began_at: Some(timestamp_to_proto(episode.began_at)),
@@ -58,6 +60,7 @@ pub(super) async fn list_counted_conversations(
                 counted.durations.insert(name.into(), millis_to_proto(times.mean));
             }
         }
+
         if request.include_surveys {
             add_survey_results(&call, episode, &mut counted).await?;
         }
@@ -98,11 +101,14 @@ async fn find_counted_episodes(
     };
     // This refuses an unknown name also in a period without conversations.
     is_wanted(&StatisticsRow::default())?;
-    let (mut episodes, mut position) = (Vec::new(), (to, Uuid::nil()));
+
+    let mut episodes = Vec::new();
+    let mut position = (to, Uuid::nil());
     if !request.page_token.is_empty() {
         let invalid = || ApiError::invalid_field("page_token", "is not from an earlier page");
         position = position.min(parse_share_position(&request.page_token).ok_or_else(invalid)?);
     }
+
     'page: for _ in 0..MAX_READS_PER_PAGE {
         let shares = match request.figure.as_str() {
             "reviews" => call.desk.store.list_review_shares(call.site(), from, position).await?,
@@ -111,6 +117,7 @@ async fn find_counted_episodes(
         if shares.is_empty() {
             return Ok((episodes, String::new()));
         }
+
         for (began_at, conversation, cells) in shares {
             let figures =
                 table.read_single_share(began_at, &cells).ok_or_else(damaged_report_error)?;
@@ -136,6 +143,7 @@ async fn add_survey_results(
         score: score.into(),
         comment: comment.into(),
     };
+
     let mut next_page = Some(Seq::ZERO);
     while let Some(after) = next_page {
         let page =

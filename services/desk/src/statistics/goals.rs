@@ -34,6 +34,7 @@ pub(super) async fn get_goal_results(
         true => BTreeMap::new(),
         false => count_ratings_by_tag(&call, (from, to)).await?,
     };
+
     let compare_goal = |rule: &str, goal: &str, variants: &[&str]| {
         compare_groups(rule, goal, variants, |variant| {
             [(Joined, ""), (Reached, goal), (Value, goal)].map(|(step, goal)| {
@@ -41,6 +42,7 @@ pub(super) async fn get_goal_results(
             })
         })
     };
+
     let goals = &site.widget.goals;
     let mut comparisons: Vec<_> = goals.iter().map(|g| compare_goal("", g, &SITE_GROUPS)).collect();
     for rule in &site.rules.rules {

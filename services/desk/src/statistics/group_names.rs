@@ -23,7 +23,9 @@ pub(super) async fn name_and_sort_groups(
     for breakdown in &mut report.breakdowns {
         groupings.push((std::slice::from_ref(&breakdown.dimension), &mut breakdown.rows));
     }
-    let (mut tags, mut agents) = (Vec::<&mut String>::new(), BTreeSet::<String>::new());
+
+    let mut tags = Vec::<&mut String>::new();
+    let mut agents = BTreeSet::<String>::new();
     for (dimensions, rows) in &mut groupings {
         let dimensions = *dimensions;
         for (name, value) in rows.iter_mut().flat_map(|row| dimensions.iter().zip(&mut row.key)) {
@@ -34,6 +36,7 @@ pub(super) async fn name_and_sort_groups(
             }
         }
     }
+
     for account in accounts.iter().filter(|account| agents.remove(&account.id.to_string())) {
         report.agent_names.insert(account.id.to_string(), account.profile.name.to_string());
     }
@@ -42,11 +45,13 @@ pub(super) async fn name_and_sort_groups(
     terms.extend(agents.iter().map(|id| ListFact::Assignee.with_value(id).0));
     let mut names = find_group_names(call, Vec::from_iter(terms)).await?;
     report.agent_names.extend(agents.iter().filter_map(|id| names.remove_entry(id)));
+
     for tag in tags {
         if let Some(name) = names.get(tag.as_str()) {
             tag.clone_from(name);
         }
     }
+
     for (_, rows) in groupings {
         rows.sort_unstable_by(|a, b| a.key.cmp(&b.key));
     }
@@ -71,6 +76,7 @@ async fn find_group_names(
             call.site(),
             as_list(terms)
         );
+
         let ids: Vec<Option<ConversationId>> =
             call.desk.store.fetch_all(select.long_read(), Row::read).await?;
         let filter = ConversationFilter::WithIds(ids.into_iter().flatten().collect());

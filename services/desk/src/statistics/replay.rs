@@ -34,6 +34,7 @@ pub(super) async fn replay_chats(
     if to.since(from) > MAX_REPLAYED_TIME {
         return Err(ApiError::invalid_field("from", "is more than 366 days before the end").into());
     }
+
     let site = call.desk.load_site_config(call.site()).await?;
     let accounts = call.desk.list_accounts(call.site()).await?;
     let scenario = build_scenario(&request, (from, to), &site, &accounts)?;
@@ -45,18 +46,21 @@ pub(super) async fn replay_chats(
             .list_statistics_records(call.site(), start, RECORDS_PER_PAGE, false)
             .await?;
         for record in page.records {
-            let (id, mut routed) = (record.conversation, scenario.route_episodes(record, &site));
+            let id = record.conversation;
+            let mut routed = scenario.route_episodes(record, &site);
             if !routed.is_empty() {
                 routed.shrink_to_fit();
                 episodes.insert(id, routed);
             }
         }
+
         if episodes.len() > MAX_REPLAYED_CHATS {
             let reason = "the period has more than 100,000 live chats: choose a shorter one";
             return Err(ApiError::InvalidArgument(reason.into()).into());
         }
         next_page = page.next_page;
     }
+
     let compared =
         tokio::task::spawn_blocking(move || build_comparison(&scenario, &episodes)).await;
     Ok(compared.map_err(|error| ApiError::Internal(error.to_string()))?)
@@ -76,17 +80,20 @@ fn build_scenario(
         },
         document => preview_config(document, &site.id, accounts).map_err(invalid_document_error)?,
     };
+
     if preview.new_accounts.len() + request.extra_agents as usize > MAX_NEW_AGENTS {
         return Err(ApiError::invalid_field("extra_agents", "are at most 500, with new accounts"));
     }
     if request.capacity > MAX_SIMULATED_CAPACITY {
         return Err(ApiError::invalid_field("capacity", "must be at most 100"));
     }
+
     let disabled = preview.existing_accounts.iter().filter(|account| account.disabled);
     let mut absent_agents = BTreeSet::from_iter(disabled.map(|account| account.id));
     for id in &request.absent_agent_ids {
         absent_agents.insert(id.parse::<AgentId>()?);
     }
+
     let people = accounts.iter().filter(|account| !account.profile.bot);
     let mut capacities = Vec::from_iter(people.map(|account| account.profile.capacity));
     capacities.sort_unstable();
@@ -95,6 +102,7 @@ fn build_scenario(
         vec![AgentProfile { capacity, ..AgentProfile::default() }; request.extra_agents as usize];
     let listed = preview.new_accounts.into_iter().filter(|account| !account.disabled);
     new_agents.extend(listed.map(|account| account.profile));
+
     let profiles_of = |accounts: &[AgentAccount]| {
         BTreeMap::from_iter(accounts.iter().map(|account| (account.id, account.profile.clone())))
     };
@@ -143,6 +151,7 @@ fn sum_queue_figures(
     for (_, one) in result.queues.iter().filter(|(id, _)| queue.is_none_or(|queue| queue == *id)) {
         sum.add_queue_result(one);
     }
+
     let seconds = |percent| sum.wait_percentile(percent).map(|wait| wait.get() as f64 / 1_000.0);
     v1::ComparedFigures {
         arrivals: saturate_to_u32(sum.arrivals),

@@ -44,8 +44,9 @@ pub(super) async fn get_statistics(
         let reason = "the report has more than 20,000 rows: choose a shorter period";
         return Err(ApiError::InvalidArgument(reason.into()).into());
     }
-    let (accounts, group_by) =
-        (call.desk.list_accounts(call.site()).await?, request.group_by.clone());
+
+    let accounts = call.desk.list_accounts(call.site()).await?;
+    let group_by = request.group_by.clone();
     let convert = move || Some((report_to_proto(&tables, &request, &accounts)?, accounts));
     let converted = tokio::task::spawn_blocking(convert).await;
     let converted = converted.map_err(|error| ApiError::Internal(error.to_string()))?;
@@ -59,10 +60,12 @@ impl StatisticsService {
         &self,
         site: &SiteId,
     ) -> Result<HashMap<QueueId, QueueDayCounts>, DeskError> {
-        let (config, now) = (self.desk.load_site_config(site).await?, self.clock.now());
+        let config = self.desk.load_site_config(site).await?;
+        let now = self.clock.now();
         let today = day_bounds(now, config.time_zone_of_today()).unwrap_or((now, now));
         let mut tables = [StatisticsTable::new(vec![Dimension::Queue])];
         self.desk.store.fill_report_tables(site, today, &mut tables, MAX_REPORT_ROWS).await?;
+
         let counts = tables[0].rows().map(|found| {
             let (key, row) = found?;
             let counts = QueueDayCounts {
@@ -107,6 +110,7 @@ pub(super) fn create_filtered_table(
     if filters.len() > MAX_FILTERS {
         return Err(invalid());
     }
+
     for filter in filters {
         let (name, value) = filter.split_once('=').ok_or_else(invalid)?;
         table.add_filter(name.parse().map_err(|_| invalid())?, value);
@@ -135,7 +139,8 @@ fn report_to_proto(
 ) -> Option<v1::GetStatisticsResponse> {
     let (_, totals) = tables[0].rows().next().unwrap_or_else(|| Some(Default::default()))?;
     let capacity = |id| Some(accounts.iter().find(|account| account.id == id)?.profile.capacity);
-    let (present_slot_millis, no_slots) = (totals.present_slot_millis(capacity), BTreeMap::new());
+    let present_slot_millis = totals.present_slot_millis(capacity);
+    let no_slots = BTreeMap::new();
     let concurrency = totals.agent_concurrency();
     let rows_to_proto = |table: &StatisticsTable| -> Option<Vec<v1::StatisticsRow>> {
         let slots = if table.supports_occupancy() { &present_slot_millis } else { &no_slots };

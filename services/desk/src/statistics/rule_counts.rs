@@ -27,6 +27,7 @@ impl StatisticsService {
                 return Err(ApiError::InvalidArgument(reason));
             }
         };
+
         let today = UtcDay::containing(self.clock.now());
         let days = today.first_of_period(days)..=today;
         let sums = self.desk.store.sum_rule_counts(site, days).await.map_err(DeskError::from)?;
@@ -34,6 +35,7 @@ impl StatisticsService {
             sums.into_iter().partition(|sum| sum.key.step == CountedStep::Used);
         steps.retain(|sum| sum.key.step <= CountedStep::Started);
         steps.sort();
+
         let invitations = steps.chunk_by(|first, second| first.key.rule == second.key.rule);
         let uses = uses.into_iter().map(|sum| (sum.key.rule, saturate_to_u32(sum.count)));
         Ok(v1::GetRuleCountsResponse {
@@ -55,6 +57,7 @@ fn build_invitation_result(sums: &[RuleCount]) -> v1::InvitationResult {
             started: count_of(CountedStep::Started),
         }
     });
+
     let results = compare_variants(&variants.collect::<Vec<_>>());
     v1::InvitationResult {
         rule: sums[0].key.rule.clone(),

@@ -81,7 +81,8 @@ impl StatisticsService {
         let (newest, oldest) = self.list_newest_and_oldest(site, active_since).await?;
         let rules = &draft.rules.rules;
         let mut tallies: Vec<_> = rules.iter().map(|_| FiringTally::default()).collect();
-        let (mut conversation_count, mut is_partial) = (0, oldest.is_some());
+        let mut conversation_count = 0;
+        let mut is_partial = oldest.is_some();
         for conversation in &newest {
             let Some(firings) = self.replay_conversation(&draft, conversation, deadline).await?
             else {
@@ -96,6 +97,7 @@ impl StatisticsService {
             conversation_count += 1;
             is_partial &= oldest != Some(conversation.id);
         }
+
         let rules = tallies.into_iter().zip(rules).map(|(tally, rule)| tally.into_tried_rule(rule));
         let rules = rules.collect();
         Ok(v1::TryRulesResponse { rules, conversation_count, is_partial })
@@ -132,6 +134,7 @@ impl StatisticsService {
             replay =
                 replay.with_chat_count(count_visitor_chats(&*self.sessions, conversation).await?);
         }
+
         let mut next_page = Some(Seq::ZERO);
         while let Some(after) = next_page {
             if Instant::now() >= deadline {

@@ -22,14 +22,17 @@ pub(super) async fn plan_staffing(
     if let Some(row) = plan_expected_load(&request)? {
         return Ok(v1::PlanStaffingResponse { rows: vec![row] });
     }
+
     let (goal, mut factor) = parse_goal(&request)?;
     let PlanStaffingRequest { from, to, time_zone, filters, typical_week, .. } = request;
     if typical_week {
         let (from, to) = call.feature.parse_statistics_period(from.as_ref(), to.as_ref())?;
         factor /= (to.since(from).to_duration().as_secs_f64() / WEEK_SECONDS).max(1.0);
     }
+
     let group_by = if typical_week { ["weekday", "hour_of_day"] } else { ["hour", "queue"] };
-    let (group_by, workload) = (group_by.map(String::from).to_vec(), true);
+    let group_by = group_by.map(String::from).to_vec();
+    let workload = true;
     let query = v1::GetStatisticsRequest {
         from,
         to,
@@ -39,6 +42,7 @@ pub(super) async fn plan_staffing(
         workload,
         ..Default::default()
     };
+
     let hours = get_statistics(call, query).await?.rows;
     let plan = move || {
         Vec::from_iter(measure_loads(&hours).into_iter().map(|row| plan_row(row, goal, factor)))

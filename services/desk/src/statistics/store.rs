@@ -20,12 +20,14 @@ impl DeskStore {
         let oldest = day.first_of_period(COUNT_RETENTION_DAYS).0;
         self.execute(sql!("DELETE FROM rule_counts WHERE site = $1 AND day < $2", site, oldest))
             .await?;
+
         // All processes lock the rows in the same order, so they cannot deadlock.
         let mut sums = BTreeMap::<RuleCountKey, u64>::new();
         for RuleCount { key, count } in counts {
             let sum = sums.entry(key).or_default();
             *sum = sum.saturating_add(count);
         }
+
         let insert = sql!(
             "INSERT INTO rule_counts (site, day, rule, variant, step, goal, count)
             SELECT $1::text, $2::bigint, unnest($3::text[]), unnest($4::text[]), unnest($5::text[]),
@@ -61,7 +63,8 @@ impl DeskStore {
 }
 
 fn read_count(row: &mut Row) -> StoreResult<RuleCount> {
-    let (rule, variant) = (row.read()?, row.read()?);
+    let rule = row.read()?;
+    let variant = row.read()?;
     let key = RuleCountKey { rule, variant, step: row.read_name()?, goal: row.read()? };
     Ok(RuleCount { key, count: row.read()? })
 }

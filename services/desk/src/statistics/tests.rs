@@ -13,7 +13,8 @@ use std::sync::Arc;
 use uuid::Uuid;
 
 async fn start_statistics() -> (StatisticsService, TestChats, tempfile::TempDir) {
-    let ((desk, folder), sessions) = (start_demo_desk().await, TestChats::new());
+    let (desk, folder) = start_demo_desk().await;
+    let sessions = TestChats::new();
     let desk = Arc::new(desk);
     (
         StatisticsService::new(
@@ -29,7 +30,8 @@ async fn start_statistics() -> (StatisticsService, TestChats, tempfile::TempDir)
 
 #[tokio::test]
 async fn unusable_field_is_named() {
-    let (api, from) = (TestApi::start().await, Some(timestamp_to_proto(at_minute(1))));
+    let api = TestApi::start().await;
+    let from = Some(timestamp_to_proto(at_minute(1)));
     let list = |figure: &str, filter: &str, token: &str| v1::ListCountedConversationsRequest {
         from,
         figure: figure.into(),
@@ -37,6 +39,7 @@ async fn unusable_field_is_named() {
         page_token: token.into(),
         ..Default::default()
     };
+
     let plan = v1::PlanStaffingRequest { from, shrinkage: f64::NAN, ..Default::default() };
     let replay = v1::ReplayChatsRequest { from, to: from, extra_agents: 501, ..Default::default() };
     for (field, error) in [
@@ -80,6 +83,7 @@ async fn trial_counts_delayed_rules_of_chats_that_ended_before_the_period() {
         sessions.clock.set(at_minute(minute));
         sessions.resolve_conversation(sessions.start_conversation(visitor, ""), visitor);
     }
+
     sessions.clock.set(at_minute(20));
     let document = "
 rules:

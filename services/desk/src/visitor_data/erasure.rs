@@ -43,6 +43,7 @@ impl VisitorDataService {
             response.attachment_count +=
                 list_conversation_files(&self.desk.store, site, summary.id).await?.len() as u32;
         }
+
         let Some(author) = author else { return Ok(response) };
         let entry = audit::customer_erasure_audit_entry(site, old.id, author, conversations.len());
         self.desk.write_audit_entry(entry).await?;
@@ -62,9 +63,11 @@ impl VisitorDataService {
         site: &SiteId,
         counted: &CustomerRecord,
     ) -> Result<CustomerRecord, DeskError> {
-        let (store, now) = (&self.desk.store, self.clock.now());
+        let store = &self.desk.store;
+        let now = self.clock.now();
         let mut marked = CustomerRecord::new(counted.id, now);
         (marked.visitors, marked.is_being_erased) = (counted.visitors.clone(), true);
+
         let visitors = Vec::from_iter(counted.visitors.iter().copied());
         let mut attempts = ChangeAttempts::default();
         while attempts.wait_for_next().await {
@@ -87,7 +90,8 @@ impl VisitorDataService {
         site: &SiteId,
         record: &CustomerRecord,
     ) -> Result<ErasedDataRemnants, DeskError> {
-        let (store, found) = (&self.desk.store, self.select_conversations(site, record).await?);
+        let store = &self.desk.store;
+        let found = self.select_conversations(site, record).await?;
         // Includes conversations that are erased already, because their erasure may be unfinished.
         let erasure = |summary| PendingErasure::of_conversation(summary, ErasedReason::Request);
         let erasures: Vec<_> = found.all.values().map(erasure).collect();
@@ -96,6 +100,7 @@ impl VisitorDataService {
         for &visitor in &record.visitors {
             self.erase_in_features(site, ErasureTarget::Visitor(visitor)).await?;
         }
+
         let remnants = self.run_erasures(&erasures).await;
         // Another record goes too, if all that it knows comes from these conversations.
         for &visitor in &found.other_visitors {

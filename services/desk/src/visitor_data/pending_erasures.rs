@@ -92,7 +92,8 @@ impl VisitorDataService {
         &self,
         batch: &[PendingErasure],
     ) -> Result<ErasedDataRemnants, ApiError> {
-        let (mut erased, mut result) = (Vec::new(), Ok(()));
+        let mut erased = Vec::new();
+        let mut result = Ok(());
         for erasure in batch {
             match self.erase_events_and_files(erasure).await {
                 Ok(()) => erased.push(erasure),
@@ -103,6 +104,7 @@ impl VisitorDataService {
             }
             sleep(PAUSE_AFTER_ERASURE).await;
         }
+
         let conversations = erased.iter().map(|erasure| erasure.conversation).collect();
         let remnants = self.sessions.finish_erasures(conversations).await?;
         let expired = erased.iter().filter(|erasure| erasure.reason == ErasedReason::Retention);
@@ -111,8 +113,10 @@ impl VisitorDataService {
     }
 
     async fn erase_events_and_files(&self, erasure: &PendingErasure) -> Result<(), ApiError> {
-        let (site, conversation) = (&erasure.site, erasure.conversation);
-        let (origin, command) = (Origin::System, Command::Erase { reason: erasure.reason });
+        let site = &erasure.site;
+        let conversation = erasure.conversation;
+        let origin = Origin::System;
+        let command = Command::Erase { reason: erasure.reason };
         self.sessions.submit_command(CommandEnvelope { conversation, origin, command }).await?;
         // The files come after the command, because nothing can be uploaded from then on. They are
         // also deleted if the events cannot be erased.

@@ -78,7 +78,8 @@ impl VisitorDataService {
             _ => return Err(DeskError::NotFound("message")),
         };
         let has_copy = message.answer.is_some() && matches!(bodies.next(), Some(Body::Rated(_)));
-        let (site, copy_seq) = (site.clone(), has_copy.then(|| seq.next()));
+        let site = site.clone();
+        let copy_seq = has_copy.then(|| seq.next());
         let original = message.origin.as_ref().and_then(|origin| origin.data.get(ORIGINAL));
         let files = message.attachments.iter().map(|file| &file.id).chain(original);
         let files = files.filter_map(|id| id.parse().ok()).collect();
@@ -129,14 +130,16 @@ impl VisitorDataService {
         seq: Seq,
         audience: Audience,
     ) -> Result<(), ApiError> {
-        let (origin, command) = (Origin::System, Command::RemoveMessage { seq, audience });
+        let origin = Origin::System;
+        let command = Command::RemoveMessage { seq, audience };
         self.sessions.submit_command(CommandEnvelope { conversation, origin, command }).await?;
         self.sessions.erase_removed_message(conversation, seq).await
     }
 
     /// These are the note with the original of a translated reply, and the message's activities.
     async fn erase_later_copies(&self, id: ConversationId, seq: Seq) -> Result<(), ApiError> {
-        let (prefix, mut next_page) = (format!("original:{}:", seq.get()), Some(seq));
+        let prefix = format!("original:{}:", seq.get());
+        let mut next_page = Some(seq);
         while let Some(after) = next_page {
             let page = self.sessions.scan_event_page(id, Audience::Internal, after).await?;
             for event in page.events.into_iter().flat_map(|e| event_from_proto(e, Seq::ZERO)) {

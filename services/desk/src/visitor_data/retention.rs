@@ -96,6 +96,7 @@ impl VisitorDataService {
             progress.retain(|(checked_site, _), _| *checked_site != site.id);
             return Ok(());
         };
+
         let first_page = ConversationPageStart { changed_since: Timestamp::ZERO, after_id: None };
         // The list is ordered by the last event, and a delayed rule adds one after the end. One
         // more pass for each delay keeps such a rule from postponing the erasure.
@@ -118,7 +119,8 @@ impl VisitorDataService {
     ) -> Result<(), ApiError> {
         let mut erased = 0;
         while erased < MAX_ERASED_PER_CHECK {
-            let (site, from) = (Some(site.clone()), *next_check_start);
+            let site = Some(site.clone());
+            let from = *next_check_start;
             let page = self
                 .sessions
                 .list_changed_conversation_summaries(site, from, CONVERSATIONS_PER_PAGE)
@@ -131,11 +133,14 @@ impl VisitorDataService {
                 .map(|summary| PendingErasure::of_conversation(summary, ErasedReason::Retention))
                 .collect();
             self.remember_erasures(&erasures).await?;
+
             // An erasure that fails stays pending, so the next check need not find it again.
             if let Some(last) = old.last() {
-                let (changed_since, after_id) = (last.last_event_at, Some(last.id));
+                let changed_since = last.last_event_at;
+                let after_id = Some(last.id);
                 *next_check_start = ConversationPageStart { changed_since, after_id };
             }
+
             self.run_erasures_and_log_failure(&erasures).await;
             erased += erasures.len();
             if page.next_page.is_none() || old_count < page.summaries.len() {

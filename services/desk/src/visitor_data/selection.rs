@@ -40,7 +40,8 @@ impl VisitorDataService {
         customer_id: &str,
     ) -> Result<CustomerRecord, DeskError> {
         let visitor = parse_customer_id(site, customer_id)?;
-        let (store, sessions) = (&self.desk.store, &*self.sessions);
+        let store = &self.desk.store;
+        let sessions = &*self.sessions;
         let mut record = load_customer(store, sessions, site, visitor).await?;
         let visitors = record.as_ref().map_or([visitor].into(), |r| r.proven_visitors(site));
         // Only a JWT adds visitors to a record. Without an external id, any visitor may have one
@@ -52,11 +53,13 @@ impl VisitorDataService {
             _ if visitors.is_empty() => Vec::new(),
             _ => self.find_conversations_with_signed_address(site, &visitors).await?,
         };
+
         for conversation in unlinked {
             if let Some(summary) = self.find_summary(conversation).await? {
                 store.link_customer(&summary, &[]).await?;
             }
         }
+
         if record.is_none() && !store.list_kept_out_mails_of(site, visitor).await?.is_empty() {
             record = Some(empty_customer_record(visitor, self.clock.now()));
         }
@@ -69,9 +72,11 @@ impl VisitorDataService {
         site: &SiteId,
         senders: &BTreeSet<VisitorId>,
     ) -> Result<Vec<ConversationId>, ApiError> {
-        let (mut found, mut next_page) = (Vec::new(), Some(FIRST_PAGE));
+        let mut found = Vec::new();
+        let mut next_page = Some(FIRST_PAGE);
         while let Some(from) = next_page {
-            let (sessions, of_site) = (&self.sessions, Some(site.clone()));
+            let sessions = &self.sessions;
+            let of_site = Some(site.clone());
             let page = sessions
                 .list_changed_conversation_summaries(of_site, from, CONVERSATIONS_PER_PAGE)
                 .await?;
@@ -102,6 +107,7 @@ impl VisitorDataService {
                         CONVERSATIONS_PER_PAGE,
                     )
                     .await?;
+
                 found.extend(page.summaries.into_iter().map(|summary| (summary.id, summary)));
                 if found.len() >= MAX_CUSTOMER_CONVERSATIONS {
                     let reason = format!("customer {} has too many conversations", record.id);
@@ -119,7 +125,8 @@ impl VisitorDataService {
         record: &CustomerRecord,
     ) -> Result<CustomerConversations, ApiError> {
         let all = self.list_own_conversations(site, record).await?;
-        let (mut found, mut links) = (CustomerConversations { all, ..Default::default() }, vec![]);
+        let mut found = CustomerConversations { all, ..Default::default() };
+        let mut links = vec![];
         for &conversation in found.all.keys() {
             let mut next_page = Some(Seq::ZERO);
             while let Some(after) = next_page {
@@ -135,6 +142,7 @@ impl VisitorDataService {
                 next_page = page.next_page;
             }
         }
+
         links.retain(|linked| !found.all.contains_key(linked));
         for conversation in links {
             let Some(linked) = self.find_summary(conversation).await? else { continue };

@@ -59,7 +59,8 @@ impl VisitorDataFixture {
 
     async fn upload_file(&self, conversation: ConversationId) -> AttachmentId {
         let id = AttachmentId::from_uuid(Uuid::now_v7());
-        let (created_at, sample) = (self.sessions.clock.now(), sample_attachment_record("demo", 1));
+        let created_at = self.sessions.clock.now();
+        let sample = sample_attachment_record("demo", 1);
         let record = AttachmentRecord { id, conversation, created_at, ..sample };
         self.files.store_file(&demo_site_id(), id, Bytes::from_static(b"f").into()).await.unwrap();
         self.desk.add_attachment_record(record).await.unwrap();
@@ -124,13 +125,14 @@ fn new_visitor_id() -> VisitorId {
 #[tokio::test]
 async fn retention_erases_old_conversations_and_files_once() {
     let fixture = VisitorDataFixture::new().await;
-    let (sessions, visitor) = (&fixture.sessions, new_visitor_id());
+    let sessions = &fixture.sessions;
+    let visitor = new_visitor_id();
     let set_day = |day: u64| sessions.clock.set(at_day(day));
     set_day(1);
     let [resolved, open] = [(); 2].map(|()| sessions.start_conversation(visitor, ""));
     sessions.resolve_conversation(resolved, visitor);
-    let (resolved_chat_file, open_chat_file) =
-        (fixture.upload_file(resolved).await, fixture.upload_file(open).await);
+    let resolved_chat_file = fixture.upload_file(resolved).await;
+    let open_chat_file = fixture.upload_file(open).await;
     let mut progress = RetentionProgress::new();
     set_day(1_000);
     fixture.service.erase_expired_data(&mut progress).await.unwrap();
@@ -155,7 +157,8 @@ async fn retention_erases_old_conversations_and_files_once() {
 #[tokio::test]
 async fn event_of_an_import_does_not_postpone_retention() {
     let fixture = VisitorDataFixture::new().await;
-    let (sessions, visitor) = (&fixture.sessions, new_visitor_id());
+    let sessions = &fixture.sessions;
+    let visitor = new_visitor_id();
     fixture.configure_retention("{ resolved: 10d }").await;
     sessions.clock.set(at_day(20));
     let id = sessions.start_conversation(visitor, "");
@@ -170,7 +173,8 @@ async fn event_of_an_import_does_not_postpone_retention() {
 #[tokio::test]
 async fn event_of_a_delayed_rule_does_not_postpone_retention() {
     let fixture = VisitorDataFixture::new().await;
-    let (sessions, visitor) = (&fixture.sessions, new_visitor_id());
+    let sessions = &fixture.sessions;
+    let visitor = new_visitor_id();
     let rules = "rules: [{ name: later, on: resolved, after: 7d, do: [{ tag: old }] }]";
     fixture.configure_retention(&format!("{{ resolved: 10d }}\n{rules}")).await;
     sessions.clock.set(at_day(20));
@@ -179,6 +183,7 @@ async fn event_of_a_delayed_rule_does_not_postpone_retention() {
     // The fake has no rules, so a rating stands for the rule's event.
     sessions.clock.set(at_day(27));
     sessions.rate_conversation(id, visitor);
+
     let mut progress = RetentionProgress::new();
     for (day, erasures) in [(29, 0), (30, 1), (40, 1)] {
         sessions.clock.set(at_day(day));
@@ -190,18 +195,21 @@ async fn event_of_a_delayed_rule_does_not_postpone_retention() {
 #[tokio::test]
 async fn failed_retention_is_repeated_and_blocks_no_other_data() {
     let fixture = VisitorDataFixture::new().await;
-    let (sessions, visitor) = (&fixture.sessions, new_visitor_id());
+    let sessions = &fixture.sessions;
+    let visitor = new_visitor_id();
     sessions.clock.set(at_day(1));
     let chats = [(); 3].map(|()| sessions.start_conversation(visitor, ""));
     let mut files = Vec::new();
     for chat in chats {
         files.push(fixture.upload_file(chat).await);
     }
+
     let [first, second, _open] = chats;
     sessions.resolve_conversation(first, visitor);
     sessions.resolve_conversation(second, visitor);
     fixture.configure_retention("{ resolved: 10d, attachments: 10d }").await;
     sessions.clock.set(at_day(12));
+
     let mut progress = RetentionProgress::new();
     for locked_file in [Some(files[0]), None] {
         *fixture.files.locked_file.lock().unwrap() = locked_file;
@@ -217,7 +225,8 @@ async fn failed_retention_is_repeated_and_blocks_no_other_data() {
 #[tokio::test]
 async fn retention_skips_failing_conversations_and_resumes_them() {
     let fixture = VisitorDataFixture::new().await;
-    let (sessions, visitor) = (&fixture.sessions, new_visitor_id());
+    let sessions = &fixture.sessions;
+    let visitor = new_visitor_id();
     sessions.clock.set(at_day(1));
     let chats = [(); 13].map(|()| sessions.start_conversation(visitor, "ada@shop.example"));
     chats.iter().for_each(|chat| sessions.resolve_conversation(*chat, visitor));
@@ -237,13 +246,16 @@ async fn retention_skips_failing_conversations_and_resumes_them() {
 
 #[tokio::test]
 async fn interrupted_removal_of_a_message_is_resumed() {
-    let (fixture, visitor) = (VisitorDataFixture::new().await, new_visitor_id());
+    let fixture = VisitorDataFixture::new().await;
+    let visitor = new_visitor_id();
     let id = fixture.sessions.start_conversation(visitor, "");
-    let (file, other_file) = (fixture.upload_file(id).await, fixture.upload_file(id).await);
+    let file = fixture.upload_file(id).await;
+    let other_file = fixture.upload_file(id).await;
     let attachments = serde_json::json!([{ "id": file, "name": "", "media_type": "", "size": 1 }]);
     let send = serde_json::json!({ "client_msg_id": "m", "text": "", "attachments": attachments });
     let send = serde_json::from_value(serde_json::json!({ "send": send })).unwrap();
     fixture.sessions.apply_visitor_command(id, visitor, &send);
+
     let seq = fixture.sessions.role.summary(id).head_seq;
     *fixture.files.locked_file.lock().unwrap() = Some(file);
     fixture.service.remove_message(&demo_site_id(), id, seq).await.unwrap_err();
@@ -255,16 +267,19 @@ async fn interrupted_removal_of_a_message_is_resumed() {
 #[tokio::test]
 async fn interrupted_visitor_erasure_is_resumed() {
     let fixture = VisitorDataFixture::new().await;
-    let (sessions, visitor) = (&fixture.sessions, new_visitor_id());
+    let sessions = &fixture.sessions;
+    let visitor = new_visitor_id();
     let chats = [(); 3].map(|()| sessions.start_conversation(visitor, ""));
     let file = fixture.upload_file(chats[2]).await;
-    let (site, id) = (demo_site_id(), visitor.to_string());
+    let site = demo_site_id();
+    let id = visitor.to_string();
     let mut erasure =
         Box::pin(fixture.service.erase_or_count_customer(&site, &id, Some(operator_author())));
     while fixture.count_erasures(chats[0]) == 0 {
         assert!(futures::poll!(&mut erasure).is_pending());
         tokio::task::yield_now().await;
     }
+
     drop(erasure);
     assert_eq!(fixture.count_erasures(chats[2]), 0);
     let find_record = async || fixture.desk.store.find_customer(&site, visitor).await.unwrap();
@@ -280,8 +295,9 @@ async fn record_selects_conversations_without_the_courier_and_stays_erased() {
     const ADA: &str = "ada@shop.example";
     let VisitorDataFixture { sessions, service, desk, _folder, .. } =
         VisitorDataFixture::new().await;
-    let (site, ada, [eve, ben]) =
-        (demo_site_id(), format!("email={ADA}"), [(); 2].map(|()| new_visitor_id()));
+    let site = demo_site_id();
+    let ada = format!("email={ADA}");
+    let [eve, ben] = [(); 2].map(|()| new_visitor_id());
     let signed = SignedCustomer { id: "7".into(), email: ADA.into(), ..Default::default() };
     let signed_in = sessions.start_conversation_with(customer_visitor_id(&site, "7"), |start| {
         start.customer = Some(Arc::new(signed));
@@ -317,12 +333,15 @@ async fn record_selects_conversations_without_the_courier_and_stays_erased() {
 #[tokio::test]
 async fn record_expires_with_its_last_conversation() {
     let fixture = VisitorDataFixture::new().await;
-    let (sessions, site, visitor) = (&fixture.sessions, demo_site_id(), new_visitor_id());
+    let sessions = &fixture.sessions;
+    let site = demo_site_id();
+    let visitor = new_visitor_id();
     fixture.configure_retention("{ resolved: 10d }").await;
     let id = sessions.start_conversation(visitor, "ada@shop.example");
     fixture.service.load_complete_customer(&site, &visitor.to_string()).await.unwrap();
     sessions.clock.set(at_day(20));
     sessions.resolve_conversation(id, visitor);
+
     for (day, is_kept) in [(29, true), (30, false)] {
         sessions.clock.set(at_day(day));
         fixture.service.erase_expired_data(&mut RetentionProgress::new()).await.unwrap();
@@ -334,10 +353,12 @@ async fn record_expires_with_its_last_conversation() {
 #[tokio::test]
 async fn failed_visitor_erasure_still_erases_other_conversations() {
     let fixture = VisitorDataFixture::new().await;
-    let (sessions, visitor) = (&fixture.sessions, new_visitor_id());
+    let sessions = &fixture.sessions;
+    let visitor = new_visitor_id();
     let chats = [(); 2].map(|()| sessions.start_conversation(visitor, ""));
     let locked_file = fixture.upload_file(chats[0]).await;
     *fixture.files.locked_file.lock().unwrap() = Some(locked_file);
+
     let file = fixture.upload_file(chats[1]).await;
     let erased = fixture
         .service
@@ -346,6 +367,7 @@ async fn failed_visitor_erasure_still_erases_other_conversations() {
     assert!(erased.is_err());
     assert_eq!(chats.map(|chat| fixture.count_erasures(chat)), [1, 1]);
     assert!(!fixture.has_file(file).await);
+
     *fixture.files.locked_file.lock().unwrap() = None;
     fixture.service.resume_pending_erasures().await.unwrap();
     assert!(!fixture.has_file(locked_file).await);
@@ -354,10 +376,12 @@ async fn failed_visitor_erasure_still_erases_other_conversations() {
 #[tokio::test]
 async fn visitor_erasure_fails_unless_it_is_logged() {
     let fixture = VisitorDataFixture::new().await;
-    let (sessions, ada, bob) = (&fixture.sessions, new_visitor_id(), new_visitor_id());
+    let sessions = &fixture.sessions;
+    let ada = new_visitor_id();
+    let bob = new_visitor_id();
     let [ada_chat, bob_chat] = [ada, bob].map(|id| sessions.start_conversation(id, ""));
-    let (file, other_file) =
-        (fixture.upload_file(ada_chat).await, fixture.upload_file(bob_chat).await);
+    let file = fixture.upload_file(ada_chat).await;
+    let other_file = fixture.upload_file(bob_chat).await;
     let erase = async |author| {
         fixture.service.erase_or_count_customer(&demo_site_id(), &ada.to_string(), author).await
     };
@@ -392,14 +416,17 @@ async fn visitor_erasure_fails_unless_it_is_logged() {
 async fn retention_and_erasure_reach_sorted_questions() {
     let fixture = VisitorDataFixture::new().await;
     let VisitorDataFixture { sessions, service, desk, .. } = &fixture;
-    let (site, visitor) = (demo_site_id(), new_visitor_id());
+    let site = demo_site_id();
+    let visitor = new_visitor_id();
     sessions.clock.set(at_day(1));
+
     let chats = [(); 2].map(|()| sessions.start_conversation(visitor, ""));
     for conversation in chats {
         let text = conversation.to_string();
         let question = FirstQuestion { conversation, at: at_day(1), text, article: None };
         desk.store.put_sorted_question(&site, &question).await.unwrap();
     }
+
     sessions.resolve_conversation(chats[0], visitor);
     fixture.configure_retention("{ resolved: 10d }").await;
     sessions.clock.set(at_day(12));

@@ -67,13 +67,15 @@ async fn create_webhook_secret(
             return Err(ApiError::invalid_field("expire_previous_in", "is at most 30 days").into());
         }
     };
+
     let id: WebhookId = request.name.parse()?;
     let previous_expires_at = call.author.at + Millis::from_secs(overlap);
     let rotation = call.desk.change_site_outside_document(call.site(), |config| {
         let webhook = config.webhooks.iter_mut().find(|webhook| webhook.id == id);
         let webhook = webhook.ok_or(DeskError::NotFound("webhook"))?;
         check_issued_secret(webhook.format, &request.issued_secret)?;
-        let (store, context) = (&call.desk.store, webhook.encryption_context());
+        let store = &call.desk.store;
+        let context = webhook.encryption_context();
         let is_repeated_call = webhook.secrets.valid_at(call.author.at).any(|secret| {
             store.decrypt_secret(&context, &secret.key.0).is_ok_and(|key| key == new_key)
         });
@@ -121,6 +123,7 @@ async fn set_webhook_headers(
         let reason = "must be at most 8 valid headers that Frontdesk does not set itself";
         return Err(ApiError::invalid_field("headers", reason).into());
     }
+
     let id: WebhookId = request.name.parse()?;
     let change = call.desk.change_site_outside_document(call.site(), |config| {
         let webhook = config.webhooks.iter_mut().find(|webhook| webhook.id == id);
@@ -212,6 +215,7 @@ fn webhook_status(
         Some(backlog) if backlog.failing > 0 => WebhookState::Failing,
         Some(_) => WebhookState::Working,
     };
+
     let backlog = backlog.cloned().unwrap_or_default();
     let previous_expires_at = secrets.first().and_then(|secret| secret.expires_at);
     v1::WebhookStatus {

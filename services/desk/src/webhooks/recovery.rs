@@ -25,7 +25,9 @@ pub async fn reset_unreadable_webhook_secrets(
                 reset.push(webhook.id.clone());
             }
         }
-        let (action, details) = (AuditAction::RESET_WEBHOOK_SECRETS, json!({ "names": reset }));
+
+        let action = AuditAction::RESET_WEBHOOK_SECRETS;
+        let details = json!({ "names": reset });
         Ok((reset, site_change_audit_entry(site, action, operator.clone(), &details)))
     });
     change.await

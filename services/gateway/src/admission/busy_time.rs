@@ -95,6 +95,7 @@ impl<F: Future + Unpin> Future for LimitedWork<'_, F> {
             ready!(pause.as_mut().poll(cx));
             self.pause = None;
         }
+
         let started_at = Instant::now();
         let cpu_time_before = recent_thread_cpu_time(started_at);
         let outcome = Pin::new(&mut self.work).poll(cx);
@@ -103,6 +104,7 @@ impl<F: Future + Unpin> Future for LimitedWork<'_, F> {
             cost = thread_cpu_time().saturating_sub(cpu_time_before).clamp(LONG_POLL, cost);
         }
         self.unpaid_micros += cost.min(MAX_PAUSE).as_micros() as u32;
+
         if outcome.is_ready() || self.unpaid_micros >= MIN_PAYMENT_MICROS {
             let micros = std::mem::take(&mut self.unpaid_micros);
             let payment = pay_busy_time(self.shared, self.peer, micros);
@@ -139,7 +141,8 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn busy_network_gets_only_its_share_of_the_time() {
         let fixture = GatewayFixture::start_with_limit(LIMIT, 100_000).await;
-        let (shared, started_at) = (&fixture.gateway.shared, Instant::now());
+        let shared = &fixture.gateway.shared;
+        let started_at = Instant::now();
         limit_busy_time(shared, peer(1), pin!(work_for(120))).await.unwrap();
         // The burst covers 0.2 s of the 1.2 s, and the rest takes ten times as long.
         assert_eq!(started_at.elapsed().as_secs(), 10);

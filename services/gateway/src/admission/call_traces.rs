@@ -56,7 +56,8 @@ async fn trace_call(
     next: Next,
     describe: impl FnOnce(&mut Span, &Response),
 ) -> Response {
-    let (parent, started_at) = (client_trace_context(request.headers()), SystemTime::now());
+    let parent = client_trace_context(request.headers());
+    let started_at = SystemTime::now();
     let span = traces::begin_span(CALL_SPAN_NAME, TraceSpanKind::Server, parent);
     let response = match &span {
         None => next.run(request).await,

@@ -20,7 +20,9 @@ fn replace_half_pairs(text: &str) -> Option<Vec<u8>> {
         let digits = text.get(at..at + ESCAPE_BYTES)?.strip_prefix("\\u")?;
         u16::from_str_radix(digits, 16).ok()
     };
-    let (mut repaired, mut at) = (None, 0);
+
+    let mut repaired = None;
+    let mut at = 0;
     while let Some(byte) = text.as_bytes().get(at) {
         if *byte != b'\\' {
             at += 1;

@@ -38,7 +38,8 @@ pub(crate) struct LimitPermit {
 
 impl Limiter {
     pub(crate) fn new(settings: &GatewaySettings) -> Self {
-        let (mut rates, mut held) = (BTreeMap::new(), BTreeMap::new());
+        let mut rates = BTreeMap::new();
+        let mut held = BTreeMap::new();
         for resource in LIMITS.iter().map(|limit| limit.resource).collect::<BTreeSet<_>>() {
             let limits = settings.limits.resource_limits(resource);
             match resource.counting() {
@@ -51,6 +52,7 @@ impl Limiter {
                 }
             }
         }
+
         let unlimited_networks = settings.unlimited_networks.clone();
         Self {
             started_at: Instant::now(),
@@ -160,7 +162,8 @@ impl Limiter {
 
     fn count_refusal(&self, requester: &Requester, refusal: &LimitExceeded) {
         metric_catalog::REFUSED.with_labels([refusal.limit.name]).increment(1);
-        let (counts, now) = (RequestCounts { accepted: 0, refused: 1 }, self.started_at.elapsed());
+        let counts = RequestCounts { accepted: 0, refused: 1 };
+        let now = self.started_at.elapsed();
         self.activity.lock().count_requests(requester, counts, now);
     }
 
@@ -229,7 +232,8 @@ mod tests {
     async fn defaults_admit_500_signed_requests_a_second_but_not_any_number() {
         let client = Requester::from_address([192, 0, 2, 1].into());
         for (per_second, fits) in [(500, true), (2_000, false)] {
-            let (limiter, mut is_admitted) = (Limiter::new(&GatewaySettings::default()), true);
+            let limiter = Limiter::new(&GatewaySettings::default());
+            let mut is_admitted = true;
             for _ in 0..per_second * 20 {
                 for (resource, amount) in COST_OF_SIGNED_REQUEST {
                     is_admitted &= limiter.spend(resource, &client, amount).is_ok();

@@ -30,6 +30,7 @@ impl OverloadGuard {
         static LOG_LIMIT: LogLimit = LogLimit::new();
         let wait = self.throttle.lock().find_wait(site, step, self.started_at.elapsed());
         let Some(wait) = wait else { return Ok(()) };
+
         metric_catalog::GATEWAY_TURNED_AWAY.increment(1);
         if let Some(skipped_lines) = LOG_LIMIT.admit_line() {
             tracing::warn!(

@@ -35,6 +35,7 @@ impl PeerAddress {
             .flat_map(|value| value.to_str().unwrap_or("?").split(','))
             .map(str::trim)
             .filter(|entry| !entry.is_empty());
+
         let mut nearest = self;
         for entry in entries.rev() {
             if !nearest.is_in_networks(trusted_proxies) {

@@ -43,6 +43,7 @@ pub(crate) fn cors_layer() -> CorsLayer {
         "x-user-agent",
         "grpc-timeout",
     ];
+
     let exposed = [
         "retry-after",
         "content-disposition",
@@ -50,6 +51,7 @@ pub(crate) fn cors_layer() -> CorsLayer {
         "grpc-message",
         "grpc-status-details-bin",
     ];
+
     CorsLayer::new()
         .allow_origin(Any)
         .allow_methods([Method::GET, Method::POST])

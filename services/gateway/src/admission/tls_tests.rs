@@ -79,8 +79,8 @@ async fn chats_and_calls_work_only_over_tls() {
         connect_visitor(&fixture, &connector_trusting(folder.path(), b"http/1.1")).await.unwrap();
     request_conversation_list(&mut client).await;
 
-    let (connector, address) =
-        (connector_trusting(folder.path(), b"h2"), fixture.gateway.local_addr());
+    let connector = connector_trusting(folder.path(), b"h2");
+    let address = fixture.gateway.local_addr();
     let dial = tower::service_fn(move |_: Uri| {
         let connector = connector.clone();
         async move { connect_tls(&connector, address).await.map(TokioIo::new) }

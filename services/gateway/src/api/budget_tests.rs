@@ -16,7 +16,8 @@ async fn used_budget_refuses_only_its_person_and_its_methods() {
         ("person_outbound_calls_per_minute", "GET /v1/customers/1/cards/orders", ""),
     ] {
         let fixture = GatewayFixture::start_with_limit(limit, 1).await;
-        let (token, colleague) = (fixture.supervisor_token(), fixture.agent_token());
+        let token = fixture.supervisor_token();
+        let colleague = fixture.agent_token();
         for (token, route, body, status) in [
             (&token, route, body, 200),
             (&token, route, body, 429),
@@ -52,7 +53,8 @@ async fn large_unsigned_hooks_are_limited_and_keep_no_small_one_out() {
 
 #[tokio::test]
 async fn impossible_host_reaches_no_route() {
-    let (fixture, long) = (GatewayFixture::start().await, "a".repeat(261));
+    let fixture = GatewayFixture::start().await;
+    let long = "a".repeat(261);
     for (host, status) in [("[::1]:80", 200), ("a-b.example", 200), ("a/b", 400), (&long, 400)] {
         let answer = send_request(&fixture, Method::GET, "/livez", &[("host", host)], "").await;
         assert_eq!(answer.status, status, "{host}");

@@ -95,10 +95,12 @@ pub(super) async fn answer_call(
     call: AdmittedCall,
     request: Vec<u8>,
 ) -> Result<Answer, CallRefusal> {
-    let (handlers, path) = (&gateway.handlers, method.grpc_path.as_str());
+    let handlers = &gateway.handlers;
+    let path = method.grpc_path.as_str();
     if let AdmittedCall::SignedIn(call) = &call {
         call.spend_written_bytes(request.len())?;
     }
+
     let fields = check_request(method, &request)?;
     let call = match call {
         AdmittedCall::SignedIn(call) => *call,
@@ -108,11 +110,13 @@ pub(super) async fn answer_call(
             return Ok(Answer::Message(handler(call, request).await?, HeaderMap::new()));
         }
     };
+
     if let Some(handler) = handlers.streams.get(path) {
         let permit = StreamPermit::admit_stream(&call)?;
         call.audit_by_rule(&fields).await?;
         return Ok(Answer::Stream(permit.forward_until_token_ends(handler(call, request).await?)));
     }
+
     call.audit_by_rule(&fields).await?;
     drop(fields);
     Ok(match handlers.signed_in.find_handler(path) {
@@ -163,7 +167,8 @@ impl Call {
         check_access(&method.rules, &mut token)?;
         let author = audit::audit_author(gateway, &token.principal, peer);
         let author = author.ok_or_else(|| forbidden("only the staff may do this"))?;
-        let (limiter, requester) = (&gateway.limiter, peer.signed_in_requester(&token.principal));
+        let limiter = &gateway.limiter;
+        let requester = peer.signed_in_requester(&token.principal);
         let spend_one = |resource| limiter.spend(resource, &requester, 1).map(|()| None);
         let _budget = match method.rules.budget() {
             Budget::Unspecified => None,

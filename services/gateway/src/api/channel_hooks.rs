@@ -39,7 +39,8 @@ async fn serve_hook(
     Path((site, channel)): Path<(String, String)>,
     request: Request,
 ) -> Result<Response, HttpError> {
-    let (site, (head, body)): (SiteId, _) = (site.parse()?, request.into_parts());
+    let site: SiteId = site.parse()?;
+    let (head, body) = request.into_parts();
     let found = with_deadline(CALL_DEADLINE, "desk", shared.deps.desk.find_site_config(&site));
     found.await?.ok_or_else(|| ApiError::NotFound("channel".into()))?;
     let request = HookRequest {
@@ -50,6 +51,7 @@ async fn serve_hook(
             .filter_map(|(name, value)| Some((name.to_string(), value.to_str().ok()?.into())))
             .collect(),
     };
+
     // Each channel counts as a person, so that a slow one leaves room for the others.
     let as_person = derive_visitor_id(&format!("{site}/{channel}"));
     let requester = peer.anonymous_requester().with_site(site.clone());
@@ -59,6 +61,7 @@ async fn serve_hook(
     if let Some(bytes) = counted_bytes {
         shared.limiter.spend(Resource::UnsignedHookBytes, &requester, bytes)?;
     }
+
     let call = shared.deps.courier.channels.answer_hook(&site, &channel, request);
     let answer = with_deadline(CHANNEL_DEADLINE, "courier", call).await?;
     if answer.has_signed_items {
@@ -67,6 +70,7 @@ async fn serve_hook(
             shared.limiter.correct_spending(Resource::UnsignedHookBytes, &requester, bytes, 0);
         }
     }
+
     match answer.file {
         Some(file) => serve_linked_file(&shared.pages, requester, &site, file).await,
         None if answer.body.is_empty() => Ok(StatusCode::OK.into_response()),
@@ -90,7 +94,9 @@ async fn use_customer_link(
     let Some(customer) = token.basis.customer() else {
         return Err(ApiError::Forbidden("only a signed-in customer may do this".into()).into());
     };
-    let (site, visitor) = (&token.principal.site, VisitorId::from_uuid(token.principal.id));
+
+    let site = &token.principal.site;
+    let visitor = VisitorId::from_uuid(token.principal.id);
     // The customer may never have chatted, and then has no record yet.
     let email = Some(customer.email.trim()).filter(|email| email.contains('@'));
     let facts = CustomerFacts {

@@ -36,6 +36,7 @@ pub(crate) async fn serve_incoming_mail(
     let VerifiedToken { principal: caller, basis, .. } =
         authenticate_request(&shared, peer, &headers).await?;
     basis.check_scope(ApiKeyScope::Mail)?;
+
     // The caller can write in the name of any address, which no person may.
     if basis.api_key_id().is_none() {
         let reason = "only an API key with the scope `mail` may do this";
@@ -46,6 +47,7 @@ pub(crate) async fn serve_incoming_mail(
         let error = ApiError::InvalidArgument("the Content-Type must be message/rfc822".into());
         return Err(HttpError::with_status(StatusCode::UNSUPPORTED_MEDIA_TYPE, error));
     }
+
     let requester = peer.signed_in_requester(&caller);
     let _place = shared.limiter.hold(Resource::MailUploads, &requester, 1)?;
     let reading = timeout(BODY_DEADLINE, read_mail_body(&shared, &requester, body));
@@ -73,7 +75,9 @@ async fn read_mail_body(
     requester: &Requester,
     body: Body,
 ) -> Result<RawMail, HttpError> {
-    let (mut chunks, mut bytes, mut size) = (body.into_data_stream(), Vec::new(), 0);
+    let mut chunks = body.into_data_stream();
+    let mut bytes = Vec::new();
+    let mut size = 0;
     while let Some(chunk) = chunks.next().await {
         let chunk = chunk.map_err(|_| unfinished_upload_error())?;
         shared.limiter.spend(Resource::MailUploadBytes, requester, chunk.len() as u64)?;

@@ -20,9 +20,11 @@ pub(super) fn match_path<'a>(method: &ApiMethod, path: &'a str) -> Option<Vec<&'
     fn split_verb(path: &str) -> (&str, Option<&str>) {
         path.rsplit_once(':').map_or((path, None), |(resource, verb)| (resource, Some(verb)))
     }
-    let ((pattern, expected_verb), (path, verb)) =
-        (split_verb(&method.http_path), split_verb(path));
-    let (mut segments, mut parameters) = (path.split('/'), Vec::new());
+
+    let (pattern, expected_verb) = split_verb(&method.http_path);
+    let (path, verb) = split_verb(path);
+    let mut segments = path.split('/');
+    let mut parameters = Vec::new();
     for expected in pattern.split('/') {
         match segments.next()? {
             segment if expected.starts_with('{') && !segment.is_empty() => parameters.push(segment),
@@ -41,13 +43,17 @@ pub(crate) fn encode_http_request(
     if !method.has_body() && !body.is_empty() {
         return Err(ApiError::InvalidArgument("this method has no body".into()));
     }
-    let (request, mut encoded, mut seen) = (method.descriptor.input(), Vec::new(), HashSet::new());
+
+    let request = method.descriptor.input();
+    let mut encoded = Vec::new();
+    let mut seen = HashSet::new();
     let mut add_once = |field: FieldDescriptor, name: &str, value| {
         if !seen.insert(field.number()) && !field.is_list() {
             return Err(ApiError::invalid_field(name, "is given twice"));
         }
         encode_field(&field, name, value, &mut encoded)
     };
+
     let query = Query::<Vec<(String, String)>>::try_from_uri(uri);
     for (name, text) in query.map_err(|error| ApiError::InvalidArgument(error.body_text()))?.0 {
         if method.has_body() {
@@ -59,9 +65,11 @@ pub(crate) fn encode_http_request(
             add_once(field, &name, value)?;
         }
     }
+
     for (name, value) in parse_body(body)?.0 {
         add_once(find_field(&request, &name)?, &name, value)?;
     }
+
     let parameters = match_path(method, uri.path()).unwrap_or_default();
     for (field, text) in method.path_fields().zip(parameters) {
         let text = percent_decode_str(text).decode_utf8_lossy().into_owned();
@@ -108,7 +116,9 @@ fn parse_body(body: &[u8]) -> Result<JsonMembers, ApiError> {
 }
 
 fn count_bytes_outside_strings(json: &[u8]) -> usize {
-    let (mut bytes, mut is_in_string, mut count) = (json.iter(), false, 0);
+    let mut bytes = json.iter();
+    let mut is_in_string = false;
+    let mut count = 0;
     while let Some(byte) = bytes.next() {
         match byte {
             b'"' => is_in_string = !is_in_string,

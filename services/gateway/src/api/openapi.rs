@@ -41,6 +41,7 @@ fn build_document() -> Result<Value, SchemaError> {
             complete_route(path, operation);
         }
     }
+
     let mut tags = Vec::new();
     for method in api_methods()? {
         let verb = method.verb.as_str().to_lowercase();
@@ -49,6 +50,7 @@ fn build_document() -> Result<Value, SchemaError> {
         let description = comment_at(&service.parent_file(), service.path());
         tags.push(json!({ "name": service.name(), "description": description }));
     }
+
     tags.dedup();
     document["tags"] = tags.into();
     if let Some(method) = api_methods()?.first() {
@@ -81,6 +83,7 @@ fn describe_method(method: &ApiMethod) -> Value {
         } } }),
         false => json!({ "application/json": { "schema": answer } }),
     };
+
     let mut operation = json!({
         "operationId": descriptor.name(),
         "tags": [descriptor.parent_service().name()],
@@ -93,6 +96,7 @@ fn describe_method(method: &ApiMethod) -> Value {
             "5XX": { "$ref": "#/components/responses/Error" },
         },
     });
+
     if method.rules.callers() != Callers::Anybody {
         operation["security"] = json!([{ "bearer": [] }]);
     }
@@ -101,7 +105,8 @@ fn describe_method(method: &ApiMethod) -> Value {
 }
 
 fn describe_request(method: &ApiMethod, operation: &mut Value) {
-    let (request, in_path) = (method.descriptor.input(), method.path_fields().collect::<Vec<_>>());
+    let request = method.descriptor.input();
+    let in_path = method.path_fields().collect::<Vec<_>>();
     let others = request.fields().filter(|field| !in_path.contains(field));
     let parameter = |field: &FieldDescriptor, name: &str, place: &str| {
         json!({
@@ -133,6 +138,7 @@ fn describe_rules(method: &ApiMethod) -> String {
         Callers::Administrators | Callers::Unspecified => "Administrators may call.",
     }
     .to_owned();
+
     if let Some(scope) = scope_from_proto(method.rules.scope()) {
         text += &format!(" So may API keys with the scope `{}`.", scope.as_str());
         if let Some(wider) = scope.site_wide_scope().filter(|wider| *wider != scope) {
@@ -147,11 +153,13 @@ fn describe_rules(method: &ApiMethod) -> String {
 
 /// Describes each message and enum that the document refers to, also indirectly.
 fn add_referenced_schemas(document: &mut Value, pool: &DescriptorPool) {
-    let (mut pending, mut seen) = (referenced_names(document), BTreeSet::new());
+    let mut pending = referenced_names(document);
+    let mut seen = BTreeSet::new();
     while let Some(name) = pending.pop() {
         if !seen.insert(name.clone()) {
             continue;
         }
+
         let full_name = format!("frontdesk.v1.{name}");
         let schema = if let Some(message) = pool.get_message_by_name(&full_name) {
             let mut schema = schema_of_object(message.fields());

@@ -45,7 +45,8 @@ impl HttpMethods {
     }
 
     pub(super) async fn serve(self: Arc<Self>, request: Request) -> Response {
-        let (verb, uri) = (request.method().clone(), request.uri().clone());
+        let verb = request.method().clone();
+        let uri = request.uri().clone();
         let at_path = self.0.iter().filter(|(method, _)| match_path(method, uri.path()).is_some());
         let at_path: Vec<_> = at_path.collect();
         let takes_verb = |method: &ApiMethod| {
@@ -57,6 +58,7 @@ impl HttpMethods {
         if at_path.is_empty() {
             return serve_unknown_path(uri).await;
         }
+
         let verbs: Vec<_> = at_path.iter().map(|(method, _)| method.verb.as_str()).collect();
         let error = ApiError::InvalidArgument(format!("this path takes {}", verbs.join(" or ")));
         let error = HttpError::with_status(StatusCode::METHOD_NOT_ALLOWED, error);

@@ -31,7 +31,8 @@ pub(super) fn check_bytes_outside_texts(bytes: usize) -> Result<(), ApiError> {
 }
 
 fn count_bytes_outside_texts(method: &ApiMethod, request: &[u8]) -> Result<usize, DecodeError> {
-    let (mut messages, mut count) = (vec![(method.descriptor.input(), request)], 0);
+    let mut messages = vec![(method.descriptor.input(), request)];
+    let mut count = 0;
     while let Some((message, mut rest)) = messages.pop() {
         while !rest.is_empty() && count <= MAX_BYTES_OUTSIDE_TEXTS {
             let (number, wire_type) = decode_key(&mut rest)?;

@@ -23,7 +23,8 @@ pub(crate) struct RuleCounter {
 impl RuleCounter {
     /// The caller has checked that the site has this rule and variant.
     pub(crate) fn add_count(&self, site: SiteId, RuleCount { key, count }: RuleCount) {
-        let (mut pending, key) = (self.pending.lock(), (site, key));
+        let mut pending = self.pending.lock();
+        let key = (site, key);
         if pending.len() < MAX_PENDING_KEYS || pending.contains_key(&key) {
             *pending.entry(key).or_default() += count;
         }
@@ -74,7 +75,8 @@ mod tests {
 
     #[test]
     fn full_counter_still_counts_known_keys() {
-        let (counter, site) = (RuleCounter::default(), "demo".parse::<SiteId>().unwrap());
+        let counter = RuleCounter::default();
+        let site = "demo".parse::<SiteId>().unwrap();
         for number in (0..MAX_PENDING_KEYS + 5).chain([0, 0]) {
             counter.add_count(site.clone(), RuleCount { key: shown_key(number), count: 1 });
         }

@@ -71,6 +71,7 @@ impl StreamPermit {
             let reason = revocation.unwrap_or_else(|_| ClientTokenError::Expired.to_string());
             let _ = end_sender.send(ApiError::Unauthenticated(reason));
         });
+
         let forward_next = |state: Option<(BoxStream<'static, _>, oneshot::Receiver<_>)>| async move {
             let (mut messages, mut token_end) = state?;
             tokio::select! {

@@ -33,7 +33,8 @@ pub(super) async fn call(
     route: &str,
     body: &str,
 ) -> HttpAnswer {
-    let ((verb, path), bearer) = (route.split_once(' ').unwrap(), format!("Bearer {bearer}"));
+    let (verb, path) = route.split_once(' ').unwrap();
+    let bearer = format!("Bearer {bearer}");
     let headers = [("authorization", bearer.as_str())];
     send_request(fixture, verb.parse().unwrap(), path, &headers, body.to_owned()).await
 }
@@ -117,7 +118,8 @@ async fn request_is_read_only_for_an_admitted_caller() {
 #[tokio::test]
 async fn only_texts_make_a_request_large() {
     let fixture = GatewayFixture::start().await;
-    let (token, route) = (fixture.supervisor_token(), "POST /v1/configuration:apply");
+    let token = fixture.supervisor_token();
+    let route = "POST /v1/configuration:apply";
     let long_text = json!({ "document": "\"[0],".repeat(40_000) }).to_string();
     assert_eq!(call(&fixture, &token, route, &long_text).await.status, 200);
     let tree = json!({ "document": vec![""; 140_000] }).to_string();
@@ -181,7 +183,9 @@ async fn faulty_field_is_refused_by_name() {
 #[tokio::test]
 async fn grpc_refuses_unknown_fields_and_other_media_types() {
     let fixture = GatewayFixture::start().await;
-    let (path, dry_run, ninth_field) = (v1::EraseCustomerRequest::PATH, [2 << 3, 1], [9 << 3, 1]);
+    let path = v1::EraseCustomerRequest::PATH;
+    let dry_run = [2 << 3, 1];
+    let ninth_field = [9 << 3, 1];
     assert!(refusal_over_grpc(&fixture, path, &dry_run).await.is_none());
     assert!(last_forwarded_request::<v1::EraseCustomerRequest>(&fixture).dry_run);
     let status = refusal_over_grpc(&fixture, path, &ninth_field).await.unwrap();
@@ -198,7 +202,8 @@ async fn grpc_refuses_unknown_fields_and_other_media_types() {
 async fn audit_rule_is_carried_out_before_the_call() {
     let fixture = GatewayFixture::start().await;
     let token = fixture.supervisor_token();
-    let (route, body) = ("POST /v1/statistics:replay", r#"{"from":"1970-01-01T00:00:01Z"}"#);
+    let route = "POST /v1/statistics:replay";
+    let body = r#"{"from":"1970-01-01T00:00:01Z"}"#;
     call(&fixture, &token, route, body).await;
     let entry = fixture.desk.audit_entries().remove(0);
     assert_eq!((entry.action.as_str(), entry.author.id), ("replay_chats", test_supervisor_id()));
@@ -232,6 +237,7 @@ async fn api_key_works_within_its_scopes_and_wrong_keys_are_limited() {
         expires_at: None,
     };
     fixture.desk.change_config(|site| site.sign_in.api_keys.push(key));
+
     for (key, route, status) in [
         ("fdk_demo_1_secret", "GET /v1/configuration", 200),
         ("fdk_demo_1_secret", "GET /v1/customers", 403),
@@ -258,6 +264,7 @@ async fn pages_of_other_sites_can_call_no_method() {
         let preflight = send_request(&fixture, Method::OPTIONS, path, &headers, "").await;
         let is_open = preflight.header("access-control-allow-origin") == "*";
         assert_eq!(is_open, method.rules.cross_origin, "{route}");
+
         let site_key = method.descriptor.input().get_field_by_name("site_key");
         let body = site_key.map(|_| json!({ "siteKey": SITE_KEY }).to_string()).unwrap_or_default();
         let headers = [origin, ("authorization", &bearer)];
@@ -291,7 +298,8 @@ async fn expensive_queries_are_limited_per_person_and_site() {
 #[tokio::test(start_paused = true)]
 async fn stream_ends_and_frees_its_place_when_its_token_expires() {
     let fixture = GatewayFixture::start_with_limit("person_connections", 1).await;
-    let (id, lifetime) = (test_supervisor_id().as_uuid(), Millis::from_secs(60));
+    let id = test_supervisor_id().as_uuid();
+    let lifetime = Millis::from_secs(60);
     let token = fixture.token_with_lifetime(UserRole::Administrator, id, lifetime);
     let lines = read_lines(follow_new_conversation(&fixture, &token).await.unwrap(), 61).await;
     assert_eq!(lines[1]["result"]["event"]["seq"], 2);

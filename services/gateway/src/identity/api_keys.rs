@@ -27,12 +27,14 @@ pub(crate) async fn verify_api_key(
     address: IpAddr,
     key: &str,
 ) -> Result<VerifiedToken, ApiError> {
-    let (key, requester) = (parse_api_key(key)?, Requester::from_address(address));
+    let key = parse_api_key(key)?;
+    let requester = Requester::from_address(address);
     shared.limiter.spend(Resource::SignInAttempts, &requester, 1)?;
     let found = with_deadline(CALL_DEADLINE, "desk", shared.deps.desk.find_api_key(key)).await;
     if !matches!(found, Err(ApiError::Unauthenticated(_))) {
         shared.limiter.correct_spending(Resource::SignInAttempts, &requester, 1, 0);
     }
+
     let ApiKeyWithAccount { key, account } = found?;
     Ok(VerifiedToken {
         principal: principal_of_account(&account),
@@ -56,6 +58,7 @@ pub(crate) async fn sign_in_with_api_key(
     shared.limiter.spend(Resource::SignInAttempts, &requester, 1).inspect_err(|_| {
         metric_catalog::GATEWAY_SIGN_INS.with_labels(["limited"]).increment(1);
     })?;
+
     let origin = SignInTimeAndAddress { at: shared.now(), client_address: address.to_string() };
     let sign_in =
         async { shared.deps.desk.sign_in_with_api_key(parse_api_key(key)?, origin).await };
@@ -67,6 +70,7 @@ pub(crate) async fn sign_in_with_api_key(
     if let Err(error @ ApiError::Unauthenticated(_)) = result {
         return Err(CallRefusal::with_reason("api_key_refused", error));
     }
+
     let ApiKeyWithAccount { key, account } = result?;
     let scopes = key.scopes.iter().map(|scope| scope_to_proto(*scope).into()).collect();
     let basis = SessionBasis::ApiKey { id: key.id, scopes: key.scopes };

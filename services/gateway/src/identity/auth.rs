@@ -35,7 +35,8 @@ pub(crate) async fn issue_visitor_token(
     config: &SiteConfig,
     request: &v1::IssueVisitorTokenRequest,
 ) -> Result<v1::Token, CallRefusal> {
-    let (site, now) = (&config.id, shared.now());
+    let site = &config.id;
+    let now = shared.now();
     // An earlier token that fails verification is ignored. A visitor who comes back after a year is
     // a new visitor. A customer's token is ignored too, because only a new JWT may renew it.
     let earlier = shared
@@ -49,6 +50,7 @@ pub(crate) async fn issue_visitor_token(
         return issue_customer_token(shared, peer, config, &request.identity_token, anonymous)
             .await;
     }
+
     check_anonymous_visitors_allowed(config)
         .map_err(|error| CallRefusal::with_reason("anonymous_not_allowed", error))?;
     let principal = match earlier {

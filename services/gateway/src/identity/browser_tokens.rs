@@ -77,12 +77,14 @@ mod tests {
     #[tokio::test]
     async fn browser_token_is_valid_only_for_its_account_generation_and_purpose() {
         let fixture = GatewayFixture::start().await;
-        let (shared, now) = (&fixture.gateway.shared, Timestamp::ZERO);
+        let shared = &fixture.gateway.shared;
+        let now = Timestamp::ZERO;
         let account = fixture.desk.find_agent_account(&demo_site(), test_agent_id()).await;
         let account = account.unwrap().unwrap();
         let mut sign_in =
             SignInRequest { site: "demo".into(), email: "a@b".into(), ..Default::default() };
         assert!(!is_known_browser(shared, &sign_in, now).await);
+
         sign_in.browser_token =
             issue_browser_token(&shared.token_issuer, &sign_in, &account, now).unwrap();
         assert!(is_known_browser(shared, &sign_in, now).await);

@@ -59,7 +59,8 @@ pub(crate) async fn issue_customer_token(
 ) -> Result<v1::Token, CallRefusal> {
     let now = shared.now();
     let (principal, identity) = admit_customer(shared, peer, site, jwt)?;
-    let (visitor, customer) = (VisitorId::from_uuid(principal.id), Arc::new(identity.customer));
+    let visitor = VisitorId::from_uuid(principal.id);
+    let customer = Arc::new(identity.customer);
     if let Some(anonymous_visitor) = anonymous_visitor {
         let sign_in = CustomerSignIn { anonymous_visitor, visitor, customer: customer.clone() };
         move_open_conversations(shared, &site.id, &sign_in).await?;
@@ -81,6 +82,7 @@ async fn move_open_conversations(
         sessions.list_conversation_summaries(site.clone(), filter, MAX_SEARCHED_CONVERSATIONS);
     let mut summaries = with_deadline(CALL_DEADLINE, "sessions", call).await?;
     summaries.retain(|summary| !matches!(summary.phase, ConversationPhase::Resolved { .. }));
+
     for summary in summaries {
         let command = Command::IdentifyCustomer(sign_in.clone());
         let envelope =

@@ -9,6 +9,7 @@ pub(crate) const SAMPLE_KID: &str = "fuzz";
 
 /// The keys that signed the samples.
 pub(crate) fn sample_token_keys() -> Vec<TokenKey> {
-    let (secret, algorithm) = (STANDARD.encode(SAMPLE_SECRET), TokenAlgorithm::Hs256);
+    let secret = STANDARD.encode(SAMPLE_SECRET);
+    let algorithm = TokenAlgorithm::Hs256;
     vec![TokenKey { kid: SAMPLE_KID.into(), algorithm, secret, public_key: String::new() }]
 }

@@ -43,7 +43,8 @@ pub(crate) async fn authenticate_request(
     headers: &HeaderMap,
 ) -> Result<VerifiedToken, ApiError> {
     let value = headers.get(header::AUTHORIZATION).and_then(|v| v.to_str().ok());
-    let (bearer, page) = (auth::parse_bearer_token(value)?, CallingPage::from_headers(headers));
+    let bearer = auth::parse_bearer_token(value)?;
+    let page = CallingPage::from_headers(headers);
     if let Some(key) = SentApiKey::parse(bearer) {
         check_sign_in_origin(shared, Some(key.site), page.as_ref()).await?;
     }

@@ -45,12 +45,14 @@ mod tests {
             created_at: Timestamp::ZERO,
             expires_at: None,
         };
+
         let derive = |keys: &[TokenKey], site: &SiteId, record: &IdentitySecretRecord| {
             derive_identity_secret(&TokenIssuer::new(keys).unwrap(), site, record)
         };
         let replaced = hmac_key("test", 9);
         let newer = hmac_key("newer", 9);
-        let (site, keys) = (demo_site(), [test_token_key()]);
+        let site = demo_site();
+        let keys = [test_token_key()];
         let secret = derive(&keys, &site, &record);
         assert_eq!(derive(&[newer.clone(), test_token_key()], &site, &record), secret);
         assert_eq!(derive(&[newer], &site, &record), None);

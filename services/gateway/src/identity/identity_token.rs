@@ -118,6 +118,7 @@ fn verify_jwt_signature(
     if header.contains_key("crit") {
         return Err(IdentityTokenError::Malformed);
     }
+
     let tag =
         URL_SAFE_NO_PAD.decode(encoded_signature).map_err(|_| IdentityTokenError::Malformed)?;
     let is_signed = match header.get("alg").and_then(Value::as_str) {
@@ -178,6 +179,7 @@ fn read_customer(claims: &JsonObject) -> Result<SignedCustomer, &'static str> {
         Some(Value::Number(id)) if !id.is_f64() => id.to_string(),
         _ => return Err("`sub` must be an integer or a string of 1 to 255 bytes"),
     };
+
     let read_text = |name| find_claim(claims, name).map_or(Some(""), Value::as_str);
     // Customers choose their names, so a long one must not lock them out.
     let name = read_text("name").ok_or("`name` must be a string")?;
@@ -204,6 +206,7 @@ fn read_attributes(claim: &Value) -> Result<BTreeMap<Arc<str>, Arc<str>>, &'stat
     if fields.len() > MAX_ATTRIBUTES || claim.to_string().len() > MAX_ATTRIBUTES_JSON_BYTES {
         return Err("`attributes` may have at most 32 entries and 4 KiB");
     }
+
     let mut attributes = BTreeMap::new();
     for (key, value) in fields {
         let text = match value {

@@ -40,7 +40,8 @@ fn valid_claims() -> Value {
 }
 
 fn verify_for_demo_site(jwt: &str) -> Result<VerifiedIdentity, IdentityTokenError> {
-    let (site, secrets) = (demo_site(), ["an older secret".to_owned(), SECRET.to_owned()]);
+    let site = demo_site();
+    let secrets = ["an older secret".to_owned(), SECRET.to_owned()];
     let keys = IdentityKeys { site: &site, secrets: &secrets, public_keys: &[site_public_key()] };
     verify_identity_token(jwt, &keys, NOW)
 }
@@ -69,8 +70,8 @@ fn both_algorithms_are_accepted() {
 #[test]
 fn forged_tokens_are_refused() {
     use IdentityTokenError::{Algorithm, Malformed, Signature};
-    let (claims, [hs256, eddsa]) =
-        (valid_claims(), ["HS256", "EdDSA"].map(|alg| json!({ "alg": alg })));
+    let claims = valid_claims();
+    let [hs256, eddsa] = ["HS256", "EdDSA"].map(|alg| json!({ "alg": alg }));
     let critical = json!({ "alg": "HS256", "crit": ["b64"] });
     let with_secret = || hmac_signer(SECRET.as_bytes());
     for (jwt, expected) in [
@@ -149,7 +150,9 @@ fn usual_values_of_back_ends_are_converted() {
 fn largest_customer_fits_into_a_visitor_token() {
     let attributes: JsonObject =
         (0..4).map(|n| (n.to_string(), json!("x".repeat(1_015)))).collect();
-    let (sub, name, email) = ("\"".repeat(255), "𝄞".repeat(80), "e".repeat(254));
+    let sub = "\"".repeat(255);
+    let name = "𝄞".repeat(80);
+    let email = "e".repeat(254);
     let changes = json!({ "sub": sub, "name": name, "email": email, "attributes": attributes });
     let customer = Arc::new(verify_with_claims(&changes).unwrap().customer);
     let mut principal = test_principal(UserRole::Visitor, uuid::Uuid::max());

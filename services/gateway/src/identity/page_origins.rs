@@ -58,6 +58,7 @@ pub(crate) fn check_page_origin(
     }) else {
         return Ok(());
     };
+
     if shared.refused_pages.remember_if_new(&site.id, origin) {
         tracing::warn!(
             event = "gateway.origin_refused",
@@ -151,6 +152,7 @@ mod tests {
             ]
         );
         assert_eq!((1..200).filter(|n| is_new(*n)).count(), MAX_REFUSED_PAGES - 1);
+
         tokio::time::advance(LOG_INTERVAL).await;
         assert!(refused.describe_refused_pages().is_empty());
         assert!(is_new(0));

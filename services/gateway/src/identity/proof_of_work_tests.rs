@@ -30,11 +30,12 @@ fn test_vector_of_the_schema_is_right() {
 #[tokio::test]
 async fn proof_is_valid_only_for_its_site_lifetime_and_difficulty() {
     let fixture = start_gateway_that_requires_proof().await;
-    let (issuer, now) = (&fixture.gateway.shared.token_issuer, Timestamp::ZERO);
+    let issuer = &fixture.gateway.shared.token_issuer;
+    let now = Timestamp::ZERO;
     let site = fixture.desk.find_site_by_widget_key(SITE_KEY).await.unwrap().unwrap();
     let challenge = issue_challenge(issuer, &site, now).unwrap();
-    let (proof, weak) =
-        (first_proof_with(&challenge, BITS), first_proof_with(&challenge, BITS - 1));
+    let proof = first_proof_with(&challenge, BITS);
+    let weak = first_proof_with(&challenge, BITS - 1);
     assert!(verify_proof(issuer, &site, Some(&proof), now).is_ok());
     assert!(verify_proof(issuer, &site, Some(&weak), now).is_err());
     assert!(verify_proof(issuer, &site, Some(&proof), now + CHALLENGE_LIFETIME).is_err());

@@ -66,6 +66,7 @@ pub(crate) async fn verify_password(
         let problem = "site, email or password is missing or too long";
         return Err(ApiError::InvalidArgument(problem.into()).into());
     }
+
     check_password_allowed(shared, &request.email)?;
     let _check_permit = admit_password_check(shared, address).inspect_err(|_| {
         metric_catalog::GATEWAY_SIGN_INS.with_labels(["limited"]).increment(1);
@@ -78,6 +79,7 @@ pub(crate) async fn verify_password(
         second_factor: SecondFactorProof::new(step, &request.code),
         origin: SignInTimeAndAddress { at: shared.now(), client_address: address.to_string() },
     };
+
     let call = async {
         if attempt.site.is_empty() {
             return shared.deps.desk.sign_in_without_site(attempt).await;
@@ -88,6 +90,7 @@ pub(crate) async fn verify_password(
     if !matches!(result, Err(ApiError::Unauthenticated(_))) {
         shared.login_throttle.forgive_attempt(address);
     }
+
     let label = match result {
         Err(_) | Ok(PasswordOutcome::SecondFactorNeeded(SecondFactorRefusal::Wrong)) => "refused",
         Ok(_) => "ok",
@@ -161,7 +164,8 @@ pub(crate) async fn issue_staff_token(
     account: &AgentAccount,
     proof: SignInProof,
 ) -> Result<v1::Token, ApiError> {
-    let (now, generation) = (shared.now(), account.token_generation);
+    let now = shared.now();
+    let generation = account.token_generation;
     let signed_in_at = if let SignInProof::EarlierSession(start) = proof { start } else { now };
     let expires_at = staff_session_end(&shared.settings, signed_in_at);
     let added = shared.deps.desk.add_sign_in(NewSignIn {
@@ -173,6 +177,7 @@ pub(crate) async fn issue_staff_token(
         user_agent: device.user_agent.clone(),
         expires_at,
     });
+
     let basis = &SessionBasis::SignIn(with_deadline(CALL_DEADLINE, "desk", added).await?);
     let grant = TokenContent { principal: &principal_of_account(account), basis, generation };
     let lifetime = token_lifetime(&shared.settings, account.role).min(expires_at.since(now));

@@ -51,7 +51,8 @@ mod tests {
     #[tokio::test]
     async fn staff_session_is_not_extended_beyond_its_greatest_age() {
         let fixture = GatewayFixture::start().await;
-        let (issuer, now) = (&fixture.gateway.shared.token_issuer, system_time());
+        let issuer = &fixture.gateway.shared.token_issuer;
+        let now = system_time();
         let signed_in_at = Timestamp::from_millis((now.as_millis() / 1_000 - 23 * 3_600) * 1_000);
         let agent = test_principal(UserRole::Agent, test_agent_id().as_uuid());
         let grant =
@@ -73,7 +74,8 @@ mod tests {
 
     #[test]
     fn visitor_session_has_no_greatest_age() {
-        let (settings, now) = (GatewaySettings::default(), system_time());
+        let settings = GatewaySettings::default();
+        let now = system_time();
         let current = TokenTimes { signed_in_at: Timestamp::ZERO, expires_at: now };
         assert!(renewed_token_lifetime(&settings, UserRole::Visitor, current, now).is_some());
     }

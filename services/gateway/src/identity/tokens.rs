@@ -238,6 +238,7 @@ impl TokenIssuer {
         if now >= expires_at + grace {
             return Err(ClientTokenError::Expired);
         }
+
         let principal = Principal {
             site: claims.site,
             role: claims.role,
@@ -245,7 +246,9 @@ impl TokenIssuer {
             name: claims.name.into(),
             is_bot: claims.basis.api_key_id().is_some(),
         };
-        let (basis, generation) = (claims.basis, claims.generation);
+
+        let basis = claims.basis;
+        let generation = claims.generation;
         let signed_in_at =
             Timestamp::from_millis(claims.auth_time.unwrap_or(claims.iat).saturating_mul(1_000));
         Ok(VerifiedToken { principal, expires_at, signed_in_at, basis, generation, kid })
@@ -309,6 +312,7 @@ fn decode_token_key(setting: &TokenKey) -> Option<LoadedTokenKey> {
             (Algorithm::EdDSA, EncodingKey::from_ed_der(&secret), verifying_key)
         }
     };
+
     let salt = hmac::Key::new(hmac::HMAC_SHA256, b"frontdesk derived secrets");
     let derivation_key = hmac::Key::new(hmac::HMAC_SHA256, hmac::sign(&salt, &secret).as_ref());
     (!setting.kid.is_empty()).then(|| LoadedTokenKey {

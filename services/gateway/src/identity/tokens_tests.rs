@@ -10,7 +10,8 @@ const ED_PRIVATE: &str = "MC4CAQAwBQYDK2VwBCIEINTuctv5E1hK1bbY8fdp+K06/nwoy/HU++
 const ED_PUBLIC: &str = "Gb9ECWmEzf6FQbrBZ9w7lshQhqowtrbLDFw4rXAxZuE=";
 
 fn ed25519_key(kid: &str) -> TokenKey {
-    let (secret, public_key) = (ED_PRIVATE.into(), ED_PUBLIC.into());
+    let secret = ED_PRIVATE.into();
+    let public_key = ED_PUBLIC.into();
     TokenKey { kid: kid.into(), algorithm: TokenAlgorithm::EdDsa, secret, public_key }
 }
 

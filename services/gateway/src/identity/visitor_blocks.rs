@@ -20,7 +20,8 @@ pub(super) type BlockChecks = CallGatherer<(SiteId, VisitorId), bool, ApiError>;
 
 pub(super) fn start_block_checks(shared: Arc<AdmissionState>) -> BlockChecks {
     CallGatherer::start("gateway.block_checks", BLOCK_CHECK_INTERVAL, move |visitors| {
-        let (desk, now) = (shared.deps.desk.clone(), shared.now());
+        let desk = shared.deps.desk.clone();
+        let now = shared.now();
         async move {
             with_deadline(BLOCK_CHECK_DEADLINE, "desk", desk.are_visitors_blocked(visitors, now))
                 .await

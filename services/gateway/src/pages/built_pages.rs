@@ -87,6 +87,7 @@ pub(crate) async fn serve_web_file(uri: Uri, headers: HeaderMap) -> Response {
     let Some(page) = frontdesk_web::find_web_file(path) else {
         return page_not_found();
     };
+
     let unchanged = has_matching_etag(&headers, &page.etag);
     let gzipped_bytes = page.gzipped_bytes.filter(|_| accepts_gzip(&headers));
     let is_gzipped = gzipped_bytes.is_some();
@@ -96,6 +97,7 @@ pub(crate) async fn serve_web_file(uri: Uri, headers: HeaderMap) -> Response {
     if unchanged {
         *response.status_mut() = StatusCode::NOT_MODIFIED;
     }
+
     let out = response.headers_mut();
     let caching =
         if page.is_immutable { "public, max-age=31536000, immutable" } else { "no-cache" };
@@ -107,6 +109,7 @@ pub(crate) async fn serve_web_file(uri: Uri, headers: HeaderMap) -> Response {
         }
     };
     set(header::CONTENT_TYPE, page.media_type);
+
     // The tag is weak, because both encodings share it.
     set(header::ETAG, &format!("W/{}", page.etag));
     set(header::VARY, "accept-encoding");
@@ -115,6 +118,7 @@ pub(crate) async fn serve_web_file(uri: Uri, headers: HeaderMap) -> Response {
     }
     set(header::CACHE_CONTROL, caching);
     set(header::CONTENT_SECURITY_POLICY, &policy);
+
     if path.starts_with("widget/") {
         // Browsers load module scripts of other origins only with CORS headers.
         set(header::ACCESS_CONTROL_ALLOW_ORIGIN, "*");

@@ -59,7 +59,8 @@ pub(crate) async fn serve_agent_picture(
     State(shared): State<Arc<PagesState>>,
     Path((site, agent)): Path<(String, String)>,
 ) -> Result<Response, HttpError> {
-    let (site, agent): (SiteId, AgentId) = (site.parse()?, agent.parse()?);
+    let site: SiteId = site.parse()?;
+    let agent: AgentId = agent.parse()?;
     let content = match shared.deps.find_account(&site, agent).await? {
         Some(account) if !account.disabled => {
             let load = load_image(&shared, ImageKey::AgentPicture(agent));

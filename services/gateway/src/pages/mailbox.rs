@@ -72,14 +72,16 @@ pub(crate) async fn serve_mailbox_form(
     let Some(form) = form.filter(|form| is_same_key(&form.key, key)) else {
         return Ok((StatusCode::FORBIDDEN, build_locked_page()).into_response());
     };
-    let (mail, new) = (form.reply_to, form.reply_to.is_none());
+
+    let mail = form.reply_to;
+    let new = form.reply_to.is_none();
     let refusal = match submit_mail(&shared, form).await {
         Ok(MailReceipt::Refused(reason)) => reason,
         Ok(_) => return Ok(Redirect::to("?sent=true").into_response()),
         Err(error) => error.to_string(),
     };
-    let (query, notice) =
-        (MailboxQuery { mail, new, ..MailboxQuery::default() }, format!("Not received: {refusal}"));
+    let query = MailboxQuery { mail, new, ..MailboxQuery::default() };
+    let notice = format!("Not received: {refusal}");
     let page = show_mailbox(&shared, &query, Some(&notice)).await?;
     Ok((StatusCode::BAD_REQUEST, page).into_response())
 }
@@ -104,7 +106,8 @@ async fn submit_mail(shared: &PagesState, form: MailboxForm) -> Result<MailRecei
     let draft = match reply_to {
         Some(number) => DevMailDraft::Reply { number, text },
         None => {
-            let (from, to) = (parse_mail_address(&from)?, parse_mail_address(&to)?);
+            let from = parse_mail_address(&from)?;
+            let to = parse_mail_address(&to)?;
             DevMailDraft::New { name, from, to, subject, text }
         }
     };

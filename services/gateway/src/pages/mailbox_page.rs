@@ -63,6 +63,7 @@ pub(crate) fn build_mailbox_page(view: &MailboxView<'_>) -> Response {
             }
         }
     };
+
     let mut response = build_plain_page("en", TITLE, &body);
     // Only while there is no form whose text a reload would lose.
     if view.mails.is_empty() && view.incoming_addresses.is_none() {

@@ -44,6 +44,7 @@ pub(crate) fn routes(shared: Arc<PagesState>) -> RouteList {
         .add_get_route("/v1/attachments/{id}", attachments::serve_attachment_download)
         .add_get_route("/v1/conversations/{id}/transcript", transcript::serve_transcript)
         .allow_other_origins();
+
     let for_own_pages = RouteList::traced()
         .add_get_route("/v1/sites/{site}/agents/{agent}/picture", images::serve_agent_picture)
         .add_get_route("/v1/unsubscribe/{site}/{token}", unsubscribe::serve_unsubscribe)
@@ -53,6 +54,7 @@ pub(crate) fn routes(shared: Arc<PagesState>) -> RouteList {
         .add_post_route("/help/{*path}", help::serve_help_vote)
         .add_get_route("/mailbox/", mailbox::serve_mailbox)
         .add_post_route("/mailbox/", mailbox::serve_mailbox_form);
+
     RouteList::untraced()
         .add_get_route("/", serve_web_file)
         .add_get_route("/manifest.webmanifest", serve_web_file)

@@ -43,7 +43,8 @@ enum TranscriptFormat {
 fn parse_query(
     parameters: Vec<(String, String)>,
 ) -> Result<(TranscriptFormat, NamedTimeZone), ApiError> {
-    let (mut format, mut time_zone) = (None, None);
+    let mut format = None;
+    let mut time_zone = None;
     for (name, value) in parameters {
         let earlier = match name.as_str() {
             "format" => format.replace(value),
@@ -54,6 +55,7 @@ fn parse_query(
             return Err(ApiError::invalid_field(&name, "is given twice"));
         }
     }
+
     let format = match format.as_deref() {
         None | Some("json") => TranscriptFormat::Json,
         Some("text") => TranscriptFormat::Text,
@@ -77,6 +79,7 @@ pub(crate) async fn serve_transcript(
     let (format, time_zone) = parse_query(query)?;
     let conversation: ConversationId = id.parse()?;
     scope.check_conversation(conversation)?;
+
     let summary = load_readable_summary(&shared.deps, &principal, conversation).await?;
     let requester = peer.signed_in_requester(&principal).with_conversation(conversation);
     let place = DownloadPlace::reserve(&shared, &requester)?;
@@ -88,6 +91,7 @@ pub(crate) async fn serve_transcript(
         &summary,
     )
     .await?;
+
     let audience = match principal.role {
         UserRole::Visitor => Audience::Public,
         _ => Audience::Internal,
@@ -104,6 +108,7 @@ pub(crate) async fn serve_transcript(
         unwritten_events: VecDeque::new(),
         next_page_after: Some(Seq::ZERO),
     };
+
     // Reads the first page before the status is sent, so that most errors can still change the
     // status.
     let (first, writer) = writer.write_next_part().await?;
@@ -113,6 +118,7 @@ pub(crate) async fn serve_transcript(
             Err(error) => Some((Err(std::io::Error::other(error.to_string())), None)),
         }
     });
+
     let first = stream::iter([Ok(first)]);
     let body = Body::from_stream(futures::StreamExt::chain(first, rest));
     let headers = [
@@ -163,11 +169,13 @@ impl TranscriptWriter {
             self.next_page_after = page.events.last().map(|e| e.seq).filter(|_| page.has_more);
             self.unwritten_events = page.events.into();
         }
+
         while out.len() < PROGRESS_BYTES
             && let Some(event) = self.unwritten_events.pop_front()
         {
             self.write_event(&history_event_to_push(&event)?, event.previous_seq, &mut out)?;
         }
+
         if !self.unwritten_events.is_empty() || self.next_page_after.is_some() {
             return Ok((out.into(), Some(self)));
         }
@@ -188,7 +196,8 @@ impl TranscriptWriter {
                 write!(out, "{{\"conversation\":{state},\"events\":[").map_err(transcript_error)
             }
             TranscriptFormat::Text => {
-                let (id, zone) = (&state.conversation_id, self.time_zone.name());
+                let id = &state.conversation_id;
+                let zone = self.time_zone.name();
                 writeln!(out, "Conversation {id}\nTime zone: {zone}").map_err(transcript_error)
             }
         }
@@ -234,6 +243,7 @@ fn write_event_as_text(
     let timestamp = at.and_then(|at| zone.format_local_time(at)).unwrap_or_default();
     let author = event.by.as_ref().map_or("-", participant_name);
     write!(out, "[{timestamp}] ")?;
+
     match &event.body {
         Some(EventBody::Message(m)) => {
             write!(out, "{author}: {}", message_text(m, event.by.as_ref()))?;

@@ -73,7 +73,8 @@ pub(crate) async fn serve_unsubscribe(
     method: Method,
 ) -> Result<Response, HttpError> {
     let site: SiteId = site.parse()?;
-    let (courier, is_confirmed) = (&shared.deps.courier.outgoing_mail, method == Method::POST);
+    let courier = &shared.deps.courier.outgoing_mail;
+    let is_confirmed = method == Method::POST;
     if is_confirmed {
         let call = courier.unsubscribe_mail_address(&site, &token);
         with_deadline(CALL_DEADLINE, "courier", call).await?;
@@ -81,6 +82,7 @@ pub(crate) async fn serve_unsubscribe(
         let call = courier.check_unsubscribe_token(&site, &token);
         with_deadline(CALL_DEADLINE, "courier", call).await?;
     }
+
     let site = shared.deps.load_site(&site).await?;
     let texts = TEXTS.iter().find(|texts| texts.language == query.language).unwrap_or(&TEXTS[0]);
     let heading = if is_confirmed { texts.confirmation } else { texts.question };

@@ -67,6 +67,7 @@ impl WidgetDocumentCache {
         {
             return Ok(cached);
         }
+
         let invitations = site.rules.public_invitations(&site.calendars, now);
         let json = serde_json::to_vec(&WidgetDocument { settings: &site.widget, invitations })
             .map_err(|error| ApiError::Internal(error.to_string()))?;
@@ -103,12 +104,14 @@ pub(crate) async fn serve_widget_document(
     if key.len() > MAX_SITE_KEY_BYTES {
         return Err(unknown_key().into());
     }
+
     let call = shared.deps.desk.find_site_by_widget_key(&key);
     let site = with_deadline(CALL_DEADLINE, "desk", call).await?.ok_or_else(unknown_key)?;
     let page = CallingPage::from_headers(&headers).filter(|page| !page.is_served_by_gateway());
     if let Some(page) = &page {
         report_origin(&shared, &site.id, &page.origin);
     }
+
     let document = shared.widget_documents.find_or_encode(&site, shared.now())?;
     let answer_headers = [
         (header::CONTENT_TYPE, "application/json"),
@@ -127,7 +130,9 @@ fn report_origin(shared: &PagesState, site: &SiteId, origin: &PageOrigin) {
     if origin.is_opaque() || !shared.widget_documents.remember_origin_if_due(site, origin) {
         return;
     }
-    let (desk, site, origin) = (shared.deps.desk.clone(), site.clone(), origin.to_string());
+    let desk = shared.deps.desk.clone();
+    let site = site.clone();
+    let origin = origin.to_string();
     let now = shared.now();
     shared.tasks.spawn("gateway.report_origin", async move {
         let call = desk.record_seen_origin(&site, &origin, now);

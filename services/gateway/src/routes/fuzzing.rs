@@ -75,11 +75,13 @@ pub fn fuzz_file_name(bytes: &[u8]) -> bool {
         "{file_name:?}"
     );
     assert!(file_name.chars().any(|c| c != '.'), "{file_name:?}");
+
     let disposition = content_disposition(&file_name);
     assert!(
         disposition.starts_with("attachment; ") && HeaderValue::from_str(&disposition).is_ok(),
         "{disposition}"
     );
+
     let (_, encoded) = disposition.split_once("''").expect("the header contains the encoded name");
     let echoed_headers = HeaderMap::from_iter([(
         name,

@@ -231,6 +231,7 @@ async fn transcript_is_complete_and_private() {
     let mut client = fixture.connect(token.clone()).await;
     let id = client.start_conversation().await;
     client.send_and_wait(Ask::Send(text_message(&id, "m", "grüße 你好"))).await;
+
     let path = format!("/v1/conversations/{id}/transcript");
     let bearer = format!("Bearer {token}");
     let answer = send_get(&fixture, &path, &[("authorization", &bearer)]).await;
@@ -240,6 +241,7 @@ async fn transcript_is_complete_and_private() {
     let text =
         send_get(&fixture, &format!("{path}?format=text"), &[("authorization", &bearer)]).await;
     assert!(String::from_utf8(text.body).unwrap().contains("Visitor: grüße 你好"));
+
     let stranger = format!("Bearer {}", fixture.new_visitor_token());
     let answer = send_get(&fixture, &path, &[("authorization", &stranger)]).await;
     assert_eq!(answer.status, StatusCode::NOT_FOUND);
@@ -308,6 +310,7 @@ async fn pages_are_compressed_have_strict_csp_and_revalidate() {
         let path = path.replace("index.html", "");
         let page = send_get(&fixture, &path, &[("accept-encoding", "gzip;q=0")]).await;
         assert_eq!((page.status, page.header("content-encoding")), (StatusCode::OK, ""), "{path}");
+
         if page.header("content-type").starts_with("text/") {
             let gzipped = send_get(&fixture, &path, &[("accept-encoding", "br, gzip")]).await;
             assert_eq!(gzipped.header("content-encoding"), "gzip", "{path}");
@@ -318,6 +321,7 @@ async fn pages_are_compressed_have_strict_csp_and_revalidate() {
         assert!(!policy.contains("unsafe"), "{path}");
         assert!(policy.contains("connect-src 'self';"), "{path}");
         assert_eq!(page.header("x-content-type-options"), "nosniff");
+
         let etag = page.header("etag").to_owned();
         let revalidated =
             send_get(&fixture, &path, &[(header::IF_NONE_MATCH.as_str(), &etag)]).await;
@@ -339,6 +343,7 @@ async fn every_answer_has_security_headers() {
         let context = format!("{method} {path}: {:?}", answer.headers);
         assert_eq!(answer.header("x-content-type-options"), "nosniff", "{context}");
         assert_eq!(answer.header("referrer-policy"), "no-referrer", "{context}");
+
         let policy = answer.header("content-security-policy");
         assert!(policy.starts_with("default-src 'none'"), "{context}");
         assert!(
@@ -369,12 +374,14 @@ async fn only_allowed_pages_may_call_api_routes() {
             continue;
         }
         assert!(path.starts_with("/v1/"), "other origins can read {path}");
+
         open_paths.push(path.clone());
         let methods = preflight.header("access-control-allow-methods");
         assert!(methods.contains(method.as_str()), "{path}");
         let headers = preflight.header("access-control-allow-headers");
         assert!(headers.contains("authorization"), "{path}");
         assert_eq!(preflight.header("access-control-allow-credentials"), "", "{path}");
+
         // Any page may read the look of the widget and its images. Frames have their own refusal.
         let is_public = ["/v1/widget/", "/v1/images/"].iter().any(|start| path.starts_with(start));
         if method == Method::GET && is_public || path == "/v1/frames" {

@@ -54,13 +54,16 @@ pub(crate) fn test_token_key() -> TokenKey {
 }
 
 pub(crate) fn hmac_key(kid: &str, byte: u8) -> TokenKey {
-    let (algorithm, public_key) = (TokenAlgorithm::Hs256, String::new());
+    let algorithm = TokenAlgorithm::Hs256;
+    let public_key = String::new();
     TokenKey { kid: kid.into(), algorithm, secret: STANDARD.encode([byte; 32]), public_key }
 }
 
 /// The agent's sign-in with the right password.
 pub(crate) fn agent_sign_in_request() -> SignInRequest {
-    let (site, email, password) = ("demo".into(), AGENT_EMAIL.into(), PASSWORD.into());
+    let site = "demo".into();
+    let email = AGENT_EMAIL.into();
+    let password = PASSWORD.into();
     SignInRequest { site, email, password, ..Default::default() }
 }
 
@@ -97,6 +100,7 @@ impl GatewayFixture {
         let FakeRoles { calls, bus, sessions, presence, queueing, routing, desk } =
             FakeRoles::new(Arc::new(SystemClock));
         *sessions.page_length.lock() = usize::MAX;
+
         let blobs = Arc::new(FakeAttachmentBlobs::default());
         let (rejoin_count, rejoin_count_receiver) = watch::channel(0);
         let deps = GatewayDeps {

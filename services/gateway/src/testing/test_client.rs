@@ -31,7 +31,8 @@ pub(crate) fn hello_request(token: String) -> Request {
 }
 
 pub(crate) fn text_message(id: impl ToString, client_msg_id: &str, text: &str) -> v1::SendMessage {
-    let (conversation_id, client_msg_id) = (id.to_string(), client_msg_id.into());
+    let conversation_id = id.to_string();
+    let client_msg_id = client_msg_id.into();
     v1::SendMessage { conversation_id, client_msg_id, text: text.into(), ..Default::default() }
 }
 

@@ -99,6 +99,7 @@ async fn loss_is_reported_as_lagged(bus: &dyn Bus) {
     {
         n += 1;
     }
+
     loop {
         match next_item(&mut subscription).await {
             Some(SubscriptionItem::Lagged) => break,
@@ -106,6 +107,7 @@ async fn loss_is_reported_as_lagged(bus: &dyn Bus) {
             None => panic!("the subscription ended"),
         }
     }
+
     // The rest of the flood may displace the first batches after it.
     for later in n + 1.. {
         publish_numbered(bus, "g1", later);
@@ -126,11 +128,15 @@ async fn gap_without_lagged_never_occurs(bus: &dyn Bus) {
             tokio::task::yield_now().await;
         }
     }
-    let (mut expected, mut lagged, mut last) = (0, false, 2 * MAX_WAITING_BATCHES);
+
+    let mut expected = 0;
+    let mut lagged = false;
+    let mut last = 2 * MAX_WAITING_BATCHES;
     loop {
         // The last batch may be lost too, so the check ends with a later one.
         publish_numbered(bus, "g1", last);
         last += 1;
+
         match next_item(&mut subscription).await.expect("the subscription ended") {
             SubscriptionItem::Lagged => lagged = true,
             SubscriptionItem::Batch(bytes) => {

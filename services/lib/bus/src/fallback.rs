@@ -40,9 +40,10 @@ impl FallbackBus {
         direct_receiver: Option<mpsc::Receiver<Bytes>>,
     ) -> Self {
         let outcome = |name| metric_catalog::BUS_PUBLISHES.with_labels(["direct", name]);
-        let (direct_accepted, direct_refused) = (outcome("accepted"), outcome("queue_full"));
-        let (direct_receiver, direct_delivery_until) =
-            (Mutex::new(direct_receiver), Mutex::default());
+        let direct_accepted = outcome("accepted");
+        let direct_refused = outcome("queue_full");
+        let direct_receiver = Mutex::new(direct_receiver);
+        let direct_delivery_until = Mutex::default();
         Self {
             broker,
             send_directly,
@@ -95,7 +96,8 @@ impl Bus for FallbackBus {
 
     fn list_route_statuses(&self) -> Vec<GatewayRouteStatus> {
         let mut statuses = self.broker.list_route_statuses();
-        let (direct_until, now) = (self.direct_delivery_until.lock(), Instant::now());
+        let direct_until = self.direct_delivery_until.lock();
+        let now = Instant::now();
         for (gateway, _) in direct_until.iter().filter(|(_, until)| **until > now) {
             let is_route_to_gateway = |status: &&mut GatewayRouteStatus| {
                 status.direction == "outgoing" && status.gateway == gateway.as_str()

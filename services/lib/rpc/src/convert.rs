@@ -22,6 +22,7 @@ pub fn routing_explanation_to_proto(
             name: names.get(agent).map(ToString::to_string).unwrap_or_default(),
             verdict: verdict.as_str().to_owned(),
         });
+
     let required = explained.match_trace.required_skills.iter();
     v1::ExplainAssignmentResponse {
         decided_at: Some(timestamp_to_proto(explained.decided_at)),

@@ -108,6 +108,7 @@ impl SteadyClock {
                 "the time of this process has jumped, open offers may end early"
             );
         }
+
         let offset = read_system_time().as_secs_f64() - self.time_since_epoch().as_secs_f64();
         metric_catalog::CLOCK_OFFSET_SECONDS.set(offset);
         let differs = offset.abs() > MAX_CLOCK_DRIFT.as_secs_f64();

@@ -12,6 +12,7 @@ fn panic_is_logged_once_without_formatted_text() {
     if std::env::var_os(CHILD_PROCESS_VARIABLE).is_some() {
         return panic_in_child_process();
     }
+
     let program = std::env::current_exe().expect("the path of this program");
     let mut command = Command::new(program);
     command
@@ -22,9 +23,11 @@ fn panic_is_logged_once_without_formatted_text() {
     let output = command.output().expect("cannot start the child process");
     let log = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{log}");
+
     let is_panic = |line: &&str| line.contains("telemetry.task_panicked");
     let events: Vec<&str> = log.lines().filter(is_panic).collect();
     assert_eq!(events.len(), 3, "{log}");
+
     for (event, task, expected_text) in [
         (events[0], "\"test.literal\"", "\"as it is written\""),
         (events[1], "\"test.formatted\"", "not shown"),
@@ -46,6 +49,7 @@ fn panic_in_child_process() {
     let metrics = init_metrics().expect("not initialized before");
     tasks::install_panic_logger();
     assert!(metrics.render_prometheus_text().contains("frontdesk_tasks_panics_total 0"));
+
     let runtime =
         tokio::runtime::Builder::new_current_thread().build().expect("the runtime starts");
     runtime.block_on(async {

@@ -70,6 +70,7 @@ mod tests {
         GroupCommitSpans::start_commit_spans(group.iter()).finish_commit_spans(group.len(), Ok(()));
         GroupCommitSpans::start_commit_spans(group[..2].iter())
             .finish_commit_spans(2, Err("uncertain"));
+
         let spans_in_trace = |n: usize| {
             let trace_spans = captured.ended_spans_of(traces[n]).into_iter();
             trace_spans

@@ -70,7 +70,8 @@ impl SqlText {
 
 /// Keeps the content of the comments that begin with `marker`, and removes the other comments.
 fn select_marked_parts(text: &str, marker: &str) -> String {
-    let (mut sql, mut rest) = (String::new(), text);
+    let mut sql = String::new();
+    let mut rest = text;
     while let Some((before, marked)) = rest.split_once("/*")
         && let Some((comment, after)) = marked.split_once("*/")
     {

@@ -103,6 +103,7 @@ impl<'a> PackedRecord<'a> {
                 Some((sender, std::str::from_utf8(id).map_err(|_| RecordUnpackError)?))
             }
         };
+
         let len = take_u32(bytes)? as usize;
         let payload = take_bytes(bytes, len)?;
         let bytes = &whole[..whole.len() - bytes.len()];

@@ -91,6 +91,7 @@ pub(crate) fn validate_append(append: &Append) -> Result<(), String> {
     if append.records.is_empty() {
         return malformed_append("it has no records");
     }
+
     let mut head = append.expected_head;
     for record in &append.records {
         if head.get() == u32::MAX || record.seq != head.next() {
@@ -108,6 +109,7 @@ pub(crate) fn validate_append(append: &Append) -> Result<(), String> {
         }
         head = record.seq;
     }
+
     if has_repeated_dedup_key(append) {
         return malformed_append("a client_msg_id occurs twice");
     }

@@ -24,7 +24,8 @@ impl LogLimit {
 
     /// If a line may be written now, returns the number of lines skipped since the last one.
     pub fn admit_line(&self) -> Option<u64> {
-        let (mut last_line, now) = (self.0.lock(), Instant::now());
+        let mut last_line = self.0.lock();
+        let now = Instant::now();
         if let Some(last) = last_line.as_mut().filter(|last| now < last.written_at + LINE_INTERVAL)
         {
             last.skipped_since += 1;

@@ -121,6 +121,7 @@ impl LogControl {
         let filter = parse_level_filter(level)?;
         let mut temporary_level = self.0.temporary_level.lock();
         self.0.filter.reload(filter).map_err(|_| LogError::LoggerGone)?;
+
         let until = Instant::now() + duration;
         let inner = self.0.clone();
         // The task ends by itself, or the next change aborts it.
@@ -180,7 +181,8 @@ pub fn init_logs(settings: &LogSettings) -> Result<LogControl, LogError> {
         }
     };
     result.map_err(|_| LogError::AlreadyInitialized)?;
-    let (configured, temporary_level) = (settings.level.clone(), Mutex::default());
+    let configured = settings.level.clone();
+    let temporary_level = Mutex::default();
     Ok(LogControl(Arc::new(LogControlState { filter: handle, configured, temporary_level })))
 }
 
@@ -195,6 +197,7 @@ fn limit_library_levels(level: &str) -> Result<String, LogError> {
         if directive.contains(['[', ']', '{', '}', '"', '\n']) {
             return Err(LogError::UnsupportedDirective(directive.to_owned()));
         }
+
         let is_verbose =
             |level: &str| ["debug", "trace", "4", "5"].contains(&&*level.to_ascii_lowercase());
         match directive.split_once('=') {
@@ -234,6 +237,7 @@ mod tests {
         assert_eq!(limited("DEBUG"), "info,frontdesk=DEBUG");
         assert_eq!(limited("tokio_postgres=debug, warn"), "tokio_postgres=info,warn");
         assert_eq!(limited("h2"), "h2=info", "a target without a level enables all levels");
+
         let gateway = "warn,frontdesk_gateway=trace";
         assert_eq!(limited(gateway), gateway);
         assert!(matches!(

@@ -54,6 +54,7 @@ pub fn init_metrics() -> Result<MetricsHandle, MetricsError> {
         };
         builder = builder.set_buckets_for_metric(Matcher::Full(metric.name.into()), buckets)?;
     }
+
     let recorder = builder.build_recorder();
     let handle = recorder.handle();
     metrics::set_global_recorder(recorder).map_err(|_| MetricsError::AlreadyInitialized)?;

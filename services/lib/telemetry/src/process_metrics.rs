@@ -38,7 +38,8 @@ pub(crate) fn parse_cpu_seconds(stat: &str) -> Option<f64> {
     // The process name in parentheses may contain spaces, so fields are counted after it.
     let (_, after_name) = stat.rsplit_once(')')?;
     let mut fields = after_name.split_whitespace().skip(11);
-    let (user, system) = (fields.next()?.parse::<u64>().ok()?, fields.next()?.parse::<u64>().ok()?);
+    let user = fields.next()?.parse::<u64>().ok()?;
+    let system = fields.next()?.parse::<u64>().ok()?;
     Some((user + system) as f64 / TICKS_PER_SECOND)
 }
 

@@ -51,7 +51,8 @@ impl AgentChatHandler {
         if self.conversation_ids.contains(&id) {
             return vec![];
         }
-        let (request, number) = (build_subscribe_request(&id), self.conversation_ids.len() + 1);
+        let request = build_subscribe_request(&id);
+        let number = self.conversation_ids.len() + 1;
         self.conversation_ids.push(id);
         terminal::print_remark(&format!("a conversation is assigned to you (/chat {number})"));
         vec![request]
@@ -62,13 +63,15 @@ impl AgentChatHandler {
             terminal::print_remark("there is no offer to accept");
             return vec![];
         };
-        let (conversation_id, offer_id) = (offer.conversation_id, offer.offer_id);
+        let conversation_id = offer.conversation_id;
+        let offer_id = offer.offer_id;
         vec![Request::AcceptOffer(AcceptOffer { conversation_id, offer_id })]
     }
 
     fn decline_latest_offer(&mut self, reason: &str) -> Vec<Request> {
         let Some(offer) = self.offers.pop() else { return vec![] };
-        let (conversation_id, offer_id) = (offer.conversation_id, offer.offer_id);
+        let conversation_id = offer.conversation_id;
+        let offer_id = offer.offer_id;
         vec![Request::DeclineOffer(DeclineOffer {
             conversation_id,
             offer_id,

@@ -90,6 +90,7 @@ async fn run_chat_session(
     let mut settings = ClientSessionSettings::new(address, Transport::Grpc, token);
     settings.client_program = concat!("frontdesk-chat/", env!("CARGO_PKG_VERSION")).to_owned();
     settings.login = login;
+
     let mut session = ClientSession::new(settings);
     let mut lines: Lines<BufReader<Stdin>> = BufReader::new(tokio::io::stdin()).lines();
     let mut input_ended_at: Option<Instant> = None;
@@ -149,7 +150,8 @@ fn handle_received_data(handler: &mut impl ChatHandler, incoming: SessionUpdate)
 }
 
 fn build_send_request(conversation_id: String, text: &str) -> Request {
-    let (client_msg_id, text) = (generate_uuid(), text.to_owned());
+    let client_msg_id = generate_uuid();
+    let text = text.to_owned();
     Request::Send(SendMessage { conversation_id, client_msg_id, text, ..Default::default() })
 }
 

@@ -22,6 +22,7 @@ pub(crate) fn format_event(event: &Event, own_id: &str) -> String {
         Some(p) => participant_name(p),
         None => "frontdesk".to_owned(),
     };
+
     let Some(body) = &event.body else { return format!("· {:>4} (unknown event)", event.seq) };
     let text = match body {
         Body::Message(m) => {

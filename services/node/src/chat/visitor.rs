@@ -60,6 +60,7 @@ impl VisitorChatHandler {
         let Some(ConsentText { version, text, link }) = consent_text else {
             return self.start_conversation(String::new());
         };
+
         let texts = text.into_iter().map(|(tag, text)| (tag.into(), text.into())).collect();
         let text = LocalizedText::new(texts)
             .map(|texts| texts.text_for_language(&terminal_language()))
@@ -70,6 +71,7 @@ impl VisitorChatHandler {
         if self.accepts_consent {
             return self.start_conversation(version);
         }
+
         terminal::print_remark("type yes to agree, anything else to leave");
         self.stage = VisitorChatStage::AwaitingConsent { version };
         ChatAction::Send(vec![])
@@ -133,6 +135,7 @@ impl ChatHandler for VisitorChatHandler {
             let version = version.clone();
             return self.handle_consent_answer(line, version);
         }
+
         let conversation_id = self.conversation_id.clone();
         match line.split_once(' ').unwrap_or((line, "")) {
             ("", _) => ChatAction::Send(vec![]),
@@ -146,7 +149,8 @@ impl ChatHandler for VisitorChatHandler {
             ("/rate", arguments) => self.rate_conversation(arguments),
             ("/contact", arguments) => {
                 let (email, text) = arguments.split_once(' ').unwrap_or((arguments, ""));
-                let (email, text) = (email.to_owned(), text.to_owned());
+                let email = email.to_owned();
+                let text = text.to_owned();
                 let phone = String::new();
                 ChatAction::Send(vec![Request::ProvideContact(ProvideContact {
                     conversation_id,

@@ -59,7 +59,8 @@ fn gateway_readiness_check(
     cluster: &Arc<ClusterClient>,
     draining: Arc<AtomicBool>,
 ) -> frontdesk_gateway::ReadinessCheck {
-    let (has_joined, cluster) = (cluster.watch_joined(), cluster.clone());
+    let has_joined = cluster.watch_joined();
+    let cluster = cluster.clone();
     let has_been_ready = AtomicBool::new(false);
     Arc::new(move || {
         let is_ready = || {

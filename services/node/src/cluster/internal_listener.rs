@@ -91,7 +91,8 @@ async fn accept_connections(
             Ok((stream, _)) => {
                 // Connections beyond the limit are closed. The other side connects again.
                 let Ok(permit) = handshakes.clone().try_acquire_owned() else { continue };
-                let (tls, stream_sender) = (tls.clone(), stream_sender.clone());
+                let tls = tls.clone();
+                let stream_sender = stream_sender.clone();
                 // The task ends with the handshake, which has a deadline.
                 tasks::spawn("cluster.handshake", async move {
                     complete_handshake(stream, tls, stream_sender).await;

@@ -86,6 +86,7 @@ pub(crate) async fn run_cluster_role(
         ProcessRole::Assistant => members::run_assistant(process).boxed_local(),
         ProcessRole::Courier => members::run_courier(process).boxed_local(),
     };
+
     let result = tokio::select! {
         result = running_role => result,
         error = wait_until_too_old() => Err(error.into()),

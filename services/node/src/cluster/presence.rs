@@ -27,6 +27,7 @@ pub(super) async fn run_presence(mut process: RoleProcess) -> Result<(), Cluster
         }
         Ok::<(), ClusterRoleError>(())
     };
+
     tokio::select! {
         result = run_voter_under_each_id(&mut process) => result,
         Err(error) = join_once => Err(error),
@@ -54,6 +55,7 @@ async fn run_voter(
     let Some(identity) = voter_identity::determine_voter_identity(process, &folder).await? else {
         return Ok(None);
     };
+
     let VoterIdentity { voter_id: voter, founders } = identity;
     let listener = process.bind_internal_listener().await?;
     let section = process.settings.cluster.clone();
@@ -65,6 +67,7 @@ async fn run_voter(
         ready_timeout_secs: 30,
         node_ttl_secs: section.node_ttl_seconds.max(1),
     };
+
     let transport = Arc::new(GrpcTransport::new(process.channels.clone()));
     let voter_clocks = VoterClocks::new(process.channels.clone(), section.voter_addresses());
     let presence = PresenceService::start_without_waiting_for_leader(
@@ -91,6 +94,7 @@ async fn run_voter(
             DebugPages::default().with_raft_page(presence.presence_group()),
         )
         .await?;
+
     let clock_task = Supervisor::new();
     clock_task.spawn_job(voter_clocks.into_job());
     tracing::info!(voter, "presence started");
@@ -99,6 +103,7 @@ async fn run_voter(
         () = process.wait_for_stop_signal() => None,
         id = voter_identity::wait_for_newer_id(&channels, &section, &address, voter) => Some(id),
     };
+
     if let Err(error) = presence.presence_group().hand_over_leadership().await {
         tracing::warn!(
             event = "presence.leadership_transfer_failed",
@@ -106,6 +111,7 @@ async fn run_voter(
             "failed to transfer Raft leadership, stopping anyway"
         );
     }
+
     clock_task.stop().await;
     listeners.stop().await;
     presence.shutdown().await;

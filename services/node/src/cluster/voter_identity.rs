@@ -61,6 +61,7 @@ pub(super) async fn determine_voter_identity(
     if let Some(founder) = own_founder_entry.filter(|_| has_raft_log(folder)) {
         return Ok(Some(VoterIdentity::from_founder_settings(founder, &section)));
     }
+
     let listener = process.bind_internal_listener().await?;
     let address = section.advertised_address(listener.listen_address());
     let prepared = folder.join(FOUNDING_PREPARED_FILE).exists();
@@ -202,6 +203,7 @@ impl<'f> VoterIdentityLookup<'f> {
                 }
                 FoundingStep::Wait => {}
             }
+
             if last_logged_at.is_none_or(|at| at.elapsed() >= WAIT_LOG_INTERVAL) {
                 let missing =
                     other_founders.iter().zip(&founder_states).filter(|(_, state)| state.is_none());
@@ -249,6 +251,7 @@ impl<'f> VoterIdentityLookup<'f> {
                 }
                 Ok(_) | Err(_) => {}
             }
+
             if should_log {
                 last_logged_at = Some(Instant::now());
             }

@@ -64,7 +64,8 @@ async fn print_password_link(
     let answer = api.call(request).await?;
     print_answer(output, &answer, |created| {
         if let Some(link) = &created.link {
-            let (email, end) = (&link.email, format_time(link.expires_at.as_ref()));
+            let email = &link.email;
+            let end = format_time(link.expires_at.as_ref());
             eprintln!("Send this link to {email}. It works once, until {end}.");
         }
         println!("{gateway}/#link={}", created.token);

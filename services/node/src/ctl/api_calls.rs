@@ -53,6 +53,7 @@ async fn call_by_name(
     let Some(method) = methods.iter().find(|method| method.descriptor.name() == name) else {
         return Err(CtlError::Usage(format!("{name} is not a call; see `frontdesk docs api`")));
     };
+
     let request = DynamicMessage::deserialize(method.descriptor.input(), request);
     let request = request.map_err(invalid_request)?.encode_to_vec();
     let mut answers = api.call_encoded(&method.grpc_path, request.into()).await?;

@@ -63,8 +63,10 @@ impl ArticleFolder {
         if paths.is_empty() {
             return Err(CtlError::Usage(format!("{file} has no Markdown files")));
         }
+
         paths.sort_by_cached_key(|path| (file_language(root, path) != "en", path.clone()));
-        let (mut folder, mut problems) = (Self::default(), 0);
+        let mut folder = Self::default();
+        let mut problems = 0;
         for path in paths {
             if let Err(problem) = folder.add_file(&path, &file_language(root, &path)) {
                 eprintln!("{}: {problem}", path.display());
@@ -84,12 +86,14 @@ impl ArticleFolder {
             }
             None => (FrontMatter::default(), content),
         };
+
         front.refuse_mistyped_keys()?;
         let slug = file_slug(path);
         let mut title = front.title.as_deref().unwrap_or(&slug);
         if let (None, Some(heading)) = (&front.title, body.trim_start().strip_prefix("# ")) {
             (title, body) = heading.split_once('\n').unwrap_or((heading, ""));
         }
+
         let text = ArticleText {
             category: front.category,
             short_answer: front.short_answer,
@@ -98,6 +102,7 @@ impl ArticleFolder {
             draft: front.draft || body.trim().is_empty(),
             ..ArticleText::new(language.parse()?, title, body)
         };
+
         let empty = Article::new(ArticleId::from_uuid(uuid::Uuid::nil()), &slug, Vec::new());
         let (mut article, mut paths) = self.articles.remove(&slug).unwrap_or((empty, Vec::new()));
         let place = if front.original { 0 } else { paths.len() };
@@ -129,7 +134,8 @@ fn list_markdown_files(folder: &Path) -> std::io::Result<Vec<PathBuf>> {
     let mut paths = Vec::new();
     for entry in std::fs::read_dir(folder)? {
         let entry = entry?;
-        let (name, kind) = (entry.file_name().to_string_lossy().into_owned(), entry.file_type()?);
+        let name = entry.file_name().to_string_lossy().into_owned();
+        let kind = entry.file_type()?;
         if name.starts_with(['.', '_']) || name == "README.md" {
             continue;
         }

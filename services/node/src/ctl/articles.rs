@@ -27,7 +27,9 @@ pub(super) async fn apply_article_folder(
     for key in folder.ignored_keys {
         eprintln!("warning: the key {key:?} of the front matter is ignored");
     }
-    let (mut stored_ids, mut changes) = (list_ids_by_slug(api).await?, Vec::new());
+
+    let mut stored_ids = list_ids_by_slug(api).await?;
+    let mut changes = Vec::new();
     for (slug, (mut article, paths)) in folder.articles {
         let refusal = |error| CtlError::Usage(format!("stopped at the article {slug}: {error}"));
         for (text, path) in article.texts.iter_mut().zip(paths) {
@@ -37,6 +39,7 @@ pub(super) async fn apply_article_folder(
             apply_article(api, args, article, stored_ids.remove(&slug)).await.map_err(refusal)?;
         changes.extend(sign.map(|sign| format!("{sign} {slug}")));
     }
+
     while args.prune
         && let Some((slug, article_id)) = stored_ids.pop_first()
     {
@@ -45,6 +48,7 @@ pub(super) async fn apply_article_folder(
         }
         changes.push(format!("- {slug}"));
     }
+
     let kept: Vec<String> = stored_ids.into_keys().collect();
     print_answer(output, &serde_json::json!({ "changes": changes, "kept": kept }), |_| {
         changes.iter().for_each(|change| println!("{change}"));
@@ -68,6 +72,7 @@ async fn apply_article(
         }
         return Ok(Some('+'));
     };
+
     let latest = v1::GetArticleRequest { article_id: article_id.clone(), version: 0 };
     let stored = article_from_proto(article.id, call_paced(api, latest).await?)?;
     for earlier in &stored.texts {
@@ -77,6 +82,7 @@ async fn apply_article(
             None => article.texts.push(earlier.clone()),
         }
     }
+
     let is_changed = !article.has_same_content(&stored);
     if is_changed && !args.dry_run {
         let article = Some(article_to_proto(&article, true));
@@ -108,6 +114,7 @@ async fn replace_file_addresses(
             }
             _ => continue,
         };
+
         for opening in ["](", "](<", "]: "] {
             *body =
                 body.replace(&format!("{opening}{address}"), &format!("{opening}{replacement}"));
@@ -117,7 +124,8 @@ async fn replace_file_addresses(
 }
 
 async fn list_ids_by_slug(api: &ApiClient) -> Result<BTreeMap<String, String>, CtlError> {
-    let (mut ids, mut request) = (BTreeMap::new(), v1::ListArticlesRequest::default());
+    let mut ids = BTreeMap::new();
+    let mut request = v1::ListArticlesRequest::default();
     loop {
         let page = call_paced(api, request.clone()).await?;
         ids.extend(page.articles.into_iter().map(|article| (article.slug, article.article_id)));

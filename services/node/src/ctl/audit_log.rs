@@ -26,12 +26,14 @@ pub(super) async fn run_audit_command(
     if let Some(AuditCommand::Export { output_file }) = args.command {
         return export_audit_log(reader, output_file.as_deref()).await;
     }
+
     let mut records = Vec::new();
     while records.len() < args.limit
         && let Some(page) = reader.fetch_next_audit_page(args.limit - records.len()).await?
     {
         records.extend(page);
     }
+
     match output {
         OutputFormat::Json => {
             print_json(&records.iter().map(audit_record_as_json).collect::<Result<Vec<_>, _>>()?)?
@@ -84,6 +86,7 @@ async fn export_audit_log(mut reader: AuditLogReader, file: Option<&Path>) -> Re
         write_audit_lines(&mut reader, &mut io::stdout(), "standard output").await?;
         return Ok(());
     };
+
     let name = path.display().to_string();
     let failed = |source| CtlError::File { file: name.clone(), source };
     let opened = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path);

@@ -55,6 +55,7 @@ pub(super) async fn restore_backup(
             format!("pg_restore --no-owner --dbname={url} {dump}")
         },
     )?;
+
     let folder = data.clone();
     let manifest = if from_bucket {
         restore_from_bucket(config, &backup_folder.to_string_lossy(), &data).await?
@@ -104,10 +105,12 @@ fn refuse_cluster_folder(
         }
         None => None,
     };
+
     let is_voter = || data.join(VOTER_FOLDER).is_dir() && !backup::is_data_folder(data);
     if postgres.is_none() && !is_voter() {
         return Ok(());
     }
+
     let url = postgres.as_ref().and_then(PostgresSettings::url_without_password);
     let url = url.map_or_else(|| "\"$URL\"".to_owned(), |url| quote_for_shell(&url));
     Err(CtlError::Cluster(format!(
@@ -140,6 +143,7 @@ fn print_backup_summary(
     if output == OutputFormat::Json {
         return Ok(print_json(manifest)?);
     }
+
     let BackupContentCounts { conversations, events, sites, accounts, attachments, audit_entries } =
         &manifest.contents;
     println!(

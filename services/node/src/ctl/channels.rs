@@ -39,6 +39,7 @@ pub(super) async fn run_channels_command(
                 .await?
         }
     };
+
     print_answer(output, &tested, |tested| {
         print_channels(std::slice::from_ref(tested));
         tested.settings.iter().for_each(|(name, value)| println!("{name}={value}"));

@@ -40,6 +40,7 @@ fn print_applied_changes(answer: &v1::ApplyConfigurationResponse, dry_run: bool)
     for account in &answer.created_accounts {
         println!("  {}   {}", account.email, account.password);
     }
+
     let version = answer.version;
     let changes = match answer.changes.len() {
         0 => return println!("no changes; version {version} stays in force"),
@@ -106,7 +107,8 @@ pub(super) async fn run_config_command(
 }
 
 fn print_version(version: &v1::ConfigurationVersion) {
-    let (number, time) = (version.version, format_time(version.created_at.as_ref()));
+    let number = version.version;
+    let time = format_time(version.created_at.as_ref());
     let heading = format!("version {number}  {time}  {}", version.author_name);
     println!("{}", replace_control_characters(heading.trim_end()));
     for change in &version.changes {

@@ -43,7 +43,8 @@ pub(super) async fn run_customer_command(
 ) -> Result<(), CtlError> {
     match command {
         CustomerCommand::List { query } => {
-            let (query, page_token) = (query.unwrap_or_default(), String::new());
+            let query = query.unwrap_or_default();
+            let page_token = String::new();
             let page = api.call(ListCustomersRequest { query, page_size: 100, page_token }).await?;
             print_answer(output, &page, |page| print_customers(&page.customers))
         }
@@ -85,6 +86,7 @@ async fn erase_customer_data(
     if output == OutputFormat::Json {
         return Ok(print_json(&erased)?);
     }
+
     let verb = if dry_run { "Would erase" } else { "Erased" };
     println!(
         "{verb} {} and {} of customer {}.",
@@ -111,10 +113,12 @@ async fn export_customer_data(
     created
         .and_then(|()| DirBuilder::new().mode(0o700).create(&files_folder))
         .map_err(file_error_for_path(&output_folder))?;
+
     let first_page = pages.message().await?.unwrap_or_default();
     for id in &first_page.withheld_conversation_ids {
         eprintln!("Left out the linked conversation {id}: its address is not proven.");
     }
+
     let mut exported: Vec<ExportedConversation> = Vec::new();
     let mut current_file: Option<(PathBuf, File)> = None;
     while let Some(page) = pages.message().await? {
@@ -126,6 +130,7 @@ async fn export_customer_data(
                 files: Vec::new(),
             });
         }
+
         let Some(last) = exported.last_mut() else { continue };
         last.events.extend(events);
         if let Some(attachment) = attachment {
@@ -138,6 +143,7 @@ async fn export_customer_data(
             file.write_all(&attachment_content).map_err(file_error_for_path(path))?;
         }
     }
+
     let path = output_folder.join("customer.json");
     let whole = serde_json::json!({
         "customer": first_page.customer,
@@ -149,6 +155,7 @@ async fn export_customer_data(
     create_private_file(&path)
         .and_then(|mut file| file.write_all(&json))
         .map_err(file_error_for_path(&path))?;
+
     print_answer(output, &whole, |_| {
         let conversations = format_count(exported.len(), "conversation");
         let files = format_count(exported.iter().map(|e| e.files.len()).sum::<usize>(), "file");

@@ -23,10 +23,12 @@ pub(super) async fn print_debug_page(
         }
         (&args.processes, addresses)
     };
+
     let page = args.page.as_deref().unwrap_or_default();
     if !page.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'-') {
         return Err(CtlError::Usage("page names consist of lowercase letters and hyphens".into()));
     }
+
     let path = if page.is_empty() { "/debug".to_owned() } else { format!("/debug/{page}") };
     let mut answers = Vec::new();
     for (name, address) in names.iter().zip(&addresses) {
@@ -35,6 +37,7 @@ pub(super) async fn print_debug_page(
             request_health_listener(token, address, reqwest::Method::GET, &path, "").await?;
         answers.push((name.clone(), serde_json::from_str(&answer)?));
     }
+
     match output {
         OutputFormat::Json => print_json(&debug_answers_as_json(answers))?,
         OutputFormat::Text => {
@@ -64,6 +67,7 @@ fn merge_debug_rows(answers: &[(String, Value)]) -> (Vec<String>, Vec<Vec<String
     if fields.is_empty() {
         heading.push("PAGE".into());
     }
+
     let row = |process: &String, row: &Value| {
         let mut cells = if has_several_processes { vec![process.clone()] } else { Vec::new() };
         match row {

@@ -19,6 +19,7 @@ pub(super) async fn explain_assignment(
     if let OutputFormat::Json = output {
         return Ok(print_json(&answer)?);
     }
+
     let seconds = |t: Option<&ProtoTimestamp>| t.map_or(0, |t| t.seconds);
     let waited = seconds(answer.decided_at.as_ref()) - seconds(answer.waiting_since.as_ref());
     let mut required: Vec<String> =
@@ -27,6 +28,7 @@ pub(super) async fn explain_assignment(
     if !answer.required_language.is_empty() {
         required.push(format!("language {}", answer.required_language));
     }
+
     let required = if required.is_empty() { "nothing".into() } else { required.join(", ") };
     println!("queue {}; waited {waited} s; required: {required}", answer.queue);
     let rows = answer.candidates.into_iter();
@@ -50,6 +52,7 @@ pub(super) async fn explain_queue_choice(
     if let OutputFormat::Json = output {
         return Ok(print_json(&answer)?);
     }
+
     println!("{}", answer.queue);
     if explain {
         let missed = answer.rejected_routes.into_iter();

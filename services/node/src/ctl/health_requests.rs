@@ -32,6 +32,7 @@ pub(super) async fn show_or_change_log_levels(
             (Method::PUT, body.to_string())
         }
     };
+
     let HealthListenerArgs { health_addresses, admin_token } = &args.health_listener;
     for address in health_addresses {
         let answer =
@@ -78,7 +79,9 @@ pub(super) async fn fetch_rows_of_role(
     } else {
         cluster::fetch_role_health_addresses(role, settings).await?
     };
-    let (token, path) = (&token, &path);
+
+    let token = &token;
+    let path = &path;
     let requests = processes.into_iter().map(|(name, address)| async move {
         let rows = async {
             let page = request_health_listener(token, &address?, Method::GET, path, "").await?;
@@ -86,7 +89,9 @@ pub(super) async fn fetch_rows_of_role(
         };
         (name, rows.await)
     });
-    let (mut all_rows, mut failures) = (Vec::new(), Vec::new());
+
+    let mut all_rows = Vec::new();
+    let mut failures = Vec::new();
     for (name, rows) in join_all(requests).await {
         match rows {
             Ok(mut rows) => {
@@ -96,6 +101,7 @@ pub(super) async fn fetch_rows_of_role(
             Err(error) => failures.push((name, error)),
         }
     }
+
     let fatal_failure = if all_rows.is_empty() { failures.pop() } else { None };
     for (name, error) in failures {
         eprintln!("warning: the result lacks {name}: {error}");

@@ -54,8 +54,10 @@ pub(super) async fn import_file(
     let progress = ProgressBar::new(file.metadata().map_err(unreadable)?.len());
     let style = ProgressStyle::with_template(PROGRESS_TEMPLATE);
     progress.set_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()));
+
     let lines = BufReader::new(progress.wrap_read(file)).split(b'\n');
-    let (next_call_at, counts) = (Instant::now(), ImportCounts::default());
+    let next_call_at = Instant::now();
+    let counts = ImportCounts::default();
     let mut import = FileImport { api, path, rate, next_call_at, progress, counts };
     let mut batch: Vec<NumberedLine> = Vec::new();
     for (number, line) in (1..).zip(lines) {
@@ -70,6 +72,7 @@ pub(super) async fn import_file(
             import.import_batch(&std::mem::take(&mut batch)).await?;
         }
     }
+
     import.import_batch(&batch).await?;
     import.progress.finish_and_clear();
     let ImportCounts { imported, messages, existing, erased, refused } = import.counts;
@@ -77,6 +80,7 @@ pub(super) async fn import_file(
         println!("Conversations imported: {imported}; their messages: {messages}.");
         println!("Imported earlier: {existing}; erased or expired: {erased}; refused: {refused}.");
     })?;
+
     match refused {
         0 => Ok(()),
         _ => Err(CtlError::Usage("correct the refused lines, and run the command again".into())),
@@ -97,7 +101,8 @@ fn parse_line(line: &[u8]) -> Result<ImportedConversation, Box<dyn std::error::E
 impl FileImport<'_> {
     /// If the server refuses a whole call as invalid, its halves show which line is the cause.
     async fn import_batch(&mut self, batch: &[NumberedLine]) -> Result<(), Status> {
-        let (mut parts, give_up_at) = (vec![batch], Instant::now() + RETRY_PATIENCE);
+        let mut parts = vec![batch];
+        let give_up_at = Instant::now() + RETRY_PATIENCE;
         while let Some(lines) = parts.pop() {
             let Err(status) = self.send_lines(lines).await else { continue };
             let is_invalid = matches!(status.code(), Code::InvalidArgument | Code::OutOfRange);

@@ -118,16 +118,19 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
         }
         command => command,
     };
+
     if let CtlCommand::Staffing(staffing_args) = &command
         && staffing::plan_staffing_for_given_load(staffing_args, output)?.is_some()
     {
         return Ok(());
     }
+
     let token = match &api_key_file {
         Some(file) => std::fs::read_to_string(file)
             .map_err(|source| CtlError::File { file: file.display().to_string(), source })?,
         None => fetch_staff_token(&target).await?,
     };
+
     let gateway = target.gateway_address()?;
     let api = &ApiClient::connect(&gateway, token.trim()).await?;
     let result = match command {
@@ -176,6 +179,7 @@ pub(crate) async fn run_ctl_command(args: CtlArgs) -> Result<(), CtlError> {
             explain::explain_assignment(api, output, conversation).await
         }
     };
+
     if api_key_file.is_none() {
         sign_out(&gateway, &token).await;
     }
@@ -219,7 +223,8 @@ async fn list_conversations(
     let open_phases = [Waiting, Offered, Assigned, Inbox, Snoozed].map(i32::from);
     let phases = if only_open { open_phases.to_vec() } else { Vec::new() };
     let request = |page_token, missing: u32| {
-        let (page_size, phases) = (missing.min(100), phases.clone());
+        let page_size = missing.min(100);
+        let phases = phases.clone();
         ListConversationsRequest { page_size, page_token, phases, ..Default::default() }
     };
     let mut answer = api.call(request(String::new(), limit)).await?;

@@ -36,6 +36,7 @@ pub(super) async fn list_or_search_conversations(
     if args.state.is_none() && filter == SearchConversationsRequest::default() {
         return list_conversations(api, output, args.limit, args.open).await;
     }
+
     let state = match args.state {
         None if args.open => SearchedState::Open,
         None | Some(StateArgument::Any) => SearchedState::Unspecified,
@@ -44,12 +45,14 @@ pub(super) async fn list_or_search_conversations(
         Some(StateArgument::Snoozed) => SearchedState::Snoozed,
         Some(StateArgument::Resolved) => SearchedState::Resolved,
     };
+
     let request =
         SearchConversationsRequest { state: state.into(), page_size: args.limit, ..filter };
     let answer = api.call(request).await?;
     if output == OutputFormat::Json {
         return Ok(print_json(&answer)?);
     }
+
     let heading = ["CONVERSATION", "STARTED", "PHASE", "VISITOR", "AGENT", "EXCERPT"];
     table::print_table(&heading, answer.hits.iter().map(|hit| hit_row(hit, &zone)).collect());
     if answer.incomplete {

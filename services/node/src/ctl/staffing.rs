@@ -44,6 +44,7 @@ pub(super) fn plan_staffing_for_given_load(
         .chats_per_second(),
         (None, None) => return Ok(None),
     };
+
     let handling_time = args.handling_time.ok_or_else(|| {
         CtlError::Usage("add --handling-time, the average length of a chat".into())
     })?;
@@ -87,6 +88,7 @@ fn print_staffing(
     if let OutputFormat::Json = output {
         return Ok(print_json(&lines)?);
     }
+
     let heading = [
         "INTERVAL",
         "ARRIVALS",
@@ -101,6 +103,7 @@ fn print_staffing(
         "SIMULATED AGENTS",
         "SIMULATED SERVICE LEVEL",
     ];
+
     let percent = |share: f64| format!("{:.0}%", share * 100.0);
     let rows = lines.into_iter().map(|PrintedStaffingRow { line, simulated }| {
         let none = || "-".to_owned();

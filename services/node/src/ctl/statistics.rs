@@ -27,6 +27,7 @@ pub(super) async fn print_statistics(
         time_zone,
         ..period
     };
+
     let answer = api.with_deadline(STATISTICS_TIMEOUT).call(request).await?;
     match (format, output) {
         (Some(StatisticsFormat::Csv), _) => print!("{}", format_statistics_csv(&by, &answer)),
@@ -70,6 +71,7 @@ pub(super) fn parse_date_time_or_age(
     } else {
         text.parse::<jiff::Timestamp>().ok()
     };
+
     let at = at.ok_or_else(|| {
         CtlError::Usage(format!(
             "{text:?} is not a date (2026-11-24), a time (2026-11-24T09:00:00Z) or a duration \
@@ -112,6 +114,7 @@ fn print_statistics_table(dimensions: &[String], answer: &GetStatisticsResponse)
         "CSAT",
         "NPS",
     ];
+
     heading.extend(columns.map(str::to_owned));
     let rows = answer.rows.iter().map(|row| {
         let count = |name: &str| row.counts.get(name).copied().unwrap_or(0).to_string();
@@ -158,10 +161,12 @@ fn format_statistics_csv(dimensions: &[String], answer: &GetStatisticsResponse) 
         let parts = ["count", "mean_s", "p50_s", "p90_s", "p95_s", "max_s"];
         heading.extend(parts.map(|part| format!("{name}_{part}")));
     }
+
     heading.extend(
         ["answered_in_time", "sla_met", "csat", "rating", "concurrency", "occupancy", "nps", "iqs"]
             .map(str::to_owned),
     );
+
     // Without the byte-order mark, Excel does not read the names as UTF-8.
     let mut lines = vec!["\u{feff}".to_owned(), format_csv_line(&heading)];
     for row in &answer.rows {
@@ -174,6 +179,7 @@ fn format_statistics_csv(dimensions: &[String], answer: &GetStatisticsResponse) 
         }
         let count = |name: &str| row.counts.get(name).copied().unwrap_or(0).to_string();
         cells.extend(CountStatistic::with_names().map(|(name, _)| count(name)));
+
         for (name, _) in DurationStatistic::with_names() {
             let figure = row.durations.get(name).copied().unwrap_or_default();
             let spans = [figure.mean, figure.p50, figure.p90, figure.p95, figure.max];
@@ -182,6 +188,7 @@ fn format_statistics_csv(dimensions: &[String], answer: &GetStatisticsResponse) 
                 spans.map(|s| s.map_or_else(String::new, |s| duration_in_seconds(&s).to_string())),
             );
         }
+
         let ratios = [
             row.answered_in_time,
             row.sla_met,

@@ -46,6 +46,7 @@ fn sum_and_rank_rows(mut rows: Vec<TopRow>, limit: usize) -> Vec<TopRow> {
         is_same
     });
     rows.sort_by_key(|row| Reverse(row.requests + row.refused));
+
     let mut ranked = Vec::new();
     for scope in PRINTED_SCOPES {
         ranked.extend(rows.extract_if(.., |row| row.scope == scope).take(limit));

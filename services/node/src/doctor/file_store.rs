@@ -50,6 +50,7 @@ fn evaluate_bucket(examination: &BucketExamination, took_ms: u128) -> DoctorFind
             }
         }
     }
+
     DoctorFinding::new_passed(
         FILE_STORE_CHECK,
         format!("wrote, read and deleted a test object in {took_ms} ms"),

@@ -25,7 +25,8 @@ pub(super) fn check_keys_and_certificates(settings: &FrontdeskSettings) -> Vec<D
              `frontdesk cluster certificates` creates certificates",
         )),
         Some(files) => {
-            let (loaded, name) = (load_cluster_tls(&settings.cluster), Some(INTERNAL_NAME));
+            let loaded = load_cluster_tls(&settings.cluster);
+            let name = Some(INTERNAL_NAME);
             findings.extend(check_tls(
                 "cluster.tls",
                 files,
@@ -35,6 +36,7 @@ pub(super) fn check_keys_and_certificates(settings: &FrontdeskSettings) -> Vec<D
             ));
         }
     }
+
     findings.extend(check_gateway_certificate(settings));
     let configured_files = [
         ("postgres.ca", &settings.postgres.ca),
@@ -52,7 +54,8 @@ pub(super) fn check_keys_and_certificates(settings: &FrontdeskSettings) -> Vec<D
 
 pub(super) fn check_gateway_certificate(settings: &FrontdeskSettings) -> Vec<DoctorFinding> {
     let Some(files) = &settings.gateway.tls else { return Vec::new() };
-    let (loaded, host) = (TlsIdentity::load_certificates(files.clone()), public_host(settings));
+    let loaded = TlsIdentity::load_certificates(files.clone());
+    let host = public_host(settings);
     // Only a warning, because a proxy may present another certificate to browsers.
     check_tls("gateway.tls", files, loaded.err(), host.as_deref(), DoctorVerdict::Warn)
 }
@@ -145,6 +148,7 @@ pub(super) fn check_configured_token_keys(settings: &FrontdeskSettings) -> Docto
         let detail = format!("{error}: each key needs its own kid and at least 32 bytes");
         return DoctorFinding::new_failed("gateway.token_keys", detail);
     }
+
     match gateway.token_keys.len() {
         0 => DoctorFinding::new_failed(
             "gateway.token_keys",
@@ -177,6 +181,7 @@ fn evaluate_certificate_validity(term: &CertificateValidity, now: Timestamp) -> 
             format!("{}: expired {} ago, renew it", term.subject, format_count(ago, "day")),
         );
     }
+
     let left = term.valid_until.since(now);
     let verdict =
         if left < CERTIFICATE_WARNING_PERIOD { DoctorVerdict::Warn } else { DoctorVerdict::Ok };

@@ -63,10 +63,12 @@ async fn run_all_checks(
         findings.extend(secret_files::check_secret_file_permissions(settings_file, &settings));
         return Ok(findings);
     }
+
     let mut findings = keys_and_certificates::check_keys_and_certificates(&settings);
     if role.is_none_or(|role| role == ProcessRole::Gateway) {
         findings.push(keys_and_certificates::check_configured_token_keys(&settings));
     }
+
     let uses_postgres = role.is_none_or(ProcessRole::uses_postgres);
     let uses_redis = role.is_none_or(ProcessRole::uses_redis);
     findings.extend(secret_files::check_secret_file_permissions(settings_file, &settings));
@@ -75,6 +77,7 @@ async fn run_all_checks(
     findings.extend(uses_postgres.then_some(postgres_tls));
     findings.extend(uses_redis.then_some(redis_tls));
     findings.extend(file_store::check_file_store(settings.attachments.s3.as_ref()).await);
+
     let link = ClusterLink::open_cluster_link(settings)?;
     let ((postgres, examination), redis, (group, view)) = tokio::join!(
         check_if(uses_postgres, postgres_and_redis::check_postgres(&link.settings.postgres)),
@@ -82,6 +85,7 @@ async fn run_all_checks(
         presence_group::check_presence_group(&link),
     );
     findings.extend(postgres);
+
     if let (Some(examination), Some(view)) = (&examination, &view) {
         let count = |role| view.nodes_with_role(role).count();
         findings.push(postgres_and_redis::check_connection_pools(
@@ -90,6 +94,7 @@ async fn run_all_checks(
             examination.max_connections,
         ));
     }
+
     // A desk has created the tables, so opening the database changes nothing.
     if examination.is_some()
         && view.as_ref().is_some_and(|view| view.nodes_with_role(NodeRole::Desk).count() > 0)
@@ -97,6 +102,7 @@ async fn run_all_checks(
     {
         findings.push(encryption::check_stored_secrets(&database).await);
     }
+
     findings.extend(redis);
     findings.extend(group);
     if let Some(examination) = examination
@@ -104,6 +110,7 @@ async fn run_all_checks(
     {
         findings.push(postgres_and_redis::check_postgres_epochs(&examination, last_log));
     }
+
     findings.extend(processes::check_processes(&link, view.as_ref()).await);
     findings.extend(openid_provider::check_openid_provider(&link.settings.gateway).await);
     findings.extend(mail_servers::check_mail_servers(&link.settings.courier).await);

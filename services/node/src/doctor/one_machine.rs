@@ -32,6 +32,7 @@ pub(super) async fn check_one_machine(settings: &FrontdeskSettings) -> Vec<Docto
             },
         ],
     };
+
     findings.extend(keys_and_certificates::check_gateway_certificate(settings));
     findings.extend(check_acme_certificate(&settings.data));
     findings.extend(openid_provider::check_openid_provider(&settings.gateway).await);
@@ -45,7 +46,8 @@ pub(super) async fn check_one_machine(settings: &FrontdeskSettings) -> Vec<Docto
 
 fn check_acme_certificate(data: &Path) -> Option<DoctorFinding> {
     let own = read_validities_in_file(&data.join(CERTIFICATE_LINK)).ok()?.into_iter().next()?;
-    let (domain, left) = (own.names.join(", "), own.valid_until.since(now()).get());
+    let domain = own.names.join(", ");
+    let left = own.valid_until.since(now()).get();
     let days = format_count(left / 86_400_000, "more day");
     let advice = "look for acme.order_failed in the server's log";
     Some(if left == 0 {
@@ -82,6 +84,7 @@ fn evaluate_backups(status: Option<BackupStatus>) -> DoctorFinding {
         let advice = "backups are off: check backup.enabled, and set backup.folder or backup.s3";
         return DoctorFinding::new_warning("backup", advice);
     };
+
     let last = status.last_backup_at.map_or("there is no backup yet".into(), |at| {
         let age = format_count(now().since(at).get() / 3_600_000, "hour");
         format!("{} in {} is {age} old", backup_name(at), status.target)

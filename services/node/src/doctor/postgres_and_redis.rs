@@ -30,7 +30,8 @@ pub(super) async fn check_postgres(
     let requested_at = Instant::now();
     match examine_postgres(settings).await {
         Ok(examination) => {
-            let (time, latency) = (examination.server_time, requested_at.elapsed());
+            let time = examination.server_time;
+            let latency = requested_at.elapsed();
             let mut findings = evaluate_postgres(&examination);
             findings.push(DoctorFinding::compare_clocks("postgres clock", now(), time, latency));
             (findings, Some(examination))
@@ -58,6 +59,7 @@ pub(super) fn check_postgres_epochs(
             format!("up to {highest}; the voters' log ends at {last_log_index}"),
         );
     }
+
     DoctorFinding::new_failed(
         CHECK,
         format!(
@@ -79,6 +81,7 @@ fn evaluate_postgres(examination: &PostgresExamination) -> Vec<DoctorFinding> {
     } else {
         DoctorFinding::new_passed("postgres", format!("version {version}"))
     }];
+
     findings.push(match (examination.fsync, examination.full_page_writes) {
         (true, true) => {
             DoctorFinding::new_passed("postgres durability", "fsync and full_page_writes are on")
@@ -102,6 +105,7 @@ fn evaluate_postgres(examination: &PostgresExamination) -> Vec<DoctorFinding> {
             "migrations are missing: the first process of this Frontdesk version runs them",
         ),
     });
+
     let free = examination.max_connections - examination.frontdesk_connections;
     let usage = format!(
         "{} of {} used by Frontdesk",
@@ -123,12 +127,14 @@ pub(super) fn check_connection_pools(
     count_processes: impl Fn(NodeRole) -> usize,
     max_connections: i32,
 ) -> DoctorFinding {
-    let (other, append) = (settings.other_connections, settings.append_connections);
+    let other = settings.other_connections;
+    let append = settings.append_connections;
     let connections_of_role = |role, each: u8| {
         i32::try_from(count_processes(role)).unwrap_or(i32::MAX).saturating_mul(i32::from(each))
     };
     let journal = append.saturating_add(PostgresSettings::LONG_QUERY_CONNECTIONS);
-    let (files, desk) = (PostgresSettings::FILE_CONNECTIONS, PostgresSettings::DESK_CONNECTIONS);
+    let files = PostgresSettings::FILE_CONNECTIONS;
+    let desk = PostgresSettings::DESK_CONNECTIONS;
     let needed = connections_of_role(NodeRole::Sessions, other.saturating_add(journal))
         + connections_of_role(NodeRole::Gateway, files)
         + connections_of_role(NodeRole::Desk, desk + files)
@@ -164,6 +170,7 @@ fn evaluate_redis(examination: &RedisServerStatus) -> Vec<DoctorFinding> {
         }
         None => DoctorFinding::new_passed("redis version", "unknown"),
     }];
+
     if examination.is_replica {
         let detail = "this server is a replica, which does not distribute all messages: set \
                       redis.host to its master, or set redis.sentinels";
@@ -182,6 +189,7 @@ fn evaluate_redis(examination: &RedisServerStatus) -> Vec<DoctorFinding> {
             false => DoctorFinding::new_passed("redis buffers", usage),
         });
     }
+
     if let (Some(clients), Some(limit)) = (examination.connected_clients, examination.max_clients) {
         let usage = format!("{clients} of {limit} clients");
         findings.push(match clients.saturating_mul(10) >= limit.saturating_mul(9) {
@@ -202,6 +210,7 @@ async fn check_redis_echo(settings: &RedisSettings) -> DoctorFinding {
         Err(error) => return DoctorFinding::new_failed("redis", error.to_string()),
     };
     let started_at = Instant::now();
+
     // A unique id, so that no other process listens on its channel.
     let doctor_id: NodeId = match build_node_id("doctor", rand::random()) {
         Ok(id) => id,
@@ -309,6 +318,7 @@ mod tests {
             evaluate_redis(&found).into_iter().map(|f| f.verdict).collect::<Vec<_>>()
         };
         assert_eq!(verdicts(healthy.clone()), [Ok, Ok, Ok]);
+
         let old = RedisServerStatus { version: Some((6, 2)), ..healthy.clone() };
         assert_eq!(verdicts(old), [Fail, Ok, Ok]);
         let replica = RedisServerStatus { is_replica: true, ..healthy.clone() };
@@ -316,6 +326,7 @@ mod tests {
         let small_buffer =
             RedisServerStatus { max_subscriber_buffer_bytes: Some(MIB), ..healthy.clone() };
         assert_eq!(verdicts(small_buffer), [Ok, Warn, Ok]);
+
         let unlimited =
             RedisServerStatus { max_subscriber_buffer_bytes: Some(0), ..healthy.clone() };
         assert_eq!(verdicts(unlimited), [Ok, Ok]);

@@ -31,6 +31,7 @@ pub(super) async fn check_presence_group(
         join_all(voters.map(|voter| fetch_voter_status(link, voter.address.clone()))).await;
     let mut findings: Vec<DoctorFinding> = answers.iter().flat_map(check_voter_answer).collect();
     findings.push(check_quorum(&answers));
+
     let view = match link.fetch_cluster_view().await {
         Ok(view) => {
             findings
@@ -85,6 +86,7 @@ fn check_voter_answer(answer: &VoterAnswer) -> Vec<DoctorFinding> {
             )];
         }
     };
+
     let id = status.reported_by;
     let (verdict, detail) = match status.leader {
         Some(leader) => (DoctorVerdict::Ok, format!("id {id}, the leader is voter {leader}")),
@@ -108,8 +110,10 @@ fn check_quorum(answers: &[VoterAnswer]) -> DoctorFinding {
             "no voter answers: waiting visitors get no agent; start the presence processes",
         );
     };
+
     let votes = newest.voters.iter().filter(|voter| voter.can_vote);
-    let (mut total, mut available) = (0_usize, 0_usize);
+    let mut total = 0_usize;
+    let mut available = 0_usize;
     for voter in votes {
         total += 1;
         let has_answered = statuses.iter().any(|status| status.reported_by == voter.id);
@@ -119,6 +123,7 @@ fn check_quorum(answers: &[VoterAnswer]) -> DoctorFinding {
         available +=
             usize::from(has_answered || !was_asked && voter.silent_ms.is_some_and(|ms| ms < 2_000));
     }
+
     let majority = total / 2 + 1;
     if available < majority {
         return DoctorFinding::new_failed(
@@ -132,6 +137,7 @@ fn check_quorum(answers: &[VoterAnswer]) -> DoctorFinding {
         let detail = "1 voter: the cluster depends on it; 3 voters survive the failure of one";
         return DoctorFinding::new_warning("quorum", detail);
     }
+
     let spare = available - majority;
     let verdict = if available < total { DoctorVerdict::Warn } else { DoctorVerdict::Ok };
     DoctorFinding::new(
@@ -196,6 +202,7 @@ mod tests {
             lag_entries: None,
             silent_ms: *silent_ms,
         });
+
         let status = PresenceGroupStatus {
             reported_by: voter_id,
             leader: Some(1),
@@ -207,6 +214,7 @@ mod tests {
             voters: voters.collect(),
             now: Timestamp::ZERO,
         };
+
         VoterAnswer {
             address: format!("voter-{voter_id}"),
             status: Ok(status),
@@ -235,6 +243,7 @@ mod tests {
             DoctorVerdict::Ok,
             "the leader has contact with the third voter"
         );
+
         answers.push(sample_answer(3, &voters));
         answers[2].status = Err(ApiError::unavailable("stopped"));
         assert_eq!(

@@ -88,6 +88,7 @@ fn check_versions(answers: &[ProcessAnswer]) -> DoctorFinding {
             names_by_version.entry(&info.version).or_default().push(&process.name);
         }
     }
+
     let numbers: BTreeSet<(u64, u64)> =
         names_by_version.keys().filter_map(|text| parse_major_minor(text)).collect();
     let list: Vec<String> = names_by_version
@@ -151,12 +152,14 @@ fn check_process_clocks(answers: &[ProcessAnswer]) -> DoctorFinding {
 }
 
 fn check_open_files(name: &str, info: &ProcessInfo) -> Option<DoctorFinding> {
-    let (open, limit) = (info.open_files?, info.max_files?);
+    let open = info.open_files?;
+    let limit = info.max_files?;
     let check = format!("open files {name}");
     let raise = "raise the limit of open files (ulimit -n, LimitNOFILE)";
     if open.saturating_mul(100) >= limit.saturating_mul(MAX_OPEN_FILES_PERCENT) {
         return Some(DoctorFinding::new_failed(check, format!("{open} of {limit}: {raise}")));
     }
+
     let needed = info.max_connections.map(|clients| clients + RESERVED_GATEWAY_FILES);
     Some(match needed.filter(|needed| *needed > limit) {
         Some(needed) => DoctorFinding::new_warning(
@@ -172,7 +175,8 @@ fn check_open_files(name: &str, info: &ProcessInfo) -> Option<DoctorFinding> {
 
 fn check_free_disk_space(name: &str, info: &ProcessInfo) -> Option<DoctorFinding> {
     let free = info.data_free_bytes?;
-    let (check, free_space) = (format!("data {name}"), format!("{} MiB free", free / MIB));
+    let check = format!("data {name}");
+    let free_space = format!("{} MiB free", free / MIB);
     Some(match free {
         FREE_SPACE_WARN_BYTES.. => DoctorFinding::new_passed(check, free_space),
         FREE_SPACE_FAIL_BYTES.. => {
@@ -249,6 +253,7 @@ mod tests {
             )
         };
         assert_eq!(check_process_clocks(&[at(1_000_000), at(1_000_100)]).verdict, Fine);
+
         let finding = check_process_clocks(&[at(1_000_000), at(1_001_200)]);
         assert_eq!(finding.verdict, Warn);
         assert!(

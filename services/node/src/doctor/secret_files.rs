@@ -19,6 +19,7 @@ pub(super) fn check_secret_file_permissions(
     files.extend(settings.gateway.token_keys_file.clone());
     files.extend(tls.into_iter().flatten().map(|files| files.key.clone()));
     files.extend(settings.postgres.client_key.clone());
+
     let redis = &settings.redis;
     files.extend(
         [&redis.client_key, &redis.password_file, &redis.sentinel_password_file]
@@ -32,6 +33,7 @@ pub(super) fn check_secret_file_permissions(
     files.extend(Some(settings.data.join(ENCRYPTION_KEY_FILE)).filter(|file| file.exists()));
     files.sort();
     files.dedup();
+
     let findings: Vec<DoctorFinding> = files
         .iter()
         .filter_map(|path| {
@@ -40,6 +42,7 @@ pub(super) fn check_secret_file_permissions(
             check_file_mode(path, mode)
         })
         .collect();
+
     match findings.is_empty() {
         true => vec![DoctorFinding::new_passed(
             "secret files",
@@ -77,6 +80,7 @@ mod tests {
             fs::write(file, "").unwrap();
             fs::set_permissions(file, Permissions::from_mode(0o640)).unwrap();
         }
+
         let mut settings = FrontdeskSettings::default();
         settings.gateway.token_keys_file = Some(keys.clone());
         settings.attachments.s3 =
@@ -86,6 +90,7 @@ mod tests {
             findings,
             [DoctorFinding::new_passed("secret files", "3, readable only by owner and group")]
         );
+
         for (count, file) in (1..).zip([&keys, &credentials]) {
             fs::set_permissions(file, Permissions::from_mode(0o644)).unwrap();
             let findings = check_secret_file_permissions(Some(&config), &settings);

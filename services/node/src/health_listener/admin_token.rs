@@ -59,6 +59,7 @@ pub(super) async fn require_admin_token(
     {
         return next.run(request).await;
     }
+
     let message = "the admin token is missing or wrong\n";
     let mut refused = (StatusCode::UNAUTHORIZED, message).into_response();
     for scheme in ["Bearer", "Basic realm=\"Frontdesk: the admin token as password\""] {

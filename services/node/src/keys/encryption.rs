@@ -50,8 +50,8 @@ impl EncryptionSettings {
         if let Some(secret) = self.find_secret(data)? {
             return Ok(secret);
         }
-        let (path, secret) =
-            (data.join(ENCRYPTION_KEY_FILE), encode_hex(&rand::random::<[u8; 32]>()));
+        let path = data.join(ENCRYPTION_KEY_FILE);
+        let secret = encode_hex(&rand::random::<[u8; 32]>());
         if path.exists() {
             fs::rename(&path, path.with_extension("damaged"))?;
         }
@@ -85,7 +85,8 @@ pub(crate) async fn register_encryption_key(database: &DeskDatabase) -> io::Resu
 /// or takes the key from it after a restore. The plain file keeps visitors in their conversations
 /// while the copy is unreadable.
 pub(crate) fn sync_token_key_copy(data: &Path, database: &DeskDatabase) -> io::Result<()> {
-    let (path, key) = (data.join(ENCRYPTED_TOKEN_KEY_FILE), load_or_create_token_key(data)?);
+    let path = data.join(ENCRYPTED_TOKEN_KEY_FILE);
+    let key = load_or_create_token_key(data)?;
     match read_if_present(&path)?.map(|copy| database.decrypt_secret(TOKEN_KEY_CONTEXT, &copy)) {
         None => write_file_durably(&path, &database.encrypt_secret(TOKEN_KEY_CONTEXT, &key)),
         Some(Ok(copied)) if copied != key => {

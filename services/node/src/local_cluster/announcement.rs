@@ -48,14 +48,17 @@ pub(super) fn announce_cluster(
         processes,
         data: &files.folder,
     };
+
     if format == OutputFormat::Json {
         println!("{}", serde_json::to_string(&ready)?);
         return Ok(());
     }
+
     println!("\n  A Frontdesk cluster is running.\n");
     for gateway in &ready.gateways {
         println!("  Gateway        {gateway}");
     }
+
     println!("  Demo shop      {}/demo/", ready.listen);
     println!("  Workspace      {}/", ready.listen);
     println!("  Site           {}   (key {})", ready.site, ready.site_key);
@@ -63,6 +66,7 @@ pub(super) fn announce_cluster(
     for account in ready.agents {
         println!("  {account}");
     }
+
     println!("  Settings file  {}", ready.settings.display());
     println!("  Processes      {}", ready.processes.display());
     println!("  Logs           {}\n", ready.data.join("logs").display());

@@ -33,6 +33,7 @@ impl ClusterFiles {
         create_private_folder(&folder.join("logs"))?;
         create_local_ca_and_certificate(&folder.join(CERTIFICATES_FOLDER))
             .map_err(|e| LocalClusterError::Settings(e.to_string()))?;
+
         let folder = fs::canonicalize(folder)?;
         let key = keys::load_or_create_token_key(&folder)?;
         // Derived from half of the key, so the password alone cannot sign tokens.
@@ -80,6 +81,7 @@ impl ClusterFiles {
             certificate("key.pem"),
             certificate("ca.pem"),
         );
+
         for (voter, id) in layout.processes_of_kind(ProcessRole::Presence).zip(1..) {
             text += &format!(
                 "[[cluster.voters]]\nid = {id}\nname = \"{}\"\naddress = \"{}\"\n",

@@ -31,7 +31,8 @@ pub(super) async fn create_database_files(
     files: &ClusterFiles,
 ) -> Result<(), LocalClusterError> {
     fs::create_dir_all(files.folder.join("redis"))?;
-    let (postgres, password) = (local_postgres(layout, files), files.password.clone());
+    let postgres = local_postgres(layout, files);
+    let password = files.password.clone();
     let created = tokio::task::spawn_blocking(move || {
         postgres.create_files(LocalLogin::Password { user: "frontdesk", password: &password })
     });
@@ -70,6 +71,7 @@ pub(super) fn redis_spec(layout: &ClusterLayout, files: &ClusterFiles) -> Proces
     set("save", String::new());
     set("appendonly", "no".into());
     set("requirepass", files.password.clone());
+
     ProcessSpec {
         name: "redis".into(),
         kind: "redis",
@@ -91,7 +93,8 @@ pub(super) async fn open_desk_store(
     time_limit: Duration,
 ) -> Result<DeskDatabase, LocalClusterError> {
     // All processes of a local cluster run this program.
-    let (url, active_format) = (files.postgres_url(layout), DataFormat::NEWEST);
+    let url = files.postgres_url(layout);
+    let active_format = DataFormat::NEWEST;
     let settings = PostgresSettings { url, active_format, ..Default::default() };
     let deadline = Instant::now() + time_limit;
     loop {

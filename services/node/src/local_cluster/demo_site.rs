@@ -46,7 +46,8 @@ pub(super) async fn create_demo_site(
     let settings = DeskSettings { password_cost: spec.password_cost, ..DeskSettings::default() };
     let desk = DeskService::new(store, &settings).await?;
     let site = desk.setup.ensure_example_site(spec.site, spec.origins).await?;
-    let (id, key) = (site.site.id.to_string(), site.site.widget_key.clone());
+    let id = site.site.id.to_string();
+    let key = site.site.widget_key.clone();
     let DemoSiteSpec { reset_passwords, extra_agents, .. } = spec;
     let accounts =
         demo_accounts::prepare_demo_accounts(&desk, site.accounts, reset_passwords, extra_agents)
@@ -86,6 +87,7 @@ async fn create_site_and_run_command(
         extra_agents: args.extra_agents,
         password_cost: PasswordCost::default(),
     };
+
     let (site, accounts) = create_demo_site(store, spec).await?;
     let text = match args.output {
         OutputFormat::Json => {
@@ -95,6 +97,7 @@ async fn create_site_and_run_command(
         }
         OutputFormat::Text => format_demo_site(&site, &accounts),
     };
+
     match &args.output_file {
         Some(file) => write_private_file(file, &text)?,
         None => io::stdout().write_all(text.as_bytes())?,

@@ -51,8 +51,10 @@ impl ClusterLayout {
         let public_addresses =
             (0..args.gateways).map(|_| ports.allocate_port()).collect::<Result<Vec<_>, _>>()?;
         ports.skip_to_port_offset(100);
-        let (postgres, redis) = (ports.allocate_port()?, ports.allocate_port()?);
+        let postgres = ports.allocate_port()?;
+        let redis = ports.allocate_port()?;
         ports.skip_to_port_offset(110);
+
         let mut processes = Vec::new();
         for (kind, n) in process_kinds_and_numbers(args) {
             processes.push(PlannedProcess {
@@ -79,7 +81,8 @@ impl ClusterLayout {
             let name = format!("{kind}-{n}");
             let host = network.reserve_address(&name)?;
             let public = (kind == ProcessRole::Gateway).then(|| SocketAddr::from((host, 8_080)));
-            let (internal, health) = ((host, 7_100).into(), (host, 7_101).into());
+            let internal = (host, 7_100).into();
+            let health = (host, 7_101).into();
             processes.push(PlannedProcess {
                 kind,
                 name,

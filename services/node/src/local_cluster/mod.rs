@@ -115,6 +115,7 @@ async fn start_all_processes(
         |spec| SupervisedProcess::start_supervised_process(spec, delay, process_list.clone());
     children.push(start(databases::postgres_spec(layout, files))?);
     children.push(start(databases::redis_spec(layout, files))?);
+
     let desk = databases::open_desk_store(layout, files, READY_TIMEOUT).await?;
     let settings = load_settings_file(Some(files.settings_file.clone()))
         .map_err(|error| LocalClusterError::Settings(error.to_string()))?;
@@ -125,6 +126,7 @@ async fn start_all_processes(
         extra_agents: args.accounts.extra_agents,
         password_cost: settings.desk.password_cost,
     };
+
     let (site, accounts) = demo_site::create_demo_site(desk, site_spec).await?;
     for process in &layout.processes {
         children.push(start(ProcessSpec::from_planned_process(process, layout, files))?);

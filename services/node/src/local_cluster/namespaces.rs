@@ -80,11 +80,13 @@ impl NamespaceNetwork {
     /// Creates the bridge and the namespaces, after removing those of an earlier run.
     pub(super) async fn create_namespaces(&self) -> Result<(), LocalClusterError> {
         self.remove_namespaces().await;
-        let (bridge_name, bridge_address) = (&self.name_prefix, self.address_of_host(1));
+        let bridge_name = &self.name_prefix;
+        let bridge_address = self.address_of_host(1);
         let create_bridge = format!(
             "link add {bridge_name} type bridge\naddress add {bridge_address}/24 dev {bridge_name}\nlink set {bridge_name} up\n"
         );
         run_ip_command(&["-batch", "-"], &create_bridge).await?;
+
         for (number, NetworkNamespace { name, address }) in self.hosts.values().enumerate() {
             let port = format!("{bridge_name}-{number}");
             let create_namespace = format!(
@@ -145,6 +147,7 @@ async fn run_ip_command(args: &[&str], input: &str) -> Result<String, LocalClust
     if let Some(mut stdin) = child.stdin.take() {
         stdin.write_all(input.as_bytes()).await?;
     }
+
     let output = child.wait_with_output().await?;
     if output.status.success() {
         return Ok(String::from_utf8_lossy(&output.stdout).into_owned());

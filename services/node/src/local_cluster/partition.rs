@@ -16,6 +16,7 @@ pub(crate) async fn disconnect_processes(args: &DisconnectArgs) -> Result<(), Lo
     if others.is_empty() {
         others.extend(&processes);
     }
+
     for name in &args.names {
         let process = find_process(&processes, name).await?;
         for other in others.iter().filter(|other| other.name != process.name) {

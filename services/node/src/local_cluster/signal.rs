@@ -33,6 +33,7 @@ pub(super) async fn find_process<'p>(
             ))
         });
     }
+
     for process in processes.iter().filter(|process| process.kind == "presence") {
         let address = process.health.as_deref().and_then(|address| address.parse().ok());
         if let Some(address) = address

@@ -58,6 +58,7 @@ impl ProcessSpec {
         if let Some(public) = process.public_address {
             args.extend(flag("listen", public.to_string()));
         }
+
         Self {
             name: process.name.clone(),
             kind: process.kind.into(),
@@ -153,6 +154,7 @@ fn build_command(spec: &ProcessSpec) -> Command {
         command.args(&spec.args);
         return command;
     };
+
     let mut command = Command::new("nsenter");
     command.arg(format!("--net=/run/netns/{}", namespace.name));
     if let Some((uid, gid)) = spec.user_and_group {

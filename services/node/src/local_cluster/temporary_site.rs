@@ -29,6 +29,7 @@ pub(super) async fn run_command_to_its_end(command: &[String]) -> Result<(), Loc
             kill_process(pid, Signal::TERM).map_err(std::io::Error::from)?;
         }
     };
+
     if status.success() {
         Ok(())
     } else {
@@ -69,6 +70,7 @@ pub(super) async fn remove_temporary_site(
             ) USING removed;
         END $$"
     );
+
     let remove_rows = remove_rows.changing(site, ChangeTopic::Settings);
     let name_site = name_site.changing(site, ChangeTopic::Accounts);
     store.transaction(vec![name_site, remove_rows]).await.map_err(DeskError::from)?;

@@ -37,6 +37,7 @@ fn describe_operation<'a>(
         let kind = tables.describe_type(&parameter["schema"], route);
         rows.push([place, kind, String::new(), description(parameter)]);
     }
+
     let body = &operation["requestBody"]["content"]["application/json"]["schema"];
     rows.extend(tables.field_rows(tables.resolve(body), route));
     let meaning = text(operation.get("description").unwrap_or(&operation["summary"]));

@@ -27,7 +27,8 @@ impl<'a> SchemaTables<'a> {
     }
 
     pub(super) fn render_sections(mut self) -> String {
-        let (mut text, mut index) = (String::new(), 0);
+        let mut text = String::new();
+        let mut index = 0;
         // A section's rows may add further sections.
         while let Some((title, schema)) = self.sections.get(index).cloned() {
             let fields = table(FIELD_COLUMNS, self.field_rows(schema, &title));
@@ -48,6 +49,7 @@ impl<'a> SchemaTables<'a> {
             let meaning = meanings.find(|meaning| !meaning.is_empty()).unwrap_or_default();
             rows.push([format!("`{name}`"), kind, default, meaning]);
         }
+
         for alternative in alternatives(schema) {
             let mut own_rows = self.field_rows(alternative, path);
             if own_rows.is_empty() {
@@ -81,6 +83,7 @@ impl<'a> SchemaTables<'a> {
             self.sections.push((title.to_owned(), schema));
             return link_to_section(title);
         }
+
         let mut words: Vec<String> =
             alternatives(schema).map(|alternative| self.describe_type(alternative, path)).collect();
         words.extend(list(&schema["enum"]).iter().chain(schema.get("const")).map(code));
@@ -118,6 +121,7 @@ fn describe_bounds(schema: &Value) -> String {
     if let Some((least, most)) = numbers.or(durations) {
         return format!(", {} to {}", code(least), code(most));
     }
+
     let sizes = [
         ("x-max-bytes", "bytes"),
         ("maxLength", "characters"),

@@ -122,6 +122,7 @@ impl AcmeClient {
             write_file_durably(file, stored.as_bytes())?;
             return Ok(builder.from_credentials(credentials).await?);
         }
+
         let contact = acme_email.as_ref().map(|address| format!("mailto:{address}"));
         let contact = &Vec::from_iter(contact.as_deref());
         let new =
@@ -137,7 +138,8 @@ impl AcmeClient {
         account: &Account,
         tls: &TlsIdentity,
     ) -> Result<String, Error> {
-        let (domain, polling) = (&self.settings.domain, RetryPolicy::new().timeout(ORDER_DEADLINE));
+        let domain = &self.settings.domain;
+        let polling = RetryPolicy::new().timeout(ORDER_DEADLINE);
         let mut order =
             account.new_order(&NewOrder::new(&[Identifier::Dns(domain.clone())])).await?;
         let mut authorizations = order.authorizations();

@@ -15,7 +15,8 @@ pub(super) fn build_challenge(
     domain: &str,
     digest: &[u8],
 ) -> Result<Arc<ServerConfig>, Box<dyn Error + Send + Sync>> {
-    let (key, mut params) = (KeyPair::generate()?, CertificateParams::new([domain.into()])?);
+    let key = KeyPair::generate()?;
+    let mut params = CertificateParams::new([domain.into()])?;
     params.custom_extensions = vec![CustomExtension::new_acme_identifier(digest)];
     let chain = vec![params.self_signed(&key)?.into()];
     let key = ring::sign::any_ecdsa_type(&PrivatePkcs8KeyDer::from(key.serialize_der()).into())?;

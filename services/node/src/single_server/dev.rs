@@ -22,16 +22,19 @@ pub(crate) async fn run_dev(
     settings.courier.webhook_allowed_networks.get_or_insert_with(NetworkRange::loopback_ranges);
     settings.gateway.loopback_origins = true;
     let server = SingleServer::start("dev", &settings).await?;
-    let (desk, data) = (&server.roles.desk, server.storage.folder.path());
+    let desk = &server.roles.desk;
+    let data = server.storage.folder.path();
     if desk.setup.is_set_up().await? {
         return Err(SingleServerError::FolderOfOtherCommand(data.into(), "serve"));
     }
+
     let site = desk.setup.ensure_dev_site().await?;
     let is_first_start = site.accounts.iter().all(|account| account.password.is_some());
     let is_new_sample = is_first_start && !args.empty;
     if is_new_sample {
         import_sample_week(&server, &site.site.id).await?;
     }
+
     let DemoAccountsArgs { output, reset_passwords, extra_agents } = args.accounts;
     let accounts =
         prepare_demo_accounts(desk, site.accounts, reset_passwords, extra_agents).await?;
@@ -39,6 +42,7 @@ pub(crate) async fn run_dev(
         settings.gateway.mailbox_key =
             Some(encode_hex(&keys::derive_dev_key(data, "mailbox")?[..16]));
     }
+
     let site_key = &site.site.widget_key;
     settings.gateway.demo.get_or_insert(DemoSettings { site_key: site_key.clone() });
     settings.gateway.demo_shop_seed =
@@ -49,6 +53,7 @@ pub(crate) async fn run_dev(
         let gateway = listeners.gateway.local_addr();
         connect_sample_card(&server, &site.site, gateway, is_new_sample).await?;
     }
+
     let scheme = if settings.gateway.tls.is_some() { "https" } else { "http" };
     let url = dev_url.get_or_init(|| format!("{scheme}://{}", listeners.gateway.local_addr()));
     DevAnnouncement::new(

@@ -19,7 +19,8 @@ pub(super) async fn import_sample_questions(
     articles: &[v1::Article],
     now: i64,
 ) -> Result<(), SingleServerError> {
-    let (mut conversations, mut choices) = (Vec::new(), Vec::new());
+    let mut conversations = Vec::new();
+    let mut choices = Vec::new();
     for (number, line) in (0_i64..).zip(include_str!("sample_questions.jsonl").lines()) {
         let (source, outcome, days_ago, question): SampleQuestion = serde_json::from_str(line)?;
         let start = (now / DAY_SECONDS - days_ago) * DAY_SECONDS + 30_000 + number * 7_919 % 36_000;
@@ -40,6 +41,7 @@ pub(super) async fn import_sample_questions(
         let article_id = article.map(|article| article.article_id.clone()).unwrap_or_default();
         choices.push((days_ago > 2).then_some(article_id));
     }
+
     let imported =
         call_desk(server, site, v1::ImportConversationsRequest { conversations }).await?;
     for (v1::ImportResult { conversation_id, .. }, choice) in

@@ -32,7 +32,8 @@ pub(super) fn generate_routine_conversations(
     now: i64,
 ) -> serde_json::Result<Vec<ImportedConversation>> {
     let routine: SampleRoutine = serde_json::from_str(include_str!("sample_routine.json"))?;
-    let (mut random, mut conversations) = (SeededRandom::new(7), Vec::new());
+    let mut random = SeededRandom::new(7);
+    let mut conversations = Vec::new();
     let mut used_comments = HashSet::new();
     for days_ago in 0..14 {
         let day = now / DAY_SECONDS - days_ago;
@@ -73,6 +74,7 @@ impl SampleRoutine {
             sample.messages.truncate(1);
             return ImportedConversation { resolved_at: after(wait), customer: None, ..sample };
         }
+
         sample.assignee = Some(pick_one(random, &self.agents));
         sample.accepted_at = after(wait * 0.6);
         let mut elapsed = wait;
@@ -81,6 +83,7 @@ impl SampleRoutine {
             message.agent = sample.assignee.clone().filter(|_| index % 2 == 1);
             elapsed += 60.0 + 300.0 * random.next_unit();
         }
+
         (sample.rating, sample.rating_comment, sample.nps) =
             pick_one(random, &self.verdicts[usize::from(wait > target)]);
         ImportedConversation { resolved_at: after(elapsed), ..sample }

@@ -49,6 +49,7 @@ pub(super) async fn connect_sample_card(
         let change = ApplyConfigurationRequest { document, ..Default::default() };
         call_desk(server, &site.id, change).await?;
     }
+
     if is_new_sample {
         let secret = CreateWebhookSecretRequest { name: NAME.into(), ..Default::default() };
         call_desk(server, &site.id, secret).await?;

@@ -33,12 +33,14 @@ scorecards:
 page_parameters: [checkout]";
     let titles = ApplyConfigurationRequest { document: document.into(), ..Default::default() };
     call_desk(server, site, titles).await?;
+
     let mut articles = Vec::new();
     for line in include_str!("sample_articles.jsonl").lines() {
         let article = Some(serde_json::from_str(line)?);
         let request = CreateArticleRequest { article, ..Default::default() };
         articles.push(call_desk(server, site, request).await?);
     }
+
     let now = timestamp_to_proto(current_operator().at).seconds;
     let mut conversations = Vec::new();
     for line in include_str!("sample_week.jsonl").lines() {
@@ -53,6 +55,7 @@ page_parameters: [checkout]";
         }
         conversations.push(sample);
     }
+
     conversations.extend(generate_routine_conversations(now)?);
     for batch in conversations.chunks(MAX_IMPORTS_PER_REQUEST) {
         let import = ImportConversationsRequest { conversations: batch.to_vec() };
@@ -61,10 +64,12 @@ page_parameters: [checkout]";
             call_desk(server, site, review).await?;
         }
     }
+
     for line in include_str!("sample_customers.jsonl").lines() {
         let details: UpdateCustomerRequest = serde_json::from_str(line)?;
         call_desk(server, site, details).await?;
     }
+
     let room = EnsureRoomRequest { name: "General".into(), ..Default::default() };
     let room_id = call_desk(server, site, room).await?.room_id;
     let text = "Good news for everybody who is asked: the decaf is back on **Thursday**.".into();
@@ -95,7 +100,9 @@ pub(super) async fn call_desk<R: UnaryRequest>(
     request: R,
 ) -> Result<R::Answer, SingleServerError> {
     let author = current_operator();
-    let (id, role, name) = (author.id.as_uuid(), author.role, author.name.clone());
+    let id = author.id.as_uuid();
+    let role = author.role;
+    let name = author.name.clone();
     let path = R::PATH;
     let method = api_methods().into_iter().flatten().find(|method| method.grpc_path == path);
     let call = ForwardedCall {

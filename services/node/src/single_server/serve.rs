@@ -59,7 +59,8 @@ pub(crate) async fn run_serve(
 ) -> Result<(), SingleServerError> {
     refuse_root_in_foreign_folder(&settings.data)?;
     let server = SingleServer::start("serve", &settings).await?;
-    let (desk, data) = (&server.roles.desk, server.storage.folder.path());
+    let desk = &server.roles.desk;
+    let data = server.storage.folder.path();
     if !desk.setup.is_set_up().await? && !desk.list_site_configs().await?.is_empty() {
         return Err(SingleServerError::FolderOfOtherCommand(data.into(), "dev"));
     }

@@ -27,6 +27,7 @@ pub(super) async fn back_up_before_upgrade(
             _ => error.into(),
         })?;
     let Some(name) = state.filter(|_| settings.backup.before_upgrade) else { return Ok(()) };
+
     let target = BackupTarget::Folder(settings.data.join(UPGRADE_BACKUPS_FOLDER));
     let path = target.location().join(&name);
     tracing::info!(path = %path.display(), "making a backup before the upgrade");

@@ -54,6 +54,7 @@ impl AppliedState {
                 | PresenceAction::DrainNode { .. }
                 | PresenceAction::RemoveNode { .. }
         );
+
         let (applied, deadline) = {
             let mut state = self.state.write();
             let applied = state.apply_command(index, command);

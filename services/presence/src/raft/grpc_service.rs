@@ -26,6 +26,7 @@ impl RaftService for PresenceGroup {
         if kind == VoterRequestKind::Unspecified {
             return Err(Status::unimplemented("unknown kind of request"));
         }
+
         let name = raft_call_trace_labels(kind);
         let response = async {
             let request = VoterRequest { kind, body: call.body.into() };

@@ -34,11 +34,13 @@ pub(crate) fn watch_leadership(
                 set_raft_gauges(&state, leads);
                 leads
             };
+
             if *is_leader_sender.borrow() != leads {
                 // Must be reset before any task starts to act as the leader.
                 liveness.reset_for_leadership(leads, Instant::now());
                 is_leader_sender.send_replace(leads);
             }
+
             let has_stopped = tokio::select! {
                 biased;
                 changed = raft_metrics.changed() => changed.is_err(),

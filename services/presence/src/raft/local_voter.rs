@@ -57,7 +57,8 @@ impl LocalVoter {
     ) -> Result<Vec<PresenceReply>, GroupError> {
         loop {
             let own = self.propose_if_leader(proposals.to_vec()).await?;
-            let (kind, body) = (VoterRequestKind::Propose, || encode_json(&proposals));
+            let kind = VoterRequestKind::Propose;
+            let body = || encode_json(&proposals);
             if let Some(replies) = self.answer_or_forward(own, kind, body).await? {
                 return Ok(replies);
             }
@@ -89,7 +90,8 @@ impl LocalVoter {
     /// asked.
     pub(crate) async fn catch_up_with_leader(&self, deadline: Duration) -> Result<(), GroupError> {
         let index = loop {
-            let (own, kind) = (self.read_index_if_leader().await?, VoterRequestKind::ReadIndex);
+            let own = self.read_index_if_leader().await?;
+            let kind = VoterRequestKind::ReadIndex;
             if let Some(index) = self.answer_or_forward(own, kind, || Ok(Vec::new())).await? {
                 break index;
             }
@@ -116,7 +118,8 @@ impl LocalVoter {
     pub(crate) async fn report_heartbeat(&self, node: &NodeId) -> Result<bool, GroupError> {
         loop {
             let own = self.record_heartbeat_if_leader(node);
-            let (kind, body) = (VoterRequestKind::NodeHeartbeat, || encode_json(node));
+            let kind = VoterRequestKind::NodeHeartbeat;
+            let body = || encode_json(node);
             if let Some(is_member) = self.answer_or_forward(own, kind, body).await? {
                 return Ok(is_member);
             }
@@ -147,7 +150,8 @@ impl LocalVoter {
                     AnswerOrNotLeader::NotLeader(self.known_leader().filter(|v| v.id != self.id))
                 }
             };
-            let (kind, body) = (VoterRequestKind::ChangeMembership, || encode_json(&change));
+            let kind = VoterRequestKind::ChangeMembership;
+            let body = || encode_json(&change);
             if let Some(result) = self.answer_or_forward(own, kind, body).await? {
                 return result.map_err(GroupError::Refused);
             }
@@ -178,7 +182,8 @@ impl LocalVoter {
         };
         if let Some(leader) = leader {
             let body = encode_body().map_err(malformed_to_group_error)?;
-            let (request, deadline) = (VoterRequest { kind, body }, self.settings.request_timeout);
+            let request = VoterRequest { kind, body };
+            let deadline = self.settings.request_timeout;
             let answer = tokio::select! {
                 biased;
                 answer = self.transport.call_voter(&leader, request, deadline) => answer.ok(),

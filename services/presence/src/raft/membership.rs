@@ -37,6 +37,7 @@ pub(crate) fn read_group_status(raft: &Raft, now: Timestamp) -> PresenceGroupSta
         silent_ms: time_since_heartbeat_ack(&raft_metrics, *id)
             .map(|silence| u64::try_from(silence.as_millis()).unwrap_or(u64::MAX)),
     });
+
     PresenceGroupStatus {
         reported_by: raft_metrics.id,
         leader: raft_metrics.current_leader,
@@ -84,6 +85,7 @@ impl LocalVoter {
         if status.leader != Some(self.id) {
             return Ok(None);
         }
+
         let result = match change {
             MembershipChange::AddLearner { address } => self.add_learner(&status, address).await,
             MembershipChange::Promote { voter } => self.promote_learner(&status, voter).await,
@@ -92,6 +94,7 @@ impl LocalVoter {
                 self.transfer_leadership(&status, voter).await
             }
         };
+
         match result {
             Ok(id) => Ok(Some(Ok(id))),
             Err(GroupError::Refused(reason)) => Ok(Some(Err(reason))),
@@ -117,6 +120,7 @@ impl LocalVoter {
         if let Some(existing) = status.voters.iter().find(|v| v.address == address) {
             return Ok(existing.id);
         }
+
         // Writes an entry without any effect. Its index provides an id that was never used before.
         let request = RequestId::from_uuid(Uuid::now_v7());
         let now = self.clock.now();
@@ -154,6 +158,7 @@ impl LocalVoter {
                 member.address
             )));
         }
+
         let change = ChangeMembers::AddVoterIds(BTreeSet::from([voter]));
         self.raft.change_membership(change, true).await.map_err(write_error_to_group_error)?;
         Ok(voter)

@@ -77,7 +77,8 @@ mod tests {
 
     #[test]
     fn slow_leader_finds_a_silent_node_only_after_several_checks() {
-        let (liveness, start) = (NodeLiveness::default(), Instant::now());
+        let liveness = NodeLiveness::default();
+        let start = Instant::now();
         liveness.reset_for_leadership(true, start);
         let first_finding = (0..20).map(|n| start + TTL * 2 * n).position(|now| {
             liveness.discount_own_pause(now);
@@ -88,8 +89,10 @@ mod tests {
 
     #[test]
     fn heartbeat_before_a_slow_join_counts() {
-        let (liveness, start) = (NodeLiveness::default(), Instant::now());
-        let (members, now) = ([node_id("a")], start + TTL * 9);
+        let liveness = NodeLiveness::default();
+        let start = Instant::now();
+        let members = [node_id("a")];
+        let now = start + TTL * 9;
         liveness.reset_for_leadership(true, start);
         liveness.record_heartbeat(&members[0], now);
         assert!(liveness.silent_nodes(&[], TTL, now + TTL / 3).is_empty());
@@ -99,7 +102,8 @@ mod tests {
 
     #[test]
     fn new_leader_grants_nodes_full_ttl() {
-        let (liveness, start) = (NodeLiveness::default(), Instant::now());
+        let liveness = NodeLiveness::default();
+        let start = Instant::now();
         let members = [node_id("a"), node_id("b")];
         assert!(
             liveness.silent_nodes(&members, TTL, start + TTL * 9).is_empty(),
@@ -107,6 +111,7 @@ mod tests {
         );
         liveness.reset_for_leadership(true, start);
         assert!(liveness.silent_nodes(&members, TTL, start + TTL).is_empty());
+
         liveness.record_heartbeat(&members[0], start + TTL);
         let later = start + TTL + Duration::from_millis(1);
         assert_eq!(liveness.silent_nodes(&members, TTL, later), [node_id("b")]);

@@ -71,6 +71,7 @@ impl PresenceGroup {
                     "voter {id} is missing in the list of founders"
                 )));
             }
+
             let storage_result = storage::open_storage(disk).await;
             let storage = storage_result.map_err(|e| GroupError::Storage(e.to_string()))?;
             let network = VoterConnector { own_id: id, transport: transport.clone() };
@@ -80,6 +81,7 @@ impl PresenceGroup {
             if !founders.is_empty() {
                 initialize_group(&raft, founders).await?;
             }
+
             let liveness = Arc::new(NodeLiveness::default());
             let can_write = storage.writer.subscribe_can_write();
             let (is_leader, leadership_task) =
@@ -96,6 +98,7 @@ impl PresenceGroup {
                 liveness,
                 membership_permit: Semaphore::new(1),
             };
+
             let inner = Arc::new(PresenceGroupInner {
                 voter,
                 proposal_permits,
@@ -213,7 +216,8 @@ impl PresenceGroup {
     pub fn silent_nodes(&self, ttl: Duration) -> Vec<NodeId> {
         let members: Vec<NodeId> =
             self.read_local_state(|s| s.all_nodes().map(|m| m.id.clone()).collect());
-        let (liveness, now) = (&self.inner.voter.liveness, Instant::now());
+        let liveness = &self.inner.voter.liveness;
+        let now = Instant::now();
         liveness.discount_own_pause(now);
         liveness.silent_nodes(&members, ttl, now)
     }
@@ -343,6 +347,7 @@ impl PresenceGroup {
                 leadership_task.stop().await;
                 voter.writer.stop().await;
             };
+
             if timeout(SHUTDOWN_TIMEOUT, stop).await.is_err() {
                 tracing::error!(
                     event = "presence.stop_timed_out",

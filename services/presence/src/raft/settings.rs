@@ -47,6 +47,7 @@ impl GroupSettings {
                 "max_concurrent_proposals and request_timeout must not be 0".into(),
             ));
         }
+
         let config = Config {
             cluster_name: "frontdesk-presence".into(),
             heartbeat_interval: duration_to_millis(self.heartbeat_interval),

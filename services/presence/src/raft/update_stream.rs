@@ -58,7 +58,8 @@ impl ClusterChangeReceivers {
 
     /// Waits for changes and collects them.
     async fn next_update(&mut self, group: &PresenceGroup) -> Result<ClusterUpdate, RecvError> {
-        let (mut update, mut agents) = (ClusterUpdate::default(), BTreeMap::new());
+        let mut update = ClusterUpdate::default();
+        let mut agents = BTreeMap::new();
         let mut is_urgent = false;
         loop {
             tokio::select! {
@@ -86,6 +87,7 @@ impl ClusterChangeReceivers {
                 () = sleep(KEEPALIVE_INTERVAL) => break,
             }
         }
+
         update.agents = agents.values().map(|agent| self.build_agent_delta(agent)).collect();
         update.active_format = group.read_local_state(PresenceState::active_format);
         Ok(update)

@@ -18,7 +18,8 @@ use std::sync::Arc;
 impl PresenceGroup {
     /// Adds this voter to the services for other processes.
     pub fn register_voter_services(&self, roles: LocalRoles) -> LocalRoles {
-        let (raft, streamed_group) = (new_raft_service(self.clone()), self.clone());
+        let raft = new_raft_service(self.clone());
+        let streamed_group = self.clone();
         let open_update_stream = Arc::new(move |with_agents| {
             stream_cluster_updates(streamed_group.clone(), with_agents)
         });

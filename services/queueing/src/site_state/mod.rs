@@ -137,6 +137,7 @@ impl SiteState {
                 self.queues.count_unoffered_before(queue, &order_key),
             );
         }
+
         let estimate = estimator.estimate_wait(queue, queued.offer_state, &counts_ahead, &steps);
         let opens_at = self.next_opening_time(queue, now);
         Some(build_queue_position(position, estimate, shared_capacity.agent_count(queue), opens_at))
@@ -155,6 +156,7 @@ impl SiteState {
             if self.queues.queued_conversations(&queue.id).next().is_none() {
                 continue;
             }
+
             let hours = self.opening_hours(queue);
             let unserved = self.queues.find_unserved(&queue.id, &queue.limits, hours, now);
             let next_change = hours.and_then(|hours| match hours.opening_state(now) {
@@ -164,6 +166,7 @@ impl SiteState {
                 .into_iter()
                 .flatten()
                 .min();
+
             let opens_at = unserved.opens_at;
             result.conversations.extend(unserved.entries.into_iter().map(
                 |(conversation, reason, action)| {
@@ -190,6 +193,7 @@ impl SiteState {
                 self.queues.queued_conversations(queue).zip(1_u32..).map(|(p, at)| (i, p, at)),
             );
         }
+
         queued.sort_unstable_by_key(|(_, queued, _)| queued.entry.order_key());
         let opening_times: Vec<_> =
             queues.iter().map(|queue| self.next_opening_time(queue, now)).collect();
@@ -228,10 +232,9 @@ impl SiteState {
             {
                 *own_count = counts.waiting;
             }
-            let (needed_slots, slots) = (
-                shared_capacity.compute_slots_to_free(&queue.id, &counts_ahead),
-                shared_capacity.queue_chat_slots(&queue.id),
-            );
+
+            let needed_slots = shared_capacity.compute_slots_to_free(&queue.id, &counts_ahead);
+            let slots = shared_capacity.queue_chat_slots(&queue.id);
             let estimate = self.queues.estimate_wait(&queue.id, needed_slots, slots, now);
             QueueView {
                 queue: QueueKey { site: config.id.clone(), queue: queue.id.clone() },

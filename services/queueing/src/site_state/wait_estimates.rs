@@ -71,7 +71,8 @@ impl<'s> SiteWaitEstimator<'s> {
         counts_ahead: &[u32],
         steps: &[EligibilityStep<'s>],
     ) -> Option<WaitEstimate> {
-        let (shared_capacity, queues) = (self.shared_capacity, &self.site.queues);
+        let shared_capacity = self.shared_capacity;
+        let queues = &self.site.queues;
         let queue_slots = shared_capacity.queue_chat_slots(queue);
         let is_waiting = offer_state == OfferState::NotOffered;
         let if_waiting = |needed_slots: f64| if is_waiting { needed_slots } else { 0.0 };
@@ -80,6 +81,7 @@ impl<'s> SiteWaitEstimator<'s> {
                 if_waiting(shared_capacity.compute_slots_to_free(queue, counts_ahead));
             return queues.estimate_wait(queue, needed_slots, queue_slots, self.now);
         }
+
         let count_alike = |requirements: &RequirementKey<'s>| {
             self.counts_by_requirements
                 .get(requirements)

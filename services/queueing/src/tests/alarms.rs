@@ -42,21 +42,25 @@ async fn late_alarm_raises_priority_and_long_wait_changes_queue() {
             &[soon_message(), RuleAction::MoveToQueue(queue_id("night"))],
         ),
     ]);
+
     let (queueing, _running) = fixture.start_ready_queueing().await;
     notify(&queueing, [fixture.open_conversation(1, 1)]).await;
     sleep_secs(59).await;
     assert_eq!(raised_alarms(&fixture, 1), []);
+
     sleep_secs(2).await;
     assert_eq!(
         (raised_alarms(&fixture, 1), fixture.latest_summary(1).extra_priority_minutes),
         (vec![AlarmKind::AnswerOverdue], 10)
     );
+
     sleep_secs(28).await;
     assert_eq!(fixture.latest_summary(1).queue, queue_id("sales"));
     sleep_secs(2).await;
     let latest = fixture.latest_summary(1);
     assert_eq!((&latest.queue, latest.waiting_since), (&queue_id("night"), at_second(1)));
     assert_eq!(latest.arrival.reason, QueuedReason::Alarm);
+
     // The queues were not notified. Their repeated attempts have no effect, and the comparison
     // corrects their state.
     let head = latest.head_seq;
@@ -79,16 +83,19 @@ async fn unanswered_message_is_found_without_notification() {
     for update in updates {
         notify(&queueing, [update]).await;
     }
+
     sleep_secs(29).await;
     fixture.send_message(1, true);
     sleep_secs(59).await;
     fixture.send_message(1, false);
     sleep_secs(60).await;
     assert_eq!(raised_alarms(&fixture, 1), [], "answered within a minute");
+
     fixture.send_message(1, true);
     let requests_before = fixture.summary_request_count();
     sleep_secs(58).await;
     assert_eq!(raised_alarms(&fixture, 1), []);
+
     sleep_secs(3).await;
     assert_eq!(raised_alarms(&fixture, 1), [AlarmKind::Unanswered]);
     assert!(
@@ -106,6 +113,7 @@ async fn lost_visitor_resolves_conversation_as_abandoned() {
         alarm_rule(AlarmKind::VisitorLost, 60, &[soon_message(), RuleAction::Resolve]),
         AlarmRule { kind: AlarmKind::Abandoned, after: None, actions: vec![RuleAction::Notify] },
     ]);
+
     let (queueing, _running) = fixture.start_ready_queueing().await;
     fixture.set_visitor_connection(VisitorConnection::Connected);
     notify(&queueing, [fixture.open_conversation(1, 1)]).await;
@@ -113,6 +121,7 @@ async fn lost_visitor_resolves_conversation_as_abandoned() {
     fixture.set_visitor_connection(VisitorConnection::Disconnected { since: at_second(201) });
     sleep_secs(59).await;
     assert_eq!(fixture.latest_summary(1).phase, ConversationPhase::Waiting);
+
     sleep_secs(3).await;
     assert!(matches!(fixture.latest_summary(1).phase, ConversationPhase::Resolved { .. }));
     // The comparison finds that the conversation is resolved.
@@ -130,6 +139,7 @@ async fn abandonment_during_downtime_raises_one_alarm() {
         fixture.open_conversation(n, 0);
         fixture.resolve_as_visitor(n, 1);
     }
+
     let waiting = fixture.open_conversation(6, 0);
     sleep_secs(5).await;
     let (_queueing, running) = fixture.start_queueing();
@@ -137,6 +147,7 @@ async fn abandonment_during_downtime_raises_one_alarm() {
     for n in 1..=5 {
         assert_eq!(raised_alarms(&fixture, n), [AlarmKind::Abandoned], "{n}");
     }
+
     let head = fixture.latest_summary(1).head_seq;
     running.stop().await;
     let (_queueing, _running) = fixture.start_queueing();
@@ -201,6 +212,7 @@ async fn unaccepted_transfer_returns_when_its_agent_is_online() {
     for queue in &mut fixture.roles.desk.site.lock().config.queues {
         queue.return_transfer_after = Some(Millis::from_secs(120));
     }
+
     let (queueing, _running) = fixture.start_ready_queueing().await;
     fixture.open_conversation(1, 1);
     fixture.offer_conversation(1, 2);
@@ -209,6 +221,7 @@ async fn unaccepted_transfer_returns_when_its_agent_is_online() {
     notify(&queueing, [transferred]).await;
     sleep_secs(200).await;
     assert_eq!(fixture.latest_summary(1).queue, queue_id("night"), "the agent is away");
+
     fixture.connect_agent(1);
     sleep_secs(20).await;
     let returned = fixture.latest_summary(1);

@@ -173,7 +173,8 @@ impl QueueingFixture {
     }
 
     pub(super) fn offer_conversation(&self, n: u128, at: u64) -> Summary {
-        let (offer, expires_at) = (OfferId::from_uuid(Uuid::from_u128(n)), at_second(at + 20));
+        let offer = OfferId::from_uuid(Uuid::from_u128(n));
+        let expires_at = at_second(at + 20);
         let agent = Participant::agent_participant(test_agent_id(), "Ana");
         self.apply_command(n, &Command::Offer { offer, agent, expires_at }, at_second(at))
     }

@@ -118,6 +118,7 @@ async fn wait_estimate_needs_a_finished_chat() {
     notify(&queueing, [fixture.open_conversation(1, 0), fixture.open_conversation(2, 1)]).await;
     let position = position_of(&queueing, 2).await;
     assert_eq!((position.position, position.estimated_wait), (2, None));
+
     for update in [
         fixture.offer_conversation(1, 5),
         fixture.accept_conversation(1, 10),
@@ -125,6 +126,7 @@ async fn wait_estimate_needs_a_finished_chat() {
     ] {
         notify(&queueing, [update]).await;
     }
+
     // 100 s of handling time, shared by two slots.
     let position = position_of(&queueing, 2).await;
     assert_eq!((position.position, position.estimated_wait), (1, Some(Millis::from_secs(50))));

@@ -48,12 +48,14 @@ async fn new_owner_finds_distant_timers_in_the_journal() {
 #[tokio::test(start_paused = true)]
 async fn answered_chat_of_a_reachable_visitor_is_snoozed_instead_of_resolved() {
     let fixture = QueueingFixture::new();
-    let (after, actions) = (Some(Millis::from_secs(60)), vec![RuleAction::Resolve]);
+    let after = Some(Millis::from_secs(60));
+    let actions = vec![RuleAction::Resolve];
     fixture.set_alarm_rules([AlarmRule { kind: AlarmKind::VisitorLost, after, actions }]);
     fixture.set_visitor_connection(VisitorConnection::Disconnected { since: at_second(0) });
     fixture.open_conversation(1, 0);
     let contact = ContactDetails { email: "a@b.test".into(), phone: "".into(), text: "".into() };
     fixture.apply_command(1, &Command::ProvideContact(contact), at_second(0));
+
     let (queueing, _running) = fixture.start_ready_queueing().await;
     fixture.offer_conversation(1, 0);
     notify(&queueing, [fixture.accept_conversation(1, 0)]).await;

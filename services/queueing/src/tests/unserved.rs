@@ -77,6 +77,7 @@ async fn many_unserved_conversations_do_not_block_other_sites() {
     let group = fixture.start_site_group(ShardOwnership::owning_all_shards());
     // Each site has more of them than the group handles at the same time.
     (1..=260).for_each(|n| drop(fixture.open_conversation(n, 0)));
+
     for _ in 0..5 {
         let updates = (1..=260).map(|n| {
             let config = if n % 2 == 0 { &shop } else { &bank };

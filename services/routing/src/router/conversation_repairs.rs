@@ -83,16 +83,19 @@ impl Router {
                 return;
             }
         };
+
         self.next_reconcile =
             Instant::now() + self.reconcile_interval.max(duration * RECONCILE_PAUSE_FACTOR);
         for agent in &data.agents {
             self.update_agent(agent.clone());
         }
+
         let done = std::mem::take(&mut self.conversations.done_since_reconcile_start);
         for summary in data.open_conversations.iter().filter(|s| !done.contains(&s.id)) {
             self.conversations.forget_if_lost_by_journal(summary);
             self.apply_summary_and_notify_agents(summary);
         }
+
         let mut inconsistencies = reconcile::find_inconsistencies(&data, self.saga.now());
         // Ignores conversations with a running operation, and contradictions that have disappeared
         // meanwhile.
@@ -103,6 +106,7 @@ impl Router {
                 && !self.is_inconsistency_resolved(*conversation, inconsistency)
         });
         metric_catalog::ROUTING_INTERRUPTED_ASSIGNMENTS.increment(inconsistencies.len() as u64);
+
         for (conversation, inconsistency) in inconsistencies {
             self.start_repair(conversation, inconsistency.site, inconsistency.agents_to_check);
         }
@@ -132,6 +136,7 @@ impl Router {
                 view.reservations.iter().filter(|r| r.conversation == conversation);
             reservations.any(|r| !matches!(r.state, ReservationState::WrapUp(_)))
         };
+
         let needs_check = holder.is_some_and(|agent| {
             let now = self.saga.now();
             reconcile::contradicts_agent_state(conversation, &routed.phase, view(agent), now)

@@ -55,6 +55,7 @@ impl Router {
                 self.matcher.finish_round_preparation(&site);
                 continue;
             };
+
             let saga = self.saga.clone();
             let read_site = site.clone();
             self.operations.spawn_read(
@@ -85,6 +86,7 @@ impl Router {
                 return;
             }
         };
+
         let (plans, has_more) = self.matcher.plan_offers(
             &input,
             &self.agent_views,
@@ -92,6 +94,7 @@ impl Router {
             &self.operations,
             now,
         );
+
         for plan in plans {
             // If there are too many operations, another round follows when some have ended.
             if self
@@ -103,6 +106,7 @@ impl Router {
                 return;
             }
         }
+
         if has_more {
             self.matcher.mark_site_dirty(site);
         }

@@ -160,7 +160,8 @@ impl Router {
                 let _ = self.operations.start_or_queue_operation(conversation, *operation);
             }
             RouterMessage::PushFrameToAgent { site, agent, frame } => {
-                let (bus, views) = (self.saga.deps().bus.as_ref(), &self.agent_views);
+                let bus = self.saga.deps().bus.as_ref();
+                let views = &self.agent_views;
                 agent_notices::publish_frame_to_agent(bus, views, &site, agent, frame, Vec::new());
             }
             RouterMessage::Query(answer) => answer(self),
@@ -260,6 +261,7 @@ impl Router {
         if report.is_missing {
             self.conversations.forget_conversation(conversation);
         }
+
         let is_at_rest = self.operations.finish_and_start_next_operation(conversation);
         match report.check_again_in {
             Some(wait) => {
@@ -269,6 +271,7 @@ impl Router {
             None if is_at_rest => self.repair_if_inconsistent(conversation),
             None => {}
         }
+
         if let Some(routed) = self.conversations.find_conversation(conversation) {
             self.matcher.mark_site_dirty(&routed.site);
         }
@@ -302,13 +305,15 @@ impl Router {
         for conversation in self.conversations.take_due_checks(now) {
             self.repair_known_conversation(conversation, vec![]);
         }
+
         self.matcher.mark_due_sites_dirty(now);
         if self.list_queues_at.is_some_and(|at| at <= now) {
             self.start_listing_queues();
         }
         if self.reconcile_started_at.is_none() && self.next_reconcile <= Instant::now() {
             self.reconcile_started_at = Some(Instant::now());
-            let (saga, agents) = (self.saga.clone(), self.agent_views.all_agents());
+            let saga = self.saga.clone();
+            let agents = self.agent_views.all_agents();
             self.conversations.done_since_reconcile_start.clear();
             let pager = self.pager.get_or_insert_default().clone();
             self.operations.spawn_read(

@@ -36,7 +36,9 @@ impl SagaRunner {
         if has_effect != Ok(true) {
             return (report_with_summary(summary), has_effect.map(drop).map_err(ApiError::from));
         }
-        let (agent, is_live) = (AgentId::from_uuid(request.assignee.id), summary.phase.is_live());
+
+        let agent = AgentId::from_uuid(request.assignee.id);
+        let is_live = summary.phase.is_live();
         let command = Command::Assign { request: Box::new(request), has_reservation: is_live };
         if !is_live {
             let answer = self.submit_command(conversation, command).await;
@@ -73,6 +75,7 @@ impl SagaRunner {
             expires_at: self.now() + CONFIRM_TIMEOUT,
             queue_claim: claim,
         };
+
         self.reserve_slots(request).await.map_err(|error| match error {
             ApiError::NotFound(_) => ApiError::InvalidState("the agent is offline".into()),
             other => other,
@@ -86,9 +89,11 @@ impl SagaRunner {
         agent: AgentId,
         command: Command,
     ) -> ReportAndAnswer {
-        let (site, conversation) = (previous.site.clone(), previous.id);
+        let site = previous.site.clone();
+        let conversation = previous.id;
         let submitted = self.submit_command(conversation, command).await;
         let answer = submitted.map(|_| ());
+
         // The offer may have been made to the assignee.
         let former_agent =
             previous.assigned_or_offered_agent().filter(|former_agent| *former_agent != agent);
@@ -100,6 +105,7 @@ impl SagaRunner {
         if !is_assigned_to(&summary, agent) {
             return (self.repair_conversation(conversation, site, agents_to_check).await, answer);
         }
+
         metric_catalog::ROUTING_TAKEN_OVER.increment(1);
         if let Some(former_agent) = former_agent {
             match self.release_former_agent_capacity(&previous, former_agent).await {

@@ -151,7 +151,8 @@ impl SagaRunner {
         summary: Arc<ConversationSummary>,
         held: HeldCapacity,
     ) -> SagaReport {
-        let (site, conversation) = (&summary.site, summary.id);
+        let site = &summary.site;
+        let conversation = summary.id;
         match self.release_reservation(site, held.agent, conversation, Millis::ZERO).await {
             Ok(()) => SagaReport { held_capacity: Some(None), ..report_with_summary(summary) },
             Err(e) => {

@@ -89,6 +89,7 @@ impl SagaRunner {
         if let Err(e) = self.reserve_capacity(plan, expires_at + RESERVE_MARGIN).await {
             return self.build_failed_reservation_report(plan, &e).await;
         }
+
         let offer = OfferId::from_uuid(Uuid::now_v7());
         let command = Command::Offer { offer, agent: plan.participant.clone(), expires_at };
         let submitted = self.submit_command(plan.conversation, command).await;
@@ -107,6 +108,7 @@ impl SagaRunner {
             }
             return report_with_summary(summary).holding(plan.held_capacity);
         }
+
         let is_unknown = submitted.as_ref().is_err_and(ApiError::is_retryable);
         metrics::count_offer_result(if is_unknown {
             OfferResult::Unknown
@@ -144,6 +146,7 @@ impl SagaRunner {
             );
             return SagaReport::new_unfinished().holding(plan.held_capacity);
         }
+
         metrics::count_offer_result(OfferResult::NoCapacity);
         let presence = &self.deps.presence;
         let call = || presence.find_agent(&plan.site, plan.held_capacity.agent);

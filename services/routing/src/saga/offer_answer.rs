@@ -74,6 +74,7 @@ impl SagaRunner {
             let report = SagaReport::new_unfinished().holding(held);
             return (report, answer);
         };
+
         match &summary.phase {
             ConversationPhase::Assigned { agent: assigned_agent, since }
                 if assigned_agent.agent_id() == Some(agent) =>
@@ -120,6 +121,7 @@ impl SagaRunner {
             let e = ApiError::InvalidArgument("the reason is longer than 200 bytes".into());
             return (SagaReport::default(), Err(e));
         }
+
         let (summary, agent, offer_state) =
             match self.read_offer_state(principal, conversation, offer).await {
                 Ok(found) => found,
@@ -174,6 +176,7 @@ impl SagaRunner {
         if summary.site != principal.site {
             return Err(ApiError::NotFound("conversation".into()));
         }
+
         let offer_state = match &summary.phase {
             ConversationPhase::Offered(open_offer)
                 if open_offer.id == offer && open_offer.agent.id == principal.id =>

@@ -68,6 +68,7 @@ impl SagaRunner {
             }
             result => result?,
         };
+
         let mut missed_by = None;
         if let Some(agent) = summary.assigned_or_offered_agent() {
             agents_to_check.push(agent);
@@ -80,6 +81,7 @@ impl SagaRunner {
         if self.remove_offline_guests(&summary, &agents_to_check).await? {
             summary = self.read_summary(conversation).await?;
         }
+
         let wrap_up = self.wrap_up_time_after_resolve(&summary).await?;
         let holder = summary.assigned_or_offered_agent();
         for agent in agents_to_check.into_iter().filter(|agent| Some(*agent) != holder) {
@@ -110,7 +112,8 @@ impl SagaRunner {
         summary: &ConversationSummary,
         agent: AgentId,
     ) -> Result<AgentRepairResult, ApiError> {
-        let (site, conversation) = (&summary.site, summary.id);
+        let site = &summary.site;
+        let conversation = summary.id;
         let presence = &self.deps.presence;
         let view =
             calls::call_with_retries("presence.agent", || presence.find_agent(site, agent)).await?;
@@ -118,10 +121,12 @@ impl SagaRunner {
             self.unassign_agent(summary, agent).await?;
             return Ok(AgentRepairResult::AgentRemoved);
         };
+
         match &summary.phase {
             ConversationPhase::Offered(open) if open.has_expired(self.now()) => {
                 metrics::count_offer_result(OfferResult::Expired);
-                let (offer, outcome) = (open.id, OfferOutcome::Expired);
+                let offer = open.id;
+                let outcome = OfferOutcome::Expired;
                 let reason = Arc::from("");
                 let command = Command::EndOffer { offer, outcome, reason };
                 self.submit_command(conversation, command).await?;
@@ -179,11 +184,13 @@ impl SagaRunner {
         summary: &ConversationSummary,
         view: &AgentView,
     ) -> Result<AgentRepairResult, ApiError> {
-        let (site, conversation) = (&summary.site, summary.id);
+        let site = &summary.site;
+        let conversation = summary.id;
         match self.confirm_reservation(site, view.id, conversation).await {
             Err(ApiError::InvalidState(_) | ApiError::NotFound(_)) => {}
             result => return result.map(|()| AgentRepairResult::Unchanged),
         }
+
         let config = self.fetch_site_config(site).await?;
         let queue = config.find_queue(&summary.queue);
         let request = ReserveRequest {
@@ -195,6 +202,7 @@ impl SagaRunner {
             queue_claim: queue
                 .and_then(|queue| build_agent_queue_limit(&queue.rules, &queue.id, view)),
         };
+
         match self.reserve_slots(request).await {
             Ok(()) => self
                 .confirm_reservation(site, view.id, conversation)

@@ -39,10 +39,12 @@ async fn only_the_site_with_too_many_operations_waits_for_their_end() {
         let repair = ConversationOperation::Repair { site: demo_site(), agents_to_check: vec![] };
         operations.start_or_queue_operation(conversation_id(n), repair).unwrap();
     }
+
     matcher.mark_site_dirty(&demo_site());
     let quiet_site: frontdesk_core::ids::SiteId = "quiet".parse().unwrap();
     matcher.mark_site_dirty(&quiet_site);
     assert_eq!(matcher.take_dirty_sites(&operations), [quiet_site]);
+
     while let Some(result) = operations.next_result().await {
         let RoutingTaskResult::OperationFinished(conversation, _) = result else {
             panic!("a repair failed")
@@ -88,13 +90,15 @@ async fn accepting_twice_succeeds_and_others_are_refused() {
     let offer = fixture.expect_offer(1, ANN);
     let routing = fixture.routing();
     let accept_as = |role, id| {
-        let (routing, caller) = (routing.clone(), principal(role, id));
+        let routing = routing.clone();
+        let caller = principal(role, id);
         async move { routing.accept_offer(&caller, conversation_id(1), offer).await }
     };
     assert!(matches!(accept_as(UserRole::Agent, BOB).await, Err(ApiError::NotFound(_))));
     assert!(matches!(accept_as(UserRole::Visitor, 1).await, Err(ApiError::Forbidden(_))));
     assert_eq!(accept_as(UserRole::Agent, ANN).await, Ok(()));
     assert_eq!(accept_as(UserRole::Agent, ANN).await, Ok(()));
+
     let mut other_site_agent = principal(UserRole::Agent, ANN);
     other_site_agent.site = "other".parse().unwrap();
     let refused = routing.accept_offer(&other_site_agent, conversation_id(1), offer).await;
@@ -111,11 +115,13 @@ async fn declined_offer_goes_to_next_agent() {
     fixture.let_tasks_run().await;
     fixture.expect_offer(1, BOB);
     assert_eq!(fixture.used_slots(ANN), 0);
+
     let notices = fixture.take_notices();
     let Some((Some(Frame::OfferRemoved(closed)), _)) = notices.first() else {
         panic!("{notices:?}")
     };
     assert_eq!(closed.outcome(), OfferOutcome::Declined);
+
     // Repeating a completed step succeeds.
     let caller = principal(UserRole::Agent, ANN);
     let repeated = fixture.routing().decline_offer(&caller, conversation_id(1), offer, "").await;
@@ -145,6 +151,7 @@ async fn expired_offer_goes_to_next_agent() {
     fixture.advance_seconds(OFFER_SECS + 1).await;
     fixture.expect_offer(1, BOB);
     assert_eq!(fixture.used_slots(ANN), 0);
+
     let notices = fixture.take_notices();
     let Some((Some(Frame::OfferRemoved(closed)), _)) = notices.first() else {
         panic!("{notices:?}")

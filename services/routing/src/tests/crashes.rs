@@ -157,6 +157,7 @@ async fn run_events(events: &[CrashTestEvent]) {
         fixture.let_tasks_run().await;
         assert_capacity_is_respected(&fixture);
     }
+
     // All faults end: the agents are online, routing runs, and time passes.
     AGENTS.iter().for_each(|id| fixture.connect_agent(*id, CAPACITY));
     fixture.restart_routing();

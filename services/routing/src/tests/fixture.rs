@@ -191,24 +191,28 @@ impl RoutingFixture {
     }
 
     pub(super) async fn accept_offer(&self, n: u128, by: u128) -> Result<(), ApiError> {
-        let (offer, agent) = (self.expect_offer(n, by), principal(UserRole::Agent, by));
+        let offer = self.expect_offer(n, by);
+        let agent = principal(UserRole::Agent, by);
         self.routing().accept_offer(&agent, conversation_id(n), offer).await
     }
 
     /// A supervisor takes the conversation over, and an agent picks it.
     pub(super) async fn assign_to_caller(&self, n: u128, by: &Principal) -> Result<(), ApiError> {
-        let (assignee, is_pick) = (by.to_participant(), by.role == UserRole::Agent);
+        let assignee = by.to_participant();
+        let is_pick = by.role == UserRole::Agent;
         self.routing().assign_conversation(by, conversation_id(n), &assignee, is_pick).await
     }
 
     pub(super) async fn decline_offer(&self, n: u128, by: u128) -> Result<(), ApiError> {
-        let (offer, agent) = (self.expect_offer(n, by), principal(UserRole::Agent, by));
+        let offer = self.expect_offer(n, by);
+        let agent = principal(UserRole::Agent, by);
         self.routing().decline_offer(&agent, conversation_id(n), offer, "lunch").await
     }
 
     /// The notices that agents received since the last call, each with its assigned conversation.
     pub(super) fn take_notices(&self) -> Vec<(Option<Frame>, Vec<u8>)> {
-        let (mut gateway, mut notices) = (self.gateway.borrow_mut(), Vec::new());
+        let mut gateway = self.gateway.borrow_mut();
+        let mut notices = Vec::new();
         while let Some(Some(SubscriptionItem::Batch(batch))) = gateway.recv().now_or_never() {
             for delivery in DeliveryBatch::decode(batch).unwrap().deliveries {
                 let Some(Kind::AgentNotice(notice)) = delivery.kind else { continue };

@@ -25,6 +25,7 @@ async fn automatic_acceptance_assigns_at_once() {
         ConversationPhase::Waiting,
         "the agent has only one slot"
     );
+
     let notices = fixture.take_notices();
     let assigned = |notices: &(_, Vec<u8>)| notices.1 == conversation_id(1).as_bytes();
     assert!(
@@ -49,6 +50,7 @@ async fn unservable_conversations_do_not_block_later_ones() {
     for n in 1..=100 {
         fixture.open_conversation_in_language(n, "de");
     }
+
     fixture.open_conversation(101);
     fixture.connect_agent(ANN, 1);
     fixture.let_tasks_run().await;
@@ -67,9 +69,11 @@ async fn agent_who_misses_offers_is_set_to_away() {
     fixture.let_tasks_run().await;
     fixture.advance_seconds(OFFER_SECS + 1).await;
     assert_eq!((fixture.agent_view(ANN).missed_offers, fixture.used_slots(ANN)), (1, 0));
+
     // Offered again, because Ann is the only agent.
     fixture.advance_seconds(6).await;
     assert!(fixture.open_offer(1).is_some());
+
     fixture.advance_seconds(OFFER_SECS + 1).await;
     let view = fixture.agent_view(ANN);
     assert_eq!(
@@ -78,6 +82,7 @@ async fn agent_who_misses_offers_is_set_to_away() {
     );
     fixture.advance_seconds(60).await;
     assert_eq!(fixture.summary_of(1).phase, ConversationPhase::Waiting, "no agent is online");
+
     fixture.connect_agent(BOB, 1);
     fixture.let_tasks_run().await;
     fixture.accept_offer(1, BOB).await.unwrap();

@@ -19,10 +19,12 @@ async fn steady_arrivals_share_rounds() {
 
 #[tokio::test(start_paused = true)]
 async fn check_reads_recent_changes_and_a_part_of_the_rest() {
-    let (fixture, mut pager) = (RoutingFixture::new(), OpenConversationPager::default());
+    let fixture = RoutingFixture::new();
+    let mut pager = OpenConversationPager::default();
     let sessions = fixture.roles.sessions.as_ref();
     *sessions.page_length.lock() = 5_000;
     (1..=5_100).for_each(|n| fixture.open_conversation(n));
+
     for (new, expected, ends_pass) in
         [(9_001, 5_101, true), (9_002, 5_002, false), (9_003, 103, true)]
     {

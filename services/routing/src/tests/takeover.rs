@@ -34,6 +34,7 @@ async fn takeover_moves_capacity_to_supervisor() {
         matches!(fixture.agent_view(ANN).reservations[0].state, ReservationState::WrapUp(_)),
         "the former agent gets wrap-up time"
     );
+
     let notices = fixture.take_notices();
     let [(None, assigned)] = &notices[..] else { panic!("{notices:?}") };
     assert_eq!(
@@ -71,18 +72,21 @@ async fn takeover_withdraws_offers_and_takes_waiting_conversations() {
     fixture.open_conversation(2);
     fixture.let_tasks_run().await;
     fixture.take_notices();
+
     let offered = (1..=2).find(|id| fixture.open_offer(*id).is_some());
     let (offered, waiting) = if offered == Some(1) { (1, 2) } else { (2, 1) };
     fixture.connect_agent(SUE, 2);
     fixture.set_agent_status(ANN, AgentStatus::Busy);
     take_over(&fixture, UserRole::Supervisor, offered).await.unwrap();
     assert!(fixture.is_assigned(offered, SUE));
+
     let closed = fixture.take_notices().into_iter().find_map(|(frame, _)| match frame {
         Some(Frame::OfferRemoved(closed)) => Some(closed.outcome()),
         _ => None,
     });
     assert_eq!(closed, Some(OfferOutcome::Withdrawn));
     assert_eq!(fixture.used_slots(ANN), 0, "an agent who only had an offer is free at once");
+
     take_over(&fixture, UserRole::Supervisor, waiting).await.unwrap();
     assert!(fixture.is_assigned(waiting, SUE));
     assert_eq!(fixture.used_slots(SUE), 2);
@@ -97,12 +101,14 @@ async fn takeover_without_capacity_or_permission_changes_nothing() {
     other_site_supervisor.site = "other".parse().unwrap();
     let refused = fixture.assign_to_caller(1, &other_site_supervisor).await;
     assert!(matches!(refused, Err(ApiError::NotFound(_))));
+
     fixture.set_agent_status(SUE, AgentStatus::Away);
     let away = take_over(&fixture, UserRole::Supervisor, 1).await.unwrap_err();
     assert!(
         matches!(&away, ApiError::InvalidState(reason) if reason.contains("online")),
         "{away:?}"
     );
+
     fixture.set_agent_status(SUE, AgentStatus::Online);
     fixture.open_conversation(2);
     fixture.let_tasks_run().await;
@@ -141,6 +147,7 @@ async fn guest_uses_no_capacity_and_leaves_when_offline() {
     let invited_to =
         fixture.routing().list_invitations_and_mentions(&demo_site(), agent_id(SUE)).await;
     assert_eq!(invited_to, Ok(vec![conversation_id(1)]));
+
     fixture.send_client_command(UserRole::Agent, SUE, 1, Command::Join);
     fixture.let_tasks_run().await;
     assert_eq!(
@@ -149,6 +156,7 @@ async fn guest_uses_no_capacity_and_leaves_when_offline() {
     );
     assert_eq!(fixture.summary_of(1).guests.len(), 1);
     assert_eq!(fixture.used_slots(SUE), 0);
+
     let routing = fixture.routing();
     let guest_in = |site, agent| {
         let routing = routing.clone();
@@ -157,6 +165,7 @@ async fn guest_uses_no_capacity_and_leaves_when_offline() {
     assert_eq!(guest_in(demo_site(), SUE).await, Ok(vec![conversation_id(1)]));
     assert_eq!(guest_in(demo_site(), ANN).await, Ok(vec![]));
     assert_eq!(guest_in("other".parse().unwrap(), SUE).await, Ok(vec![]));
+
     fixture.disconnect_agent(SUE);
     fixture.advance_seconds(40).await;
     assert!(fixture.summary_of(1).guests.is_empty(), "offline guests are removed");

@@ -29,12 +29,14 @@ impl Shard {
         let refusal = self.refusal_from_outcome(id, &outcome);
         let Some(active) = self.actors.get_mut(id) else { return };
         let Some(mut uncommitted) = active.uncommitted.take() else { return };
+
         let needs_snapshot =
             active.count_events_since_snapshot() >= self.deps.settings.snapshot_events;
         uncommitted.record_append_outcome(number, refusal, <&str>::from(&outcome));
         while let Some(append) = uncommitted.pop_durable_append() {
             self.publish_events_and_answer(id, append);
         }
+
         self.put_back_or_reload(id, uncommitted);
         if needs_snapshot {
             self.save_snapshot_if_durable(id);
@@ -61,6 +63,7 @@ impl Shard {
                 AppendRefusal::JournalFailure
             }
         };
+
         debug!(
             conversation = %id,
             ?outcome,
@@ -138,6 +141,7 @@ impl Shard {
         if !self.appends_in_flight.iter().any(is_stuck) {
             return;
         }
+
         let (stuck, others): (Vec<_>, Vec<_>) =
             std::mem::take(&mut self.appends_in_flight).into_iter().partition(is_stuck);
         self.appends_in_flight = others.into_iter().collect();
@@ -147,6 +151,7 @@ impl Shard {
             appends = stuck.len(),
             "journal did not answer in time, reading it again to see whether it stored the events"
         );
+
         for append in stuck {
             self.handle_finished_append(append.finish_as_unanswered());
             if self.late_appends.len() < MAX_LATE_APPENDS {

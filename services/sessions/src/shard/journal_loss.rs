@@ -25,6 +25,7 @@ impl Shard {
         if head >= durable_head {
             return;
         }
+
         let lost_events = durable_head.get() - head.get();
         self.deps.metrics.lost_events.increment(lost_events.into());
         if let Some(skipped_lines) = LOSS_LOG_LIMIT.admit_line() {
@@ -36,6 +37,7 @@ impl Shard {
                 "the database has lost acknowledged events, readers start again without them"
             );
         }
+
         if let Some(gateways) = self.attached_gateways.get(&id) {
             let conversation_id = bytes::Bytes::copy_from_slice(id.as_bytes());
             let loss = JournalLoss { conversation_id, head_seq: head.get() };

@@ -79,6 +79,7 @@ pub(super) async fn load_conversation(
     if !retry_delay.is_zero() {
         tokio::time::sleep(retry_delay).await;
     }
+
     let started_at = tokio::time::Instant::now();
     let loading = async {
         let _permit = site_permits.acquire().await;
@@ -88,6 +89,7 @@ pub(super) async fn load_conversation(
         let replayed = AssertUnwindSafe(replaying).catch_unwind().await;
         replayed.unwrap_or_else(|_| Err(JournalError::Damaged("loading it causes a panic".into())))
     };
+
     let loaded = tokio::time::timeout(JOURNAL_TIMEOUT, loading).await;
     let subject = ("conversation", conversation);
     MessageStep::ConversationLoad.report_if_slow(started_at.elapsed(), subject);
@@ -113,6 +115,7 @@ async fn replay_and_find_unpublished(
     let (Some(state), Some(last_published)) = (&loaded.state, last_published) else {
         return Ok(loaded);
     };
+
     let readers = state.staff_reader_ids();
     loaded.unpublished_events =
         read_events_between(journal, id, last_published, state.head_seq(), &readers).await?;
@@ -147,6 +150,7 @@ pub(crate) async fn replay_conversation(
         let head = state.as_ref().map_or(Seq::ZERO, Conversation::head_seq);
         page = read_records_after(journal, id, head).await?;
     }
+
     if let Some(state) = &mut state {
         state.restore_read_cursors(loaded.cursors.visitor, loaded.cursors.agent);
     }
@@ -222,7 +226,8 @@ async fn read_events_between(
     head: Seq,
     readers: &[AgentId],
 ) -> Result<Vec<EncodedEvent>, JournalError> {
-    let (mut events, mut last_read) = (Vec::new(), after);
+    let mut events = Vec::new();
+    let mut last_read = after;
     while last_read < head {
         let page = read_records_after(journal, id, last_read).await?;
         for record in page.records.into_iter().take_while(|record| record.seq <= head) {

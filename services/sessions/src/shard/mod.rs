@@ -198,7 +198,8 @@ impl Shard {
         let mut timer = pin!(tokio::time::sleep_until(self.turn_started_at));
         let mut timer_runs = self.needs_sweep();
         loop {
-            let (can_accept, busy_sites) = (self.can_accept_requests(), self.find_busy_sites());
+            let can_accept = self.can_accept_requests();
+            let busy_sites = self.find_busy_sites();
             tokio::select! {
                 biased;
                 Some(finished_append) = self.appends_in_flight.next(), if !self.appends_in_flight.is_empty() => {
@@ -236,6 +237,7 @@ impl Shard {
                     self.handle_request_batch(&mut batch);
                 }
             }
+
             self.submit_events_and_publish();
             if !timer_runs && self.needs_sweep() {
                 timer_runs = true;
@@ -303,9 +305,11 @@ impl Shard {
             }
             self.finish_eviction(*conversation);
         }
+
         for request in waiting_requests {
             self.refuse_request(request, ApiError::OwnedByOtherNode);
         }
+
         loop {
             tokio::select! {
                 Some(()) = self.background_tasks.next() => {}
@@ -315,6 +319,7 @@ impl Shard {
                 else => break,
             }
         }
+
         self.report_mailbox_depth(0);
         let capacity = self.deps.settings.mailbox_commands.get();
         self.deps.metrics.mailbox_limit.decrement(capacity as f64);

@@ -101,6 +101,7 @@ impl Shard {
         if self.deps.settings.announce_event_numbers && !events.is_empty() {
             self.remaining_beacons.insert(id, BEACONS_PER_CHANGE);
         }
+
         for EncodedEvent { record, access_change, trace } in events {
             let trace = trace
                 .as_deref()

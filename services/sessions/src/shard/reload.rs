@@ -54,6 +54,7 @@ impl Shard {
             // Another node owns the shard. Gateways get the events from there.
             self.unpublished_after.clear();
         }
+
         let free_loads = MAX_LOADS_IN_FLIGHT.saturating_sub(self.loads_in_flight.len());
         let unpublished: Vec<_> =
             self.unpublished_after.iter().map(|(id, seq)| (*id, *seq)).collect();
@@ -105,6 +106,7 @@ impl Shard {
         if self.fenced {
             return self.refuse_unanswered(appends, waiting_requests, &ApiError::OwnedByOtherNode);
         }
+
         let retry_delay = match refusal {
             Some(AppendRefusal::JournalFailure) => {
                 FIRST_RETRY_DELAY * 2_u32.pow(highest_refusal_count(&appends).into())
@@ -112,6 +114,7 @@ impl Shard {
             Some(AppendRefusal::OutdatedState) | None => Duration::ZERO,
         };
         let first = appends.front().and_then(|append| append.events.first());
+
         // The history of a conversation that was wrongly assumed to be new is no news.
         let has_existed = is_assumed_new && refusal == Some(AppendRefusal::OutdatedState);
         let last_published =
@@ -119,6 +122,7 @@ impl Shard {
         if let Some(head) = last_published {
             self.durable_heads.insert(id, head);
         }
+
         self.start_loading(
             id,
             waiting_requests,
@@ -134,6 +138,7 @@ impl Shard {
         if result.is_ok() && std::mem::take(&mut self.load_failure_logged) {
             info!(shard = self.id.get(), "conversations can be loaded again");
         }
+
         match result {
             Ok(_) if self.unpublished_after.contains_key(&id) => {
                 // A late append was applied during the load. Nothing of this load has been answered
@@ -213,12 +218,14 @@ impl Shard {
         if let (Some(state), Some(cursors)) = (&mut state, self.unsaved_cursors.get(&id)) {
             state.restore_read_cursors(cursors.visitor, cursors.agent);
         }
+
         let waiting_requests = self
             .actors
             .finish_load(id, Some(Box::new(ActiveConversation::new(state, snapshot_seq))));
         self.deps.metrics.conversations_in_memory.increment(1.0);
         self.report_lost_events(id);
         self.publish_late_events(id, &unpublished_events);
+
         let now = self.deps.clock.now();
         let mut is_stored = true;
         for append in unsettled_appends {
@@ -240,6 +247,7 @@ impl Shard {
                 }
             }
         }
+
         for request in waiting_requests {
             self.run_or_queue_request(request, now);
         }
@@ -266,6 +274,7 @@ impl Shard {
             self.send_reply(id, DeferredReply::Command(pending_command, Ok(outcome)));
             return;
         }
+
         pending_command.refused_appends = pending_command.refused_appends.saturating_add(1);
         let retry_until = *pending_command.retry_until.get_or_insert(retry_until);
         if pending_command.refused_appends >= self.deps.settings.append_attempts

@@ -61,7 +61,8 @@ impl Shard {
             }
             Command::MarkRead { seq } => {
                 self.record_read_cursor(id, principal, seq);
-                let (conversation_id, seq) = (id.to_string(), seq.get());
+                let conversation_id = id.to_string();
+                let seq = seq.get();
                 (false, Frame::ReadReceipt(ReadReceiptPush { conversation_id, by: by(), seq }))
             }
             _ => return,
@@ -114,7 +115,9 @@ impl Shard {
             let error = ApiError::unavailable("too many duplicate checks are running");
             return self.refuse_request(ShardRequest::Command(pending_command), error);
         }
-        let (journal, metrics) = (self.deps.journal.clone(), self.deps.metrics.clone());
+
+        let journal = self.deps.journal.clone();
+        let metrics = self.deps.metrics.clone();
         let answer = async move {
             let stored_message = load::find_stored_message(&*journal, id, &key);
             let result = match tokio::time::timeout(JOURNAL_TIMEOUT, stored_message).await {

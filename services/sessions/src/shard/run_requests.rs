@@ -126,6 +126,7 @@ impl Shard {
         {
             self.schedule_journal_check(id);
         }
+
         let Some(active) = self.actors.get_mut(id) else { return };
         let reply = match request {
             ShardRequest::Command(pending_command)
@@ -186,6 +187,7 @@ impl Shard {
             | ShardRequest::Inspect(..)
             | ShardRequest::CheckJournal(_) => return,
         };
+
         match &mut active.uncommitted {
             Some(uncommitted) => {
                 // The first answer that depends on the events of this turn.
@@ -259,6 +261,7 @@ fn apply_command(
     if rules.is_none_or(|rules| !rules.ticket_policy().keep_card_numbers) {
         envelope.command.mask_card_numbers();
     }
+
     let list_fields =
         |c: &Conversation| (c.has_preview(), c.remembered_alarm_count(), c.is_flagged_by_rule());
     let before = active.conversation.as_ref().map(list_fields);
@@ -279,12 +282,14 @@ fn apply_command(
             step
         }
     };
+
     #[cfg(feature = "next-format")]
     let step = super::next_format::add_made_up_event(step, active.conversation.as_mut(), now);
     let AppliedCommand { events, outcome } = step;
     if events.is_empty() {
         return Ok(outcome);
     }
+
     let now = active.conversation.as_ref().map(list_fields);
     let is_live = active.conversation.as_ref().is_some_and(|c| c.phase().is_live());
     let is_for_courier =
@@ -304,6 +309,7 @@ fn apply_command(
         // A turn usually has one event; growing by default would allocate room for four.
         uncommitted.draft.events.reserve_exact(events.len());
     }
+
     let encoded = events.iter().map(|event| EncodedEvent::new(event, &readers, encoder));
     uncommitted.draft.events.extend(encoded);
     if let (Some(trace), Some(last)) = (trace, uncommitted.draft.events.last_mut()) {

@@ -65,6 +65,7 @@ impl Shard {
         else {
             return;
         };
+
         let AppendDraft { mut events, deferred_replies, changes_summary } =
             std::mem::take(&mut uncommitted.draft);
         let Some(first) = events.first() else { return };
@@ -81,6 +82,7 @@ impl Shard {
             summary: summary.clone(),
             trace: spans.first().map(|span| Box::new(span.context())),
         };
+
         let number = self.next_append_number;
         self.next_append_number += 1;
         let outcome = self.deps.journal.append(append);
@@ -92,6 +94,7 @@ impl Shard {
             submitted_at: self.turn_started_at,
             outcome,
         });
+
         uncommitted.appends.push_back(PendingAppend {
             number,
             submitted_at: self.turn_started_at,

@@ -63,13 +63,14 @@ impl Shard {
     }
 
     fn evict_idle_conversations(&mut self) {
-        let (idle_time, max_conversations) =
-            (self.deps.settings.idle_time(), self.deps.settings.conversations_per_shard);
+        let idle_time = self.deps.settings.idle_time();
+        let max_conversations = self.deps.settings.conversations_per_shard;
         let is_check_due = self.turn_started_at.duration_since(self.last_eviction_at)
             >= idle_time / EVICTION_CHECKS_PER_IDLE_TIME;
         if !is_check_due && self.actors.len() <= max_conversations {
             return;
         }
+
         self.last_eviction_at = self.turn_started_at;
         let is_running =
             |c: &Conversation| c.phase().is_live() && self.visitor_presence.is_connected(c.id());
@@ -84,6 +85,7 @@ impl Shard {
                     && !(may_stay && active.conversation.as_ref().is_some_and(is_running))
             },
         );
+
         for id in evicted {
             if let Some(active) = self.actors.remove_actor(id) {
                 if self.attached_gateways.contains_key(&id) {
@@ -140,6 +142,7 @@ impl Shard {
         }
         self.deps.metrics.conversations_evicted.increment(1);
         self.deps.metrics.conversations_in_memory.decrement(1.0);
+
         let needs_snapshot =
             active.is_durable() && active.count_events_since_snapshot() >= MIN_EVENTS_FOR_SNAPSHOT;
         if needs_snapshot && self.background_tasks.len() < MAX_BACKGROUND_TASKS {
@@ -178,7 +181,8 @@ fn snapshot_save_task(
     active: &ActiveConversation,
 ) -> Option<BoxFuture<'static, ()>> {
     let conversation = active.conversation.as_ref()?;
-    let (id, snapshot) = (conversation.id(), encode_snapshot(conversation)?);
+    let id = conversation.id();
+    let snapshot = encode_snapshot(conversation)?;
     let journal = deps.journal.clone();
     let save_task = async move {
         let save_result =

@@ -163,7 +163,8 @@ mod tests {
 
     #[test]
     fn visitor_is_connected_until_last_gateway_detaches() {
-        let (mut visitors, id) = (VisitorPresence::new(at_second(100)), conversation_id(1));
+        let mut visitors = VisitorPresence::new(at_second(100));
+        let id = conversation_id(1);
         assert_eq!(
             visitors.connection_status(id, at_second(50)),
             away_since(100),
@@ -174,10 +175,12 @@ mod tests {
             away_since(150),
             "or when the conversation started"
         );
+
         visitors.record_connection(id, &gateway_id(1));
         visitors.record_connection(id, &gateway_id(2));
         visitors.remove_connection(id, &gateway_id(1), Some(false), at_second(200));
         assert_eq!(visitors.connection_status(id, at_second(50)), VisitorConnection::Connected);
+
         visitors.remove_connection(id, &gateway_id(2), Some(false), at_second(210));
         visitors.remove_connection(id, &gateway_id(2), Some(false), at_second(220));
         assert_eq!(visitors.connection_status(id, at_second(50)), away_since(210));
@@ -188,7 +191,8 @@ mod tests {
 
     #[test]
     fn ended_conversation_keeps_no_absence() {
-        let (mut visitors, id) = (VisitorPresence::new(at_second(100)), conversation_id(1));
+        let mut visitors = VisitorPresence::new(at_second(100));
+        let id = conversation_id(1);
         visitors.record_connection(id, &gateway_id(1));
         visitors.record_conversation_ended(id, true);
         visitors.remove_connection(id, &gateway_id(1), None, at_second(200));

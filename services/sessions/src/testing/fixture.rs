@@ -193,7 +193,8 @@ pub(crate) fn gateway_id() -> NodeId {
 }
 
 pub(crate) fn start_command() -> Command {
-    let (page, language) = ("https://shop.example/".into(), "en".into());
+    let page = "https://shop.example/".into();
+    let language = "en".into();
     Command::Start(Box::new(StartRequest { page, language, ..start_request("sales") }))
 }
 

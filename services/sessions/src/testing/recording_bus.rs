@@ -73,6 +73,7 @@ impl Bus for RecordingBus {
         let batch = DeliveryBatch::decode(payload).unwrap();
         let mut deliveries = self.deliveries.lock().unwrap();
         deliveries.batch_count += 1;
+
         for delivery in batch.deliveries {
             match delivery.kind.unwrap() {
                 Kind::Event(event) => {

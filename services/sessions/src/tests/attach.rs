@@ -81,6 +81,7 @@ async fn typing_and_read_hints_are_not_stored() {
             .iter()
             .all(|h| &h.excluded_participant_id[..] == visitor.id.as_bytes() && !h.staff_only)
     );
+
     let frames: Vec<Frame> = hints
         .iter()
         .map(|h| ServerFrame::decode(&h.encoded_frame[..]).unwrap().frame.unwrap())

@@ -14,6 +14,7 @@ async fn released_shard_returns_moved_until_reacquired() {
     let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     let shard = ShardId::of_conversation(id);
     assert_eq!(fixture.sessions.owned_shard_epoch(shard), Some(Epoch::new(1)));
+
     let in_flight = fixture.submit_command(id, &visitor, message_command("m1"));
     fixture.sessions.release_shards(&[shard]).await;
     assert_eq!(
@@ -22,12 +23,14 @@ async fn released_shard_returns_moved_until_reacquired() {
         "gateways must not attach to a released shard"
     );
     assert!(in_flight.await.is_ok(), "a command in progress must be finished");
+
     let after = fixture.submit_command(id, &visitor, message_command("m2")).await;
     assert_eq!(after, Err(ApiError::OwnedByOtherNode));
     assert_eq!(
         fixture.attach_reader(id, &visitor, 0).await.err(),
         Some(ApiError::OwnedByOtherNode)
     );
+
     fixture.sessions.acquire_shards(&[(shard, Epoch::new(2))]).await.unwrap();
     assert_eq!(fixture.sessions.owned_shard_epoch(shard), Some(Epoch::new(2)));
     assert_eq!(fixture.send_message(id, &visitor, "m2").await, 6);

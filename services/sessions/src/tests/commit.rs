@@ -21,7 +21,8 @@ async fn nothing_is_answered_or_published_before_commit() {
     let summary = fixture.sessions.read_conversation_summary(id, None);
     let agent = test_agent(7);
     let attached = fixture.attach_reader(id, &agent, 0);
-    let (mut summary, mut attached) = (Box::pin(summary), Box::pin(attached));
+    let mut summary = Box::pin(summary);
+    let mut attached = Box::pin(attached);
     assert!(summary.as_mut().now_or_never().is_none());
     assert!(attached.as_mut().now_or_never().is_none());
     run_ready_tasks().await;
@@ -50,7 +51,8 @@ async fn nothing_is_answered_or_published_before_commit() {
 #[tokio::test(start_paused = true)]
 async fn rejection_waits_for_commit_of_earlier_events() {
     let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (conversation_id(1), test_visitor(1));
+    let id = conversation_id(1);
+    let visitor = test_visitor(1);
     fixture.submit_command(id, &visitor, start_command()).await.unwrap();
     fixture.journal.hold_appends(true);
     let resolved = fixture.submit_command(id, &visitor, Command::Resolve);
@@ -95,15 +97,18 @@ async fn second_append_starts_before_first_finishes() {
 #[tokio::test(start_paused = true)]
 async fn observers_are_notified_after_commit() {
     let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (conversation_id(1), test_visitor(1));
+    let id = conversation_id(1);
+    let visitor = test_visitor(1);
     fixture.journal.hold_appends(true);
     let started = fixture.submit_command(id, &visitor, start_command());
     run_ready_tasks().await;
     assert!(fixture.observer.observed_summaries().is_empty());
+
     fixture.journal.hold_appends(false);
     started.await.unwrap();
     run_ready_tasks().await;
     assert_eq!(fixture.observer.observed_summaries().len(), 1);
+
     // The first message changes the summary in lists, the second does not.
     fixture.send_message(id, &visitor, "m1").await;
     fixture.send_message(id, &visitor, "m2").await;
@@ -180,6 +185,7 @@ async fn loads_of_a_busy_site_do_not_delay_another_site() {
     fixture.journal.lock_state().load_delay = std::time::Duration::from_millis(10);
     let busy_replies: Vec<_> = (0..1_000).map(|_| load_next(&test_visitor(1))).collect();
     run_ready_tasks().await;
+
     let quiet_visitor = Principal { site: "quiet".parse().unwrap(), ..test_visitor(2) };
     load_next(&quiet_visitor).await.unwrap_err();
     let loads = fixture.journal.lock_state().load_count;
@@ -190,12 +196,14 @@ async fn loads_of_a_busy_site_do_not_delay_another_site() {
 
 #[tokio::test(start_paused = true)]
 async fn start_cannot_take_over_a_conversation_that_is_not_in_memory() {
-    let (first_owner, id) = (SessionsFixture::start().await, conversation_id(1));
+    let first_owner = SessionsFixture::start().await;
+    let id = conversation_id(1);
     first_owner.submit_command(id, &test_visitor(1), start_command()).await.unwrap();
     let fixture = first_owner.start_next_owner().await;
     fixture.journal.hold_appends(true);
     let started = fixture.submit_command(id, &test_visitor(2), start_command());
     run_ready_tasks().await;
+
     // Its append would expect exactly the stored head.
     let sent = fixture.submit_command(id, &test_visitor(2), message_command("m1"));
     run_ready_tasks().await;

@@ -10,6 +10,7 @@ async fn each_reader_gets_events_without_gaps() {
     let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     fixture.submit_command(id, &test_agent(7), note_command("n1")).await.unwrap();
     fixture.submit_command(id, &visitor, message_command("m1")).await.unwrap();
+
     // Started, queued, offered (internal), assigned, note (internal), message.
     for (principal, seqs) in [(visitor, vec![1, 2, 4, 6]), (test_agent(7), vec![1, 2, 3, 4, 5, 6])]
     {

@@ -25,7 +25,8 @@ async fn start_conversations_with_largest_attributes() -> SessionsFixture {
 async fn lists_of_open_conversations_have_no_attributes() {
     let sessions = start_conversations_with_largest_attributes().await.sessions;
     let page = sessions.list_changed_conversation_summaries(None, FIRST_PAGE, 500).await.unwrap();
-    let (site, filter) = (test_visitor(0).site, ConversationFilter::AllOfSite);
+    let site = test_visitor(0).site;
+    let filter = ConversationFilter::AllOfSite;
     let waiting = sessions.list_conversation_summaries(site, filter, 500).await.unwrap();
     for list in [page.summaries, waiting] {
         assert_eq!(list.len(), CONVERSATION_COUNT);

@@ -34,7 +34,8 @@ async fn excess_requests_during_load_are_refused() {
     let settings =
         SessionsSettings { mailbox_commands: 4_096.try_into().unwrap(), ..Default::default() };
     let fixture = SessionsFixture::start_with_settings(settings).await;
-    let (id, visitor) = (conversation_id(1), test_visitor(1));
+    let id = conversation_id(1);
+    let visitor = test_visitor(1);
     let replies = (0..2_000).map(|_| fixture.submit_command(id, &visitor, start_command()));
     let replies = futures::future::join_all(replies).await;
     let refused = replies.iter().filter(|r| matches!(r, Err(ApiError::Unavailable { .. })));
@@ -86,11 +87,13 @@ async fn read_cursors_are_saved_together_and_restored() {
     for seq in 1..=4 {
         fixture.submit_command(id, &visitor, Command::MarkRead { seq: Seq::new(seq) }).await.ok();
     }
+
     fixture
         .submit_command(id, &test_agent(7), Command::MarkRead { seq: Seq::new(2) })
         .await
         .unwrap();
     assert_eq!(fixture.journal.lock_state().cursor_write_count, 0);
+
     tokio::time::sleep(Duration::from_secs(2)).await;
     assert_eq!(fixture.journal.lock_state().cursor_write_count, 1);
     wait_until_evicted(&fixture).await;
@@ -156,6 +159,7 @@ async fn lists_show_current_state_after_eviction() {
     fixture.send_message(id, &visitor, "m1").await;
     let last = fixture.send_message(id, &visitor, "m2").await;
     fixture.submit_command(id, &visitor, Command::MarkRead { seq: Seq::new(3) }).await.unwrap();
+
     let list = || async {
         let site = visitor.site.clone();
         fixture
@@ -168,6 +172,7 @@ async fn lists_show_current_state_after_eviction() {
     let in_memory = list().await;
     assert_eq!(in_memory.head_seq, Seq::new(last));
     wait_until_evicted(&fixture).await;
+
     let evicted = list().await;
     assert_eq!(
         (evicted.head_seq, evicted.public_head_seq),
@@ -181,12 +186,11 @@ async fn lists_show_current_state_after_eviction() {
 #[tokio::test(start_paused = true)]
 async fn lists_omit_changed_conversations_and_sort_newest_first() {
     let fixture = SessionsFixture::start().await;
-    let (first, second) = (
-        fixture.start_assigned_conversation(1).await,
-        fixture.start_assigned_conversation(2).await,
-    );
+    let first = fixture.start_assigned_conversation(1).await;
+    let second = fixture.start_assigned_conversation(2).await;
     tokio::time::advance(Duration::from_secs(1)).await;
     fixture.send_message(first, &test_visitor(1), "m1").await;
+
     // The test journal ignores the filter and returns all rows, as if they had just changed.
     let list = |filter| async {
         let site = test_visitor(1).site;
@@ -194,12 +198,14 @@ async fn lists_omit_changed_conversations_and_sort_newest_first() {
         list.iter().map(|summary| summary.id).collect::<Vec<_>>()
     };
     assert_eq!(list(ConversationFilter::AllOfSite).await, [first, second]);
+
     let of_agent = |n, include_resolved| ConversationFilter::OfAgent {
         agent: AgentId::from_uuid(test_agent(n).id),
         include_resolved,
     };
     assert_eq!(list(of_agent(7, false)).await, [first, second]);
     assert_eq!(list(of_agent(8, true)).await, []);
+
     fixture.submit_command(second, &test_visitor(2), Command::Resolve).await.unwrap();
     assert_eq!(list(of_agent(7, false)).await, [first]);
     assert_eq!(list(of_agent(7, true)).await.len(), 2);

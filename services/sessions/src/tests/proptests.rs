@@ -77,7 +77,8 @@ struct SentCommand {
 fn command_for_action(visitor: &Principal, action: &RandomAction) -> (Origin, Command) {
     let agent_id = AgentId::from_uuid(test_agent(7).id);
     let offer = |n: u8| OfferId::from_uuid(Uuid::from_u128(u128::from(n)));
-    let (agent, visitor) = (Origin::Client(test_agent(7)), Origin::Client(visitor.clone()));
+    let agent = Origin::Client(test_agent(7));
+    let visitor = Origin::Client(visitor.clone());
     match action {
         RandomAction::SendMessage { by_agent, key } => {
             (if *by_agent { agent } else { visitor }, message_command(&format!("m{key}")))
@@ -86,8 +87,8 @@ fn command_for_action(visitor: &Principal, action: &RandomAction) -> (Origin, Co
         RandomAction::Resolve => (agent, Command::Resolve),
         RandomAction::Reopen => (visitor, Command::Reopen),
         RandomAction::OfferToAgent { offer: n } => {
-            let (agent, expires_at) =
-                (Participant::agent_participant(agent_id, "Ana"), Timestamp::from_millis(u64::MAX));
+            let agent = Participant::agent_participant(agent_id, "Ana");
+            let expires_at = Timestamp::from_millis(u64::MAX);
             (Origin::System, Command::Offer { offer: offer(*n), agent, expires_at })
         }
         RandomAction::AcceptOffer { offer: n } => {
@@ -119,6 +120,7 @@ impl AnswerChecker {
         let (Ok(CommandOutcome::Sent { seq, at, .. }), Some((sender, key))) = (reply, key) else {
             return;
         };
+
         let stored = fixture.journal.lock_state();
         let record = stored.content.records_of(id).get(seq.get() as usize - 1);
         let dedup = record
@@ -147,11 +149,14 @@ async fn run_random_actions(
             .unwrap();
         fixture.attach_reader(conversation_id(n), &test_visitor(n), 0).await.unwrap();
     }
+
     fixture.journal.lock_state().faults = faults.into();
     fixture.journal.lock_state().delay = Duration::from_millis(2);
-    let (mut checker, mut sent_commands) = (AnswerChecker::default(), Vec::new());
+    let mut checker = AnswerChecker::default();
+    let mut sent_commands = Vec::new();
     for (n, action) in &actions {
-        let (id, visitor) = (conversation_id(*n), test_visitor(*n));
+        let id = conversation_id(*n);
+        let visitor = test_visitor(*n);
         match action {
             RandomAction::Pause { millis } => {
                 tokio::time::sleep(Duration::from_millis(*millis)).await;
@@ -164,12 +169,14 @@ async fn run_random_actions(
             action => sent_commands.push(submit_action(&fixture, id, &visitor, action)),
         }
     }
+
     for SentCommand { id, dedup_key: key, reply } in sent_commands {
         let reply = tokio::time::timeout(ANSWER_TIMEOUT, reply)
             .await
             .expect("the command was not answered in time");
         checker.check_answer(&fixture, (id, key), &reply);
     }
+
     fixture.journal.lock_state().faults.clear();
     fixture.journal.lock_state().loads_to_fail = 0;
     fixture.journal.lock_state().reads_to_fail = 0;
@@ -254,7 +261,8 @@ async fn check_recovery(
     for (n, action) in
         actions.iter().filter(|(_, action)| matches!(action, RandomAction::SendMessage { .. }))
     {
-        let (id, visitor) = (conversation_id(*n), test_visitor(*n));
+        let id = conversation_id(*n);
+        let visitor = test_visitor(*n);
         let SentCommand { dedup_key: key, reply, .. } =
             submit_action(fixture, id, &visitor, action);
         let reply = tokio::time::timeout(ANSWER_TIMEOUT, reply)
@@ -263,6 +271,7 @@ async fn check_recovery(
         assert!(!matches!(reply, Err(ApiError::Unavailable { .. })), "{reply:?}");
         checker.check_answer(fixture, (id, key), &reply);
     }
+
     run_ready_tasks().await;
     for n in 0..CONVERSATION_COUNT {
         let id = conversation_id(n);

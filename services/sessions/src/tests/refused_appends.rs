@@ -56,12 +56,14 @@ async fn unanswered_append_is_found_after_timeout() {
 #[tokio::test(start_paused = true)]
 async fn stored_command_is_not_repeated() {
     let fixture = SessionsFixture::start().await;
-    let (id, visitor) = (conversation_id(1), test_visitor(1));
+    let id = conversation_id(1);
+    let visitor = test_visitor(1);
     fixture.submit_command(id, &visitor, start_command()).await.unwrap();
     fixture.journal.hold_appends(true);
     fixture.journal.lock_state().faults = [AppendFault::UnknownButStored, AppendFault::None].into();
     let resolved = fixture.submit_command(id, &visitor, Command::Resolve);
     run_ready_tasks().await;
+
     let reopened = fixture.submit_command(id, &visitor, Command::Reopen);
     run_ready_tasks().await;
     fixture.journal.hold_appends(false);
@@ -77,6 +79,7 @@ async fn repeated_activity_is_stored_once() {
     let fixture = SessionsFixture::start().await;
     let id = conversation_id(1);
     fixture.submit_command(id, &test_visitor(1), start_command()).await.unwrap();
+
     let activity = Activity::for_staff("a".parse().unwrap(), "call", &[], "a call");
     let command = Command::RecordActivity(Box::new(activity));
     let submit = || fixture.submit_command(id, Origin::System, command.clone());
@@ -137,16 +140,19 @@ async fn late_retry_returns_original_seq() {
     let (fixture, id, visitor) = SessionsFixture::with_chat().await;
     let first = fixture.submit_command(id, &visitor, message_command("m0")).await.unwrap();
     let CommandOutcome::Sent { seq, at, .. } = first else { panic!("the message was not sent") };
+
     for n in 1..100 {
         fixture.send_message(id, &visitor, &format!("m{n}")).await;
     }
     let retried = Ok(CommandOutcome::Sent { seq, at, duplicate: true });
     assert_eq!(fixture.submit_command(id, &visitor, message_command("m0")).await, retried);
+
     // A retry also succeeds when the sender may no longer write.
     fixture.submit_command(id, &visitor, Command::Resolve).await.unwrap();
     assert_eq!(fixture.submit_command(id, &visitor, message_command("m0")).await, retried);
     let new = fixture.submit_command(id, &visitor, message_command("new")).await;
     assert!(matches!(new, Err(ApiError::InvalidState(_))));
+
     // Deduplication keys are separate for each sender.
     let other = fixture.submit_command(id, &test_agent(8), message_command("m0")).await;
     assert!(matches!(other, Err(ApiError::InvalidState(_))));
@@ -202,7 +208,8 @@ async fn late_append_is_published_once() {
 #[tokio::test(start_paused = true)]
 async fn cursor_at_late_append_is_accepted_before_the_owner_knows_it() {
     let (fixture, _) = send_message_with_fault(AppendFault::StoredLate).await;
-    let (id, visitor) = (conversation_id(1), test_visitor(1));
+    let id = conversation_id(1);
+    let visitor = test_visitor(1);
     while fixture.stored_event_count(id) < 5 {
         tokio::time::sleep(Duration::from_millis(1)).await;
     }
@@ -217,7 +224,8 @@ async fn cursor_at_late_append_is_accepted_before_the_owner_knows_it() {
 #[tokio::test(start_paused = true)]
 async fn retry_finds_its_own_late_append() {
     let (fixture, reply) = send_message_with_fault(AppendFault::StoredLate).await;
-    let (id, visitor) = (conversation_id(1), test_visitor(1));
+    let id = conversation_id(1);
+    let visitor = test_visitor(1);
     assert!(matches!(reply, Err(ApiError::Unavailable { .. })));
     let retried = fixture.submit_command(id, &visitor, message_command("m1")).await;
     assert!(
@@ -233,6 +241,7 @@ async fn old_retry_does_not_block_new_messages() {
     for n in 0..50 {
         fixture.send_message(id, &visitor, &format!("m{n}")).await;
     }
+
     let appends = fixture.journal.lock_state().append_count;
     let replies = ["new1", "m0", "new2", "m1"]
         .map(|key| fixture.submit_command(id, &visitor, message_command(key)));
@@ -278,15 +287,19 @@ async fn command_completes_after_caller_disconnects() {
 #[tokio::test(start_paused = true)]
 async fn appends_run_singly_while_late_append_is_possible() {
     let (fixture, reply) = send_message_with_fault(AppendFault::StoredLate).await;
-    let (id, visitor) = (conversation_id(1), test_visitor(1));
+    let id = conversation_id(1);
+    let visitor = test_visitor(1);
     assert!(matches!(reply, Err(ApiError::Unavailable { .. })));
+
     // If both were in flight when the late append is applied and the first of them is lost, the
     // second would find the head it expects.
     fixture.journal.lock_state().faults.extend([AppendFault::UnknownNotStored]);
     let first = fixture.submit_command(id, &visitor, message_command("m2"));
     run_ready_tasks().await;
+
     let second = fixture.submit_command(id, &visitor, message_command("m3"));
-    let (first, second) = (first.await.unwrap(), second.await.unwrap());
+    let first = first.await.unwrap();
+    let second = second.await.unwrap();
     for (outcome, expected_seq, key) in [(first, 6, "m2"), (second, 7, "m3")] {
         assert!(
             matches!(outcome, CommandOutcome::Sent { seq, .. } if seq == Seq::new(expected_seq)),
@@ -324,7 +337,8 @@ fn append_foreign_event(fixture: &SessionsFixture, id: ConversationId) {
     let last = records.last().unwrap().clone();
     let mut event = decode_event(&last.payload, last.previous_public_seq).unwrap();
     (event.seq, event.previous_public_seq) = (last.seq.next(), last.seq);
-    let (seq, previous_public_seq) = (event.seq, event.previous_public_seq);
+    let seq = event.seq;
+    let previous_public_seq = event.previous_public_seq;
     records.push(Record { seq, previous_public_seq, payload: encode_event(&event), ..last });
 }
 

@@ -49,7 +49,8 @@ async fn first_conversation_waits_for_the_rules() {
 
 #[tokio::test(start_paused = true)]
 async fn conversations_go_on_with_the_last_known_rules() {
-    let (fixture, desk) = (SessionsFixture::start().await, Arc::new(SlowDesk::default()));
+    let fixture = SessionsFixture::start().await;
+    let desk = Arc::new(SlowDesk::default());
     fixture.sessions.follow_site_rules(desk.clone());
     let steps = [(None, ""), (Some("a"), "a"), (None, "a"), (Some("b"), "b")];
     for ((tag, expected), n) in steps.into_iter().zip(1..) {

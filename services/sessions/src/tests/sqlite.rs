@@ -31,7 +31,8 @@ fn open_journal(folder: &tempfile::TempDir) -> Arc<SqliteJournal> {
 }
 
 fn attach_request(conversation: ConversationId) -> GatewayAttachRequest {
-    let (principal, gateway) = (test_visitor(1), gateway_id());
+    let principal = test_visitor(1);
+    let gateway = gateway_id();
     GatewayAttachRequest { conversation, principal, gateway, cursor: Seq::ZERO }
 }
 
@@ -89,7 +90,8 @@ async fn collect_published_seqs(subscription: &mut Box<dyn Subscription>, last: 
 #[tokio::test]
 async fn messages_survive_restart_without_duplicates() {
     let folder = tempfile::tempdir().unwrap();
-    let (id, visitor) = (conversation_id(1), test_visitor(1));
+    let id = conversation_id(1);
+    let visitor = test_visitor(1);
     let bus = Arc::new(LocalBus::new());
     let mut subscription = bus.subscribe_as_gateway(gateway_id());
     {
@@ -100,6 +102,7 @@ async fn messages_survive_restart_without_duplicates() {
             sessions.attach_gateway(attach_request(id)).await.unwrap().visible_head,
             Seq::new(2)
         );
+
         // Many messages in flight, each sent twice.
         let keys: Vec<String> = (0..300).map(|n| format!("m{}", n / 2)).collect();
         let replies = join_all(keys.iter().map(|key| send_as_visitor(&sessions, id, key))).await;
@@ -110,12 +113,14 @@ async fn messages_survive_restart_without_duplicates() {
             collect_published_seqs(&mut subscription, 152).await,
             (3..=152).collect::<Vec<_>>()
         );
+
         submit_as_client(&sessions, id, &visitor, Command::MarkRead { seq: Seq::new(100) })
             .await
             .unwrap();
         sessions.stop().await;
         journal.close();
     }
+
     let journal = open_journal(&folder);
     let sessions = start_sessions(&journal, &bus, 2).await;
     // The conversation is not in memory, so the list shows the journal's state.
@@ -125,14 +130,17 @@ async fn messages_survive_restart_without_duplicates() {
         .unwrap();
     let summary = sessions.read_conversation_summary(id, Some(visitor.clone())).await.unwrap();
     assert_eq!((summary.head_seq, summary.visitor_read_seq), (Seq::new(152), Seq::new(100)));
+
     // These two are only as recent as the last change that lists show.
     let ConversationSummary { alarm_tracker, last_customer_message, .. } = list[0].clone();
     assert_eq!(list, [ConversationSummary { alarm_tracker, last_customer_message, ..summary }]);
+
     // The state in memory has forgotten the old keys, but the journal finds them, also behind a new
     // message.
     let replies =
         join_all(["m0", "new", "m149"].map(|key| send_as_visitor(&sessions, id, key))).await;
     assert_eq!(replies, [(3, true), (153, false), (152, true)]);
+
     let page = sessions.read_event_page(history_query(id, Some(visitor.clone()))).await.unwrap();
     assert_eq!(
         page.events.iter().map(|e| e.seq.get()).collect::<Vec<_>>(),
@@ -148,12 +156,14 @@ async fn journal_refuses_writes_of_former_owner() {
     let folder = tempfile::tempdir().unwrap();
     let journal = open_journal(&folder);
     let bus = Arc::new(LocalBus::new());
-    let (id, visitor) = (conversation_id(1), test_visitor(1));
+    let id = conversation_id(1);
+    let visitor = test_visitor(1);
     let old = start_sessions(&journal, &bus, 1).await;
     submit_as_client(&old, id, &visitor, start_command()).await.unwrap();
     assert_eq!(send_as_visitor(&old, id, "m1").await, (3, false));
     let new = start_sessions(&journal, &bus, 2).await;
     assert_eq!(send_as_visitor(&new, id, "m2").await, (4, false));
+
     let stale = submit_as_client(&old, id, &visitor, message_command("m3")).await;
     assert!(matches!(stale, Err(ApiError::OwnedByOtherNode)));
     assert_eq!(send_as_visitor(&new, id, "m3").await, (5, false));
@@ -171,12 +181,15 @@ async fn erasure_during_sends_keeps_seqs_and_removes_text() {
     let bus = Arc::new(LocalBus::new());
     let mut subscription = bus.subscribe_as_gateway(gateway_id());
     let sessions = start_sessions(&journal, &bus, 1).await;
-    let (id, visitor) = (conversation_id(1), test_visitor(1));
+    let id = conversation_id(1);
+    let visitor = test_visitor(1);
     submit_as_client(&sessions, id, &visitor, start_command()).await.unwrap();
     sessions.attach_gateway(attach_request(id)).await.unwrap();
+
     let command = Command::Erase { reason: ErasedReason::Request };
     let erase = || {
-        let (origin, command) = (Origin::System, command.clone());
+        let origin = Origin::System;
+        let command = command.clone();
         sessions.submit_command(CommandEnvelope { conversation: id, origin, command })
     };
     let send =
@@ -189,6 +202,7 @@ async fn erasure_during_sends_keeps_seqs_and_removes_text() {
     for refused in join_all(after).await {
         assert!(matches!(refused, Err(ApiError::InvalidState(_))), "{refused:?}");
     }
+
     // 202 earlier events, then the two that end the conversation.
     assert_eq!(collect_published_seqs(&mut subscription, 204).await, (3..=204).collect::<Vec<_>>());
     assert_eq!(erase().await, Ok(CommandOutcome::Done), "erasing again must change nothing");
@@ -210,9 +224,11 @@ fn contains_message_text(bytes: &[u8]) -> bool {
 #[tokio::test]
 async fn erasure_works_in_steps_and_continues_after_a_crash() {
     let folder = tempfile::tempdir().unwrap();
-    let (bus, journal) = (Arc::new(LocalBus::new()), open_journal(&folder));
+    let bus = Arc::new(LocalBus::new());
+    let journal = open_journal(&folder);
     let sessions = start_sessions(&journal, &bus, 1).await;
-    let (id, visitor) = (conversation_id(1), test_visitor(1));
+    let id = conversation_id(1);
+    let visitor = test_visitor(1);
     submit_as_client(&sessions, id, &visitor, start_command()).await.unwrap();
     let keys: Vec<String> = (0..300).map(|n| format!("m{n}")).collect();
     join_all(keys.iter().map(|key| send_as_visitor(&sessions, id, key))).await;
@@ -221,7 +237,8 @@ async fn erasure_works_in_steps_and_continues_after_a_crash() {
     let summary = sessions.read_conversation_summary(id, None).await.unwrap();
     let erasure = PendingErasure::of_conversation(&summary, ErasedReason::Request);
     sessions.add_pending_erasures(vec![erasure.clone()]).await.unwrap();
-    let (origin, command) = (Origin::System, Command::Erase { reason: erasure.reason });
+    let origin = Origin::System;
+    let command = Command::Erase { reason: erasure.reason };
     sessions.submit_command(CommandEnvelope { conversation: id, origin, command }).await.unwrap();
     let erased_up_to = sessions.erase_next_events(id, Seq::ZERO).await.unwrap().unwrap();
     sessions.stop().await;

@@ -19,7 +19,8 @@ async fn send_traced_message(
     let captured = capture_spans();
     let trace = TraceContext::new(trace, 1, true).unwrap();
     let fixture = SessionsFixture::start().await;
-    let (conversation, principal) = (fixture.start_assigned_conversation(1).await, test_visitor(1));
+    let conversation = fixture.start_assigned_conversation(1).await;
+    let principal = test_visitor(1);
     fixture.attach_reader(conversation, &principal, 0).await.unwrap();
     fixture.journal.lock_state().faults = [fault].into();
     let origin = Origin::Client(principal);
@@ -68,6 +69,7 @@ async fn failed_commit_span_is_followed_by_new_one() {
     let (reply, spans) = send_traced_message(7 << 70, AppendFault::NewOwner).await;
     assert_eq!(reply, Err(ApiError::OwnedByOtherNode));
     assert_eq!(commit_failures(&spans), [Some("fenced")]);
+
     // The events were appended, so nothing is committed again.
     let (reply, spans) = send_traced_message(8 << 70, AppendFault::NoAnswer).await;
     assert!(reply.is_ok(), "{reply:?}");

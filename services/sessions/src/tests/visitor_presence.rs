@@ -56,9 +56,11 @@ async fn visitor_is_connected_while_any_gateway_has_them() {
         None,
         "the visitor is connected at another gateway"
     );
+
     sleep(Duration::from_secs(10)).await;
     fixture.sessions.detach_gateway(&other_gateway_id(), id).await;
     assert_eq!(visitor_away_since(&fixture, id).await, Some(20));
+
     // The agent at that gateway still receives events.
     fixture.send_message(id, &visitor, "m1").await;
     run_ready_tasks().await;
@@ -87,6 +89,7 @@ async fn absence_survives_eviction_and_starts_with_gateway_removal() {
     fixture.sessions.detach_gateway(&gateway_id(), id).await;
     sleep(Duration::from_secs(300)).await;
     assert_eq!(visitor_away_since(&fixture, id).await, Some(1_200));
+
     attach_visitor_at(&fixture, id, gateway_id()).await;
     fixture.sessions.set_removed_gateways(BTreeSet::from([gateway_id()]));
     sleep(Duration::from_secs(2)).await;

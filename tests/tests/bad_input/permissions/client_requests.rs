@@ -15,8 +15,8 @@ async fn every_request_enforces_its_permissions() {
     for rule in request_rules() {
         for (role, scope) in CALLER_CASES {
             let id = fixture.caller_conversation(role, scope).await;
-            let (request_name, request) =
-                (rule.name, rule.sample_request(&id, &fixture.colleague_id));
+            let request_name = rule.name;
+            let request = rule.sample_request(&id, &fixture.colleague_id);
             let expected = rule.expected_access(role, scope);
             let colleague = fixture.colleague_id.clone();
             let connection = fixture.caller_connection(role, scope).await;
@@ -49,10 +49,12 @@ async fn every_request_enforces_its_permissions() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn supervisors_requests_about_others_conversations_are_logged() {
-    let (role, scope) = (CallerRole::Supervisor, ConversationScope::SameSite);
+    let role = CallerRole::Supervisor;
+    let scope = ConversationScope::SameSite;
     let mut fixture = PermissionFixture::start().await;
     // Only available agents can be invited.
     fixture.caller_connection(CallerRole::Agent, scope).await.set_status(AgentStatus::Busy).await;
+
     for rule in request_rules() {
         let id = fixture.caller_conversation(role, scope).await;
         let mut request = rule.sample_request(&id, &fixture.colleague_id);
@@ -61,6 +63,7 @@ async fn supervisors_requests_about_others_conversations_are_logged() {
             leave.agent_id = new_uuid();
         }
         fixture.read_new_audit_actions().await;
+
         // It does not matter here whether the request was refused for another reason.
         let _ = fixture.caller_connection(role, scope).await.request_reply(request.clone()).await;
         assert_eq!(
@@ -69,6 +72,7 @@ async fn supervisors_requests_about_others_conversations_are_logged() {
             "{}",
             rule.name
         );
+
         if may_change_assigned_agent(&request) {
             fixture.discard_conversation(role, scope);
         }
@@ -80,7 +84,8 @@ async fn bot_needs_the_scope_of_a_request_and_the_rights_of_an_agent() {
     let reading = "hello refresh_token subscribe unsubscribe get_history list_conversations list_team \
                    list_macros watch_inbox";
     let mut fixture = PermissionFixture::start().await;
-    let (role, place) = (CallerRole::Agent, ConversationScope::SameSite);
+    let role = CallerRole::Agent;
+    let place = ConversationScope::SameSite;
     let id = fixture.caller_conversation(role, place).await;
     for scope in all_key_scopes() {
         let token = fixture.sign_in_with_key(&fixture.create_key(scope).await).await;
@@ -91,6 +96,7 @@ async fn bot_needs_the_scope_of_a_request_and_the_rights_of_an_agent() {
             welcome.err().map(|e| e.code()),
             (!may_connect).then_some(ErrorCode::PermissionDenied)
         );
+
         for rule in request_rules().filter(|_| may_connect) {
             let is_in_scope =
                 scope == ApiKeyScope::Send || reading.split(' ').any(|name| name == rule.name);
@@ -121,7 +127,7 @@ async fn find_answer_difference(
     }
     let missing_answer = connection.request_reply(request_about_missing).await.err();
     let normalize_answer = |error: Option<Error>, id: &str| format!("{error:?}").replace(id, "ID");
-    let (existing_text, missing_text) =
-        (normalize_answer(answer, id), normalize_answer(missing_answer, missing_id));
+    let existing_text = normalize_answer(answer, id);
+    let missing_text = normalize_answer(missing_answer, missing_id);
     (existing_text != missing_text).then(|| format!("{existing_text} instead of {missing_text}"))
 }

@@ -68,6 +68,7 @@ async fn only_readers_of_a_conversation_reach_its_files_and_transcript() {
                 let (_, missing_body) = call_route(&fixture, route, &token, &missing_id).await;
                 assert_eq!((status, body.replace(id, &missing_id)), (404, missing_body), "{case}");
             }
+
             if is_supervising && route != UPLOAD {
                 let action =
                     if route == DOWNLOAD { "download_file" } else { "download_transcript" };
@@ -93,6 +94,7 @@ async fn routes_need_a_token_or_a_key_with_their_scope() {
         let key = fixture.create_key(scope).await;
         callers.extend([(fixture.sign_in_with_key(&key).await, statuses), (key, statuses)]);
     }
+
     for (token, statuses) in callers {
         for (route, expected) in PROTECTED_ROUTES.into_iter().zip(statuses) {
             let (status, body) = call_route(&fixture, route, &token, &new_uuid()).await;

@@ -37,7 +37,8 @@ pub(super) async fn create_subjects(
     fixture: &mut PermissionFixture,
     method: &ApiMethod,
 ) -> Vec<(FieldDescriptor, Value)> {
-    let (auditor, mut subjects) = (fixture.auditor.clone(), Vec::new());
+    let auditor = fixture.auditor.clone();
+    let mut subjects = Vec::new();
     for field in method.descriptor.input().fields() {
         let id = match field.name() {
             "conversation_id" => json!(fixture.start_assigned_conversation().await),
@@ -123,13 +124,15 @@ pub(super) fn request_about(method: &ApiMethod, subjects: &[(FieldDescriptor, Va
         "UpdateCustomer" => json!({ "name": "Ada" }),
         "SetModel" => json!({ "job": "chat", "url": "http://127.0.0.1:1", "model": "small" }),
         "SetOwnPushSubscription" => {
-            let (key, secret) = ("A".repeat(87), "A".repeat(22));
+            let key = "A".repeat(87);
+            let secret = "A".repeat(22);
             json!({ "endpoint": "http://127.0.0.1:1", "publicKey": key, "authSecret": secret })
         }
         "SetWebhookHeaders" => json!({ "headers": { "X-Key": "secret" } }),
         "UsePasswordLink" => json!({ "password": new_password }),
         _ => request_about_nothing(method),
     };
+
     for (field, id) in subjects {
         request[field.json_name()] = id.clone();
     }

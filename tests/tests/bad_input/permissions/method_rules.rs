@@ -95,6 +95,7 @@ fn changes_and_reads_of_messages_are_audited() {
     // An image counts once a document names it, a link has its own entry, and a count is anonymous.
     // On call is part of the status, which the log does not record.
     let harmless = "TestChannel SetOnCall UploadImage MailPasswordLink CountCannedReplyUse";
+
     // Searched names could never be erased from the log. Opening a result is logged.
     let searches = "SearchConversations";
     let shows_messages = [
@@ -105,6 +106,7 @@ fn changes_and_reads_of_messages_are_audited() {
         "ListCountedConversations",
         "ListQuestions",
     ];
+
     let all = format!("{without_effect} {harmless} {searches} {COPILOT} {USE_ROOMS} TestModel");
     assert_only(&all, |method| {
         let needs_entry =

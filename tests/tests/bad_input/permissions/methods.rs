@@ -96,7 +96,8 @@ async fn every_method_admits_only_its_callers() {
     let mut mismatches = Vec::new();
     for method in all_methods() {
         for (kind, token) in &callers {
-            let (caller, request) = (fixture.server.caller(token), request_about_nothing(method));
+            let caller = fixture.server.caller(token);
+            let request = request_about_nothing(method);
             let over_grpc =
                 error_over_grpc(&caller, method, encode_request(method, &request)).await;
             let over_http = error_over_http(&caller, method, request).await;
@@ -148,6 +149,7 @@ async fn every_method_writes_the_audit_entry_that_it_declares() {
     methods.retain(|method| method.descriptor.name() != "SetUpSite");
     // A new password ends the caller's token.
     methods.sort_by_key(|method| method.descriptor.name() == "ChangeOwnPassword");
+
     for method in methods {
         let request = request_about(method, &create_subjects(&mut fixture, method).await);
         fixture.read_new_audit_actions().await;

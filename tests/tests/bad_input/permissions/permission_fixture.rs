@@ -57,7 +57,9 @@ impl PermissionFixture {
             site_key,
             accounts: Vec::new(),
         });
-        let (mut caller_tokens, mut colleague_id) = (BTreeMap::new(), String::new());
+
+        let mut caller_tokens = BTreeMap::new();
+        let mut colleague_id = String::new();
         let administrators = [ConversationScope::Own, ConversationScope::OtherSite]
             .map(|scope| (CallerRole::Administrator, scope));
         for (role, scope) in CALLER_CASES.into_iter().chain(administrators) {
@@ -76,6 +78,7 @@ impl PermissionFixture {
             };
             caller_tokens.insert((role, scope), token.token);
         }
+
         Self {
             auditor: server.caller(&sign_in(&first_site, "auditor@x.example").await.token),
             newest_audit_entry: String::new(),
@@ -92,7 +95,9 @@ impl PermissionFixture {
 
     /// A key of a bot of the first site, which has no conversations.
     pub(super) async fn create_key(&self, scope: ApiKeyScope) -> String {
-        let (bot, scopes, queues) = ("Bot".into(), vec![scope.into()], vec!["sales".into()]);
+        let bot = "Bot".into();
+        let scopes = vec![scope.into()];
+        let queues = vec!["sales".into()];
         let request = CreateApiKeyRequest { bot, scopes, queues, ..Default::default() };
         self.auditor.call(request).await.api_key
     }
@@ -150,6 +155,7 @@ impl PermissionFixture {
         if let Some(id) = self.caller_conversations.get(&(role, scope)) {
             return id.clone();
         }
+
         let id = if (role, scope) == (CallerRole::Visitor, ConversationScope::Own) {
             let id = self
                 .caller_connection(role, scope)
@@ -167,6 +173,7 @@ impl PermissionFixture {
             self.visitor_tokens.insert(id.clone(), token);
             id
         };
+
         self.caller_connection(CallerRole::Agent, ConversationScope::Own)
             .await
             .wait_for_offer_and_accept(&id)
@@ -214,6 +221,7 @@ async fn create_sites_with_accounts(data: &Path) -> [(String, String); 2] {
         // Without wrap-up time, agents have a free slot at once after each conversation.
         site.value.queues.iter_mut().for_each(|queue| queue.wrap_up = Millis::ZERO);
         store.put_site_if_unchanged(site.value, site.version).await.expect("cannot save the site");
+
         for (email, role, queue) in [
             ("agent@x.example", UserRole::Agent, "general"),
             // This agent is in another queue. Otherwise it would receive offers for the first

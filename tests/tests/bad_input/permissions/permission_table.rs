@@ -116,6 +116,7 @@ impl RequestRule {
                 _ => continue,
             };
         }
+
         let frame = json!({ self.name: sample });
         let frame: ClientFrame = serde_json::from_value(frame).expect("invalid sample");
         frame.request.expect("the sample is empty")

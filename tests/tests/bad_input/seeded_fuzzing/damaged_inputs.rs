@@ -62,10 +62,8 @@ impl<'a> DamagedInputs<'a> {
                 input.splice(start..start, part.repeat(repetitions));
             }
             4 => {
-                let (sequence, repetitions) = (
-                    HARMFUL_SEQUENCES[self.random_below(HARMFUL_SEQUENCES.len())],
-                    1 + self.random_below(300),
-                );
+                let sequence = HARMFUL_SEQUENCES[self.random_below(HARMFUL_SEQUENCES.len())];
+                let repetitions = 1 + self.random_below(300);
                 input.splice(start..start, sequence.repeat(repetitions));
             }
             5 => {

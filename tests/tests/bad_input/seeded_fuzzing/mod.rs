@@ -26,8 +26,8 @@ fn number_from_env(variable_name: &str, default_value: u64) -> u64 {
 
 #[test]
 fn decoders_survive_damaged_inputs() {
-    let (seed, rounds) =
-        (number_from_env("FUZZ_SEED", 1), number_from_env("FUZZ_ROUNDS", DEFAULT_ROUNDS));
+    let seed = number_from_env("FUZZ_SEED", 1);
+    let rounds = number_from_env("FUZZ_ROUNDS", DEFAULT_ROUNDS);
     for target in all_fuzz_targets() {
         for (n, input) in target.samples.iter().enumerate() {
             assert!((target.decode)(input), "{} does not accept its sample {n}", target.name);
@@ -52,6 +52,7 @@ fn decoders_survive_saved_inputs() {
             assert_decoder_handles_input(target, &format!("saved input {n}"), input);
         }
     }
+
     let folder = repository_path().join("tests/fuzz/corpus");
     for entry in
         std::fs::read_dir(folder).expect("cannot read the folder of saved inputs").flatten()

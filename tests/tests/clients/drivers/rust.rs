@@ -51,6 +51,7 @@ async fn run_driver() -> Result<(), ClientError> {
     let login = Login::visitor(&settings.site_key);
     let client = Client::open_with_storage(&settings.url, login, &settings.storage).await?;
     println!("{}", json!({ "is": "opened" }));
+
     let acknowledgements = JoinSet::new();
     let mut driver = RustDriver { settings, client, chat: None, crowd: vec![], acknowledgements };
     loop {

@@ -48,6 +48,7 @@ async fn relay_request(
         shared.observe(ProxyObservation::RequestOutsideBasePath(target.clone()));
         return Err(io::ErrorKind::NotFound.into());
     };
+
     head.uri = target.parse().map_err(io::Error::other)?;
     let mut body = body.collect().await.map_err(io::Error::other)?.to_bytes();
     let mut link = None;
@@ -60,6 +61,7 @@ async fn relay_request(
         body = link.insert(new_link).pass_to_server(body);
         head.headers.remove(header::CONTENT_LENGTH);
     }
+
     head.headers.remove(header::ACCEPT_ENCODING);
     head.headers.remove(header::SEC_WEBSOCKET_EXTENSIONS);
     let mut response = send_to_server(&shared, Request::from_parts(head, Full::new(body))).await?;
@@ -70,6 +72,7 @@ async fn relay_request(
         let server = hyper::upgrade::on(&mut response);
         let _ = upgrades.try_send(WebSocketRelay { client: client_upgrade, server, format, link });
     }
+
     Ok(match link {
         Some(link) if response.status() == StatusCode::OK => relay_batches(response, link),
         _ => response.map(|body| body.map_err(io::Error::other).boxed_unsync()),
@@ -126,6 +129,7 @@ impl BatchLines {
                     return Some(self.link.pass_to_client(line).await);
                 }
             }
+
             let body = self.body.as_mut()?;
             let order = tokio::select! {
                 part = body.frame() => {
@@ -134,6 +138,7 @@ impl BatchLines {
                 }
                 order = self.link.next_order() => order,
             };
+
             return match order {
                 LinkOrder::Push(frame) => Some(self.link.encode_push(*frame)),
                 LinkOrder::Close(code) => {

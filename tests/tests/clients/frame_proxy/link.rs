@@ -126,6 +126,7 @@ impl ProxyLink {
                 _ => frames.push(self.replace_with_refusal(frame)),
             }
         }
+
         match fault {
             LastingFault::AddUnknownFields => {
                 self.format.encode_with_unknown_fields(ServerBatch { frames })

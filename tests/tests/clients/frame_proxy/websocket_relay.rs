@@ -20,7 +20,8 @@ impl WebSocketRelay {
     /// Ends with `None` when either side is gone.
     pub(super) async fn run(self) -> Option<()> {
         let Self { client, server, format, mut link } = self;
-        let (client, server) = (TokioIo::new(client.await.ok()?), TokioIo::new(server.await.ok()?));
+        let client = TokioIo::new(client.await.ok()?);
+        let server = TokioIo::new(server.await.ok()?);
         let mut client = ServerBuilder::new().serve(client);
         let mut server = ClientBuilder::new().take_over(server);
         let to_message = move |bytes: Bytes| match format {
@@ -60,6 +61,7 @@ impl WebSocketRelay {
                 },
             }
         };
+
         drop(server);
         client.send(close).await.ok()?;
         // Closing a socket with unread data resets it, and the client could lose the code.

@@ -42,6 +42,7 @@ impl BatchFormat {
             add_unknown_json_fields(&mut batch);
             return batch.to_string().into();
         }
+
         for frame in &mut batch.frames {
             let Some(Frame::Event(push)) = &mut frame.frame else { continue };
             let Some(event) = &mut push.event else { continue };
@@ -66,6 +67,7 @@ fn add_unknown_json_fields(batch: &mut Value) {
                 object["futureField"] = unknown.clone();
             }
         }
+
         if let Some(kind) = frame.pointer_mut("/event/event/by/kind")
             && *kind == "PARTICIPANT_KIND_SUPERVISOR"
         {

@@ -6,7 +6,8 @@ use frontdesk_tests::gateway::TestGateway;
 use serde_json::Value;
 
 pub(super) fn open_session(gateway: &TestGateway, token: &str) -> ClientSession {
-    let (address, transport) = (gateway.gateway_address(), Transport::WebSocketProtobuf);
+    let address = gateway.gateway_address();
+    let transport = Transport::WebSocketProtobuf;
     ClientSession::new(ClientSessionSettings::new(address, transport, token.to_owned()))
 }
 

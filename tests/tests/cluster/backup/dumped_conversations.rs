@@ -58,6 +58,7 @@ pub(super) async fn create_resolved_conversation(
         .await
         .expect("the agent received no offer");
     agent.accept_offer(&offer).await.expect("cannot accept the offer");
+
     let name = format!("{ERASED_DATA_MARK}.txt");
     let file = frontdesk_client::upload_attachment(
         &access.gateway_address(),
@@ -67,6 +68,7 @@ pub(super) async fn create_resolved_conversation(
         ERASED_DATA_MARK.as_bytes(),
     )
     .await;
+
     let message = SendMessage {
         conversation_id: id.clone(),
         client_msg_id: "file".into(),
@@ -74,12 +76,14 @@ pub(super) async fn create_resolved_conversation(
         attachment_ids: vec![file.expect("cannot upload the file").id],
         ..SendMessage::default()
     };
+
     visitor.send_typed_request(message).await.expect("the visitor cannot send the message");
     agent.add_note(&id, "note", ERASED_DATA_MARK).await.expect("the agent cannot add a note");
     let tags = SetTags { conversation_id: id.clone(), tags: vec![ERASED_DATA_MARK.to_lowercase()] };
     agent.send_typed_request(tags).await.expect("the agent cannot set tags");
     agent.resolve_conversation(&id).await.expect("the agent cannot resolve the conversation");
-    let (conversation_id, comment) = (id.clone(), ERASED_DATA_MARK.to_owned());
+    let conversation_id = id.clone();
+    let comment = ERASED_DATA_MARK.to_owned();
     let rating = RateConversation { conversation_id, score: 5, comment };
     visitor.send_typed_request(rating).await.expect("the visitor cannot rate the conversation");
     id

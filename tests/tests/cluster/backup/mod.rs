@@ -52,9 +52,10 @@ async fn dump_under_load_restores_for_new_presence_group() {
     agent.set_status(AgentStatus::Away).await.expect("the agent cannot go away");
 
     // The visitors wait for an agent and send messages meanwhile.
-    let (acknowledged, (over_sender, is_over)) =
-        (AcknowledgedMessages::default(), watch::channel(false));
-    let (mut tokens, mut talking_visitors) = (BTreeMap::new(), Vec::new());
+    let acknowledged = AcknowledgedMessages::default();
+    let (over_sender, is_over) = watch::channel(false);
+    let mut tokens = BTreeMap::new();
+    let mut talking_visitors = Vec::new();
     for _ in 0..TALKING_VISITORS {
         let token = old_access.request_visitor_token().await.token;
         let mut visitor = open_session(&old_access, &token);
@@ -82,7 +83,8 @@ async fn dump_under_load_restores_for_new_presence_group() {
     .await;
     let acknowledged_before_dump = acknowledged.lock_messages().clone();
     let (database_url, restored_url) = create_restored_database(&cluster, folder.path());
-    let (dump_url, dump_folder) = (database_url.clone(), folder.path().to_owned());
+    let dump_url = database_url.clone();
+    let dump_folder = folder.path().to_owned();
     let dump = tokio::task::spawn_blocking(move || {
         let line = find_documented_command(BACKUP_PAGE, "pg_dump ");
         run_in_shell(&line, &dump_folder, &[("URL", &dump_url)]);
@@ -119,8 +121,8 @@ async fn dump_under_load_restores_for_new_presence_group() {
     .await;
 
     let new_access = TestGateway { url: restored.gateway_url().to_owned(), ..cluster.gateway(0) };
-    let (old_token, new_token) =
-        (old_access.supervisor().await.token, new_access.supervisor().await.token);
+    let old_token = old_access.supervisor().await.token;
+    let new_token = new_access.supervisor().await.token;
     let restored_transcript =
         wait_until("the restored cluster serves its conversations", || async {
             let http = new_access.http_client();
@@ -134,10 +136,8 @@ async fn dump_under_load_restores_for_new_presence_group() {
         download_transcript(&old_access, &old_token, &resolved_conversation).await.1
     );
     for (id, acknowledged_messages) in &acknowledged_before_dump {
-        let (old_events, restored_events) = (
-            download_transcript(&old_access, &old_token, id).await.0,
-            download_transcript(&new_access, &new_token, id).await.0,
-        );
+        let old_events = download_transcript(&old_access, &old_token, id).await.0;
+        let restored_events = download_transcript(&new_access, &new_token, id).await.0;
         assert_eq!(
             restored_events[..],
             old_events[..restored_events.len()],
@@ -222,6 +222,7 @@ async fn check_conversation_continues(access: &TestGateway, tokens: &BTreeMap<St
         .expect("the agent received no offer");
     let id = offer.conversation_id.clone();
     agent.accept_offer(&offer).await.expect("cannot accept the offer");
+
     let mut visitor = open_session(access, &tokens[&id]);
     visitor
         .follow_conversation(&id)
@@ -231,12 +232,14 @@ async fn check_conversation_continues(access: &TestGateway, tokens: &BTreeMap<St
         .send_message(&id, "on", "on it goes")
         .await
         .expect("the message was not acknowledged");
+
     // The same message id must give the same answer.
     let repeated = visitor
         .send_message(&id, "on", "on it goes")
         .await
         .expect("the message was not acknowledged");
     assert_eq!(acknowledgement.seq, repeated.seq);
+
     with_step_timeout("the agent receives the visitor's message", async {
         loop {
             let push = agent.next_event().await.expect("the agent's session ended");

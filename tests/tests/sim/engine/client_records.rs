@@ -59,6 +59,7 @@ impl SharedClientRecords {
         else {
             return;
         };
+
         match message.acknowledgement {
             None => message.acknowledgement = Some((seq, elapsed_ms())),
             Some((earlier_seq, _)) if earlier_seq == seq => {}

@@ -16,12 +16,14 @@ use std::ops::Range;
 
 /// All broken promises; empty when there are none.
 pub(crate) fn find_broken_promises(result: &ClusterSimulationResult) -> Vec<String> {
-    let (records, journal) = (result.client_records.lock_records(), result.journal.lock_data());
+    let records = result.client_records.lock_records();
+    let journal = result.journal.lock_data();
     let mut broken = records.errors.clone();
     // Without chats, every other check passes.
     if records.started_conversations.is_empty() {
         broken.push("no visitor could start a chat, so the run proves nothing".to_owned());
     }
+
     broken.extend(check_acknowledged_messages_are_stored(&records, &journal.content));
     broken.extend(check_events_have_one_order(&records, &journal.content));
     broken.extend(check_messages_are_stored_once(&journal.content));
@@ -31,6 +33,7 @@ pub(crate) fn find_broken_promises(result: &ClusterSimulationResult) -> Vec<Stri
     broken.extend(check_every_visitor_is_assigned(&records, &journal.content));
     broken.extend(check_no_visitor_sees_errors(&records));
     broken.extend(check_lists_match_events(&journal.content));
+
     // The staff resolves chats while visitors write, and takes chats from agents who reconnect. A
     // chat that returns to an agent is sent again from its first event.
     let is_expected = |error: &String| {
@@ -103,6 +106,7 @@ fn check_events_have_one_order(
             }
         }
     }
+
     for ((client, conversation), received) in &client_records.received_events {
         let records = records_of_conversation(journal, conversation);
         if received.windows(2).any(|pair| pair[0].seq >= pair[1].seq) {

@@ -84,12 +84,14 @@ fn run_plan(plan: SimulationPlan, extra_check: ExtraCheck) -> Vec<String> {
         let lines = tracing_subscriber::fmt::layer().with_ansi(false);
         tracing_subscriber::registry().with(lines.with_filter(filter)).init();
     }
+
     for scheduled_fault in &plan.scheduled_faults {
         println!(
             "fault from {} to {} ms: {:?}",
             scheduled_fault.from_ms, scheduled_fault.until_ms, scheduled_fault.fault
         );
     }
+
     // A new thread has not used any random numbers yet.
     let simulation_thread = std::thread::spawn(move || {
         let result = run_simulation(plan);

@@ -41,7 +41,8 @@ pub(crate) struct SimulatedBroker {
 
 impl SimulatedBroker {
     pub(crate) fn new(rng: SmallRng) -> Self {
-        let (inboxes, batches_in_transit) = (BTreeMap::new(), BTreeMap::new());
+        let inboxes = BTreeMap::new();
+        let batches_in_transit = BTreeMap::new();
         let state = SimulatedBrokerState {
             rng,
             inboxes,
@@ -78,6 +79,7 @@ impl SimulatedBroker {
         {
             inbox.has_lost_messages = inbox.sender.try_send(SubscriptionItem::Lagged).is_err();
         }
+
         while let Some(entry) = state.batches_in_transit.first_entry() {
             if entry.key().0 > elapsed_ms() {
                 return;
@@ -97,6 +99,7 @@ impl Bus for SimulatedBroker {
         if state.is_down {
             return PublishOutcome::BusUnavailable;
         }
+
         state.inboxes.retain(|_, inbox| !inbox.sender.is_closed());
         if !state.inboxes.contains_key(gateway) {
             return PublishOutcome::NoSubscriber;
@@ -105,6 +108,7 @@ impl Bus for SimulatedBroker {
         if state.rng.random_range(0..1_000) < lost_per_thousand {
             return PublishOutcome::Accepted;
         }
+
         let delay_ms = state.rng.random_range(1..if lost_per_thousand > 0 { 1_000 } else { 5 });
         state.sent_count += 1;
         let key = (elapsed_ms() + delay_ms, state.sent_count);

@@ -100,8 +100,8 @@ impl SimulatedClient {
 
     fn send_new_message(&mut self, conversation: &str, content: &str) {
         self.message_count += 1;
-        let (message_id, text) =
-            (format!("m{}", self.message_count), format!("{} {content}", self.name));
+        let message_id = format!("m{}", self.message_count);
+        let text = format!("{} {content}", self.name);
         let message = SentMessage {
             conversation: conversation.to_owned(),
             text: text.clone(),
@@ -210,6 +210,7 @@ pub(crate) async fn run_visitor(
     let conversation = Uuid::now_v7().to_string();
     let started_conversation = (conversation.clone(), elapsed_ms());
     records.lock_records().started_conversations.insert(client.name.clone(), started_conversation);
+
     let start =
         StartConversation { conversation_id: conversation.clone(), ..StartConversation::default() };
     client.submit_request(Request::Start(start), RequestPurpose::Start);
@@ -217,6 +218,7 @@ pub(crate) async fn run_visitor(
         let deadline = Instant::now() + START_POLL_INTERVAL;
         client.receive_until(deadline).await;
     }
+
     while elapsed_ms() < LAST_MESSAGE_MS {
         let pause =
             rand::rng().random_range(plan.message_interval_ms / 4..plan.message_interval_ms * 2);
@@ -225,6 +227,7 @@ pub(crate) async fn run_visitor(
         let content = format!("says {}", client.message_count + 1);
         client.send_new_message(&conversation, &content);
     }
+
     client.receive_until(instant_at_elapsed(SIMULATION_END_MS - REPEAT_BEFORE_END_MS)).await;
     // Repeated long afterwards, the message must get the same answer and create no new event.
     client.submit_message(&conversation, "m1".into(), format!("{} says 1", client.name));
@@ -251,6 +254,7 @@ fn open_second_tab(
         session,
         first_client.records.clone(),
     );
+
     let cursor = Cursor { conversation_id: conversation.to_owned(), seq: 0, event_at: None };
     second_client.submit_request(
         Request::Subscribe(Subscribe { cursor: Some(cursor) }),
@@ -278,6 +282,7 @@ pub(crate) async fn run_agent(
     let mut client = SimulatedClient::new(format!("agent{agent_number}"), session, records);
     let online = SetStatus { status: AgentStatus::Online.into(), reason: String::new() };
     client.submit_request(Request::SetStatus(online), RequestPurpose::Other);
+
     loop {
         let incoming = match client.session.next_update().await {
             Ok(incoming) => incoming,
@@ -288,14 +293,16 @@ pub(crate) async fn run_agent(
                 return Ok(());
             }
         };
+
         if let SessionUpdate::Push(frame) = &incoming
             && let Frame::Offer(offer) = &**frame
         {
-            let (conversation_id, offer_id) =
-                (offer.conversation_id.clone(), offer.offer_id.clone());
+            let conversation_id = offer.conversation_id.clone();
+            let offer_id = offer.offer_id.clone();
             let accept = AcceptOffer { conversation_id, offer_id };
             client.submit_request(Request::AcceptOffer(accept), RequestPurpose::Other);
         }
+
         if let Some(push) = client.record_incoming(incoming) {
             match snoozes {
                 true => snooze_after_each_message(&mut client, &push),

@@ -18,7 +18,8 @@ pub(super) const RUSH_APPEND_MS: u64 = 5;
 pub(crate) const RUSH_CAPACITY_PER_SECOND: u64 = (1_000 / RUSH_APPEND_MS - 12) / 4;
 
 pub(super) async fn run_crowd(records: SharedClientRecords) -> turmoil::Result {
-    let (addresses, records) = (&gateway_addresses(), &records);
+    let addresses = &gateway_addresses();
+    let records = &records;
     let tokens = &addresses.iter().map(TokenClient::new).collect::<Result<Vec<_>, _>>()?;
     let gap_ms = 1_000 / RUSH_CAPACITY_PER_SECOND as usize;
     let afterwards = (RUSH_MS.end..RUSH_MS.end + 6_000).step_by(gap_ms * 3);

@@ -127,7 +127,8 @@ impl SimulatedJournalData {
     }
 
     fn apply_append(&mut self, append: Append) -> AppendOutcome {
-        let (epoch, claimed_epoch) = (append.epoch, self.content.claimed_epoch(append.shard));
+        let epoch = append.epoch;
+        let claimed_epoch = self.content.claimed_epoch(append.shard);
         let append = match self.bug {
             Some(SimulatedBug::NoFencing) => Append { epoch: claimed_epoch, ..append },
             _ => append,
@@ -265,17 +266,20 @@ impl Journal for SimulatedJournalConnection {
             *until_ms = elapsed_ms().max(*until_ms) + RUSH_APPEND_MS;
             delay_ms = *until_ms - elapsed_ms();
         }
+
         let acknowledges_before_commit = data.bug == Some(SimulatedBug::AckBeforeCommit);
         let appends = data.appends_by_process.entry(self.process.clone()).or_default();
         if appends.pending.len() >= MAX_PENDING_APPENDS {
             return async { AppendOutcome::Unavailable("too many pending appends".into()) }.boxed();
         }
+
         let (reply, outcome) = oneshot::channel();
         let due_ms =
             elapsed_ms() + delay_ms + if acknowledges_before_commit { LATE_COMMIT_MS } else { 0 };
         let (late_reply, early_reply) =
             if acknowledges_before_commit { (None, Some(reply)) } else { (Some(reply), None) };
         appends.pending.push_back(SimulatedAppend { append, due_ms, reply: late_reply });
+
         let length = appends.pending.len();
         data.max_pending_appends = data.max_pending_appends.max(length);
         if let Some(early_reply) = early_reply {

@@ -137,12 +137,14 @@ pub(crate) async fn run_voter(services: SimulatedServices, voter_index: usize) -
         ready_timeout_secs: 30,
         node_ttl_secs: 3,
     };
+
     let transport = Arc::new(GrpcTransport::new(simulated_network::internal_channels()));
     let disk = VoterDisk::Memory(services.voter_disks[voter_index].clone());
     let presence =
         PresenceService::start_with_voter_disk(disk, &settings, transport, Arc::new(SystemClock))
             .await?;
     services.presence_groups.lock()[voter_index] = Some(presence.presence_group().clone());
+
     let mut is_leading = presence.presence_group().subscribe_leadership();
     tokio::spawn(async move {
         while is_leading.wait_for(|is_leader| *is_leader).await.is_ok() {
@@ -204,7 +206,8 @@ pub(crate) async fn run_gateway(
     let always_ready = Arc::new(|| std::future::ready(Ok(())).boxed());
     let deps = node.wiring.connect_gateway(Arc::new(NoAttachmentBlobs), always_ready);
     if services.has_busy_staff {
-        let (sessions, routing) = (deps.sessions.clone(), deps.routing.clone());
+        let sessions = deps.sessions.clone();
+        let routing = deps.routing.clone();
         tokio::spawn(change_conversations(services.journal.clone(), sessions, routing));
     }
     let key = TokenKey {

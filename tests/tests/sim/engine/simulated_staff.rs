@@ -34,8 +34,10 @@ pub(crate) async fn change_conversations(
             4 | 5 => Command::Reopen,
             action => {
                 let id = Uuid::from_u128(0xa000 + random(2) as u128);
-                let (agent, is_pick) = (test_principal(UserRole::Agent, id), action < 8);
-                let (by, to) = (if is_pick { &agent } else { &supervisor }, agent.to_participant());
+                let agent = test_principal(UserRole::Agent, id);
+                let is_pick = action < 8;
+                let by = if is_pick { &agent } else { &supervisor };
+                let to = agent.to_participant();
                 let _ = routing.assign_conversation(by, conversation, &to, is_pick).await;
                 continue;
             }

@@ -62,6 +62,7 @@ unsafe extern "C" fn getrandom(buffer: *mut c_void, length: size_t, flags: c_uin
     if length == 0 {
         return 0;
     }
+
     // SAFETY: the caller promises that the buffer is writable for this length.
     let bytes = unsafe { std::slice::from_raw_parts_mut(buffer.cast::<u8>(), length) };
     for chunk in bytes.chunks_mut(8) {

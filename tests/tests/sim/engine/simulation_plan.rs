@@ -158,6 +158,7 @@ pub(crate) fn all_possible_faults() -> Vec<SimulatedFault> {
         .chain(VOTER_PROCESSES)
         .chain(GATEWAY_PROCESSES)
         .map(SimulatedFault::Isolate);
+
     let stopped = SESSIONS_PROCESSES
         .into_iter()
         .chain(GATEWAY_PROCESSES)
@@ -168,6 +169,7 @@ pub(crate) fn all_possible_faults() -> Vec<SimulatedFault> {
         SimulatedFault::Partition(vec!["g1", "g2"], vec!["s1"]),
         SimulatedFault::Partition(vec!["r1", "r2"], vec!["s1", "s2"]),
     ];
+
     let other_faults = [
         SimulatedFault::CrashLeader,
         SimulatedFault::BrokerDown,

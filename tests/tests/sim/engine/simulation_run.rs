@@ -80,6 +80,7 @@ pub(crate) fn run_simulation(plan: SimulationPlan) -> ClusterSimulationResult {
                 active_faults.push((n, cluster.begin_fault(&scheduled_fault.fault)));
             }
         }
+
         let has_ended = |(n, _): &(usize, SimulatedFault)| plan.scheduled_faults[*n].until_ms <= ms;
         for (_, fault) in active_faults.extract_if(.., |active_fault| has_ended(active_fault)) {
             cluster.set_fault_active(&fault, false);
@@ -88,12 +89,14 @@ pub(crate) fn run_simulation(plan: SimulationPlan) -> ClusterSimulationResult {
             cluster.client_records.record_error(format!("a process failed at {ms} ms: {error}"));
             break;
         }
+
         cluster.services.journal.apply_due_appends();
         cluster.services.broker.deliver_due_batches();
         if ms % PRESENCE_CHECK_INTERVAL_MS == 0 {
             cluster.check_reservations();
         }
     }
+
     ClusterSimulationResult {
         plan,
         client_records: cluster.client_records.clone(),
@@ -118,6 +121,7 @@ impl SimulatedCluster {
             .max_message_latency(MAX_PACKET_DELAY)
             .tcp_capacity(65_536)
             .enable_random_order();
+
         let mut sim = builder.build();
         let rng = |n| SmallRng::seed_from_u64(plan.seed.wrapping_mul(4).wrapping_add(n));
         let disk = |_| MemoryDisk::new().expect("cannot create the in-memory disk");
@@ -131,6 +135,7 @@ impl SimulatedCluster {
             bug: plan.bug,
             has_busy_staff: plan.has_busy_staff,
         };
+
         let stop_senders = all_processes().map(|name| (name, watch::Sender::new(false))).collect();
         let client_records = SharedClientRecords::default();
         start_processes(&mut sim, &services, &stop_senders);
@@ -294,7 +299,8 @@ fn start_role<F: Future<Output = turmoil::Result> + 'static>(
     run_process: fn(SimulatedServices, &'static str, watch::Receiver<bool>) -> F,
 ) {
     for name in names {
-        let (services, stop_sender) = (services.clone(), stop_senders[name].clone());
+        let services = services.clone();
+        let stop_sender = stop_senders[name].clone();
         sim.host(name, move || run_process(services.clone(), name, stop_sender.subscribe()));
     }
 }

@@ -18,8 +18,10 @@ async fn start_servers(rules: &str) -> (MailServer, TestServer) {
 #[tokio::test(flavor = "multi_thread")]
 async fn reply_to_all_has_signature_and_file_and_gives_the_colleague_no_secret() {
     let (mail, server) = start_servers("").await;
-    let (poster, supervisor) = (MailPoster::new(&server), Supervisor::sign_in(&server).await);
-    let (caller, ivo) = (&supervisor.caller, "ivo.brandt@example.com");
+    let poster = MailPoster::new(&server);
+    let supervisor = Supervisor::sign_in(&server).await;
+    let caller = &supervisor.caller;
+    let ivo = "ivo.brandt@example.com";
     let id = poster.post_sample("started", "first-mail").await;
     caller.call_json("SetOwnMailSignature", json!({ "text": "Sam, *Lamps*" })).await;
     caller.call_json("SetMailCopies", json!({ "conversationId": id, "addresses": [ivo] })).await;
@@ -27,6 +29,7 @@ async fn reply_to_all_has_signature_and_file_and_gives_the_colleague_no_secret()
     let answer =
         json!({ "conversationId": id, "text": "**Sorry**", "attachmentIds": [file["id"]] });
     caller.call_json("CreateMessage", answer).await;
+
     for (mailbox, has_secrets) in [("mara.quill", true), ("ivo.brandt", false)] {
         let raw = mail.wait_for_mails(mailbox, 1).await.remove(0);
         let parsed = MessageParser::default().parse(raw.as_bytes()).expect("this is no mail");
@@ -40,10 +43,12 @@ async fn reply_to_all_has_signature_and_file_and_gives_the_colleague_no_secret()
         let secrets = [html.contains("/portal/#"), raw.contains("support+"), raw.contains("<fd.")];
         assert_eq!(secrets, [has_secrets; 3], "{raw}");
     }
+
     let copy = mail.read_mailbox("ivo.brandt").remove(0);
     let copy_id = bracketed_value(&copy, "Message-ID");
     let headers = format!("In-Reply-To: <{copy_id}>\nCc: mara.quill@example.com\n");
     poster.expect_outcome("continued", &compose_mail(ivo, "1@x", &headers, "When?")).await;
+
     caller.call_json("SetMailCopies", json!({ "conversationId": id, "addresses": [ivo] })).await;
     caller.call_json("CreateMessage", json!({ "conversationId": id, "text": "Monday" })).await;
     assert!(mail.wait_for_mails("ivo.brandt", 2).await[1].contains("Monday"));
@@ -55,7 +60,8 @@ async fn reply_to_all_has_signature_and_file_and_gives_the_colleague_no_secret()
 #[tokio::test(flavor = "multi_thread")]
 async fn answer_takes_the_way_of_the_question_and_its_bounce_reopens() {
     let (mail, server) = start_servers("").await;
-    let (poster, supervisor) = (MailPoster::new(&server), Supervisor::sign_in(&server).await);
+    let poster = MailPoster::new(&server);
+    let supervisor = Supervisor::sign_in(&server).await;
     for (sample, mailbox, from, bounce) in [
         ("form-with-reply-to", "nils.okafor", "support@example.com", "bounce-in-plain-text"),
         ("mail-to-billing", "rhea.stone", "billing@example.com", "standard-bounce"),
@@ -80,7 +86,8 @@ async fn answer_takes_the_way_of_the_question_and_its_bounce_reopens() {
 async fn reply_to_relays_no_subject_starts_no_loop_and_locks_nobody_out() {
     let rules = "rules: [{ name: thanks, on: started, do: [{ message: { en: Thanks } }] }]";
     let (mail, server) = start_servers(rules).await;
-    let (poster, supervisor) = (MailPoster::new(&server), Supervisor::sign_in(&server).await);
+    let poster = MailPoster::new(&server);
+    let supervisor = Supervisor::sign_in(&server).await;
     for number in 0..20 {
         let headers = "Reply-To: ada@example.com\nSubject: Cheap pills\n";
         let spam = compose_mail("eve@evil.test", &format!("{number}@x"), headers, "Hi");

@@ -62,7 +62,8 @@ fn mail_with_parts(message_id: &str, parts: &[&str]) -> String {
 async fn only_its_sender_continues_a_conversation() {
     let server =
         ServerOptions::default().with_setting("courier.check_secs", 1).start_server().await;
-    let (poster, supervisor) = (MailPoster::new(&server), Supervisor::sign_in(&server).await);
+    let poster = MailPoster::new(&server);
+    let supervisor = Supervisor::sign_in(&server).await;
     let first = compose_mail(ADA, "first@x", "Subject: Order 7\n", "Where is it?");
     let id = poster.expect_outcome("started", &first).await;
     poster.expect_outcome("duplicate", &first).await;
@@ -126,7 +127,8 @@ async fn only_its_sender_continues_a_conversation() {
 async fn reference_of_a_chat_that_claims_the_address_leads_to_a_linked_conversation() {
     let server =
         ServerOptions::default().with_setting("courier.check_secs", 1).start_server().await;
-    let (poster, supervisor) = (MailPoster::new(&server), Supervisor::sign_in(&server).await);
+    let poster = MailPoster::new(&server);
+    let supervisor = Supervisor::sign_in(&server).await;
     let mut stranger = server.connect_visitor(Transport::WebSocketJson).await;
     let start = StartConversation {
         // The lowest 50 bits of this id read as ORDER-10042.
@@ -137,7 +139,8 @@ async fn reference_of_a_chat_that_claims_the_address_leads_to_a_linked_conversat
         ..StartConversation::default()
     };
     let chat = stranger.request_or_panic(start).await;
-    let (claimed, reference) = (&chat.conversation_id, &chat.reference);
+    let claimed = &chat.conversation_id;
+    let reference = &chat.reference;
     wait_until_indexed(&supervisor, reference, claimed).await;
     let first = compose_mail(ADA, "1@x", "Subject: Refund for ORDER-10042\n", "My IBAN");
     let unrelated = poster.expect_outcome("started", &first).await;
@@ -147,7 +150,8 @@ async fn reference_of_a_chat_that_claims_the_address_leads_to_a_linked_conversat
     let mail = |message_id, text| compose_mail(ADA, message_id, &subject, text);
     let linked = poster.expect_outcome("started", &mail("2@x", "One")).await;
     assert_eq!(poster.expect_outcome("continued", &mail("3@x", "Two")).await, linked);
-    let (forward, back) = (format!("continued_in {linked}"), format!("continued_from {claimed}"));
+    let forward = format!("continued_in {linked}");
+    let back = format!("continued_from {claimed}");
     assert_eq!(supervisor.read_lines(claimed).await, ["I am Ada", &forward]);
     assert_eq!(supervisor.read_lines(&linked).await, ["One", &back, "Two"]);
     server.run_ctl(&["customer", "erase", &chat.visitor.expect("there is no visitor").id]);
@@ -183,11 +187,13 @@ async fn hostile_mails_are_shortened_or_refused_with_a_reason() {
         .with_setting("gateway.attachment_max_bytes", 100_000)
         .with_setting("gateway.limits.person_mail_starts_per_day", 4);
     let server = options.start_server().await;
-    let (poster, supervisor) = (MailPoster::new(&server), Supervisor::sign_in(&server).await);
+    let poster = MailPoster::new(&server);
+    let supervisor = Supervisor::sign_in(&server).await;
     let file = |name: &str, content: &str| {
         format!("Content-Type: image/png; name=\"{name}\"\r\n\r\n{content}")
     };
-    let (small, large) = (file("../a.pdf", "%PDF-1"), file("b", &"x".repeat(100_001)));
+    let small = file("../a.pdf", "%PDF-1");
+    let large = file("b", &"x".repeat(100_001));
     let huge = file("c", &"x".repeat(50_000_000));
     let long =
         format!("Content-Type: text/html; charset=x-none\r\n\r\n<p>\0{}", "ä".repeat(20_000));

@@ -59,7 +59,8 @@ async fn reply_by_mail_wakes_its_conversation_and_robots_and_strangers_do_not() 
     send_to_support(&mail, ADA, "Subject: Shoes\n", "Do you have them?").await;
     let id = supervisor.wait_for_conversation("Do you have them?").await.conversation_id;
     let seen_seq = agent.send_message(&id, "Which size?").await.seq;
-    let (conversation_id, wakes_on) = (id.clone(), WakesOn::Reply.into());
+    let conversation_id = id.clone();
+    let wakes_on = WakesOn::Reply.into();
     agent
         .request_or_panic(SnoozeConversation { conversation_id, wakes_on, until: None, seen_seq })
         .await;
@@ -105,7 +106,8 @@ async fn transcript_for_another_address_can_bounce_but_not_be_answered() {
     send_to_support(&mail, ADA, "", "My order").await;
     let id = supervisor.wait_for_conversation("My order").await.conversation_id;
     for email in ["eve@customer.test", "bounces@customer.test"] {
-        let (conversation_id, email) = (id.clone(), email.to_owned());
+        let conversation_id = id.clone();
+        let email = email.to_owned();
         agent.request_or_panic(MailTranscript { conversation_id, email }).await;
     }
     drop(agent);
@@ -236,6 +238,7 @@ async fn mailbox_without_idle_is_polled_over_tls_of_a_trusted_authority() {
          imap_capability = IMAP4rev1"
     ))
     .await;
+
     let options = |url: String| ServerOptions::default().with_setting("courier.imap_url", url);
     let distrusting = options(mail.imaps_url("support")).expect_log_event("mail.mailbox_away");
     let distrusting = distrusting.start_server().await;

@@ -52,7 +52,8 @@ impl MailPoster<'_> {
 #[tokio::test(flavor = "multi_thread")]
 async fn first_mails_keep_their_customer_and_their_text() {
     let server = start_shop(ServerOptions::default(), "").await;
-    let (poster, supervisor) = (MailPoster::new(&server), Supervisor::sign_in(&server).await);
+    let poster = MailPoster::new(&server);
+    let supervisor = Supervisor::sign_in(&server).await;
     let steps = "Step 3 fails.\n1. Open the app\n2. Sign in\n3. Pay\ntotal:\n  net: 10\n  tax: 2";
     for (sample, name, mailbox, text) in [
         ("form-with-own-address", "Tova Lind", "tova.lind", "Please call me about a bulk order."),
@@ -104,7 +105,8 @@ async fn history_is_folded_and_only_a_colleague_in_cc_joins() {
     let options =
         ServerOptions::default().with_setting("courier.trust_authentication_results", true);
     let server = start_shop(options, "").await;
-    let (poster, supervisor) = (MailPoster::new(&server), Supervisor::sign_in(&server).await);
+    let poster = MailPoster::new(&server);
+    let supervisor = Supervisor::sign_in(&server).await;
     let id = poster.post_sample("started", "first-mail").await;
     let office = "I am her colleague. Please send the new lamp to our office.";
     for (sample, text, fact, words) in [
@@ -119,7 +121,9 @@ async fn history_is_folded_and_only_a_colleague_in_cc_joins() {
         assert_eq!(message.text, text);
         assert!(message.origin.expect("it came by mail").data[fact].contains(words), "{sample}");
     }
-    let (ivo, mara) = ("ivo.brandt@example.com", "mara.quill@example.com");
+
+    let ivo = "ivo.brandt@example.com";
+    let mara = "mara.quill@example.com";
     for (from, message_id, headers) in [
         ("eve@evil.test", "stranger@x", format!("Cc: {mara}\n")),
         (ivo, "private@x", String::new()),
@@ -128,6 +132,7 @@ async fn history_is_folded_and_only_a_colleague_in_cc_joins() {
         let headers = format!("{headers}In-Reply-To: <case-00@example.com>\n");
         poster.expect_outcome("started", &compose_mail(from, message_id, &headers, "Hi")).await;
     }
+
     let claim = format!("Authentication-Results: mx; dmarc=pass\nReply-To: {mara}\n");
     let id = poster
         .expect_outcome("started", &compose_mail("eve@evil.test", "claim@x", &claim, "Hi"))
@@ -139,7 +144,8 @@ async fn history_is_folded_and_only_a_colleague_in_cc_joins() {
 #[tokio::test(flavor = "multi_thread")]
 async fn rules_see_subject_and_sender_and_answer_no_machine_or_old_mail() {
     let server = start_shop(ServerOptions::default(), RULES).await;
-    let (poster, supervisor) = (MailPoster::new(&server), Supervisor::sign_in(&server).await);
+    let poster = MailPoster::new(&server);
+    let supervisor = Supervisor::sign_in(&server).await;
     for (sample, answer, tag) in [
         ("from-a-ticket-system", "", "buyer"),
         ("old-mail-imported", "", ""),

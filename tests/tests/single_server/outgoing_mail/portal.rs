@@ -111,7 +111,8 @@ async fn link_answers_questions_but_cannot_change_the_address() {
     let token = opened["token"]["token"].as_str().expect("the answer has no token");
     let mut portal = server.connect_with_token(WEB_SOCKET, token).await;
     portal.subscribe_to_conversation(&id).await;
-    let (conversation_id, client_msg_id) = (id.clone(), new_uuid());
+    let conversation_id = id.clone();
+    let client_msg_id = new_uuid();
     agent.request_or_panic(RunMacro { conversation_id, client_msg_id, name: "form".into() }).await;
 
     let ask_seq = visitor.wait_for_message("Your address?").await.seq;
@@ -146,7 +147,8 @@ async fn expect_files_of_one_conversation(
     [link_token, own_token]: [&str; 2],
     [linked_id, other_id]: [&str; 2],
 ) {
-    let (gateway, http) = (server.gateway_address(), server.http_client());
+    let gateway = server.gateway_address();
+    let http = server.http_client();
     for (id, is_linked) in [(linked_id, true), (other_id, false)] {
         let upload = upload_attachment(&gateway, link_token, id, "a.txt", b"by link").await;
         assert_eq!(upload.is_ok(), is_linked, "{upload:?}");

@@ -26,7 +26,8 @@ async fn password_links_are_mailed_without_revealing_accounts() {
     let mut mail = MailServer::start().await;
     let options = ServerOptions::default().with_setting("courier.smtp_url", mail.smtp_url());
     let server = options.start_server().await;
-    let (agent, supervisor) = (server.agent_account(0).email, server.supervisor_account().email);
+    let agent = server.agent_account(0).email;
+    let supervisor = server.supervisor_account().email;
     let request = json!({ "account": agent, "purpose": "PASSWORD_LINK_PURPOSE_INVITATION" });
     let (_, link) = call_as_supervisor(&server, "CreatePasswordLink", request).await;
     let invite = json!({ "token": link["token"] });
@@ -40,7 +41,8 @@ async fn password_links_are_mailed_without_revealing_accounts() {
     assert_eq!((refusal.0, &refusal), (409, &request_reset(&server, "nobody@demo.example").await));
 
     mail.start_smtp().await;
-    let (agent, supervisor) = (agent.as_str(), supervisor.as_str());
+    let agent = agent.as_str();
+    let supervisor = supervisor.as_str();
     for email in ["nobody@demo.example", agent, agent, agent, agent, supervisor] {
         assert_eq!(request_reset(&server, email).await, (200, json!({})));
     }
@@ -63,6 +65,7 @@ async fn smtp_needs_a_trusted_certificate_and_the_right_password() {
     create_certificate_for_name(folder.path(), &mail.ip_address().to_string())
         .expect("cannot create a certificate");
     mail.require_smtp_tls_and_login(folder.path()).await;
+
     let authority = folder.path().join("ca.pem");
     let send_test_mail = async |password: &str, is_trusted: bool| {
         let url = mail.smtp_url().replace("//", &format!("//shop:{password}@")) + "?tls=required";

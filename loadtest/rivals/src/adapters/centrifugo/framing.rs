@@ -127,6 +127,7 @@ mod tests {
             b"\x0e\x22\x0c\x12\x02v7\x22\x06\x22\x02hi\x30\x05",
             b"\x0a\x08\x04\x12\x06\x08\x67\x12\x02no",
         ];
+
         let ping = CentrifugoReply::default;
         let publication = Some(ChannelPublication { data: "hi".into() });
         let push = Some(ChannelPush { channel: "v7".into(), publication });

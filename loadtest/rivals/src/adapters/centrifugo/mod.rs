@@ -42,6 +42,7 @@ pub(crate) async fn measure_centrifugo(
         let address = servers.start_go_server(name, &arguments.centrifugo, settings).await?;
         urls.push(format!("ws://{address}{WEBSOCKET_PATH}"));
     }
+
     let new_client = async |client: PlannedClient| {
         Ok((client.choose_node(&urls).clone(), CentrifugoClient { client, mode }))
     };

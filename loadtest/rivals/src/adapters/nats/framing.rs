@@ -43,7 +43,8 @@ pub(super) fn encode_request_with_message_id(
     payload: &str,
 ) -> String {
     let headers = format!("NATS/1.0\r\nNats-Msg-Id:{message_id}\r\n\r\n");
-    let (header_bytes, total_bytes) = (headers.len(), headers.len() + payload.len());
+    let header_bytes = headers.len();
+    let total_bytes = headers.len() + payload.len();
     format!("HPUB {subject} {reply_subject} {header_bytes} {total_bytes}\r\n{headers}{payload}\r\n")
 }
 
@@ -52,6 +53,7 @@ pub(super) fn take_operation(buffer: &mut BytesMut) -> Result<Option<NatsOperati
     let Some(line_bytes) = buffer.windows(LINE_END.len()).position(|end| end == LINE_END) else {
         return Ok(None);
     };
+
     let line = String::from_utf8_lossy(&buffer[..line_bytes]);
     let body_start = line_bytes + LINE_END.len();
     let operation = match line.split(' ').next() {
@@ -78,7 +80,9 @@ struct NatsMessageLine {
 /// Parses `MSG subject id [reply] total` and `HMSG subject id [reply] headers total`.
 fn parse_message_line(line: &str) -> Option<NatsMessageLine> {
     let mut words = line.split_ascii_whitespace();
-    let (kind, subject, _subscription_id) = (words.next()?, words.next()?, words.next()?);
+    let kind = words.next()?;
+    let subject = words.next()?;
+    let _subscription_id = words.next()?;
     let mut last_size = || words.next_back()?.parse::<u32>().ok().map(|size| size as usize);
     let total_bytes = last_size()?;
     let header_bytes = match kind {
@@ -122,8 +126,10 @@ mod tests {
             message("out.v7", "hi"),
             NatsOperation::Pong,
         ];
+
         for frame_bytes in 1..=stream.len() {
-            let (mut buffer, mut operations) = (BytesMut::new(), Vec::new());
+            let mut buffer = BytesMut::new();
+            let mut operations = Vec::new();
             for frame in stream.chunks(frame_bytes) {
                 buffer.extend_from_slice(frame);
                 operations.extend(std::iter::from_fn(|| take_operation(&mut buffer).unwrap()));

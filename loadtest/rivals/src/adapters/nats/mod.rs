@@ -72,6 +72,7 @@ impl NatsClient {
         if self.streams_to_create == 0 {
             return events.extend(self.client.pairs.drain(..).map(ClientEvent::PairReady));
         }
+
         self.streams_to_create -= 1;
         let name = stream_of_pair(self.streams_to_create);
         let stored = format!("{name}.>");

@@ -28,6 +28,7 @@ pub(super) fn render_connection_memory_plot(result: &RunResult) -> Option<Markup
         },
         PlotLine { label: "measured".into(), css_class: "s1", points, style: PlotLineStyle::Dots },
     ];
+
     let scale = number_axis_from_zero(max_connections).scale;
     let chart = SvgPlot {
         id: "slope",

@@ -27,6 +27,7 @@ pub(super) fn render_latency_distribution_plot(result: &RunResult) -> Markup {
     let Some((least, most)) = value_range(lines.iter().flat_map(|line| &line.points)) else {
         return render_unmeasured_plot(PLOT_TITLE);
     };
+
     // Seven nines are enough for more than a day of messages.
     let nines = (max_value_count as f64).log10().ceil().clamp(1.0, 7.0) as usize;
     let decades = (0..=nines).map(|decade| (10_f64.powi(decade as i32), percentile_label(decade)));

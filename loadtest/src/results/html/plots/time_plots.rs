@@ -165,12 +165,14 @@ impl<'a> TimePlotRenderer<'a> {
         let Some((least, most)) = value_range(lines.iter().flat_map(|line| &line.points)) else {
             return render_unmeasured_plot(time_plot.title);
         };
+
         let values: Vec<_> = lines
             .iter()
             .map(|line| {
                 format_plot_values(&line.points.iter().map(|point| point.1).collect::<Vec<_>>())
             })
             .collect();
+
         let ticks = time_tick_values(0.0, self.to_s, 12);
         let chart = SvgPlot {
             id: time_plot.id,

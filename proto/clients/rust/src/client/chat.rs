@@ -133,7 +133,8 @@ impl Chat {
 
     /// Uploads a file. Add it to a message with [`MessageBuilder::attachment`].
     pub async fn upload(&self, file_name: &str, content: &[u8]) -> Result<Attachment, ClientError> {
-        let (address, token) = (&self.client.0.address, self.client.token());
+        let address = &self.client.0.address;
+        let token = self.client.token();
         let uploaded = upload_attachment(address, &token, self.id(), file_name, content).await;
         uploaded.map_err(|error| ClientError::Upload(Arc::new(error)))
     }
@@ -178,7 +179,8 @@ impl Chat {
             let seconds = i64::try_from(since_epoch.as_secs()).unwrap_or(i64::MAX);
             ProtoTimestamp { seconds, nanos: since_epoch.subsec_nanos().cast_signed() }
         });
-        let (conversation_id, wakes_on) = (self.id().to_owned(), wakes_on.into());
+        let conversation_id = self.id().to_owned();
+        let wakes_on = wakes_on.into();
         let request = SnoozeConversation { conversation_id, wakes_on, until, seen_seq: 0 };
         self.client.request(request).await?;
         // The chat may come back before the program has read this one to its end.
@@ -210,13 +212,15 @@ impl Chat {
 
     /// For visitors: rates the chat from 1 (bad) to 5 (good). The comment may be empty.
     pub async fn rate(&self, score: u32, comment: &str) -> Result<(), ClientError> {
-        let (conversation_id, comment) = (self.id().to_owned(), comment.to_owned());
+        let conversation_id = self.id().to_owned();
+        let comment = comment.to_owned();
         self.client.request(RateConversation { conversation_id, score, comment }).await.map(drop)
     }
 
     /// Mails the public messages to `email`, or to the visitor if it is empty; at most 5 times.
     pub async fn mail_transcript(&self, email: &str) -> Result<(), ClientError> {
-        let (conversation_id, email) = (self.id().to_owned(), email.to_owned());
+        let conversation_id = self.id().to_owned();
+        let email = email.to_owned();
         self.client.request(MailTranscript { conversation_id, email }).await.map(drop)
     }
 

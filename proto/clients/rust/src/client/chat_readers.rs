@@ -99,7 +99,8 @@ mod tests {
     #[test]
     fn each_reader_gets_every_event_once() {
         let mut readers = ChatReaders::default();
-        let ((early, mut first), (late, mut second)) = (ChatReader::new(2), ChatReader::new(0));
+        let (early, mut first) = ChatReader::new(2);
+        let (late, mut second) = ChatReader::new(0);
         assert_eq!(readers.add("c", early), 2);
         pass_events(&mut readers, [3]);
         assert_eq!(readers.add("c", late), 0);

@@ -115,6 +115,7 @@ impl Client {
         task.restore_from_storage().await?;
         let mut tasks = JoinSet::new();
         tasks.spawn(task.run(command_receiver));
+
         let online = SetStatus { status: AgentStatus::Online.into(), reason: String::new() };
         let chosen_status = Mutex::new(online);
         let shared = SharedClient {

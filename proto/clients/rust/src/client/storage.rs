@@ -111,7 +111,8 @@ mod tests {
 
     #[tokio::test]
     async fn outbox_keeps_its_order_and_skips_damaged_files() {
-        let (folder, login) = (tempfile::tempdir().unwrap(), Login::visitor("pk_1"));
+        let folder = tempfile::tempdir().unwrap();
+        let login = Login::visitor("pk_1");
         let mut storage = ClientStorage::open(folder.path(), &login).await.unwrap();
         assert!(ClientStorage::open(folder.path(), &login).await.is_err(), "the folder is locked");
         for n in 0..12 {

@@ -43,7 +43,8 @@ pub(super) struct ClientStatus {
 
 impl ClientStatus {
     pub(super) fn new(welcome: Box<Welcome>, token: &str) -> Self {
-        let (welcome, token) = (welcome.into(), token.to_owned());
+        let welcome = welcome.into();
+        let token = token.to_owned();
         Self { welcome, welcomed_at: Instant::now(), token, end_reason: None }
     }
 
@@ -80,7 +81,8 @@ impl ClientTask {
         status: watch::Sender<ClientStatus>,
         notices: broadcast::Sender<ClientNotice>,
     ) -> Self {
-        let (readers, unanswered) = (ChatReaders::default(), HashMap::new());
+        let readers = ChatReaders::default();
+        let unanswered = HashMap::new();
         Self { session, storage, readers, unanswered, status, notices }
     }
 

@@ -56,6 +56,7 @@ impl ClientSession {
                 return true;
             }
         };
+
         let Some(open) = &mut self.connection else { return false };
         match (open.halves.receiver.poll_receive_batch(cx), write_failure) {
             (Poll::Ready(Ok(batch)), _) => {
@@ -75,6 +76,7 @@ impl ClientSession {
             if open.halves.sender.poll_ready(cx)?.is_pending() {
                 return Ok(());
             }
+
             let mut packer = BatchPacker::new(self.settings.transport, self.batch_limits);
             while let Some(next) = self.outgoing_items.front() {
                 let added = match next {
@@ -89,16 +91,19 @@ impl ClientSession {
                         })?
                     }
                 };
+
                 if !added {
                     break;
                 }
                 self.outgoing_items.pop_front();
             }
+
             if !packer.is_empty() {
                 open.halves.sender.start_send(packer.finish_batch())?;
                 open.needs_flush = true;
             }
         }
+
         if open.needs_flush && open.halves.sender.poll_flush(cx)?.is_ready() {
             open.needs_flush = false;
         }
@@ -123,6 +128,7 @@ impl ClientSession {
         self.token_state = SessionTokenState::Usable;
         self.welcome_count += 1;
         self.backoff.reset();
+
         for tracker in self.event_trackers.values_mut() {
             tracker.cancel_resubscription();
             // The previous connection may have delivered events after the Hello was written.
@@ -130,6 +136,7 @@ impl ClientSession {
                 tracker.allow_repeats();
             }
         }
+
         let request_ids = self.pending_requests.prepare_repeats_after_reconnect();
         let subscribing = self.pending_requests.subscribed_conversations();
         let is_missing = |id: &&String| !resumed_ids.contains(id) && !subscribing.contains(id);
@@ -137,6 +144,7 @@ impl ClientSession {
         for conversation in missing {
             self.resubscribe(&conversation);
         }
+
         for id in request_ids {
             self.queue_item_if_connected(OutgoingItem::Request(id));
         }
@@ -202,6 +210,7 @@ impl ClientSession {
         if self.connection.is_none() {
             return;
         }
+
         if now >= self.silence_check_at {
             // Frames received since the last check move the deadline.
             self.silence_check_at = self.silence_deadline();
@@ -211,6 +220,7 @@ impl ClientSession {
                 ));
             }
         }
+
         if self.token_refresh_at.take_if(|at| now >= *at).is_some() {
             let refresh = Request::RefreshToken(RefreshToken::default());
             if let Some(id) =

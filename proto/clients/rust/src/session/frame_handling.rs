@@ -53,7 +53,8 @@ impl ClientSession {
     }
 
     fn handle_welcome(&mut self, welcome: Box<Welcome>) {
-        let (bytes, frames) = (welcome.max_batch_bytes as usize, welcome.max_batch_frames as usize);
+        let bytes = welcome.max_batch_bytes as usize;
+        let frames = welcome.max_batch_frames as usize;
         if bytes > 0 && frames > 0 {
             self.batch_limits = BatchLimits { max_bytes: bytes, max_frames: frames };
         }
@@ -90,12 +91,14 @@ impl ClientSession {
             self.unfollowed_conversations.retain(|forgotten| forgotten != conversation);
             self.event_trackers.insert(conversation.clone(), Default::default());
         }
+
         let Some(tracker) = self.event_trackers.get_mut(conversation) else { return };
         // The events that a repeated request brings again may arrive before its answer.
         if event.seq <= tracker.last_seen_seq() && self.pending_requests.is_replaying(conversation)
         {
             tracker.allow_repeats();
         }
+
         let check = tracker.check_event(event.seq, push.previous_seq);
         if check.should_deliver {
             tracker.set_last_event_time(event.at);

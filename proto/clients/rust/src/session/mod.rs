@@ -281,6 +281,7 @@ impl ClientSession {
             .pending_requests
             .add_request(request, RequestInitiator::User)
             .ok_or(TooManyRequestsError)?;
+
         if let Some(cursor) = subscribe {
             let tracker = self.event_trackers.entry(cursor.conversation_id).or_default();
             tracker.start_resubscription(cursor.seq);

@@ -49,7 +49,8 @@ impl ClientSession {
     pub(super) fn start_next_connection(&mut self) {
         let addresses = &self.settings.addresses;
         let address = addresses[self.next_address_index % addresses.len()].clone();
-        let (transport, token) = (self.settings.transport, self.settings.token.clone());
+        let transport = self.settings.transport;
+        let token = self.settings.token.clone();
         if self.token_state == SessionTokenState::Stale
             && let Some(login) = self.settings.login.clone()
         {
@@ -57,6 +58,7 @@ impl ClientSession {
             self.next_connection = NextConnection::SigningIn(Box::pin(signing_in));
             return;
         }
+
         let ids = self.event_trackers.keys().take(MAX_HELLO_CURSORS);
         let hello = Hello {
             token,
@@ -128,6 +130,7 @@ impl ClientSession {
             }
             self.token_state = SessionTokenState::Stale;
         }
+
         let Some(pause) = self.backoff.next_pause(advice, rand::random()) else {
             return self.give_up(reason.clone().into());
         };

@@ -92,12 +92,14 @@ impl PendingRequests {
         if self.requests.len() >= self.max_requests && initiator != RequestInitiator::TokenRefresh {
             return None;
         }
+
         self.last_request_id += 1;
         if let Request::Send(send) = &request {
             let messages =
                 self.message_ids_by_conversation.entry(send.conversation_id.clone()).or_default();
             messages.insert(self.last_request_id);
         }
+
         let frame = ClientFrame { id: self.last_request_id, request: Some(request) };
         self.requests.insert(
             self.last_request_id,
@@ -183,12 +185,14 @@ impl PendingRequests {
             self.finish_request(id);
             return RequestErrorOutcome::Final(initiator);
         }
+
         pending.refusal_count += 1;
         pending.was_repeated = true;
         if self.previous_unanswered_message_id(id).is_some() {
             self.waiting_for_previous.insert(id);
             return RequestErrorOutcome::WillRetry;
         }
+
         let jitter = Duration::from_millis(50).mul_f64(random_fraction);
         self.scheduled_repeats
             .insert((now + duration_from_proto(error.retry_after.as_ref()) + jitter, id));
@@ -238,7 +242,8 @@ mod tests {
     }
 
     fn message(id: &str, conversation: &str) -> Request {
-        let (client_msg_id, conversation_id) = (id.to_owned(), conversation.to_owned());
+        let client_msg_id = id.to_owned();
+        let conversation_id = conversation.to_owned();
         Request::Send(SendMessage { client_msg_id, conversation_id, ..SendMessage::default() })
     }
 
@@ -294,7 +299,8 @@ mod tests {
         let mut requests = PendingRequests::new(10);
         let ids =
             ["m1", "m2", "m3"].map(|id| requests.add_request(message(id, "a"), User).unwrap());
-        let (now, unavailable) = (Instant::now(), sample_error(ErrorCode::Unavailable, true));
+        let now = Instant::now();
+        let unavailable = sample_error(ErrorCode::Unavailable, true);
         for id in ids {
             assert_eq!(requests.handle_request_error(id, &unavailable, now, 0.0), WillRetry);
         }

@@ -197,6 +197,7 @@ async fn serve_websocket(
     let (mut sink, mut stream) = socket.split();
     let (peer, to_peer, mut from_peer) = connected_pair();
     connection_sender.send(peer).await.unwrap_or_else(|_| panic!("the test listens"));
+
     loop {
         tokio::select! {
             message = stream.next() => {
@@ -245,6 +246,7 @@ impl ChatService for FakeChatService {
         let mut incoming = request.into_inner();
         let (peer, to_peer, from_peer) = connected_pair();
         self.0.send(peer).await.unwrap_or_else(|_| panic!("the test listens"));
+
         // The task ends when the client closes its stream or the test drops the connection.
         tokio::spawn(async move {
             while let Ok(Some(batch)) = incoming.message().await {
@@ -253,6 +255,7 @@ impl ChatService for FakeChatService {
                 }
             }
         });
+
         let out = futures::stream::unfold(from_peer, async |mut from_peer| {
             match from_peer.recv().await {
                 Some(FakeGatewayOutput::Batch(batch)) => Some((Ok(batch), from_peer)),

@@ -68,6 +68,7 @@ impl Adapter for Generic {
             "reply_to": part.reply_to,
             "by_person": part.is_by_person,
         });
+
         match &part.content {
             PartContent::Text(text) => body["text"] = json!(text),
             PartContent::Buttons { text, buttons } => {
@@ -110,8 +111,8 @@ fn signing_key(channel: &ChannelSetup) -> Option<Vec<u8>> {
 
 async fn post_signed(platform: &Platform, id: &str, body: &Value) -> PlatformResult<Value> {
     let unusable = || PlatformError::Broken("the secret must be 16 bytes or more in Base64".into());
-    let (key, seconds) =
-        (signing_key(platform).ok_or_else(unusable)?, platform.now.as_millis() / 1_000);
+    let key = signing_key(platform).ok_or_else(unusable)?;
+    let seconds = platform.now.as_millis() / 1_000;
     let request = PlatformRequest::post(platform.setting("url"))
         .header("webhook-id", id)
         .header("webhook-timestamp", seconds.to_string())

@@ -71,6 +71,7 @@ impl Adapter for MetaMessenger {
         if *self == Self::Facebook {
             return limits;
         }
+
         let files = &[
             ("image/jpeg", 8_000_000),
             ("image/png", 8_000_000),
@@ -95,12 +96,14 @@ impl Adapter for MetaMessenger {
         if *self == Self::Facebook {
             body["message"]["metadata"] = format!("{OWN_METADATA}{}", part.id).into();
         }
+
         // Meta forbids the tag for automatic messages.
         let may_tag = part.is_by_person && platform.is_on("human_agent");
         if may_tag && part.since_customer_wrote >= meta::REPLY_WINDOW {
             body["messaging_type"] = "MESSAGE_TAG".into();
             body["tag"] = "HUMAN_AGENT".into();
         }
+
         let mut request = PlatformRequest::post(graph_url(platform, "me/messages")).json(&body);
         if matches!(part.content, PartContent::File(_)) {
             request = request.timeout(FILE_SEND_TIMEOUT);

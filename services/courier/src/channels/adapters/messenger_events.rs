@@ -61,7 +61,8 @@ fn read_receipt(event: &Value) -> Option<(ReceiptTarget, ReceiptState)> {
 fn read_content(event: &Value) -> Option<IncomingMessage> {
     let kinds = ["message", "postback", "reaction", "message_edit"];
     let (kind, content) = kinds.into_iter().find_map(|kind| Some((kind, event.get(kind)?)))?;
-    let (mid, time) = (json_text(&content["mid"]), json_text(&event["timestamp"]));
+    let mid = json_text(&content["mid"]);
+    let time = json_text(&event["timestamp"]);
     let (id, text) = match kind {
         "message" if !mid.is_empty() => return Some(read_message(content, mid)),
         "postback" => {
@@ -72,7 +73,8 @@ fn read_content(event: &Value) -> Option<IncomingMessage> {
             (format!("{mid}:reaction:{time}"), format!("[Reaction] {emoji}"))
         }
         "message_edit" => {
-            let (number, text) = (json_text(&content["num_edit"]), content["text"].as_str()?);
+            let number = json_text(&content["num_edit"]);
+            let text = content["text"].as_str()?;
             (format!("{mid}:edit:{number}"), format!("[Edited] {text}"))
         }
         _ => return None,
@@ -81,10 +83,12 @@ fn read_content(event: &Value) -> Option<IncomingMessage> {
 }
 
 fn read_message(message: &Value, id: String) -> IncomingMessage {
-    let (mut lines, mut files) = (vec![json_text(&message["text"])], Vec::new());
+    let mut lines = vec![json_text(&message["text"])];
+    let mut files = Vec::new();
     if let Some(url) = message["reply_to"]["story"]["url"].as_str() {
         lines.push(format!("[Story] {url}"));
     }
+
     for attachment in json_list(&message["attachments"]) {
         match (attachment["type"].as_str(), attachment["payload"]["url"].as_str()) {
             (Some("audio" | "file" | "image" | "sticker" | "video"), Some(url)) => {
@@ -93,6 +97,7 @@ fn read_message(message: &Value, id: String) -> IncomingMessage {
             _ => lines.push(describe_attachment(attachment)),
         }
     }
+
     let mut text = lines.join("\n").trim().to_owned();
     if text.is_empty() && files.is_empty() {
         text = unsupported_text("unknown");
@@ -103,7 +108,8 @@ fn read_message(message: &Value, id: String) -> IncomingMessage {
 
 /// Stories, posts and reels stay links, so they disappear when their authors delete them.
 fn describe_attachment(attachment: &Value) -> String {
-    let (payload, place) = (&attachment["payload"], &attachment["payload"]["coordinates"]);
+    let payload = &attachment["payload"];
+    let place = &attachment["payload"]["coordinates"];
     let facts = [&attachment["title"], &payload["title"], &payload["text"], &payload["url"]];
     let description = join_texts(facts.into_iter().chain([&place["lat"], &place["long"]]), ", ");
     match json_text(&attachment["type"]).as_str() {

@@ -43,6 +43,7 @@ pub(super) fn receive_signed(
         let hook = Hook::default().with_answer("text/plain", request.query_value("hub.challenge"));
         return is_genuine.then_some(hook).ok_or(HookRefusal::BadSignature);
     }
+
     let secret = channel.setting("app_secret");
     let key = hmac::Key::new(hmac::HMAC_SHA256, secret.as_bytes());
     let signature = format!("sha256={}", encode_hex(hmac::sign(&key, &request.body).as_ref()));

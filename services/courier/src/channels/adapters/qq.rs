@@ -120,7 +120,8 @@ impl Adapter for Qq {
     }
 
     async fn renew_token(&self, platform: &Platform) -> PlatformResult<Option<PlatformToken>> {
-        let (id, secret) = (platform.setting("app_id"), platform.setting("app_secret"));
+        let id = platform.setting("app_id");
+        let secret = platform.setting("app_secret");
         let request = PlatformRequest::post(platform.setting("token_url"));
         fetch_token(platform, request.json(&json!({"appId": id, "clientSecret": secret}))).await
     }
@@ -151,7 +152,8 @@ fn sign(channel: &ChannelSetup, timestamp: &str, content: &[u8]) -> Result<Strin
 /// Anybody can ask for this signature, and events have the same key. So it must never cover a text
 /// that could be an event.
 fn answer_address_check(channel: &ChannelSetup, check: &Value) -> Result<Hook, HookRefusal> {
-    let (timestamp, challenge) = (json_text(&check["event_ts"]), json_text(&check["plain_token"]));
+    let timestamp = json_text(&check["event_ts"]);
+    let challenge = json_text(&check["plain_token"]);
     let is_word = challenge.len() <= 64 && challenge.bytes().all(|b| b.is_ascii_alphanumeric());
     if !is_word || timestamp.parse::<u64>().is_err() {
         return Err(HookRefusal::BadSignature);
@@ -169,7 +171,9 @@ pub(super) fn read_events(payload: &Value) -> Vec<ChannelItem> {
     let attachments = json_list(&message["attachments"]);
     let mut lines = vec![name_emoticons(&json_text(&message["content"]))];
     lines.extend(attachments.clone().map(|voice| json_text(&voice["asr_refer_text"])));
-    let (text, files) = (join_lines(&lines), Vec::from_iter(attachments.filter_map(read_file)));
+
+    let text = join_lines(&lines);
+    let files = Vec::from_iter(attachments.filter_map(read_file));
     let time = json_text(&message["timestamp"]).parse::<jiff::Timestamp>().ok();
     let millis = time.and_then(|time| u64::try_from(time.as_millisecond()).ok());
     vec![ChannelItem::Message(IncomingMessage {

@@ -116,7 +116,8 @@ impl Adapter for Telegram {
         file: &IncomingFile,
     ) -> PlatformResult<PlatformAnswer> {
         let found = call_method(platform, "getFile", json!({ "file_id": file.reference })).await?;
-        let (base, token) = (platform.setting("api_url"), platform.setting("bot_token"));
+        let base = platform.setting("api_url");
+        let token = platform.setting("bot_token");
         let url = format!("{base}/file/bot{token}/{}", json_text(&found["file_path"]));
         platform.download(PlatformRequest::get(url)).await
     }
@@ -156,7 +157,8 @@ impl Adapter for Telegram {
 }
 
 fn start_request(channel: &ChannelSetup, method: &str) -> PlatformRequest {
-    let (base, token) = (channel.setting("api_url"), channel.setting("bot_token"));
+    let base = channel.setting("api_url");
+    let token = channel.setting("bot_token");
     PlatformRequest::post(format!("{base}/bot{token}/{method}"))
 }
 
@@ -196,6 +198,7 @@ pub(super) fn read_update(update: &Value) -> Vec<ChannelItem> {
     if chat["type"] != "private" || SERVICE_KINDS.iter().any(|kind| event.get(kind).is_some()) {
         return Vec::new();
     }
+
     let seconds = event.get("edit_date").unwrap_or(&event["date"]).as_u64();
     let mut message = IncomingMessage {
         sender: json_text(&chat["id"]),
@@ -205,6 +208,7 @@ pub(super) fn read_update(update: &Value) -> Vec<ChannelItem> {
         language: json_text(&event["from"]["language_code"]),
         ..IncomingMessage::default()
     };
+
     match kind {
         "callback_query" => return read_button_press(event, message),
         // Telegram sends it when a customer opens the chat. It is no question for the staff.
@@ -236,7 +240,8 @@ fn read_button_press(press: &Value, mut message: IncomingMessage) -> Vec<Channel
     let key = rows.flat_map(json_list).find(|key| key["callback_data"] == press["data"]);
     message.text = key.map(|key| json_text(&key["text"])).unwrap_or_default();
     message.button = json_text(&press["data"]);
-    let (customer, id) = (message.sender.clone(), json_text(&press["id"]));
+    let customer = message.sender.clone();
+    let id = json_text(&press["id"]);
     vec![ChannelItem::Message(message), ChannelItem::Acknowledge { customer, id }]
 }
 
@@ -257,7 +262,8 @@ fn read_text(message: &Value) -> String {
         let entities = json_list(message.get("entities").unwrap_or(&message["caption_entities"]));
         join_texts([text].into_iter().chain(entities.map(|entity| &entity["url"])), "\n")
     } else if let Some(place) = message.get("location") {
-        let (latitude, longitude) = (&place["latitude"], &place["longitude"]);
+        let latitude = &place["latitude"];
+        let longitude = &place["longitude"];
         let map = json!(format!("https://www.openstreetmap.org/?mlat={latitude}&mlon={longitude}"));
         let venue = &message["venue"];
         format!("[Location] {}", join_texts([&venue["title"], &venue["address"], &map], ", "))

@@ -75,6 +75,7 @@ impl Adapter for Twilio {
         if part.recipient.starts_with(HIDDEN_CALLER) {
             return Err(PlatformError::Never("the caller has hidden the number".into()));
         }
+
         let content = match &part.content {
             PartContent::Text(text) => ("Body", text.as_str()),
             PartContent::File(file) => ("MediaUrl", file.url.as_str()),
@@ -169,7 +170,8 @@ impl Adapter for Twilio {
 }
 
 fn account_url(channel: &ChannelSetup, path: &str) -> String {
-    let (api, account) = (channel.setting("api_url"), channel.setting("account_sid"));
+    let api = channel.setting("api_url");
+    let account = channel.setting("account_sid");
     format!("{api}/2010-04-01/Accounts/{account}/{path}")
 }
 
@@ -225,16 +227,20 @@ pub(super) fn read_events(
     if !field("CallSid").is_empty() {
         return Ok(answer_call(channel, request));
     }
-    let (id, part) = (field("MessageSid"), request.query_value("part"));
+
+    let id = field("MessageSid");
+    let part = request.query_value("part");
     if id.is_empty() {
         return Err(HookRefusal::Malformed);
     }
+
     let item = if part.is_empty() {
         let urls = (0..MAX_FILES).map(|index| field(&format!("MediaUrl{index}")));
         let urls = urls.take_while(|url| !url.is_empty());
         Some(ChannelItem::Message(build_sms(field("From"), id, field("Body"), urls)))
     } else {
-        let (customer, of) = (field("To"), ReceiptTarget::PartId(part));
+        let customer = field("To");
+        let of = ReceiptTarget::PartId(part);
         read_state(request).map(|state| ChannelItem::Receipt { customer, of, state })
     };
     // Twilio would send an answer in plain text to the customer.

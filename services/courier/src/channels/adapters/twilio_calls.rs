@@ -29,7 +29,8 @@ pub(super) fn answer_call(channel: &ChannelSetup, request: &HookRequest) -> Hook
             (Some(message), record_message(channel, &number))
         }
         "recorded" if field("RecordingStatus") == "completed" => {
-            let (reference, name) = (field("RecordingUrl") + ".mp3", "voice-message.mp3".into());
+            let reference = field("RecordingUrl") + ".mp3";
+            let name = "voice-message.mp3".into();
             message.files.push(IncomingFile { reference, name, size: 0 });
             message.id = field("RecordingSid");
             message.text.clear();

@@ -104,7 +104,8 @@ impl Adapter for WeChat {
 
     /// Unlike `token`, this method leaves the tokens of the account's other programs valid.
     async fn renew_token(&self, platform: &Platform) -> PlatformResult<Option<PlatformToken>> {
-        let (id, secret) = (platform.setting("app_id"), platform.setting("app_secret"));
+        let id = platform.setting("app_id");
+        let secret = platform.setting("app_secret");
         let body = json!({"grant_type": "client_credential", "appid": id, "secret": secret});
         let request = PlatformRequest::post(tencent::method_url(platform, "stable_token"));
         tencent::fetch_token(platform, request.json(&body)).await
@@ -139,6 +140,7 @@ pub(super) fn read_events(xml: &[u8]) -> Vec<ChannelItem> {
         "link" => join_lines(&["Title", "Description", "Url"].map(field)),
         kind => join_lines(&[unsupported_text(kind).as_str(), field("Title")]),
     };
+
     let id = if field("MsgId").is_empty() { field("CreateTime") } else { field("MsgId") };
     vec![ChannelItem::Message(IncomingMessage {
         sender: field("FromUserName").into(),

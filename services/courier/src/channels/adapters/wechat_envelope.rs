@@ -26,7 +26,8 @@ pub(super) fn has_signature(
     parameter: &str,
     signed_text: &str,
 ) -> bool {
-    let (timestamp, nonce) = (request.query_value("timestamp"), request.query_value("nonce"));
+    let timestamp = request.query_value("timestamp");
+    let nonce = request.query_value("nonce");
     let token = channel.setting("verify_token");
     let mut texts = [token, &timestamp, &nonce, signed_text];
     texts.sort_unstable();
@@ -73,7 +74,9 @@ impl XmlFields {
     pub(super) fn parse(xml: &[u8]) -> Self {
         let xml = String::from_utf8_lossy(xml);
         let mut reader = quick_xml::Reader::from_str(&xml);
-        let (mut fields, mut text, mut depth) = (BTreeMap::new(), String::new(), 0);
+        let mut fields = BTreeMap::new();
+        let mut text = String::new();
+        let mut depth = 0;
         loop {
             match reader.read_event() {
                 Ok(Event::Start(_)) => {

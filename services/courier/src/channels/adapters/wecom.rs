@@ -90,6 +90,7 @@ impl Adapter for WeCom {
                 return Err(PlatformError::Never("the channel has no templates".into()));
             }
         };
+
         let message = json!({
             "open_kfid": platform.setting("open_kfid"),
             "touser": part.recipient,
@@ -114,7 +115,8 @@ impl Adapter for WeCom {
         let answer = call_method(platform, "kf/account/list", &json!({"limit": PAGE_SIZE})).await?;
         let mut others = Vec::new();
         for account in json_list(&answer["account_list"]) {
-            let (id, name) = (json_text(&account["open_kfid"]), json_text(&account["name"]));
+            let id = json_text(&account["open_kfid"]);
+            let name = json_text(&account["name"]);
             if id == platform.setting("open_kfid") {
                 return Ok(name);
             }
@@ -139,7 +141,8 @@ impl Adapter for WeCom {
     }
 
     async fn renew_token(&self, platform: &Platform) -> PlatformResult<Option<PlatformToken>> {
-        let (id, secret) = (platform.setting("corp_id"), platform.setting("app_secret"));
+        let id = platform.setting("corp_id");
+        let secret = platform.setting("app_secret");
         let request = PlatformRequest::get(tencent::method_url(platform, "gettoken"));
         tencent::fetch_token(platform, request.query(&[("corpid", id), ("corpsecret", secret)]))
             .await
@@ -192,6 +195,7 @@ fn read_message(entry: &Value) -> IncomingMessage {
         "link" => join_lines(&["title", "desc", "url"].map(field)),
         _ => join_lines(&[unsupported_text(kind), field("title"), field("userid")]),
     };
+
     IncomingMessage {
         sender: json_text(&entry["external_userid"]),
         id: json_text(&entry["msgid"]),

@@ -73,6 +73,7 @@ impl Adapter for WhatsApp {
                 ("template", build_template(name, language, parameters))
             }
         };
+
         // Unlike a number, a user id has a dot: `US.1349…`.
         let address_field = if part.recipient.contains('.') { "recipient" } else { "to" };
         let body = json!({
@@ -117,7 +118,8 @@ impl Adapter for WhatsApp {
 
     async fn list_templates(&self, platform: &Platform) -> PlatformResult<Vec<ChannelTemplate>> {
         let url = account_url(platform, "/message_templates?status=APPROVED&limit=100");
-        let (mut templates, mut request) = (Vec::new(), PlatformRequest::get(&url));
+        let mut templates = Vec::new();
+        let mut request = PlatformRequest::get(&url);
         for _ in 0..MAX_TEMPLATE_PAGES {
             let page = call_api(platform, request).await?;
             templates.extend(json_list(&page["data"]).filter_map(read_template));
@@ -167,6 +169,7 @@ fn build_question(text: &str, buttons: &[Button], language: &str) -> Value {
         let buttons = Value::from_iter(rows.map(|row| json!({"type": "reply", "reply": row})));
         return json!({"type": "button", "body": {"text": text}, "action": {"buttons": buttons}});
     }
+
     let title = match language.split('-').next() {
         Some("de") => "Auswählen",
         Some("es") => "Elegir",
@@ -207,6 +210,7 @@ fn read_template(template: &Value) -> Option<ChannelTemplate> {
         }),
         _ => false,
     });
+
     is_usable.then(|| ChannelTemplate {
         name: json_text(&template["name"]),
         language: json_text(&template["language"]),

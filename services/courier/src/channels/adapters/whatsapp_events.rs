@@ -17,6 +17,7 @@ pub(super) fn read_events(body: &Value, phone_number_id: &str) -> Vec<ChannelIte
         if json_text(&change["metadata"]["phone_number_id"]) != phone_number_id {
             continue;
         }
+
         items.extend(json_list(&change["messages"]).filter_map(|message| {
             if message["type"] == "system" {
                 return read_alias(message);
@@ -42,7 +43,8 @@ fn find_customer(change: &Value, user_id: &Value, number: &Value) -> Option<Inco
     let contact =
         json_list(&change["contacts"]).find(|contact| !id.is_null() && contact[key] == *id);
     let contact = contact.unwrap_or(&Value::Null);
-    let (sender, number) = (first_text([user_id, &contact["user_id"], number]), json_text(number));
+    let sender = first_text([user_id, &contact["user_id"], number]);
+    let number = json_text(number);
     (!sender.is_empty()).then(|| IncomingMessage {
         sender,
         name: first_text([&contact["profile"]["name"], &contact["profile"]["username"]]),
@@ -67,6 +69,7 @@ fn read_message(
     let seconds = json_text(&event["timestamp"]).parse::<u32>().ok();
     message.sent_at = seconds.map(|seconds| Timestamp::from_millis(u64::from(seconds) * 1_000));
     message.id = event["id"].as_str()?.to_owned();
+
     let kind = json_text(&event["type"]);
     let original = json_text(&event[&kind]["original_message_id"]);
     match kind.as_str() {
@@ -98,7 +101,8 @@ fn read_content(event: &Value, message: &mut IncomingMessage) {
             first_text([&reply["title"], &reply["response_json"]])
         }
         "audio" | "document" | "image" | "sticker" | "video" => {
-            let (reference, name) = (json_text(&content["id"]), json_text(&content["filename"]));
+            let reference = json_text(&content["id"]);
+            let name = json_text(&content["filename"]);
             message.files.push(IncomingFile { reference, name, size: 0 });
             json_text(&content["caption"])
         }

@@ -44,7 +44,8 @@ pub(super) struct Recorder {
 
 impl Recorder {
     pub(super) fn new(name: &str, pace: Pace, start: SubscriberStart) -> Arc<Self> {
-        let (name, max_concurrency) = (name.to_owned(), MAX_CONCURRENCY);
+        let name = name.to_owned();
+        let max_concurrency = MAX_CONCURRENCY;
         Arc::new(Self {
             profile: SubscriberProfile { name, kind: "webhook", pace, start, max_concurrency },
             answer: Mutex::new(Box::new(BatchOutcome::done)),
@@ -190,7 +191,8 @@ impl Fixture {
     }
 
     pub(super) async fn wait_for_catch_up(&self) {
-        let (site, subscribers) = (demo_site(), self.subject.subscribers.lock().clone());
+        let site = demo_site();
+        let subscribers = self.subject.subscribers.lock().clone();
         for subscriber in subscribers {
             let has_caught_up =
                 || self.context.cursors.has_caught_up(&site, &subscriber.profile.name);
@@ -200,7 +202,8 @@ impl Fixture {
 
     /// Waits until the subscriber has no due cursor left, so its last results are stored.
     pub(super) async fn wait_for_stored_cursors(&self, name: &str) {
-        let (store, site) = (&self.context.store, demo_site());
+        let store = &self.context.store;
+        let site = demo_site();
         let due = || store.list_due_cursors(&site, name, self.now(), 1);
         self.wait_until(async || due().await == Ok(vec![])).await;
     }

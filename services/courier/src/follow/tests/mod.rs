@@ -33,18 +33,21 @@ fn seqs_from(first: u32, last: HeadNotice) -> Vec<u32> {
 
 #[tokio::test(start_paused = true)]
 async fn plain_messages_reach_only_prompt_subscribers_at_once() {
-    let (prompt, lazy) = (prompt_recorder(), lazy_recorder());
+    let prompt = prompt_recorder();
+    let lazy = lazy_recorder();
     let test = Fixture::new(RARE_CHECK_SECS, &[&prompt, &lazy]).await;
     let follower = test.start_follower().await;
     test.let_time_pass(SETTLING_TIME).await;
     let start = send_notice(&follower, test.start_chat(test.now())).await;
     let id = start.conversation;
     test.wait_until(async || prompt.has_reached(start) && lazy.has_reached(start)).await;
+
     for _ in 0..7 {
         let message = send_notice(&follower, test.send_message(id, test.now())).await;
         test.wait_until(async || prompt.has_reached(message)).await;
     }
     assert!(lazy.has_reached(start));
+
     let resolve = test.apply_command(id, &Command::Resolve, test.now());
     send_notice(&follower, resolve).await;
     test.wait_until(async || prompt.has_reached(resolve) && lazy.has_reached(resolve)).await;
@@ -113,6 +116,7 @@ async fn backlog_is_complete_when_the_catch_up_ends() {
         test.apply_command(id, &Command::Resolve, long_ago)
     };
     *test.roles.sessions.page_length.lock() = 70;
+
     let chats: Vec<_> = (0..450).map(start_long_chat).collect();
     let _follower = test.start_follower().await;
     for chat in chats {
@@ -134,7 +138,8 @@ async fn new_subscriber_gets_only_later_events_and_can_replay() {
     let first_run = seqs_from(messages[3].head.get(), messages[4]);
     assert_eq!(hook.handled_seqs(id), first_run);
 
-    let (cursors, site) = (&test.context.cursors, demo_site());
+    let cursors = &test.context.cursors;
+    let site = demo_site();
     cursors.replay_from(&site, "hook", hours_ago(7) - Millis::from_mins(30)).await.unwrap();
     test.wait_for_catch_up().await;
     let replay = seqs_from(messages[1].head.get(), messages[4]);
@@ -161,7 +166,8 @@ async fn failing_conversation_waits_and_holds_up_no_other() {
     let message = send_notice(&follower, test.send_message(broken, test.now())).await;
     let other = send_notice(&follower, test.start_chat(test.now())).await;
     test.wait_until(async || prompt.has_reached(other)).await;
-    let (cursors, site) = (&test.context.cursors, demo_site());
+    let cursors = &test.context.cursors;
+    let site = demo_site();
     test.wait_until(async || cursors.count(&site, "prompt").await.unwrap().stuck == 1).await;
     let mut calls = prompt.batches.lock().clone();
     calls.retain(|batch| batch.summary.id == broken);
@@ -179,11 +185,13 @@ async fn failing_conversation_waits_and_holds_up_no_other() {
 async fn timer_survives_a_restart_and_repeats_kept_events() {
     let lazy = lazy_recorder();
     let test = Fixture::new(RARE_CHECK_SECS, &[&lazy]).await;
-    let (start, due) = (test.start_chat(test.now()), test.now() + Millis::from_mins(10));
+    let start = test.start_chat(test.now());
+    let due = test.now() + Millis::from_mins(10);
     lazy.answer_with(move |batch| match batch.now < due {
         true => BatchOutcome { cursor: batch.cursor, next: NextCall::At(due) },
         false => BatchOutcome::done(batch),
     });
+
     let follower = test.start_follower().await;
     test.run_with_time(follower.stop_following()).await;
     let _follower = test.start_follower().await;
@@ -224,7 +232,8 @@ async fn erasure_is_delivered_once_and_its_cursor_goes_away() {
     assert_eq!(prompt.handled_seqs(id), seqs_from(1, erasure));
 
     // A known head makes a cursor due only if the cursor is new.
-    let (store, site) = (&test.context.store, demo_site());
+    let store = &test.context.store;
+    let site = demo_site();
     let due_at = Timestamp::from_millis(u64::MAX);
     let head = RaisedHead { subscriber: "prompt", conversation: id, head: erasure.head, due_at };
     store.raise_cursor_heads(&site, vec![head]).await.unwrap();
@@ -242,6 +251,7 @@ async fn rush_delays_only_lists_and_search_and_costs_no_mail() {
     let [short, long] = [(); 2].map(|()| test.start_chat(test.now()));
     follower.notice_new_heads(&demo_site(), [short, long].repeat(200)).await.unwrap();
     test.wait_until(async || lazy.has_reached(short)).await;
+
     let end = test.apply_command(short.conversation, &Command::Resolve, test.now());
     send_notice(&follower, end).await;
     test.wait_until(async || lists.has_reached(long) && search.has_reached(end)).await;

@@ -98,6 +98,7 @@ pub(super) fn find_permanent_failure(report: &str, subject: &str, text: &str) ->
         let words = format!("{} {}", subject_prefix(subject), own_text.to_lowercase());
         !DELAY_PHRASES.iter().any(|phrase| words.contains(phrase))
     };
+
     let diagnostic = fields.values_of("diagnostic-code").next();
     let diagnostic = diagnostic.map(|code| code.split_once(';').map_or(code, |(_, text)| text));
     let is_refusal = |word: &str| word.parse().is_ok_and(|code: u16| (500..560).contains(&code));

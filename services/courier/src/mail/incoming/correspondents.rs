@@ -35,6 +35,7 @@ impl ParsedMail {
         if is_list || keeps_from || is_own_address(site, &address) {
             return;
         }
+
         // A robot with a new Reply-To in each answer would otherwise escape all limits of a sender.
         if self.author == MailAuthor::Person && !threads.is_empty() && !is_answered(&address) {
             self.author = MailAuthor::Machine;
@@ -83,6 +84,7 @@ impl MailReceiver {
         if others.is_empty() || has_own_thread || sender.check == SenderCheck::Failed {
             return Ok(None);
         }
+
         let mut ids = Vec::from_iter(signed_threads.iter().map(|thread| thread.summary.id));
         ids.extend(
             mail.references.iter().filter_map(|id| Some(key.parse_message_id(id)?.conversation)),
@@ -91,9 +93,10 @@ impl MailReceiver {
             let threads = self.find_unsigned_threads(&site.id, mail, other).await?;
             ids.extend(threads.iter().map(|thread| thread.summary.id));
         }
+
         for thread in self.load_threads(ids, ThreadEvidence::Copied).await? {
-            let (summary, is_addressed) =
-                (&thread.summary, others.iter().any(|to| thread.has_address(to)));
+            let summary = &thread.summary;
+            let is_addressed = others.iter().any(|to| thread.has_address(to));
             if summary.site == site.id && summary.is_address_proven && is_addressed {
                 let (events, _) = read_events_before(&self.context, summary.id, Seq::ZERO).await?;
                 if was_in_copy(&events, from) {

@@ -29,7 +29,8 @@ pub(super) fn html_to_text(html: &str) -> String {
     let find_end = |from: usize, end: &str| {
         lower_case[from..].find(end).map_or(html.len(), |at| from + at + end.len())
     };
-    let (mut writer, mut at) = (TextWriter::default(), 0);
+    let mut writer = TextWriter::default();
+    let mut at = 0;
     while let Some(tag_at) = html[at..].find('<').map(|offset| at + offset) {
         writer.write_words(&html[at..tag_at]);
         let after_bracket = &lower_case[tag_at + 1..];
@@ -39,9 +40,11 @@ pub(super) fn html_to_text(html: &str) -> String {
             continue;
         }
         at = find_end(tag_at, if after_bracket.starts_with("!--") { "-->" } else { ">" });
+
         let tag = &lower_case[tag_at + 1..at];
         let mut words = tag.trim_start_matches('/').split(|c: char| !c.is_ascii_alphanumeric());
-        let (name, is_closing) = (words.next().unwrap_or_default(), tag.starts_with('/'));
+        let name = words.next().unwrap_or_default();
+        let is_closing = tag.starts_with('/');
         match name {
             _ if HIDDEN_ELEMENTS.contains(&name) && !is_closing => {
                 at = find_end(find_end(at, &format!("</{name}")), ">");
@@ -51,6 +54,7 @@ pub(super) fn html_to_text(html: &str) -> String {
             _ => writer.write_tag(name, is_closing),
         }
     }
+
     writer.write_words(&html[at..]);
     writer.end_line();
     writer.text
@@ -63,7 +67,8 @@ fn find_link_target(tag: &str) -> Option<String> {
 }
 
 fn decode_entities(text: &str) -> String {
-    let (mut decoded, mut rest) = (String::new(), text);
+    let mut decoded = String::new();
+    let mut rest = text;
     while let Some(at) = rest.find('&') {
         decoded.push_str(&rest[..at]);
         rest = &rest[at..];

@@ -54,6 +54,7 @@ impl ImapAccount {
             ("imap", None | Some("tls=required")) => (ImapEncryption::StartTls, 143),
             _ => return None,
         };
+
         let folder = decode(url.path().trim_start_matches('/'))?;
         Some(Self {
             host,

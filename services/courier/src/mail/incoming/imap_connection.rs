@@ -165,6 +165,7 @@ impl ImapConnection {
             };
             Ok((has_idle, mailbox.uid_validity.zip(newest_uid)))
         };
+
         let (has_idle, uids) = run_step("open the folder", STEP_DEADLINE, opening).await?;
         let (uid_validity, newest_uid) =
             uids.ok_or_else(|| ImapError::new("open the folder", "the server names no UIDs"))?;
@@ -231,6 +232,7 @@ impl ImapConnection {
             sleep(poll_time).await;
             return Ok(self);
         }
+
         let announcements = self.session.unsolicited_responses.clone();
         let mut idle = self.session.idle();
         run_step("wait for mail", STEP_DEADLINE, idle.init()).await?;

@@ -54,6 +54,7 @@ impl MailReceiver {
         if !site.privacy.keep_card_numbers {
             texts.iter_mut().for_each(mask_card_numbers);
         }
+
         let [subject, text] = texts.map(|text| text.to_string());
         let written = mail.headers.values_of("from").next().unwrap_or_default();
         let sender = mail.from.as_ref().map_or(written, |from| from.as_str());
@@ -95,6 +96,7 @@ impl MailReceiver {
         let (Some(reason), Some(thread)) = (&mail.delivery_failure, thread) else {
             return Ok(MailReceipt::Robot);
         };
+
         let (events, _) = read_events_before(&self.context, thread.id, Seq::ZERO).await?;
         let last = events
             .iter()

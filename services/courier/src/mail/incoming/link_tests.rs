@@ -48,7 +48,8 @@ pub(crate) fn build_context(
     clock: Arc<TestClock>,
 ) -> (CourierContext, FakeRoles, tempfile::TempDir) {
     let temp = tempfile::tempdir().unwrap();
-    let (roles, folder) = (FakeRoles::new(clock.clone()), DataFolder::lock(temp.path()).unwrap());
+    let roles = FakeRoles::new(clock.clone());
+    let folder = DataFolder::lock(temp.path()).unwrap();
     let deps = CourierDeps {
         visitor_data: roles.desk.clone(),
         assistant: Arc::new(frontdesk_rpc::AbsentAssistant),
@@ -68,7 +69,8 @@ async fn replies_share_a_linked_conversation_after_a_failure_and_after_an_erasur
     let (context, roles, _folder) = build_context(TestClock::stopped_at(Timestamp::ZERO));
     let site = demo_site();
     context.store.put_site_if_unchanged(TestSite::default().config, 0).await.unwrap();
-    let (chat, mut start) = (ConversationId::from_uuid(Uuid::now_v7()), start_request("sales"));
+    let chat = ConversationId::from_uuid(Uuid::now_v7());
+    let mut start = start_request("sales");
     start.attributes.insert("email".into(), ADA.into());
     let claimant = Origin::Client(test_principal(UserRole::Visitor, Uuid::now_v7()));
     roles.sessions.apply_command(chat, &claimant, &Command::Start(Box::new(start))).unwrap();

@@ -51,7 +51,8 @@ impl MailReceiver {
         link: &Link<'_>,
         record: IncomingMailRecord,
     ) -> Result<ConversationId, ApiError> {
-        let (store, now) = (&self.context.store, self.context.clock.now());
+        let store = &self.context.store;
+        let now = self.context.clock.now();
         let stored = store.record_incoming_mail(&link.claimed.site, &link.key, record, now).await;
         stored.map(|record| record.conversation).map_err(store_error_to_api_error)
     }
@@ -63,7 +64,8 @@ impl MailReceiver {
         conversation: ConversationId,
     ) -> Result<(), ApiError> {
         let Some(linked) = self.context.find_summary(conversation).await? else { return Ok(()) };
-        let (context, claimed) = (&self.context, link.claimed);
+        let context = &self.context;
+        let claimed = link.claimed;
         record_activity(context, claimed.id, link_activity("continued_in", &linked)).await?;
         record_activity(context, linked.id, link_activity("continued_from", claimed)).await?;
         self.record_link(link, IncomingMailRecord { conversation, is_appended: true })
@@ -73,7 +75,8 @@ impl MailReceiver {
 }
 
 fn link_activity(kind: &str, other: &ConversationSummary) -> Activity {
-    let (other_id, reference) = (other.id.to_string(), other.reference.to_string());
+    let other_id = other.id.to_string();
+    let reference = other.reference.to_string();
     let id = format!("link:{other_id}").parse().expect("a word and a UUID are a valid id");
     let text = format!("{} the conversation {reference}", kind.replace('_', " "));
     let data = [("conversation_id", &*other_id), ("reference", &*reference)];

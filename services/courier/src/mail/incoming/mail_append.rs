@@ -47,12 +47,13 @@ impl MailReceiver {
         conversation: ConversationId,
         claimed: Option<&ConversationSummary>,
     ) -> Result<MailReceipt, ApiError> {
-        let (existing, now) =
-            (self.context.find_summary(conversation).await?, self.context.clock.now());
+        let existing = self.context.find_summary(conversation).await?;
+        let now = self.context.clock.now();
         let may_be_robot = existing.is_none()
             && has_unanswered_starts(&self.list_latest_conversations(personal).await?, now);
         let PersonalMail { site, mail, file_need: need, .. } = *personal;
-        let (visitor, budgets) = (personal.sender.visitor, self.choose_budgets(mail));
+        let visitor = personal.sender.visitor;
+        let budgets = self.choose_budgets(mail);
         let intake = FileIntake { site, visitor, conversation, budgets, need };
         let mut files = intake.store_files(&self.context, &mail.files).await?;
         let is_reply = existing.is_some() || claimed.is_some();
@@ -100,6 +101,7 @@ impl MailReceiver {
         let Some(content) = mail.original.clone().filter(|_| is_allowed && has_room) else {
             return Ok(None);
         };
+
         let file = NewFile { name: "original.eml".into(), media_type: "message/rfc822", content };
         match store_file(&self.context, &site.id, conversation, &file).await {
             Ok(record) => {
@@ -120,7 +122,8 @@ fn build_received_message(
     has_refused_files: bool,
     now: Timestamp,
 ) -> ReceivedMessage {
-    let (mail, site) = (personal.mail, &personal.site.mail);
+    let mail = personal.mail;
+    let site = &personal.site.mail;
     let folded = if is_reply { mail.folded_text.as_str() } else { "" };
     let text = if is_reply { &mail.reply_text } else { &mail.whole_text };
     let candidates = [text.as_str(), mail.subject.as_str()];
@@ -130,6 +133,7 @@ fn build_received_message(
         (text.len() + folded.len() > MAX_TEXT_BYTES).then_some(MailOmission::TextShortened),
     );
     omissions.extend(has_refused_files.then_some(MailOmission::FilesRefused));
+
     let omissions = Vec::from_iter(omissions.into_iter().map(<&str>::from)).join(" ");
     let addressed = mail.named_recipients.iter().find_map(|to| site.find_incoming_address(to));
     let is_machine = mail.author == MailAuthor::Machine || is_own_address(site, personal.from);
@@ -144,6 +148,7 @@ fn build_received_message(
         ("machine", if is_machine { "true" } else { "" }),
         ("omissions", &omissions),
     ];
+
     let data = data.into_iter().filter(|(_, value)| !value.is_empty());
     let sender: Arc<str> = personal.from.as_str().into();
     ReceivedMessage {

@@ -99,7 +99,8 @@ impl<'a> MailboxReader<'a> {
         account: &'a ImapAccount,
         status: &'a Mutex<MailboxStatus>,
     ) -> Self {
-        let (attempts, next_retry_at) = (HashMap::new(), Instant::now());
+        let attempts = HashMap::new();
+        let next_retry_at = Instant::now();
         Self {
             receiver,
             account,
@@ -171,13 +172,16 @@ impl<'a> MailboxReader<'a> {
         connection: &ImapConnection,
     ) -> Result<MailboxCursor, MailboxError> {
         let receiver = self.receiver;
-        let (context, name) = (&receiver.context, self.account.mailbox_name());
-        let (validity, newest_uid) = (connection.uid_validity, connection.newest_uid);
+        let context = &receiver.context;
+        let name = self.account.mailbox_name();
+        let validity = connection.uid_validity;
+        let newest_uid = connection.newest_uid;
         let mut stored = context.store.find_mailbox_cursor(&name).await?;
         if let Some(outdated) = stored.filter(|cursor| cursor.uid_validity != validity) {
             stored = Some(rewind_to_postponed_mails(&context.store, &name, outdated).await?);
             self.attempts.clear();
         }
+
         let cursor =
             MailboxCursor::resume_reading(stored, validity, newest_uid, context.clock.now());
         if stored != Some(cursor) {
@@ -193,7 +197,8 @@ impl<'a> MailboxReader<'a> {
         connection: &mut ImapConnection,
     ) -> Result<(), MailboxError> {
         let receiver = self.receiver;
-        let (store, name) = (&receiver.context.store, self.account.mailbox_name());
+        let store = &receiver.context.store;
+        let name = self.account.mailbox_name();
         let postponed = store.list_postponed_mails(&name, RETRIED_AT_ONCE).await?;
         let uids_by_site: Vec<Vec<u32>> = postponed
             .chunk_by(|one, next| one.site == next.site)
@@ -231,10 +236,12 @@ impl<'a> MailboxReader<'a> {
         mut cursor: MailboxCursor,
     ) -> Result<MailboxCursor, MailboxError> {
         let receiver = self.receiver;
-        let (context, name) = (&receiver.context, self.account.mailbox_name());
+        let context = &receiver.context;
+        let name = self.account.mailbox_name();
         let listed_mails = connection.describe_mails(uids).await?;
         for &uid in uids {
-            let (listed, now) = (listed_mails.get(&uid), context.clock.now());
+            let listed = listed_mails.get(&uid);
+            let now = context.clock.now();
             let arrived_at = listed.map_or(now, |listed| listed.arrived_at);
             let is_old = cursor.is_old_mail(uid, arrived_at);
             if !is_old {
@@ -245,6 +252,7 @@ impl<'a> MailboxReader<'a> {
                 }
                 self.report_progress();
             }
+
             cursor = cursor.after_mail(uid, arrived_at, now);
             if !is_old || uids.last() == Some(&uid) {
                 context.store.put_mailbox_cursor(&name, cursor).await?;
@@ -266,6 +274,7 @@ impl<'a> MailboxReader<'a> {
             self.attempts.remove(&uid);
             return Ok(MailProgress::Handled);
         }
+
         let is_read_whole = faults < FAULTS_BEFORE_SHORTENING
             && listed.is_none_or(|listed| listed.size_bytes <= MAX_MAIL_BYTES);
         let max_bytes = if is_read_whole { MAX_MAIL_BYTES } else { MAIL_BEGINNING_BYTES };
@@ -277,6 +286,7 @@ impl<'a> MailboxReader<'a> {
         } else {
             RawMail::from_bytes(bytes)
         };
+
         let has_waited = outages >= OUTAGES_BEFORE_LEAVING_FILES;
         let file_need = if has_waited { FileNeed::Optional } else { FileNeed::Required };
         let mut progress = MailProgress::Handled;

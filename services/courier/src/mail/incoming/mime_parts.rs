@@ -131,7 +131,8 @@ impl<'a> MimePart<'a> {
         const DATA_OID: &[u8] = b"\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x07\x01";
         let bytes = self.media_type().1.ends_with("pkcs7-mime").then(|| self.decode_bytes())?;
         let at = bytes.windows(DATA_OID.len()).take(256).position(|window| window == DATA_OID)?;
-        let (mut rest, mut content) = (&bytes[at + DATA_OID.len()..], Vec::new());
+        let mut rest = &bytes[at + DATA_OID.len()..];
+        let mut content = Vec::new();
         // In BER, 0xa0 and 0x24 wrap the pieces of the content, and 0x04 is a piece.
         while let [tag @ (0xa0 | 0x24 | 0x04), first, tail @ ..] = rest {
             let (digits, tail) = tail.split_at_checked(first.saturating_sub(0x80).into())?;
@@ -149,7 +150,9 @@ impl<'a> MimePart<'a> {
         let boundary =
             self.type_parameter("boundary").filter(|_| self.media_type().0 == "multipart");
         let Some(boundary) = boundary else { return Vec::new() };
-        let (mut subparts, mut start) = (Vec::new(), None);
+
+        let mut subparts = Vec::new();
+        let mut start = None;
         for (at, line) in lines_with_offsets(self.body) {
             let rest = line.strip_prefix(b"--").and_then(|l| l.strip_prefix(boundary.as_bytes()));
             let is_last = match rest.map(<[u8]>::trim_ascii_end) {
@@ -157,6 +160,7 @@ impl<'a> MimePart<'a> {
                 Some(b"--") => true,
                 _ => continue,
             };
+
             if let Some(start) = start {
                 // The line break before a boundary belongs to the boundary.
                 let part = &self.body[start..at];
@@ -186,11 +190,13 @@ impl<'a> LeafParts<'a> {
             self.is_incomplete = true;
             return;
         }
+
         let part = MimePart::from_bytes(bytes);
         let subparts = part.split_subparts();
         if subparts.is_empty() {
             return self.parts.push(part);
         }
+
         let first_leaf = self.parts.len();
         for subpart in subparts {
             self.add_leaves(subpart, depth + 1);

@@ -15,7 +15,8 @@ pub(super) fn source_without_secrets(source: &[u8], leaves: &LeafParts<'_>) -> O
     let mut texts = Vec::from_iter(leaves.parts.iter().chain(&leaves.other_alternatives));
     texts.retain(|part| part.is_inline_text());
     texts.sort_by_key(|part| part.body.as_ptr());
-    let (mut cleaned, mut copied) = (Vec::with_capacity(source.len()), 0);
+    let mut cleaned = Vec::with_capacity(source.len());
+    let mut copied = 0;
     for part in texts {
         let Some(body) = body_without_secrets(part) else { continue };
         let start = part.body.as_ptr().addr().checked_sub(source.as_ptr().addr())?;
@@ -23,6 +24,7 @@ pub(super) fn source_without_secrets(source: &[u8], leaves: &LeafParts<'_>) -> O
         cleaned.extend(body);
         copied = start + part.body.len();
     }
+
     cleaned.extend_from_slice(source.get(copied..)?);
     blank_signed_names(&mut cleaned);
     Some(cleaned)

@@ -86,6 +86,7 @@ pub(super) fn parse_mail(raw: &RawMail) -> Option<ParsedMail> {
     let leaves = LeafParts::from_mail(signed_content.as_ref().unwrap_or(&raw.bytes));
     mail.omissions.extend(raw.is_cut_off.then_some(MailOmission::TooLarge));
     mail.omissions.extend(leaves.is_incomplete.then_some(MailOmission::TooComplex));
+
     let mut files = Vec::new();
     for (index, part) in leaves.parts.iter().enumerate() {
         if part.is_inline_text() {
@@ -94,6 +95,7 @@ pub(super) fn parse_mail(raw: &RawMail) -> Option<ParsedMail> {
             files.push(part);
         }
     }
+
     // Attachments come first, and a pasted screenshot comes before the icons of a signature.
     files.sort_by_key(|part| part.is_inline_picture().then_some(part.body.len() < MAX_ICON_BYTES));
     files.into_iter().for_each(|part| mail.add_file(part));
@@ -102,6 +104,7 @@ pub(super) fn parse_mail(raw: &RawMail) -> Option<ParsedMail> {
     mail.whole_text = String::from_utf8_lossy(&text).into_owned();
     (mail.reply_text, mail.folded_text) =
         split_quoted_history(&mail.whole_text, is_reply_marker_line);
+
     let unshown = leaves.other_alternatives.iter().map(|part| part.decode_text().0);
     let mut texts = [mail.subject.clone(), mail.whole_text.clone()].into_iter().chain(unshown);
     mail.has_card_number = texts.any(|text| {
@@ -147,6 +150,7 @@ fn read_header(header: &Message<'_>) -> ParsedMail {
     let named_recipients: Vec<_> = named.collect();
     let mut recipients = named_recipients.clone();
     recipients.extend(delivered.filter_map(parse_address).take(MAX_RECIPIENTS));
+
     let references = [header.in_reply_to(), header.references()]
         .into_iter()
         .flat_map(|field| field.as_text_list().unwrap_or_default().iter().rev())

@@ -31,6 +31,7 @@ fn text_files_and_header_are_read() {
     ));
     assert_eq!(mail.from.unwrap().as_str(), "ada@customer.example");
     assert_eq!([&mail.sender_name, &mail.language, &mail.message_id], ["Ada Löw", "de", "3@x"]);
+
     let recipients: Vec<_> = mail.recipients.iter().map(|to| to.as_str()).collect();
     assert_eq!(recipients, ["a@shop.example", "b@shop.example", "c+1@shop.example"]);
     assert_eq!(mail.references, ["2@x", "1@x"]);

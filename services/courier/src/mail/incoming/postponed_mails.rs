@@ -52,7 +52,8 @@ mod tests {
         let store = &TestStore::on_sqlite(crate::COURIER_SCHEMAS).await;
         let at_day = |day: u64| Timestamp::from_millis(day * 86_400_000);
         let cursor = MailboxCursor::resume_reading(None, 7, 0, at_day(2));
-        let (site, handled_until) = ("shop".parse().unwrap(), cursor.handled_until);
+        let site = "shop".parse().unwrap();
+        let handled_until = cursor.handled_until;
         postpone_mail(store, "inbox", PostponedMail { uid: 1, site, handled_until }).await.unwrap();
         let cursor = cursor.after_mail(2, at_day(9), at_day(9));
 

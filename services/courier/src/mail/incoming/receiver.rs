@@ -127,6 +127,7 @@ impl MailReceiver {
             }
             None => self.find_addressed_site(mail, &threads).await?,
         };
+
         let Some(site) = site else { return Ok(self.refuse_unknown_address(mail).await?) };
         threads.retain(|thread| thread.summary.site == site.id);
         mail.follow_reply_to(&site.mail, &threads);
@@ -135,6 +136,7 @@ impl MailReceiver {
         if let Ok(receipt) = &received {
             self.list_if_kept_out(&site, mail, receipt, answered).await?;
         }
+
         received.map_err(|error| match error {
             ApiError::RateLimited { .. } => ReceiveError::SiteLimit(site.id.clone(), error),
             _ => ReceiveError::Other(error),
@@ -167,6 +169,7 @@ impl MailReceiver {
             self.record_refusal(mail, answered, MailProblem::OtherSender).await?;
             return Ok(refusal(NO_SENDER));
         };
+
         let trusts_server = self.context.settings.trust_authentication_results;
         let check = mail.limit_check(check_sender(&mail.headers, from.domain(), trusts_server));
         let visitor = sender_visitor_id(&site.id, from, check);
@@ -183,17 +186,20 @@ impl MailReceiver {
         mut threads: Vec<FoundThread>,
     ) -> Result<MailReceipt, ApiError> {
         let PersonalMail { site, mail, from, sender, .. } = personal;
-        let (store, mail_id) = (&self.context.store, mail.mail_id());
+        let store = &self.context.store;
+        let mail_id = mail.mail_id();
         let known = store.find_incoming_mail(&site.id, &mail_id).await;
         let known = known.map_err(store_error_to_api_error)?;
         if known.is_some_and(|record| record.is_appended) {
             return Ok(MailReceipt::Duplicate);
         }
+
         let signed_count = threads.len();
         let check_of = |thread: &FoundThread| sender.check_for_continuing(&thread.as_candidate());
         if !threads.iter().any(|thread| check_of(thread).is_some()) {
             threads.extend(self.find_unsigned_threads(&site.id, mail, from).await?);
         }
+
         let is_claimed = |t: &&FoundThread| sender.needs_linked_conversation(&t.as_candidate());
         let link = match threads.iter().find(is_claimed) {
             Some(claimed) => Some(self.find_link(&claimed.summary, &sender).await?),
@@ -207,10 +213,12 @@ impl MailReceiver {
         {
             return Ok(refusal);
         }
+
         if own_thread.is_none() && new_link.is_none() {
             let foreign_thread = threads[..signed_count].first().map(|thread| &thread.summary);
             self.record_refusal(mail, foreign_thread, MailProblem::OtherSender).await?;
         }
+
         // The conversation is chosen for good before the append, so a repetition finds the same.
         let new_id = || ConversationId::from_uuid(Uuid::now_v7());
         let conversation = own_thread.map_or_else(new_id, |thread| thread.summary.id);
@@ -218,11 +226,13 @@ impl MailReceiver {
         if let Some(link) = new_link {
             record.conversation = self.record_link(link, record).await?;
         }
+
         let now = self.context.clock.now();
         let record = store.record_incoming_mail(&site.id, &mail_id, record, now).await;
         let record = record.map_err(store_error_to_api_error)?;
         personal.sender.check =
             mail.limit_check(own_thread.and_then(check_of).unwrap_or(sender.check));
+
         let claimed = new_link.map(|link| link.claimed);
         let receipt = self.append_mail(&personal, record.conversation, claimed).await?;
         if let Some(link) = new_link {
@@ -246,11 +256,13 @@ impl MailReceiver {
         visitors.extend(thread_visitor);
         visitors.extend(mail.sent_by.as_ref().map(|address| mail_visitor_id(&site.id, address)));
         visitors.dedup();
+
         for visitor in visitors {
             if self.context.is_blocked(&site.id, visitor).await? {
                 return Ok(Some(refusal(BLOCKED)));
             }
         }
+
         // Mail that anybody could have written must not use up the budget of a verified sender.
         let spender = match (sender.check, &mail.sent_by) {
             (SenderCheck::Verified, _) => sender.visitor,
@@ -266,10 +278,12 @@ impl MailReceiver {
             }
             None => budgets.spend_budget(Resource::DailyMailStarts, &requester, 1),
         };
+
         let Err(exceeded) = spent else { return Ok(None) };
         if exceeded.limit.scope == LimitScope::Site {
             return Err(exceeded.into());
         }
+
         let shown_in = match thread {
             Some(thread) => Some(thread.summary.clone()),
             None => self.list_latest_conversations(personal).await?.into_iter().next(),

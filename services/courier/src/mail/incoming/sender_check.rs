@@ -10,7 +10,8 @@ use frontdesk_core::conversation::SenderCheck;
 /// and quoted strings are left out, because they repeat the sender's words.
 fn split_results(field: &str) -> Vec<String> {
     let mut plain = String::new();
-    let (mut comment_depth, mut is_quoted) = (0_u32, false);
+    let mut comment_depth = 0_u32;
+    let mut is_quoted = false;
     let mut characters = field.chars();
     while let Some(c) = characters.next() {
         match c {

@@ -49,6 +49,7 @@ impl CourierStore {
         let delete =
             sql!("DELETE FROM incoming_mails WHERE site = $1 AND received_at < $2", site, oldest);
         self.execute(delete).await?;
+
         let insert = sql!(
             "INSERT INTO incoming_mails (site, mail, conversation, is_appended, received_at)
             VALUES ($1, $2, $3, $4, $5)

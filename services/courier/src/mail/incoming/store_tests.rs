@@ -22,7 +22,8 @@ fn mail_record(conversation: u128, is_appended: bool) -> IncomingMailRecord {
 async fn incoming_mail_keeps_its_first_conversation(desk: &mut TestStore) {
     add_sites(desk, &["one", "two"]).await;
     let [mail, later_mail] = ["a", "b"].map(|id| id.parse::<ClientMsgId>().expect("a valid id"));
-    let (site, now) = (site_id("one"), Timestamp::from_millis(1_000));
+    let site = site_id("one");
+    let now = Timestamp::from_millis(1_000);
     for (given, expected) in [
         (mail_record(1, false), mail_record(1, false)),
         (mail_record(2, false), mail_record(1, false)),

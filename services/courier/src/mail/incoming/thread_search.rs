@@ -89,12 +89,14 @@ impl MailReceiver {
             let record = self.context.store.find_incoming_mail(site, &earlier_mail).await;
             conversations.extend(record.map_err(store_error_to_api_error)?.map(|r| r.conversation));
         }
+
         let references: Vec<_> =
             ConversationReference::find_in_text(&mail.subject).take(MAX_CANDIDATES).collect();
         for reference in references {
             let call = find_conversations_by_reference(&self.context, site, reference);
             conversations.extend(with_deadline(CALL_DEADLINE, "search", call).await?);
         }
+
         let mut threads = self.load_threads(conversations, ThreadEvidence::Unsigned).await?;
         threads.retain(|thread| thread.summary.site == *site);
         Ok(threads)

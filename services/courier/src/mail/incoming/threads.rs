@@ -50,6 +50,7 @@ impl MailSender<'_> {
         if !(candidate.is_address_proven && self.has_address_of(candidate)) {
             return None;
         }
+
         match (self.check, candidate.evidence) {
             // A sender with a broken mail server can go on in the conversation that they started.
             (SenderCheck::Failed, ThreadEvidence::Signed) if candidate.visitor == self.visitor => {

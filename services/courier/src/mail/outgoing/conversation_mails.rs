@@ -63,6 +63,7 @@ impl ConversationMails<'_> {
         // A transcript for another address must not let its reader write as the verified visitor.
         let is_for_visitor = own_address.as_ref() == Some(&to) && !draft.answer.is_copy;
         draft.answer.cc.retain(|address| *address != to);
+
         let recipient =
             if is_for_visitor { MailRecipient::Visitor } else { MailRecipient::ThirdParty };
         let id = self.message_id(mail.kind, mail.seq, recipient).await?;
@@ -96,7 +97,8 @@ impl ConversationMails<'_> {
             PlannedContent::Transcript(_) => self.draft_transcript(mail.seq).await?,
             PlannedContent::Template(name) => self.draft_template(name)?,
         };
-        let (texts, reference) = (self.texts(), self.summary.reference);
+        let texts = self.texts();
+        let reference = self.summary.reference;
         draft.content.footer_lines.push(format!("{} {reference}", texts.reference));
         if draft.content.signature.is_none() {
             draft.content.footer_lines.push(fill_in_site(texts.why_sent, &self.site.title));
@@ -114,6 +116,7 @@ impl ConversationMails<'_> {
         let mut draft =
             MailDraft::from_program(texts, format!("{subject} [{}]", self.summary.reference));
         draft.content.messages = events.iter().filter_map(|e| self.show_message(e, None)).collect();
+
         // No mail has this id. All answers refer to it, so mail programs show one thread.
         let thread_id = self.message_id(MailKind::Answers, Seq::ZERO, MailRecipient::Visitor);
         draft.references.push(thread_id.await?);
@@ -124,6 +127,7 @@ impl ConversationMails<'_> {
             }
             _ => None,
         });
+
         // A visitor may set the attribute too, and must not choose the subject of a stranger's mail.
         let is_first = earlier.len() == 1 && events.iter().all(is_reply_to_mail);
         match self.summary.attributes.get(SUBJECT_ATTRIBUTE) {
@@ -135,6 +139,7 @@ impl ConversationMails<'_> {
         }
         draft.content.heading =
             if is_first { draft.subject.clone() } else { texts.answers_heading.into() };
+
         // A reply from an unproven address starts a linked conversation, and rates nothing.
         let scale = events.iter().find_map(asked_scale).filter(|_| self.summary.is_address_proven);
         if let Some([min, max]) = scale {
@@ -143,6 +148,7 @@ impl ConversationMails<'_> {
                 draft.content.heading = texts.survey_heading.into();
             }
         }
+
         if let Some(last_mail) = last_mail {
             draft.references.push(last_mail.external_id.to_string());
             let is_ours = |to: &MailAddress| self.site.mail.find_incoming_address(to).is_some();
@@ -153,6 +159,7 @@ impl ConversationMails<'_> {
                 draft.subject = reply_subject(subject);
             }
         }
+
         if mail.class == MailClass::Answer {
             draft.author = MailAuthor::Person;
             draft.content.signature = self.find_signature(events).await?;
@@ -201,7 +208,8 @@ impl ConversationMails<'_> {
         &self,
         events: &[Event],
     ) -> Result<Vec<(Attachment, Vec<u8>)>, ApiError> {
-        let (mut files, mut room) = (Vec::new(), MAX_ATTACHED_BYTES);
+        let mut files = Vec::new();
+        let mut room = MAX_ATTACHED_BYTES;
         for event in events {
             let EventBody::Message { attachments, .. } = &event.body else { continue };
             for file in attachments {
@@ -225,7 +233,8 @@ impl ConversationMails<'_> {
         let texts = self.texts();
         let subject = fill_in_site(texts.transcript_subject, &self.site.title);
         let mut draft = MailDraft::from_program(texts, subject);
-        let (mut events, mut has_earlier) = (Vec::<Event>::new(), true);
+        let mut events = Vec::<Event>::new();
+        let mut has_earlier = true;
         for _ in 0..MAX_TRANSCRIPT_PAGES {
             if has_earlier {
                 let end = events.first().map_or(request_seq, |event| event.seq);
@@ -234,9 +243,11 @@ impl ConversationMails<'_> {
                 has_earlier = has_more;
             }
         }
+
         if has_earlier {
             draft.content.introduction = texts.transcript_shortened.into();
         }
+
         let zone_name = events.first().and_then(|event| match &event.body {
             EventBody::Started { time_zone, .. } => time_zone.as_deref(),
             _ => None,
@@ -262,7 +273,8 @@ impl ConversationMails<'_> {
     }
 
     async fn add_ways_to_answer(&self, draft: &mut MailDraft) -> Result<(), ApiError> {
-        let (context, id) = (&self.mailer.context, self.summary.id);
+        let context = &self.mailer.context;
+        let id = self.summary.id;
         let to = self.summary.mail_address.as_deref().unwrap_or_default();
         let call =
             context.desk.create_conversation_link(&self.site.id, id, to, context.clock.now());
@@ -285,6 +297,7 @@ impl ConversationMails<'_> {
             }
             _ => return None,
         };
+
         let is_by_recipient = event.by.kind == ParticipantKind::Visitor;
         let colleague = event.body.origin_fact(COLLEAGUE);
         let author = match &*event.by.name {
@@ -293,6 +306,7 @@ impl ConversationMails<'_> {
             "" => self.site.title.as_str(),
             name => name,
         };
+
         let time = zone.and_then(|zone| zone.format_local_time(event.at)).unwrap_or_default();
         Some(ShownMessage {
             author: author.to_owned(),

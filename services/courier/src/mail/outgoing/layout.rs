@@ -54,20 +54,26 @@ pub(super) struct MailLayout<'a> {
 
 impl MailContent {
     pub(super) fn with_heading(texts: &'static MailTexts, heading: String) -> Self {
-        let (introduction, messages, footer_lines) = (String::new(), Vec::new(), Vec::new());
-        let (button, reply_hint, signature) = (None, texts.reply_hint.into(), None);
+        let introduction = String::new();
+        let messages = Vec::new();
+        let footer_lines = Vec::new();
+        let button = None;
+        let reply_hint = texts.reply_hint.into();
+        let signature = None;
         Self { texts, heading, introduction, messages, button, reply_hint, footer_lines, signature }
     }
 }
 
 impl MailLayout<'_> {
     pub(super) fn to_plain_text(&self) -> String {
-        let (content, texts) = (self.content, self.content.texts);
+        let content = self.content;
+        let texts = self.content.texts;
         let mut blocks = Vec::new();
         blocks.extend(self.can_be_answered.then(|| reply_marker_line(texts.reply_marker)));
         let is_framed = content.signature.is_none();
         blocks.extend(is_framed.then(|| content.heading.clone()));
         blocks.push(content.introduction.clone());
+
         for message in &content.messages {
             let time = Some(&message.time).filter(|time| !time.is_empty());
             let time = time.map(|time| format!(" ({time})")).unwrap_or_default();
@@ -77,6 +83,7 @@ impl MailLayout<'_> {
             lines.extend(message.file_names.iter().map(|name| format!("[{}: {name}]", texts.file)));
             blocks.push(lines.join("\n"));
         }
+
         blocks.extend(content.signature.as_deref().map(markdown_to_text));
         blocks.extend(content.button.iter().map(|link| format!("{}:\n{}", link.label, link.url)));
         blocks.extend((is_framed && self.can_be_answered).then(|| content.reply_hint.clone()));
@@ -89,10 +96,12 @@ impl MailLayout<'_> {
     }
 
     pub(super) fn to_html(&self) -> String {
-        let (content, texts) = (self.content, self.content.texts);
+        let content = self.content;
+        let texts = self.content.texts;
         if let Some(signature) = &content.signature {
             return self.letter_to_html(signature).into_string();
         }
+
         let page = html! {
             (DOCTYPE)
             html lang=(texts.language) {
@@ -127,7 +136,8 @@ impl MailLayout<'_> {
     }
 
     fn letter_to_html(&self, signature: &str) -> Markup {
-        let (content, texts) = (self.content, self.content.texts);
+        let content = self.content;
+        let texts = self.content.texts;
         html! {
             (DOCTYPE)
             html lang=(texts.language) {
@@ -153,12 +163,14 @@ impl MailLayout<'_> {
     }
 
     fn card_to_html(&self) -> Markup {
-        let (content, texts) = (self.content, self.content.texts);
+        let content = self.content;
+        let texts = self.content.texts;
         let color = self.site.widget.color.as_deref().unwrap_or(DEFAULT_COLOR);
         let card_style = format!(
             "padding:24px 28px 28px;background:#ffffff;border:1px solid #e0e1e6;\
              border-top:4px solid {color};border-radius:12px"
         );
+
         let button_style = format!(
             "display:inline-block;padding:11px 20px;border-radius:8px;background:{color};\
              color:{};font-weight:600;text-decoration:none",

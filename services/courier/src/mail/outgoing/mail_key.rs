@@ -66,7 +66,8 @@ impl MailKey {
 
     /// Without angle brackets.
     pub(crate) fn message_id(&self, mail: MailReference, domain: &str) -> String {
-        let (kind, conversation) = (mail.kind, mail.conversation.as_uuid().simple());
+        let kind = mail.kind;
+        let conversation = mail.conversation.as_uuid().simple();
         let name = format!("{}.{kind}.{}.{conversation}", mail.recipient.id_prefix(), mail.seq);
         format!("{name}.{}@{domain}", self.mac_text("message", &name))
     }
@@ -78,7 +79,9 @@ impl MailKey {
         self.verify_mac("message", name, mac)?;
         let mut parts = name.split('.');
         let prefix = parts.next()?;
-        let (kind, seq, conversation) = (parts.next()?, parts.next()?, parts.next()?);
+        let kind = parts.next()?;
+        let seq = parts.next()?;
+        let conversation = parts.next()?;
         Some(MailReference {
             conversation: conversation.parse().ok()?,
             kind: kind.parse().ok()?,
@@ -156,7 +159,8 @@ mod tests {
         let id = "fd.answers.7.00000000000000000000000000000abc.4d58d01fdc1863b0@shop.example";
         assert!(key.parse_message_id(id).is_some());
         assert!(key.parse_plus_tag("00000000000000000000000000000abc953385797f0fcf4e").is_some());
-        let (site, address) = ("demo".parse().unwrap(), "ada@shop.example".parse().unwrap());
+        let site = "demo".parse().unwrap();
+        let address = "ada@shop.example".parse().unwrap();
         let token = key.unsubscribe_token(&site, &address);
         assert_eq!(token, "9de6e7ccf841e816d5a4882f3f97cbcf57b6587e45f58b05");
     }
@@ -165,7 +169,8 @@ mod tests {
     fn only_unchanged_tokens_of_this_key_are_accepted() {
         let [key, other_key] = [b"one", b"two"].map(|key| MailKey::from_secrets(key, b"stored"));
         let conversation = ConversationId::from_uuid(Uuid::from_u128(0xabc));
-        let (kind, recipient) = (MailKind::AutoReply, MailRecipient::ThirdParty);
+        let kind = MailKind::AutoReply;
+        let recipient = MailRecipient::ThirdParty;
         let mail = MailReference { conversation, kind, seq: Seq::new(7), recipient };
         let id = key.message_id(mail, "shop.example");
         assert_eq!(key.parse_message_id(&format!("<{id}>")), Some(mail));
@@ -179,7 +184,8 @@ mod tests {
             assert_eq!(key.parse_plus_tag(forged), None);
         }
 
-        let (site, other_site) = ("one".parse().unwrap(), "two".parse().unwrap());
+        let site = "one".parse().unwrap();
+        let other_site = "two".parse().unwrap();
         let token = key.unsubscribe_token(&site, &"ada+shop@customer.example".parse().unwrap());
         let hash = other_key.hash_address(&site, &"ada@customer.example".parse().unwrap());
         assert_eq!(key.parse_unsubscribe_token(&site, &token), Some(hash));

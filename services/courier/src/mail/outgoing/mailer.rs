@@ -126,11 +126,14 @@ impl Mailer {
         if let MailTransport::Missing = self.transport {
             return Err(MailFailure::ServerAway(NO_SMTP_SERVER.into()));
         }
-        let (store, site) = (&self.context.store, site.id.clone());
+
+        let store = &self.context.store;
+        let site = site.id.clone();
         let address = self.mail_key().await?.hash_address(&site, &to);
         if class.allows_unsubscribing() && store.is_mail_address_suppressed(&site, address).await? {
             return Err(MailFailure::Impossible(MailProblem::Unsubscribed));
         }
+
         let at = self.context.clock.now();
         let record = SentMailRecord { site, message_id, class, address, conversation, at };
         let _turn = self.admission_turn.acquire().await;
@@ -177,13 +180,15 @@ impl Mailer {
             let path = format!("v1/unsubscribe/{}/{token}?language={language}", site.id);
             unsubscribe_url = Some(self.public_link(&path)?);
         }
+
         let layout = MailLayout {
             site,
             content: &draft.content,
             can_be_answered: draft.reply_to.is_some(),
             unsubscribe_url: unsubscribe_url.as_deref(),
         };
-        let (text, html) = (layout.to_plain_text(), Some(layout.to_html()));
+        let text = layout.to_plain_text();
+        let html = Some(layout.to_html());
         let addressed = draft.addressed.as_ref().filter(|_| !site.mail.only_sender_address);
         Ok(ComposedMail {
             from_name: site.mail.sender_name.clone().unwrap_or_else(|| site.title.clone()),

@@ -52,7 +52,8 @@ pub(super) struct ComposedMail {
 impl ComposedMail {
     pub(super) fn to_mime_message(&self) -> Result<Message, String> {
         let name = Some(single_line(&self.from_name)).filter(|name| !name.is_empty());
-        let (from, to) = (to_smtp_address(&self.from)?, to_smtp_address(&self.to)?);
+        let from = to_smtp_address(&self.from)?;
+        let to = to_smtp_address(&self.to)?;
         let reply_to = self.reply_to.as_ref().map(to_smtp_address).transpose()?;
         let bounce_address = to_smtp_address(self.bounces_to.as_ref().unwrap_or(&self.from))?;
         let cc = self.answer.cc.iter().map(to_smtp_address).collect::<Result<Vec<_>, _>>()?;
@@ -68,6 +69,7 @@ impl ComposedMail {
             builder = builder.reply_to(Mailbox::new(name, address));
         }
         builder = cc.into_iter().fold(builder, |builder, to| builder.cc(Mailbox::new(None, to)));
+
         let builder = self.add_automation_headers(self.add_thread_headers(builder));
         let message = match self.html.clone() {
             Some(html) => builder.multipart(self.build_body(html)),
@@ -103,6 +105,7 @@ impl ComposedMail {
             MailAuthor::AutoReply => Some("auto-replied"),
             MailAuthor::Program => Some("auto-generated"),
         };
+
         let mut headers = Vec::new();
         if let Some(value) = auto_submitted {
             headers.push(("Auto-Submitted", value.to_owned()));
@@ -161,6 +164,7 @@ mod tests {
         let message = mail.to_mime_message().unwrap();
         assert_eq!(message.envelope().to().len(), 1);
         assert_eq!(message.envelope().from().unwrap().user(), "help+1");
+
         let bytes = message.formatted();
         let parsed = MessageParser::default().parse(&bytes).unwrap();
         assert!(parsed.bcc().is_none());

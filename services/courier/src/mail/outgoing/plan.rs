@@ -70,6 +70,7 @@ pub(super) fn plan_mails(
     if summary.erased {
         return Vec::new();
     }
+
     let mut mails: Vec<PlannedMail> =
         events.iter().flat_map(|event| plan_mails_of_event(summary, event)).collect();
     mails.retain(|mail| !events.iter().any(|e| finished_mail(e) == Some((mail.kind, mail.seq))));
@@ -101,7 +102,8 @@ fn is_person_of_staff(participant: &Participant) -> bool {
 }
 
 fn plan_mails_of_event(summary: &ConversationSummary, event: &Event) -> Vec<PlannedMail> {
-    let (seq, due_at) = (event.seq, event.at);
+    let seq = event.seq;
+    let due_at = event.at;
     let mail =
         |kind, class, content| PlannedMail { kind, class, first_seq: seq, seq, due_at, content };
     let is_by_agent = is_person_of_staff(&event.by);
@@ -135,7 +137,8 @@ fn unseen_messages<'e>(summary: &ConversationSummary, events: &'e [Event]) -> Ve
         .filter_map(finished_mail)
         .filter(|(kind, _)| matches!(kind, MailKind::Answers | MailKind::AutoReply));
     let seen_seq = with_messages.map(|(_, seq)| seq).fold(summary.visitor_read_seq, Seq::max);
-    let (mut messages, mut follow_up_time) = (Vec::new(), None);
+    let mut messages = Vec::new();
+    let mut follow_up_time = None;
     for event in events {
         let is_by_staff = event.by.agent_id().is_some();
         match &event.body {
@@ -174,9 +177,11 @@ fn collect_messages(mut messages: &[&Event], unread_after: Millis) -> Vec<Planne
         EventBody::Message { delivery: Some(_), .. } => event.at + REPLY_DELAY,
         _ => event.at + unread_after,
     };
+
     let mut mails = Vec::new();
     while let Some(start) = messages.iter().position(may_begin) {
-        let (first, rest) = (messages[start], &messages[start..]);
+        let first = messages[start];
+        let rest = &messages[start..];
         let due_at = rest.iter().copied().map(due_time).fold(due_time(first), Timestamp::min);
         let count = rest.iter().take_while(|event| event.at <= due_at).count().max(1);
         let (collected, later) = rest.split_at(count);
@@ -190,8 +195,10 @@ fn collect_messages(mut messages: &[&Event], unread_after: Millis) -> Vec<Planne
         } else {
             (MailKind::AutoReply, MailClass::AutoReply)
         };
+
         let content = PlannedContent::Messages(collected.iter().copied().cloned().collect());
-        let (first_seq, seq) = (first.seq, collected[count - 1].seq);
+        let first_seq = first.seq;
+        let seq = collected[count - 1].seq;
         mails.push(PlannedMail { kind, class, first_seq, seq, due_at, content });
         messages = later;
     }

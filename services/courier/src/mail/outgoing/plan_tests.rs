@@ -40,7 +40,8 @@ impl MailedChat {
 
     fn append_event(&mut self, kind: ParticipantKind, body: EventBody, secs: u64) -> Seq {
         let last = self.events[self.events.len() - 1].clone();
-        let (seq, by) = (last.seq.next(), Participant { kind, ..last.by });
+        let seq = last.seq.next();
+        let by = Participant { kind, ..last.by };
         self.events.push(Event { seq, at: at_second(secs), by, body, ..last });
         seq
     }
@@ -74,9 +75,11 @@ impl MailedChat {
 fn unread_answers_of_ten_minutes_become_one_mail_without_notes() {
     let mut chat = MailedChat::new();
     let first = chat.write_at(Agent, 200);
-    let (client_msg_id, text) = ("n".parse().unwrap(), "psst".into());
+    let client_msg_id = "n".parse().unwrap();
+    let text = "psst".into();
     chat.append_event(Agent, EventBody::Note { client_msg_id, text, mentions: vec![] }, 210);
-    let (second, late) = (chat.write_at(Agent, 800), chat.write_at(Agent, 801));
+    let second = chat.write_at(Agent, 800);
+    let late = chat.write_at(Agent, 801);
     let expected = [(first, second, at_second(800)), (late, late, at_second(1_401))];
     assert_eq!(chat.planned_ranges(), expected);
     assert!(!format!("{:?}", chat.planned_mails()).contains("psst"));
@@ -113,6 +116,7 @@ fn mail_stays_the_same_until_its_status_is_final() {
     chat.append_event(Agent, EventBody::Activity(request.unwrap().unwrap().into()), 201);
     let planned = chat.planned_mails();
     assert_eq!(planned.len(), 2);
+
     for (state, remaining) in [(MailState::Delayed, &planned[..]), (MailState::Failed, &[])] {
         for mail in &planned {
             let status = mail.status_with_state(state);

@@ -52,7 +52,8 @@ impl CourierSettings {
 
 impl OutgoingMailService {
     pub(crate) fn new(context: &CourierContext) -> Result<Self, CourierStartError> {
-        let (settings, is_dev) = (&context.settings, context.settings.dev_url.is_some());
+        let settings = &context.settings;
+        let is_dev = context.settings.dev_url.is_some();
         let server =
             SmtpServer::from_settings(settings).map_err(CourierStartError::InvalidSetting)?;
         settings.check_public_url()?;
@@ -192,7 +193,8 @@ impl OutgoingMail for OutgoingMailService {
     }
 
     async fn list_dev_mails(&self) -> Result<Vec<DevMail>, ApiError> {
-        let (mailbox, sessions) = (self.dev_mailbox()?, &self.mailer.context.sessions);
+        let mailbox = self.dev_mailbox()?;
+        let sessions = &self.mailer.context.sessions;
         // The subscriber may not have seen an erasure yet.
         for conversation in mailbox.conversation_ids() {
             let call = sessions.read_conversation_summary(conversation, None);

@@ -31,6 +31,7 @@ impl SmtpServer {
         if settings.smtp_url.is_empty() {
             return Ok(None);
         }
+
         let invalid = |reason: &dyn std::fmt::Display| format!("courier.smtp_url: {reason}");
         let url = Url::parse(&settings.smtp_url).map_err(|error| invalid(&error))?;
         let tls = choose_tls(&url, settings.smtp_ca_file.as_deref())?;
@@ -100,6 +101,7 @@ fn choose_tls(url: &Url, ca_file: Option<&Path>) -> Result<Tls, String> {
         }
         builder.build().map_err(|error| format!("courier.smtp_url: {error}"))
     };
+
     let is_local = host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
     let mode = url.query_pairs().find(|(name, _)| name == "tls").map(|(_, mode)| mode);
     match (url.scheme(), mode.as_deref()) {
@@ -139,7 +141,8 @@ mod tests {
         let server = server_with_url(url).unwrap().unwrap();
         let refuse = async {
             let (reader, mut writer) = listener.accept().await.unwrap().0.into_split();
-            let (mut lines, mut answer) = (BufReader::new(reader).lines(), "220 hello");
+            let mut lines = BufReader::new(reader).lines();
+            let mut answer = "220 hello";
             while writer.write_all(format!("{answer}\r\n").as_bytes()).await.is_ok()
                 && let Ok(Some(line)) = lines.next_line().await
             {
@@ -147,6 +150,7 @@ mod tests {
             }
             std::future::pending().await
         };
+
         let address = || "ada@customer.example".parse().unwrap();
         let mail = Message::builder().from(address()).to(address()).body(String::new()).unwrap();
         tokio::select! {

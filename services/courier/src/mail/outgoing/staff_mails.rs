@@ -30,7 +30,8 @@ impl Mailer {
         to: MailAddress,
         language: &str,
     ) -> Result<(), MailFailure> {
-        let (site, texts) = (self.load_site(site).await?, texts_for_language(language));
+        let site = self.load_site(site).await?;
+        let texts = texts_for_language(language);
         let mail = self.admit_staff_mail(&site, to, MailClass::Staff).await?;
         let mut draft =
             MailDraft::from_program(texts, fill_in_site(texts.test_subject, &site.title));
@@ -58,6 +59,7 @@ impl Mailer {
         for account in accounts.iter().filter(|account| !account.disabled && !account.profile.bot) {
             failures.extend(self.send_password_reset(account, &request).await.err());
         }
+
         for error in failures.iter().filter(|e| !matches!(e, MailFailure::LimitReached(_))) {
             tracing::warn!(
                 event = "mail.password_reset_failed",
@@ -72,12 +74,15 @@ impl Mailer {
         account: &AgentAccount,
         request: &PasswordResetRequest,
     ) -> Result<(), MailFailure> {
-        let (site, to) = (self.load_site(&account.site).await?, request.to.clone());
+        let site = self.load_site(&account.site).await?;
+        let to = request.to.clone();
         // Admitted first, because a new link ends the previous one.
         let mail = self.admit_staff_mail(&site, to.clone(), MailClass::PasswordReset).await?;
         let token = URL_SAFE_NO_PAD.encode(rand::random::<[u8; 32]>());
-        let (purpose, hash) = (LinkPurpose::Reset, Sha256::digest(token.as_bytes()).into());
-        let (desk, origin) = (&self.context.desk, request.origin.clone());
+        let purpose = LinkPurpose::Reset;
+        let hash = Sha256::digest(token.as_bytes()).into();
+        let desk = &self.context.desk;
+        let origin = request.origin.clone();
         let call = desk.create_requested_password_link(&site.id, &account.email, hash, origin);
         with_deadline(CALL_DEADLINE, "desk", call).await?;
         let link = PasswordLinkMail { to, purpose, token, language: request.language.clone() };

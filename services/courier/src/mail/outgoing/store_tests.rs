@@ -9,7 +9,8 @@ frontdesk_store::test_on_both_databases!(crate::COURIER_SCHEMAS;
 );
 
 async fn mail_key_and_suppressions_are_durable(desk: &mut TestStore) {
-    let (one, two) = (site_id("one"), site_id("two"));
+    let one = site_id("one");
+    let two = site_id("two");
     add_sites(desk, &["one"]).await;
     assert_eq!(desk.load_or_create_mail_key([1; 32]).await, Ok(vec![1; 32]));
     for _ in 0..2 {

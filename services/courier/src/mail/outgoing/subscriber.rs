@@ -69,6 +69,7 @@ impl MailSubscriber {
                 unfinished.push((mail.first_seq, mail.due_at));
                 continue;
             }
+
             let result = match &outage {
                 Some(reason) => Err(MailFailure::ServerAway(reason.clone())),
                 None => writer.send_planned_mail(&mail).await,
@@ -76,6 +77,7 @@ impl MailSubscriber {
             if let Err(MailFailure::ServerAway(reason)) = &result {
                 outage = Some(reason.clone());
             }
+
             let cc = result.as_ref().map(join_addresses).unwrap_or_default();
             let status = status_of_attempt(&mail, result.map(drop), batch.now)?;
             if status.state == MailState::Delayed {
@@ -83,11 +85,13 @@ impl MailSubscriber {
             }
             self.record_status(&summary, status, &cc, &events).await?;
         }
+
         let (Some((first_seq, _)), Some(due_at)) =
             (unfinished.first(), unfinished.iter().map(|(_, due_at)| *due_at).min())
         else {
             return Ok(BatchOutcome::done(batch));
         };
+
         let cursor = Seq::new(first_seq.get() - 1).min(batch.last_seq());
         let next = match outage {
             // The server's words may contain the address, so only the event has them.
@@ -103,7 +107,8 @@ impl MailSubscriber {
         &self,
         batch: &EventBatch,
     ) -> Result<(ConversationSummary, Vec<Event>), ApiError> {
-        let (context, conversation) = (&self.0.context, batch.summary.id);
+        let context = &self.0.context;
+        let conversation = batch.summary.id;
         let call = context.sessions.read_conversation_summary(conversation, None);
         let summary = with_deadline(CALL_DEADLINE, "sessions", call).await?;
         let mut events = batch.events.clone();
@@ -128,6 +133,7 @@ impl MailSubscriber {
         if events.iter().filter_map(mail_status_activity).any(|known| known.id == status.id) {
             return Ok(());
         }
+
         if let Some(problem @ (MailProblem::ServerAway | MailProblem::Rejected)) = status.problem {
             tracing::warn!(
                 event = "mail.not_sent",
@@ -138,6 +144,7 @@ impl MailSubscriber {
                 "failed to send a mail, the conversation shows the reason"
             );
         }
+
         let mut activity = status.to_activity();
         activity.data.extend((!cc.is_empty()).then(|| (CC.into(), cc.into())));
         record_activity(&self.0.context, summary.id, activity).await

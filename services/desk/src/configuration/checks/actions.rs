@@ -57,7 +57,8 @@ fn find_missing_part(action: &RuleAction, site: &SiteConfig) -> Option<Problem> 
 
 fn find_order_problem(action: &RuleAction, earlier: &[RuleAction]) -> Option<Problem> {
     use RuleActionKind::{Ask, Message, Resolve, Snooze, Tag};
-    let (kind, name) = (action.action_kind(), action.action_kind().as_str());
+    let kind = action.action_kind();
+    let name = action.action_kind().as_str();
     let follows = |kind| earlier.iter().any(|before| before.action_kind() == kind);
     Some(match kind {
         _ if follows(Resolve) => problem::action_after_resolve(name),

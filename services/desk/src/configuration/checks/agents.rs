@@ -24,6 +24,7 @@ pub(super) fn check_agents(
             }
         }
     });
+
     let listed: HashSet<&String> = agents.iter().map(|agent| &agent.email).collect();
     let (replaced, omitted): (Vec<_>, Vec<_>) =
         base.accounts.iter().map(AgentSettings::from).partition(|old| listed.contains(&old.email));
@@ -36,10 +37,12 @@ pub(super) fn check_agents(
             problems.refuse("queues", reason);
         }
     }
+
     let enabled: Vec<_> = agents.iter().chain(&omitted).filter(|agent| !agent.disabled).collect();
     if !enabled.iter().any(|agent| agent.role == StaffRole::Administrator) {
         refuse_loss_of_last_administrator(problems, agents, &replaced);
     }
+
     // The first document may be applied before any account exists.
     if !enabled.is_empty() {
         problems
@@ -73,6 +76,7 @@ fn check_is_served(problems: &mut Problems, queue: &QueueConfig, enabled: &[&Age
     if let Some(skill) = required.find(|s| enabled.iter().all(|a| a.skills.level(s).is_none())) {
         return problems.refuse("skills", problem::nobody_has_skill(skill));
     }
+
     let serves = |agent: &&&AgentSettings| {
         agent.queues.is_empty() || served_queues(agent).any(|name| *name == queue.id)
     };
@@ -83,6 +87,7 @@ fn check_is_served(problems: &mut Problems, queue: &QueueConfig, enabled: &[&Age
         let reason = problem::nobody_has_languages();
         problems.refuse("language", reason);
     }
+
     let Some(capacity) = serving.iter().map(|agent| agent.capacity).max() else { return };
     if capacity < queue.weight {
         let slots = queue.weight;

@@ -35,6 +35,7 @@ pub(super) fn check_conditions(problems: &mut Problems, rule: &Rule, site: &Site
             problems.refuse(condition, reason);
         }
     }
+
     check_condition_values(problems, &rule.conditions, site);
     let mut refuse = |condition: &str, reason: Problem| problems.refuse(condition, reason);
     let when = &rule.conditions;
@@ -44,6 +45,7 @@ pub(super) fn check_conditions(problems: &mut Problems, rule: &Rule, site: &Site
     {
         refuse("agreed", never(reason));
     }
+
     match rule.trigger {
         RuleTrigger::Resolved if when.chats.is_some() && rule.after.is_none() => {
             refuse("chats", problem::condition_needs_delay());
@@ -79,6 +81,7 @@ fn check_condition_values(problems: &mut Problems, when: &RuleConditions, site: 
         problems.refuse("outside", problem::same_hours());
     }
     when.queue.iter().for_each(|queue| check_queue_exists(problems, "queue", queue, site));
+
     let ranges = [
         ("visits", when.visits, 1, u32::MAX),
         ("score", when.score, 0, 10),
@@ -124,16 +127,19 @@ fn check_answer_can_come(
     if let Some(name) = when.question.iter().find(|name| site_rules.find_question(name).is_none()) {
         return Err(("question", problem::unknown_name("question", name)));
     }
+
     let asked = asked_questions(site_rules);
     let mut questions: Vec<&Question> = site_rules.questions.iter().collect();
     questions.retain(|q| asked.contains(&&q.name) && when.allows_question(&q.name));
     if questions.is_empty() {
         return Err(("question", problem::no_such_question_asked()));
     }
+
     questions.retain(|question| when.score.is_none() || question.kind.is_survey());
     if questions.is_empty() {
         return Err(("score", problem::score_without_survey()));
     }
+
     let has_choice = |question: &Question, name: &str| {
         question.kind == QuestionKind::Choice && name == PERSON_CHOICE
             || question.choices.iter().any(|choice| &*choice.name == name)

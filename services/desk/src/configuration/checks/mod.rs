@@ -50,6 +50,7 @@ pub(super) fn check_across_fields(
     if site.queues.is_empty() {
         return problems.refuse("queues", problem::no_queues());
     }
+
     check_queue_exists(problems, "default_queue", &site.default_queue, site);
     problems.for_each("queues", &site.queues, |p, queue, _| queues::check_queue(p, queue, site));
     problems.for_each("webhooks", &site.webhooks, |p, webhook, _| check_webhook(p, webhook, site));
@@ -57,6 +58,7 @@ pub(super) fn check_across_fields(
     for queue in &site.rules.assistant.queues {
         check_queue_exists(problems, "assistant.queues", queue, site);
     }
+
     check_routes(problems, site);
     check_priorities_and_fields(problems, &site.tickets);
     rules::check_rules_and_questions(problems, site);
@@ -65,6 +67,7 @@ pub(super) fn check_across_fields(
         let reason = problem::long_widget_texts(MAX_WIDGET_TEXTS_BYTES);
         problems.refuse("widget.texts", reason);
     }
+
     let retention = site.privacy.retention;
     if retention
         .resolved_conversations
@@ -116,6 +119,7 @@ fn check_mail(problems: &mut Problems, site: &SiteConfig, taken: &TakenMailAddre
     if let Some(address) = &site.mail.sender_address {
         check_is_free(problems, "sender_address", address);
     }
+
     problems.for_each("addresses", &site.mail.addresses, |problems, incoming, _| {
         check_is_free(problems, "address", &incoming.address);
         let has_tag = incoming.address.plus_tag().is_some();
@@ -127,7 +131,8 @@ fn check_mail(problems: &mut Problems, site: &SiteConfig, taken: &TakenMailAddre
 }
 
 fn check_webhook(problems: &mut Problems, webhook: &WebhookConfig, site: &SiteConfig) {
-    let (format, is_card) = (webhook.format, webhook.format.is_card());
+    let format = webhook.format;
+    let is_card = webhook.format.is_card();
     for (field, is_set, has_effect) in [
         ("title", webhook.title.is_some(), is_card),
         ("agreed", webhook.agreed.is_some(), format == WebhookFormat::Mailchimp),
@@ -137,6 +142,7 @@ fn check_webhook(problems: &mut Problems, webhook: &WebhookConfig, site: &SiteCo
     ] {
         problems.refuse_if(is_set && !has_effect, field, problem::not_for_format());
     }
+
     let consent = match &webhook.agreed {
         Some(question) => conditions::check_visitor_can_agree(question, &site.rules),
         None if format == WebhookFormat::Mailchimp => Err(problem::needs_consent_question()),

@@ -32,6 +32,7 @@ pub(super) fn check_queue(problems: &mut Problems, queue: &QueueConfig, site: &S
             _ => {}
         }
     }
+
     if queue.rules.language_rule.is_some_and(|rule| !rule.require && rule.relax_after.is_some()) {
         problems.refuse("language", problem::relax_without_require());
     }
@@ -39,6 +40,7 @@ pub(super) fn check_queue(problems: &mut Problems, queue: &QueueConfig, site: &S
         let names = cycle.iter().map(|name| name.as_str()).collect::<Vec<_>>().join(" -> ");
         problems.refuse("", problem::queue_cycle(names));
     }
+
     problems.for_each("alarms", &queue.alarms, |problems, alarm, earlier| {
         check_alarm_delay(alarm, queue).unwrap_or_else(|reason| problems.refuse("after", reason));
         let is_same = |other: &AlarmRule| (other.kind, other.after) == (alarm.kind, alarm.after);
@@ -84,6 +86,7 @@ fn ineffectiveness_reason(action: &RuleAction, on: AlarmKind) -> Option<Problem>
         Ask, Invite, Mail, Message, MoveToQueue, Notify, Priority, Resolve, Snooze, Tag,
         Transcript, Webhook,
     };
+
     match (on, action) {
         (_, Notify | Mail(_) | Transcript | Webhook(_))
         | (AnswerOverdue | LongWait, Priority(_) | MoveToQueue(_) | Message(_))

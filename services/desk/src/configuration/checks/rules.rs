@@ -24,7 +24,8 @@ const MAX_DELAYS: usize = 8;
 pub(super) fn check_rules_and_questions(problems: &mut Problems, site: &SiteConfig) {
     let all = &site.rules;
     problems.for_each("questions", &all.questions, |p, asked, _| check_question(p, asked, site));
-    let (mut times, mut delays) = (BTreeSet::new(), BTreeSet::new());
+    let mut times = BTreeSet::new();
+    let mut delays = BTreeSet::new();
     problems.for_each("rules", &all.rules, |problems, rule, _| {
         problems.within("when", |problems| conditions::check_conditions(problems, rule, site));
         problems.for_each("do", &rule.actions, |problems, action, earlier| {
@@ -37,12 +38,14 @@ pub(super) fn check_rules_and_questions(problems: &mut Problems, site: &SiteConf
             let reason = problem::too_many_rule_times(MAX_RULE_TIMES);
             problems.refuse("after", reason);
         }
+
         if rule.delay_after_resolve().is_some_and(|delay| delays.insert(delay))
             && delays.len() > MAX_DELAYS
         {
             problems.refuse("after", problem::too_many_delays(MAX_DELAYS));
         }
     });
+
     let invitations = all.public_invitations(&BTreeMap::new(), Timestamp::ZERO);
     if json_bytes(&invitations) > MAX_INVITATIONS_BYTES
         && let Some(last) = all.rules.iter().rposition(|rule| rule.invitation().is_some())

@@ -38,6 +38,7 @@ pub(super) fn check_trigger(problems: &mut Problems, rule: &Rule, site: &SiteCon
         let is_long = rule.variant_tag("a").len() > MAX_TAG_BYTES;
         problems.refuse_if(is_long, "name", problem::variants_need_shorter_name());
     }
+
     problems.for_each("do", &rule.actions, |problems, action, _| {
         if let Some(reason) = ineffectiveness_reason(rule.trigger, action) {
             let name = action.action_kind().as_str();

@@ -27,6 +27,7 @@ async fn agent_queue_rules_apply_and_reapplying_changes_nothing() {
     let (desk, _temp) = start_demo_desk().await;
     let applied = apply_document(&desk, VALID_DOCUMENT, false).await;
     assert!(applied.problems.is_empty(), "{:?}", applied.problems);
+
     let lines = [
         "~ away_after_missed: null -> 3",
         "~ queue general: acceptance offer -> auto",
@@ -37,7 +38,9 @@ async fn agent_queue_rules_apply_and_reapplying_changes_nothing() {
     assert_has_lines(&applied.change_lines, &lines);
     let site = read_demo_site(&desk).await;
     assert_eq!(site.away_after_missed, Some(3));
-    let (general, tax) = (&site.queues[0].rules, &site.queues[1].rules);
+
+    let general = &site.queues[0].rules;
+    let tax = &site.queues[1].rules;
     assert_eq!(
         (general.policy, general.acceptance),
         (SelectionPolicy::RoundRobin, AcceptanceMode::Auto)
@@ -47,6 +50,7 @@ async fn agent_queue_rules_apply_and_reapplying_changes_nothing() {
     assert_eq!(tax.language_rule, Some(relaxes));
     let route = &site.routes[0];
     assert_eq!((route.priority_minutes, route.conditions.channel.len()), (10, 2));
+
     let agents = desk.list_accounts(&demo_site_id()).await.unwrap();
     let alex = agents.iter().find(|agent| agent.email == "agent@demo.example").unwrap();
     assert_eq!(alex.profile.languages, ["en", "de"].map(|code| Language::from_tag(code).unwrap()));

@@ -105,6 +105,7 @@ fn any_document() -> impl Strategy<Value = Value> {
             "file_extensions": ["PDF", "123"],
             "identity": { "allow_anonymous": false, "public_keys": [format!("{}=", "A".repeat(43))] },
         });
+
         let queue = json!({
             "title": "No", "priority": "61m", "slots_per_chat": 2, "offer_timeout": "20500ms",
             "wrap_up": "0s", "agent_selection": "round-robin", "acceptance": "auto",
@@ -116,6 +117,7 @@ fn any_document() -> impl Strategy<Value = Value> {
         });
         (some_fields_of(site), some_fields_of(queue))
     });
+
     let agent = some_fields_of(json!({
         "role": "supervisor", "capacity": 9, "queues": ["b", { "name": "a", "max": 1 }], "disabled": true,
     }));

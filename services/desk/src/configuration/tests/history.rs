@@ -86,6 +86,7 @@ async fn earlier_version_is_restored() {
         apply_document(&desk, &text, false).await.change_lines,
         ["~ queues: order general, sales -> sales, general"]
     );
+
     apply_without_prune(&desk, "widget: { theme: dark }\norigins: ['*']", None).await.unwrap();
     let first = desk.documents.export_config_version(&demo_site_id(), 1).await.unwrap();
     assert_eq!(apply_document(&desk, &first.yaml, false).await.version, 4);

@@ -10,6 +10,7 @@ fn huge_deep_and_recursive_documents_are_refused() {
         let alias = format!("*a{}", n - 1);
         nested_aliases += &format!("a{n}: &a{n} [{}]\n", [alias.as_str(); 10].join(", "));
     }
+
     let deep = format!("title: {}{}", "[".repeat(100_000), "]".repeat(100_000));
     let dashes = format!("queues:\n  {}x", "- ".repeat(100_000));
     let large = format!("title: {}", "x".repeat(MAX_DOCUMENT_BYTES));

@@ -25,6 +25,7 @@ fn mail_section_round_trips_and_has_change_lines() {
     let exported: serde_json::Value =
         serde_json::from_str(&export::export_json(&site, &[]).unwrap()).unwrap();
     assert_eq!(check_section(&exported["mail"].to_string()).unwrap().mail, site.mail);
+
     let changes = change_lines(&check_section("{}").unwrap(), &site);
     let lines = [
         "~ mail: sender_address null -> help@shop.example",
@@ -36,8 +37,10 @@ fn mail_section_round_trips_and_has_change_lines() {
 #[tokio::test]
 async fn address_of_another_site_is_refused_until_it_is_released() {
     let (desk, _temp) = start_demo_desk().await;
-    let (owner, other) = (demo_site_id(), "other".parse::<SiteId>().unwrap());
+    let owner = demo_site_id();
+    let other = "other".parse::<SiteId>().unwrap();
     desk.setup.ensure_example_site(&other, &[]).await.unwrap();
+
     let apply_mail = async |site: &SiteId, mail: &str| {
         let text = format!("queues: [{{ name: general }}]\nmail: {mail}");
         let options = ApplyOptions { prune: true, ..Default::default() };
@@ -48,6 +51,7 @@ async fn address_of_another_site_is_refused_until_it_is_released() {
     for _ in 0..2 {
         assert_eq!(apply_mail(&owner, owned).await, []);
     }
+
     for (mail, field) in [
         ("{ addresses: [{ address: IN@a.example }] }", "mail.addresses[0].address"),
         ("{ addresses: [{ address: out@a.example }] }", "mail.addresses[0].address"),

@@ -173,6 +173,7 @@ queues: [{ name: general }, { name: sales }]
         applied.change_lines,
         [r#"~ origins: [] -> ["https://shop.example","https://*.example.com"]"#]
     );
+
     let origins = async || read_demo_site(&desk).await.origins.len();
     assert_eq!(origins().await, 2);
     let without = format!("queues: [{{ name: general }}, {{ name: sales }}]{DEMO_MAIL}");
@@ -332,14 +333,17 @@ queues:
     let applied = apply_document(&desk, text, false).await;
     assert_eq!(applied.problems, []);
     assert_has_lines(&applied.change_lines, &["~ queue general: return_transfer_after 2m -> 0s"]);
+
     let alarms =
         applied.change_lines.iter().find(|change| change.contains("sales: alarms")).unwrap();
     assert!(
         alarms
             .contains("[{\"after\":\"5m\",\"do\":[{\"queue\":\"general\"}],\"on\":\"long-wait\"}]")
     );
+
     let site = read_demo_site(&desk).await;
-    let (general, sales) = (&site.queues[0], &site.queues[1]);
+    let general = &site.queues[0];
+    let sales = &site.queues[1];
     let raise = RuleAction::Priority(PriorityChange::AddMinutes(10));
     assert_eq!(general.alarms[0].actions, [raise, RuleAction::Notify]);
     assert_eq!(
@@ -366,9 +370,11 @@ async fn bots_are_identified_by_email() {
     let applied = apply_document(&desk, &helper, false).await;
     assert!(applied.problems.is_empty(), "{:?}", applied.problems);
     assert_eq!(bot_emails().await, ["helper@b.example"]);
+
     // An agent that the document does not contain stays unchanged.
     apply_document(&desk, "queues:\n  - name: b\n", false).await;
     assert_eq!(bot_emails().await, ["helper@b.example"]);
+
     let person = apply_document(
         &desk,
         &document_with_agent("{ email: helper@b.example, name: Helper }"),
@@ -377,6 +383,7 @@ async fn bots_are_identified_by_email() {
     .await;
     assert_has_lines(&person.change_lines, &["~ agent helper@b.example: bot true -> false"]);
     assert!(bot_emails().await.is_empty());
+
     let bot_supervisor =
         document_with_agent("{ email: a@b, name: A, role: supervisor, bot: true }");
     let refused = apply_document(&desk, &bot_supervisor, true).await.problems;
@@ -402,6 +409,7 @@ async fn document_is_previewed_without_store() {
     let preview_without_accounts =
         crate::preview_config(VALID_DOCUMENT, &demo_site_id(), &[]).unwrap();
     assert!(preview_without_accounts.existing_accounts.is_empty(), "no accounts were given");
+
     let new = preview_without_accounts
         .new_accounts
         .iter()

@@ -17,6 +17,7 @@ consent: { version: '2', text: { en: May we keep it?, de: Dürfen wir? }, link: 
     let changes = apply_document(&desk, &text, false).await.change_lines;
     let lines = ["~ consent: version null -> 2", "~ retention: resolved null -> 365days"];
     assert_has_lines(&changes, &lines);
+
     let site = read_demo_site(&desk).await;
     let days = |n: u64| Some(Millis::from_mins(n * 24 * 60));
     let retention = site.privacy.retention;
@@ -27,6 +28,7 @@ consent: { version: '2', text: { en: May we keep it?, de: Dürfen wir? }, link: 
         ("2", "Dürfen wir?")
     );
     assert_eq!(apply_document(&desk, &text, false).await.change_lines, [""; 0]);
+
     apply_document(&desk, QUEUES_YAML, false).await;
     let site = read_demo_site(&desk).await;
     assert_eq!(site.privacy, Default::default());

@@ -182,6 +182,7 @@ fn problems_of_rules_name_their_field() {
         ("when.question", "never fire", "on: answered, when: { question: [topic] }, do: [notify]"),
         ("when.answer", "no choice tax", "on: answered, when: { answer: [tax] }, do: [notify]"),
     ];
+
     for (field, reason, rule) in cases {
         let text = format!("{QUEUES}{QUESTIONS}rules:\n  - {{ name: r, {rule} }}\n");
         assert_refused(&text, &format!("rules[0].{field}"), reason);

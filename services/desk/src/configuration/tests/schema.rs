@@ -19,11 +19,13 @@ fn assert_is_enforced_and_described(schema: &Value, path: &str) {
         assert!(is_known, "{path}: editors would check {keyword}, but Frontdesk would not");
     }
     assert!(schema["type"] != "integer" || schema["maximum"].is_number(), "{path} has no maximum");
+
     for (name, field) in schema["properties"].as_object().into_iter().flatten() {
         let is_described = field["description"].is_string() || schema["title"].is_null();
         assert!(is_described, "{path}.{name} has no comment");
         assert_is_enforced_and_described(field, &format!("{path}.{name}"));
     }
+
     let variants = ["oneOf", "anyOf"].iter().filter_map(|k| schema[k].as_array()).flatten();
     let inner = ["items", "additionalProperties", "propertyNames"].map(|keyword| &schema[keyword]);
     for inner in variants.chain(inner).filter(|inner| inner.is_object()) {
@@ -68,7 +70,8 @@ widget: { color: #7a1fa2
 #[tokio::test]
 async fn paths_of_problems_do_not_count_kept_items() {
     let (desk, _temp) = start_demo_desk().await;
-    let (site, text) = (demo_site_id(), "queues: [{ name: new, hours: night }]");
+    let site = demo_site_id();
+    let text = "queues: [{ name: new, hours: night }]";
     let options = ApplyOptions::default();
     let applied =
         desk.documents.apply_site_config(&site, text, options, Some(supervisor_author())).await;

@@ -29,7 +29,8 @@ fn secrets_are_stored_and_inherited_but_not_exported() {
 #[test]
 fn issued_secret_does_not_follow_its_webhook_to_another_address() {
     let shop = |url: &str| preview(&format!("{{name: a, format: shopify, url: '{url}'}}")).unwrap();
-    let (mut stored, now) = (shop("https://a"), Timestamp::ZERO);
+    let mut stored = shop("https://a");
+    let now = Timestamp::ZERO;
     stored.webhooks[0].secrets.rotate(EncryptedWebhookKey(vec![9; 32]), now, now);
     for (url, active_customer_cards) in [("https://a", 1), ("https://b", 0)] {
         let mut applied = shop(url);

@@ -152,7 +152,8 @@ impl SignIns {
         proof: &SecondFactorProof,
         origin: &SignInTimeAndAddress,
     ) -> Result<SecondFactorVerdict, DeskError> {
-        let (totp, code) = (self.decrypt_totp(account, &factor), normalize_code(&proof.code));
+        let totp = self.decrypt_totp(account, &factor);
+        let code = normalize_code(&proof.code);
         let tried = factor.state.try_code(CodeAttempt {
             call: encode_hex(&derive_bytes(proof, "call")),
             code_hash: hash_code(&code),
@@ -167,6 +168,7 @@ impl SignIns {
             );
             return Ok(Err(SecondFactorRefusal::Unreadable));
         }
+
         if !tried.map_err(|delay| ApiError::RateLimited { retry_after: delay.to_duration() })? {
             self.store_second_factor(account, &factor).await?;
             metrics::count_sign_in(SignInOutcome::Refused);
@@ -174,14 +176,16 @@ impl SignIns {
             self.audit_refused_sign_in(account.clone(), reason, &SignInMethod::Password, origin);
             return Ok(Err(SecondFactorRefusal::Wrong));
         }
-        let (author, mut codes) =
-            (account_as_author(account, origin), derive_recovery_codes(proof));
+
+        let author = account_as_author(account, origin);
+        let mut codes = derive_recovery_codes(proof);
         if !factor.enabled {
             let action = AuditAction::SET_UP_SECOND_FACTOR;
             self.audit_second_factor(account, action, author.clone()).await?;
             factor.enabled = true;
             factor.state.recovery_hashes = codes.iter().map(|code| hash_code(code)).collect();
         }
+
         self.store_second_factor(account, &factor).await?;
         if proof.step == SecondFactorStep::Remove {
             self.audit_second_factor(account, AuditAction::REMOVE_SECOND_FACTOR, author).await?;

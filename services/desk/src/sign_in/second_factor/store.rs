@@ -28,7 +28,9 @@ impl DeskStore {
             account.id,
         );
         let found = self.fetch_optional(select, |row| {
-            let (encrypted_secret, enabled, state) = (row.read()?, row.read()?, row.read_json()?);
+            let encrypted_secret = row.read()?;
+            let enabled = row.read()?;
+            let state = row.read_json()?;
             Ok(StoredSecondFactor { encrypted_secret, enabled, state, revision: row.read()? })
         });
         Ok(found.await?.unwrap_or_default())

@@ -52,13 +52,16 @@ async fn set_up(store: &TestStore) -> (DeskService, Totp, Vec<String>) {
     let desk = start_desk(store, "key").await;
     desk.setup.ensure_dev_site().await.unwrap();
     desk.accounts.create_agent(sample_new_agent(EMAIL)).await.unwrap();
-    let (site, author) = (demo_site_id(), Some(operator_author()));
+    let site = demo_site_id();
+    let author = Some(operator_author());
     desk.documents
         .apply_site_config(&site, "require_second_factor: true", Default::default(), author)
         .await
         .unwrap();
-    let (first, second) = (sign_in(&desk, "123456", 60).await, sign_in(&desk, "", 60).await);
+    let first = sign_in(&desk, "123456", 60).await;
+    let second = sign_in(&desk, "", 60).await;
     assert!(first.is_err() && first != second);
+
     let Err(Setup { uri, .. }) = second else { panic!("no secret was offered") };
     let app = Totp::from_url(uri).unwrap();
     let call = attempt(app.generate(60), 60);
@@ -94,7 +97,8 @@ async fn each_code_works_once(store: &mut TestStore) {
 }
 
 async fn guesses_are_delayed_on_all_desks(store: &mut TestStore) {
-    let ((desk, app, codes), other) = (set_up(store).await, start_desk(store, "key").await);
+    let (desk, app, codes) = set_up(store).await;
+    let other = start_desk(store, "key").await;
     for (second, guesses, delay) in [(90, 5, 30), (120, 1, 60)] {
         for _ in 0..guesses {
             assert_eq!(sign_in(&desk, "wrong", second).await, Err(Wrong));
@@ -106,13 +110,16 @@ async fn guesses_are_delayed_on_all_desks(store: &mut TestStore) {
 }
 
 async fn password_link_needs_the_second_factor(store: &mut TestStore) {
-    let ((desk, _, codes), site) = (set_up(store).await, demo_site_id());
+    let (desk, _, codes) = set_up(store).await;
+    let site = demo_site_id();
     let use_link = async |email: &str, code: &str| {
-        let (token_hash, origin) = (hash_secret(email), sign_in_origin());
+        let token_hash = hash_secret(email);
+        let origin = sign_in_origin();
         desk.create_requested_password_link(&site, email, token_hash, origin.clone())
             .await
             .unwrap();
-        let (password, second_factor) = ("battery staple".into(), attempt(code, 0).second_factor);
+        let password = "battery staple".into();
+        let second_factor = attempt(code, 0).second_factor;
         let link_use = PasswordLinkUse { token_hash, password, name: None, second_factor, origin };
         verdict_of(desk.use_password_link(link_use).await)
     };

@@ -49,6 +49,7 @@ impl SignIns {
             );
             return Err(ApiError::Unauthenticated("the account is disabled".into()));
         }
+
         let account = self.apply_provider_role(found, &sign_in).await?;
         self.record_successful_sign_in(&account, &method, &origin).await?;
         Ok(account)
@@ -113,12 +114,14 @@ impl SignIns {
         let Some(account) = self.store.find_account_by_email(&sign_in.site, email).await? else {
             return Ok((AccountCandidates::default(), None));
         };
+
         let bound_identities =
             self.store.list_account_identities(&sign_in.site, account.id).await?;
         if bound_identities.contains(identity) {
             // Another sign-in of the same person has linked the account since the first check.
             return Ok(bound(account));
         }
+
         let is_bound = bound_identities.iter().any(|other| other.issuer == identity.issuer);
         Ok((
             AccountCandidates { bound_account: None, email_account: Some((account.id, is_bound)) },
@@ -155,11 +158,13 @@ impl SignIns {
         if !sign_in.create_account {
             return Err(DeskError::NotFound("account"));
         }
+
         let role = sign_in.role.unwrap_or(UserRole::Agent);
         let details = json!({ "email": email, "role": role });
         let entry =
             provider_change_audit_entry(sign_in, AuditAction::CREATE_ACCOUNT, email, details);
         self.write_audit_entry(entry).await?;
+
         let creation = self.accounts.create_agent(NewAgent {
             site: sign_in.site.clone(),
             email: email.to_owned(),
@@ -172,6 +177,7 @@ impl SignIns {
             // Creates a random password, which nobody learns.
             password: None,
         });
+
         match creation.await {
             Ok(created) => {
                 self.documents
@@ -195,6 +201,7 @@ impl SignIns {
             return Ok(account);
         };
         validate::check_account_role(role)?;
+
         // The site's version refuses the change if another demotion is stored meanwhile.
         let site = self.store.find_site(&sign_in.site).await?.ok_or(DeskError::NotFound("site"))?;
         let accounts = self.store.list_accounts(&sign_in.site).await?;
@@ -209,7 +216,9 @@ impl SignIns {
             );
             return Ok(account);
         }
-        let (id, details) = (account.id, json!({ "email": account.email, "role": role }));
+
+        let id = account.id;
+        let details = json!({ "email": account.email, "role": role });
         let entry = provider_change_audit_entry(
             sign_in,
             AuditAction::CHANGE_ROLE,
@@ -217,6 +226,7 @@ impl SignIns {
             details,
         );
         self.write_audit_entry(entry).await?;
+
         let mut account = accounts.into_iter().find(|stored| stored.id == id).unwrap_or(account);
         (account.role, account.profile.supervisor) = (role, role.may_supervise());
         let change = change_accounts_statement(&sign_in.site, std::slice::from_ref(&account));

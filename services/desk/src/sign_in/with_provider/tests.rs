@@ -50,12 +50,15 @@ async fn account_is_found_created_or_refused() {
     assert_eq!(supervisor.role, UserRole::Administrator, "the role stays the same");
     let stranger = desk.sign_in_with_provider(provider_sign_in("kim", "kim@demo.example")).await;
     assert_eq!(stranger, Err(ApiError::NotFound("account".into())));
+
     let new =
         ProviderSignIn { create_account: true, ..provider_sign_in("kim", "kim@demo.example") };
     let created = desk.sign_in_with_provider(new.clone()).await.unwrap();
     assert_eq!((created.role, created.profile.name.to_string()), (UserRole::Agent, "Kim".into()));
     assert_eq!(desk.sign_in_with_provider(new.clone()).await, Ok(created.clone()), "once");
-    let (supervisor_id, kim) = (supervisor.id.to_string(), created.id.to_string());
+
+    let supervisor_id = supervisor.id.to_string();
+    let kim = created.id.to_string();
     let expected = [
         ("link_provider", &*supervisor_id),
         ("sign_in", &*supervisor_id),
@@ -68,6 +71,7 @@ async fn account_is_found_created_or_refused() {
         read_actions_and_subjects(&desk).await,
         expected.map(|(action, subject_id)| (action.into(), subject_id.into()))
     );
+
     let elsewhere = ProviderSignIn { site: "nowhere".parse().unwrap(), ..new };
     assert_eq!(desk.sign_in_with_provider(elsewhere).await, Err(ApiError::NotFound("site".into())));
     let invalid = ProviderSignIn { create_account: true, ..provider_sign_in("nobody", "nobody") };
@@ -87,6 +91,7 @@ async fn account_stays_bound_when_addresses_change() {
         let again = ProviderSignIn { create_account: true, ..provider_sign_in("alex", email) };
         assert_eq!(desk.sign_in_with_provider(again).await, Ok(alex.clone()), "{email}");
     }
+
     // A person who gets the address later gets neither this account nor a new one.
     for _ in 0..3 {
         let stranger = desk
@@ -102,15 +107,18 @@ async fn account_stays_bound_when_addresses_change() {
         read_audit_actions(&desk).await,
         ["link_provider", "sign_in", "sign_in", "sign_in", "refused_sign_in"]
     );
+
     let log = read_audit_log(&desk).await;
     let refused = &log[0];
     let details: serde_json::Value = serde_json::from_str(&refused.details).unwrap();
-    let (method, reason) = (&details["method"], &details["reason"]);
+    let method = &details["method"];
+    let reason = &details["reason"];
     assert_eq!((method, reason), (&json!("provider"), &json!("linked_to_another")), "{details}");
     assert_eq!(
         (&details["subject"], &*refused.author.network_address),
         (&json!("heir"), "192.0.2.7")
     );
+
     // An identity of another provider that the operator trusts can use the same account.
     let other_provider =
         OidcIdentity { issuer: "https://new.example".into(), ..provider_identity("heir") };
@@ -135,6 +143,7 @@ async fn unbound_account_can_be_bound_to_another_person() {
     }
     assert_eq!(unlink("Agent@demo.example").await.unwrap(), ["alex"]);
     assert_eq!(generation().await, 1);
+
     let successor = desk.sign_in_with_provider(agent_sign_in("heir")).await.unwrap();
     assert_eq!((successor.id, successor.token_generation), (alex.id, 1));
     assert!(
@@ -144,6 +153,7 @@ async fn unbound_account_can_be_bound_to_another_person() {
     assert_eq!(unlink(&alex.id.to_string()).await.unwrap(), ["heir"]);
     assert!(unlink(&alex.id.to_string()).await.unwrap().is_empty());
     assert_eq!(generation().await, 2, "nothing was changed");
+
     let actions = read_audit_actions(desk).await;
     let count = |name| actions.iter().filter(|action| *action == name).count();
     let names = ["link_provider", "sign_in", "refused_sign_in", "unlink_provider"];
@@ -160,6 +170,7 @@ async fn only_one_concurrent_first_sign_in_binds_account() {
     assert_eq!(all.iter().filter(|answer| answer.is_ok()).count(), 1, "{all:?}");
     let forbidden = |answer: &&Result<_, ApiError>| matches!(answer, Err(ApiError::Forbidden(_)));
     assert_eq!(all.iter().filter(forbidden).count(), 5, "{all:?}");
+
     // Several sign-ins of one person lead to one account.
     for n in 0..20 {
         let new = ProviderSignIn {
@@ -213,6 +224,7 @@ async fn disabled_account_can_neither_sign_in_nor_be_bound() {
         desk.store.find_account_by_email(&demo_site_id(), "agent@demo.example").await.unwrap();
     let stored = AgentAccount { disabled: true, ..stored.unwrap() };
     desk.store.change_account(stored.clone()).await.unwrap();
+
     for _ in 0..3 {
         let sign_in = ProviderSignIn { create_account: true, ..agent_sign_in("alex") };
         assert!(matches!(

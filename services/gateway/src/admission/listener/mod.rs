@@ -117,7 +117,8 @@ async fn serve_limited_socket(
     address: SocketAddr,
     permits: SocketPermits,
 ) {
-    let (shared, peer) = (context.shared.clone(), PeerAddress::from(address));
+    let shared = context.shared.clone();
+    let peer = PeerAddress::from(address);
     let serving = pin!(serve_http_socket(context, stream, address, permits));
     // The socket of a proxy carries the requests of many networks.
     if peer.is_in_networks(&shared.settings.trusted_proxies) {
@@ -148,6 +149,7 @@ async fn serve_http_socket(
         }
         Some(Err(_)) | None => return,
     };
+
     drop(permits.handshake.take());
     let ListenerContext { shared, router, .. } = context;
     let socket_peer = PeerAddress::from(address);
@@ -160,6 +162,7 @@ async fn serve_http_socket(
             .http2()
             .initial_connection_window_size(MAX_HTTP2_STREAMS * HTTP2_STREAM_WINDOW_BYTES);
     }
+
     let mut connection =
         pin!(builder.serve_connection_with_upgrades(TokioIo::new(socket), service));
     let result = tokio::select! {

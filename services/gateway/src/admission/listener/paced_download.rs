@@ -91,6 +91,7 @@ async fn forward_frames(
         let Some(data) = frame.as_ref().and_then(|frame| frame.as_ref().ok()?.data_ref()) else {
             break frame;
         };
+
         for bytes in data.chunks(PROGRESS_BYTES) {
             let permit = timeout(PROGRESS_DEADLINE, in_flight.clone().acquire_owned()).await?;
             let _permit = permit.expect("the semaphore is never closed");
@@ -101,11 +102,13 @@ async fn forward_frames(
         }
     };
     drop(source);
+
     // After the end of the body, nothing could abort the last pieces any more.
     for _ in 0..PIECES_IN_FLIGHT {
         let permit = timeout(PROGRESS_DEADLINE, in_flight.acquire()).await?;
         permit.expect("the semaphore is never closed").forget();
     }
+
     if let Some(frame) = last_frame {
         // Fails when the client has left, which is fine here.
         let _ = frames.send(frame).await;

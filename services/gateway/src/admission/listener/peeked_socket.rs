@@ -123,7 +123,8 @@ mod tests {
     /// Sends bytes in parts of this size, and returns what the parser reads.
     async fn read_in_chunks(server: DuplexStream, chunk_size: usize) -> Vec<u8> {
         let mut socket = PeekedSocket::peek_http_version(server).await.unwrap();
-        let (mut read, mut chunk) = (Vec::new(), vec![0; chunk_size]);
+        let mut read = Vec::new();
+        let mut chunk = vec![0; chunk_size];
         loop {
             match socket.read(&mut chunk).await.unwrap() {
                 0 => return read,

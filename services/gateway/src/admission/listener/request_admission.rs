@@ -50,7 +50,8 @@ impl SocketService {
         router: Router,
         socket_peer: PeerAddress,
     ) -> Self {
-        let (refusals_in_a_row, flooded) = (AtomicU32::new(0), CancellationToken::new());
+        let refusals_in_a_row = AtomicU32::new(0);
+        let flooded = CancellationToken::new();
         Self { shared, router, socket_peer, refusals_in_a_row, flooded }
     }
 
@@ -96,18 +97,22 @@ impl hyper::service::Service<Request<Incoming>> for SocketService {
         };
         self.refusals_in_a_row.store(0, Ordering::Relaxed);
         request.extensions_mut().insert(peer);
+
         let path = request.uri().path();
         if path == CHAT_METHOD_PATH {
             // A chat connection has its own deadlines and budgets.
             return self.router.clone().call(request.map(Body::new)).boxed();
         }
+
         // An uploaded file draws on the budgets for uploads instead.
         let is_upload = path == "/v1/mail"
             || path.starts_with("/v1/conversations/") && path.ends_with("/attachments");
         let memory = (!is_upload).then(|| BodyMemory::new(self.shared.clone(), peer));
+
         // HTTP/1.1 runs a request in the task of its socket, which pays unless it is a proxy's.
         let is_paid_by_socket = request.version() != Version::HTTP_2 && peer == self.socket_peer;
-        let (shared, build_refusal) = (self.shared.clone(), choose_refusal_format(&request));
+        let shared = self.shared.clone();
+        let build_refusal = choose_refusal_format(&request);
         let request = request.map(|body| LimitedRequestBody::new(Body::new(body), memory));
         let answer = self.router.clone().call(request);
         async move {

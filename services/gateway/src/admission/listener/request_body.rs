@@ -48,7 +48,8 @@ impl BodyMemory {
     fn add_received_bytes(&mut self, count: usize) -> Result<(), Status> {
         self.received_bytes += count;
         while self.received_bytes > FREE_BODY_BYTES + self.permits.len() * BODY_PERMIT_BYTES {
-            let (requester, bytes) = (self.peer.anonymous_requester(), BODY_PERMIT_BYTES as u64);
+            let requester = self.peer.anonymous_requester();
+            let bytes = BODY_PERMIT_BYTES as u64;
             let permit = self.shared.limiter.hold(Resource::IncomingBytes, &requester, bytes);
             self.permits.push(permit.map_err(|e| error_to_client_grpc_status(&e.into()))?);
         }
@@ -76,6 +77,7 @@ impl hyper::body::Body for LimitedRequestBody {
             let stalled = Status::deadline_exceeded("the request body made no progress for 10 s");
             return Poll::Ready(Some(Err(axum::Error::new(stalled))));
         };
+
         // An empty HTTP/2 frame is no progress.
         if let Some(Ok(frame)) = &frame
             && let Some(data) = frame.data_ref().filter(|data| !data.is_empty())

@@ -21,9 +21,11 @@ async fn offer_call(
     request: v1::OfferCallRequest,
 ) -> Result<v1::OfferCallResponse, ApiError> {
     let v1::OfferCallRequest { conversation_id, text } = request;
-    let (id, desk) = (conversation_id.parse()?, &call.deps.desk_api);
+    let id = conversation_id.parse()?;
+    let desk = &call.deps.desk_api;
     admit_change(&call, id).await?;
-    let (generation, sign_in) = (call.token.generation, call.token.basis.sign_in_id());
+    let generation = call.token.generation;
+    let sign_in = call.token.basis.sign_in_id();
     let new_agent =
         (!text.is_empty()).then_some((call.author.id, TokenOrigin { generation, sign_in }));
     let opening = desk.open_call(call.site(), id, new_agent, call.now());
@@ -31,6 +33,7 @@ async fn offer_call(
     if state.agent_id != call.author.id {
         return Err(ApiError::InvalidState("a colleague has a call with this customer".into()));
     }
+
     if new_agent.is_some() {
         // Without the angle brackets, a mail shows the address as plain text.
         let (words, page) = text.split_at(text.rfind([' ', '\n']).map_or(0, |space| space + 1));

@@ -37,6 +37,7 @@ pub(super) fn add_handlers(Handlers { signed_in, .. }: &mut Handlers) {
             });
         )*};
     }
+
     add_changes!(
         Update(UpdateConversationRequest),
         Pick(PickConversationRequest),
@@ -46,6 +47,7 @@ pub(super) fn add_handlers(Handlers { signed_in, .. }: &mut Handlers) {
         Resolve(ResolveConversationRequest),
         Reopen(ReopenConversationRequest)
     );
+
     signed_in.add(change_several);
     signed_in.add(|call: Call, request: v1::CreateMessageRequest| async move {
         create_message(&call, request).await
@@ -75,8 +77,11 @@ async fn change_several(
     if !(1..=MAX_BATCH_CONVERSATIONS).contains(&request.conversation_ids.len()) {
         return Err(ApiError::invalid_field("conversation_ids", "must have 1 to 100 ids"));
     }
+
     let change = request.change.ok_or_else(|| ApiError::invalid_field("change", "is missing"))?;
-    let (call, change, started_at) = (&call, &change, Instant::now());
+    let call = &call;
+    let change = &change;
+    let started_at = Instant::now();
     let results = iter(request.conversation_ids).map(|conversation_id: String| async move {
         let result = match started_at.elapsed() < COMMAND_DEADLINE {
             true => apply_change(call, &conversation_id, change.clone()).await,
@@ -124,7 +129,8 @@ async fn commands_of_update(
     update: v1::UpdateConversationRequest,
 ) -> Result<Vec<Command>, ApiError> {
     let to_tags = |tags: Vec<String>| tags.into_iter().map(Arc::from).collect();
-    let (add, remove) = (to_tags(update.add_tags), to_tags(update.remove_tags));
+    let add = to_tags(update.add_tags);
+    let remove = to_tags(update.remove_tags);
     let values = field_values_from_proto(update.fields);
     let values = values.map_err(|error| ApiError::invalid_field("fields", error))?;
     let mut commands = vec![Command::ChangeTags { add, remove }, Command::SetFields { values }];
@@ -144,18 +150,21 @@ pub(super) async fn create_message(
     call: &Call,
     request: v1::CreateMessageRequest,
 ) -> Result<v1::Sent, ApiError> {
-    let (id, client_msg_id) = (request.conversation_id.parse()?, message_id(&request.request_id)?);
+    let id = request.conversation_id.parse()?;
+    let client_msg_id = message_id(&request.request_id)?;
     let summary = call.as_editor().load_summary_of_site(id).await?;
     // The owner lets a reply pick only a conversation that takes no capacity.
     if summary.phase.is_live() && summary.assignee.is_none() && !call.caller().is_bot {
         call.as_editor().assign_conversation(id, None).await?;
     }
     admit_change(call, id).await?;
+
     let mut files = MessageFiles::default();
     let marked = files.mark_as_sending(&call.deps, call.site(), id, &request.attachment_ids).await;
     if marked.is_err() {
         files.mark_as_unsent(&call.deps).await;
     }
+
     let command = Command::Send {
         client_msg_id,
         text: request.text.into(),
@@ -169,7 +178,8 @@ pub(super) async fn create_message(
 }
 
 async fn create_note(call: Call, request: v1::CreateNoteRequest) -> Result<v1::Sent, ApiError> {
-    let (id, client_msg_id) = (request.conversation_id.parse()?, message_id(&request.request_id)?);
+    let id = request.conversation_id.parse()?;
+    let client_msg_id = message_id(&request.request_id)?;
     let mentions = call.as_editor().admit_note(id, &request.mention_agent_ids).await?;
     let text = request.text.as_str().into();
     let note = Command::Note { client_msg_id, text, mentions: mentions.clone() };
@@ -225,6 +235,7 @@ async fn submit_for_sent(
     let CommandOutcome::Sent { seq, at, duplicate } = outcome else {
         return Err(ApiError::Internal("the owner did not return the message's seq".into()));
     };
-    let (seq, at) = (seq.get(), Some(timestamp_to_proto(at)));
+    let seq = seq.get();
+    let at = Some(timestamp_to_proto(at));
     Ok(v1::Sent { conversation_id: id.to_string(), client_msg_id, seq, at, duplicate })
 }

@@ -33,7 +33,9 @@ async fn open_conversation_link(
     request: v1::OpenConversationLinkRequest,
 ) -> Result<v1::OpenConversationLinkResponse, ApiError> {
     call.limiter.spend(Resource::VisitorTokens, &call.peer.anonymous_requester(), 1)?;
-    let (desk, now, secret) = (&call.deps.desk, call.now(), &request.secret);
+    let desk = &call.deps.desk;
+    let now = call.now();
+    let secret = &request.secret;
     let link =
         with_deadline(CALL_DEADLINE, "desk", desk.read_conversation_link(secret, now)).await?;
     let site = call.deps.find_site(&link.site).await?;
@@ -49,6 +51,7 @@ async fn open_conversation_link(
         true => find_widget_page(&call, &site, summary.id).await?,
         false => None,
     };
+
     let principal = visitor_principal(&link.site, summary.visitor.id, summary.visitor.name);
     let content = TokenContent { principal: &principal, basis: &basis, generation: 0 };
     Ok(v1::OpenConversationLinkResponse {

@@ -95,7 +95,8 @@ async fn follow_conversation(
     let v1::FollowConversationRequest { conversation_id, seq, event_at } = request;
     let id = load_and_audit_conversation(&call, &conversation_id).await?.id;
     let cursor = (&v1::Cursor { conversation_id, seq, event_at }).into();
-    let (caller, token) = (call.caller().clone(), &call.token);
+    let caller = call.caller().clone();
+    let token = &call.token;
     let credentials =
         ConnectionCredentials::new(&caller, token.generation, token.kid.clone(), &token.basis);
     let (events, stream) = mpsc::channel(MAX_QUEUED_EVENTS);

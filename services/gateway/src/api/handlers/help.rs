@@ -62,6 +62,7 @@ async fn count_help_outcome(
 
 fn link_to_proto(site: &SiteConfig, link: ArticleLink) -> v1::HelpArticle {
     let ArticleLink { slug, language, title, excerpt } = link;
-    let (url, language) = (article_url(site, "", &language, &slug), language.to_string());
+    let url = article_url(site, "", &language, &slug);
+    let language = language.to_string();
     v1::HelpArticle { slug, language, title, excerpt, url, html: String::new() }
 }

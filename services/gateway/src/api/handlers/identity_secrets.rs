@@ -35,6 +35,7 @@ async fn create_identity_secret(
             return Err(ApiError::InvalidArgument("expire_others_in is at most a year".into()));
         }
     };
+
     let keys_changed = || ApiError::unavailable("the token keys have just changed");
     let record = IdentitySecretRecord {
         id: encode_hex(&rand::random::<[u8; SECRET_ID_BYTES]>()).into(),

@@ -56,6 +56,7 @@ impl Handlers {
         setup::add_handlers(&mut handlers);
         visitor_export::add_handlers(&mut handlers);
         widget::add_handlers(&mut handlers);
+
         for ApiMethod { descriptor, grpc_path: path, rules, .. } in methods {
             if handlers.public.find_handler(path).is_some() != (rules.callers() == Callers::Anybody)
             {

@@ -84,7 +84,8 @@ async fn mail_password_link(
     request: v1::MailPasswordLinkRequest,
 ) -> Result<v1::MailPasswordLinkResponse, ApiError> {
     let v1::MailPasswordLinkRequest { token, language } = request;
-    let (site, found) = (call.site(), load_usable_link(&call, &token).await?);
+    let site = call.site();
+    let found = load_usable_link(&call, &token).await?;
     if found.link.site != *site {
         return Err(ApiError::NotFound("link".into()));
     }
@@ -137,7 +138,8 @@ async fn verify_own_password(
     code: String,
     step: SecondFactorStep,
 ) -> Result<VerifiedAccount, CallRefusal> {
-    let (site, email) = (call.site().to_string(), load_own_account(call).await?.email.clone());
+    let site = call.site().to_string();
+    let email = load_own_account(call).await?.email.clone();
     let sign_in = v1::SignInRequest { site, email, password, code, ..Default::default() };
     verify_password(call, call.peer.0, &sign_in, step).await.map_err(|refusal| {
         match refusal.error {

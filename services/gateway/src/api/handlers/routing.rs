@@ -32,6 +32,7 @@ async fn list_agents(
     let agents: HashMap<_, _> = agents.iter().map(|agent| (agent.id, agent)).collect();
     let accounts = call.deps.desk.list_site_accounts(call.site());
     let accounts = with_deadline(CALL_DEADLINE, "desk", accounts).await?;
+
     // Presence knows only those who have connected, and their profile of that time.
     let offline =
         || v1::AgentState { status: v1::AgentStatus::Offline.into(), ..Default::default() };
@@ -109,6 +110,7 @@ async fn explain_queue_choice(
         now: request.at.as_ref().and_then(timestamp_from_proto).unwrap_or_else(|| call.now()),
         calendars: &site.calendars,
     };
+
     let routed = choose_route(&site.routes, &visit);
     let missed = routed.rejected_routes.iter().map(|(route, condition)| v1::RejectedRoute {
         route: route.name.clone(),

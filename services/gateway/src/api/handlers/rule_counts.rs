@@ -54,11 +54,13 @@ async fn count_goal(
     if groups.len() > MAX_GOAL_GROUPS {
         return Err(ApiError::invalid_field("groups", "takes at most 32"));
     }
+
     let mut counts = Vec::<RuleCount>::new();
     for v1::GoalGroup { rule, variant, is_repeat } in &groups {
         let report = GoalReport { goal: &goal, value, rule, variant, is_repeat: *is_repeat };
         counts.extend(report.to_counts(&site.rules));
     }
+
     // A group that is named twice counts once.
     counts.sort();
     counts.dedup();

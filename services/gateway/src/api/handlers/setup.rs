@@ -41,10 +41,12 @@ async fn get_setup_status(
     _: v1::GetSetupStatusRequest,
 ) -> Result<v1::SetupStatus, ApiError> {
     let id = call.site();
-    let (desk, sessions) = (&call.deps.desk, &call.deps.sessions);
+    let desk = &call.deps.desk;
+    let sessions = &call.deps.sessions;
     let site = call.deps.load_site(id).await?;
     let mut origins = with_deadline(CALL_DEADLINE, "desk", desk.list_seen_origins(id)).await?;
     origins.retain(|(_, seen_at)| call.now().since(*seen_at) < SEEN_ORIGIN_LIFETIME);
+
     let to_seen_origin = |(origin, seen_at): (String, Timestamp)| v1::SeenOrigin {
         allowed: is_origin_allowed(&call, &site, &PageOrigin::from_header(&origin)),
         last_seen_at: Some(timestamp_to_proto(seen_at)),

@@ -36,6 +36,7 @@ async fn export_customer(
         call.deps.visitor_data.begin_customer_export(call.site(), &request.customer_id).await?;
     let id: String = first_page.customer.iter().map(|record| record.customer_id.as_str()).collect();
     call.audit(id, json!({ "conversations": conversations.len() })).await?;
+
     let (pages, stream) = mpsc::channel(MAX_QUEUED_PAGES);
     // The task ends when everything is sent, the caller disconnects or the gateway stops.
     call.tasks.clone().spawn("gateway.export", async move {
@@ -46,6 +47,7 @@ async fn export_customer(
             }
             Ok(())
         };
+
         let result = tokio::select! {
             result = send_all => result,
             () = pages.closed() => return,
@@ -83,6 +85,7 @@ async fn send_conversation_pages(
         ..summary_to_conversation_state(summary, Audience::Internal)
     };
     send(pages, ExportCustomerPage { conversation: Some(state), ..Default::default() }).await?;
+
     let mut next_page = Some(Seq::ZERO);
     while let Some(after) = next_page {
         let call = shared.deps.sessions.scan_event_page(summary.id, Audience::Internal, after);
@@ -94,6 +97,7 @@ async fn send_conversation_pages(
         }
         next_page = page.next_page;
     }
+
     let filter = AttachmentFilter::InConversation(summary.id);
     let files = shared.deps.desk.list_attachment_records(&summary.site, filter);
     for file in with_deadline(CALL_DEADLINE, "desk", files).await? {

@@ -54,7 +54,9 @@ pub(crate) async fn record_action(
     if details.len() > MAX_DETAILS_BYTES {
         details = json!({ "omitted_bytes": details.len() }).to_string();
     }
-    let (id, by) = (AuditId::from_uuid(Uuid::now_v7()), author.id);
+
+    let id = AuditId::from_uuid(Uuid::now_v7());
+    let by = author.id;
     let entry = AuditEntry { id, site: site.clone(), author, action, subject, details };
     let call = shared.deps.desk.record_audit_entry(entry);
     with_deadline(CALL_DEADLINE, "desk", call).await.map_err(|error| {

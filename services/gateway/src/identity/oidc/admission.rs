@@ -32,11 +32,13 @@ pub(super) fn admit_person(
     let email = find_claim(claims, &settings.email_claim).and_then(Value::as_str);
     let email = email.map(|text| text.trim().to_lowercase()).filter(|text| !text.is_empty());
     let email = email.ok_or_else(|| unverified("the provider sent no email address"))?;
+
     // Some providers send this as text.
     let verified = find_claim(claims, "email_verified");
     if !verified.is_some_and(|v| v.as_bool() == Some(true) || v.as_str() == Some("true")) {
         return Err(unverified("the provider has not verified the email address"));
     }
+
     let domain = email.rsplit_once('@').map_or("", |(_, domain)| domain);
     let domains = &settings.allowed_domains;
     if !domains.is_empty() && !domains.iter().any(|d| d.eq_ignore_ascii_case(domain)) {
@@ -45,6 +47,7 @@ pub(super) fn admit_person(
             "the domain of the email address is not in allowed_domains",
         ));
     }
+
     let is_for_site = |grant: &&SiteAccessGrant| site.is_none_or(|site| *site == grant.site);
     let grant =
         settings.grants.iter().filter(is_for_site).find(|grant| grant_matches(grant, claims));
@@ -119,6 +122,7 @@ mod tests {
                 { "site": "other", "role": "agent", "claim": "staff", "values": ["true"] },
             ],
         });
+
         override_fields(&mut settings, &overrides);
         let settings: OidcSettings = serde_json::from_value(settings).unwrap();
         let mut all = json!({ "email": "Ana@Shop.Example", "email_verified": true });

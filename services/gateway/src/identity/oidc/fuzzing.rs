@@ -42,7 +42,9 @@ fn sign_id_token(claims: &[u8]) -> String {
 }
 
 fn verify_token_for_sample_client(token: &str, keys: &[Jwk]) -> Option<Map<String, Value>> {
-    let (issuer, client_id, nonce) = (ISSUER, CLIENT_ID, NONCE);
+    let issuer = ISSUER;
+    let client_id = CLIENT_ID;
+    let nonce = NONCE;
     let expected = ExpectedIdToken { issuer, client_id, nonce, access_token: None };
     let subject = id_token::verify_id_token(token, keys, &expected, NOW).ok()?;
     assert!(!subject.id.is_empty(), "the person has no id");
@@ -72,12 +74,14 @@ pub fn fuzz_id_token_claims(bytes: &[u8]) -> bool {
     else {
         return false;
     };
+
     let settings: OidcSettings = serde_json::from_value(json!({
         "issuer": ISSUER, "client_id": CLIENT_ID, "public_address": "https://chat.example",
         "allowed_domains": ["shop.example"],
         "grants": [{ "site": "demo", "claim": "realm.roles", "values": ["support"] }],
     }))
     .expect("the settings are valid");
+
     let identity = OidcIdentity::new(ISSUER, "248289761001").expect("the subject is short enough");
     let admitted = admission::admit_person(&settings, (identity, &claims), None, (NOW, ""));
     let Ok(person) = admitted else { return true };

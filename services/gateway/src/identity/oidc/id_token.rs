@@ -112,6 +112,7 @@ pub(super) fn verify_id_token(
     rules.validate_exp = false;
     rules.validate_aud = false;
     rules.required_spec_claims.clear();
+
     let claims = jsonwebtoken::decode::<IdTokenClaims>(token, &key, &rules).map_err(|e| {
         let malformed = matches!(e.kind(), jsonwebtoken::errors::ErrorKind::Json(_));
         if malformed { IdTokenError::Malformed } else { IdTokenError::WrongSignature }

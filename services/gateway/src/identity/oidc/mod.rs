@@ -135,6 +135,7 @@ impl OidcClient {
             site,
             expires_at: now + PENDING_SIGN_IN_LIFETIME,
         };
+
         let challenge = digest(&SHA256, pending.verifier.as_bytes());
         let url = metadata.authorization_endpoint.with_query(&[
             ("response_type", "code"),
@@ -168,6 +169,7 @@ impl OidcClient {
         if callback.state.as_ref() != Some(&pending.state) {
             return Err(expired("the state belongs to another sign-in"));
         }
+
         let metadata = self.provider.get_or_fetch_metadata().await?;
         let code = self.extract_authorization_code(callback, &metadata)?;
         let _permit = self.exchange_permits.try_acquire().map_err(|_| {
@@ -181,6 +183,7 @@ impl OidcClient {
         let site = pending.site.as_ref();
         let person =
             admission::admit_person(&self.settings, (identity, &claims), site, (now, origin))?;
+
         // Only now, because a stranger could otherwise fill the table and lock everybody out.
         if !self.used_ids.record_first_use(&pending.state, pending.expires_at, now) {
             return Err(expired("this sign-in was already completed"));
@@ -194,7 +197,8 @@ impl OidcClient {
         account: &AgentAccount,
         now: Timestamp,
     ) -> Result<String, SignInRefusal> {
-        let (site, agent) = (account.site.clone(), account.id);
+        let site = account.site.clone();
+        let agent = account.id;
         self.seal_cookie(
             TICKET_PURPOSE,
             &SignInTicket { id: random_id(), site, agent, expires_at: now + TICKET_LIFETIME },
@@ -234,6 +238,7 @@ impl OidcClient {
             }
             _ => {}
         }
+
         match (callback.error.as_deref(), callback.code) {
             (Some("temporarily_unavailable" | "server_error"), _) => Err(SignInRefusal::new(
                 SignInProblem::Unavailable,
@@ -260,6 +265,7 @@ impl OidcClient {
             ("redirect_uri", &self.redirect_uri),
             ("code_verifier", verifier),
         ];
+
         let mut authorization = None;
         match &self.client_secret {
             None => fields.push(("client_id", client)),
@@ -271,6 +277,7 @@ impl OidcClient {
                 authorization = Some(format!("Basic {}", STANDARD.encode(credentials)));
             }
         }
+
         let answer =
             self.provider.http.post_form(&metadata.token_endpoint, authorization, &fields).await;
         answer.map_err(|error| match error {

@@ -104,6 +104,7 @@ impl OidcProvider {
         {
             return Ok(keys);
         }
+
         cache.check_retry_pause()?;
         match self.http.get_json::<ProviderKeySet>(&metadata.keys_endpoint, None).await {
             Ok(key_set) => {
@@ -137,6 +138,7 @@ impl DiscoveryDocument {
         if challenges.is_some_and(|methods| !methods.iter().any(|method| method == "S256")) {
             return Err(refusal("the provider does not support PKCE with S256".into()));
         }
+
         let parse = |name: &str, text: &str| {
             ProviderEndpoint::parse_endpoint(text)
                 .map_err(|error| refusal(format!("{name}: {error}")))

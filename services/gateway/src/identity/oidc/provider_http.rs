@@ -39,12 +39,14 @@ impl ProviderEndpoint {
         if text.contains('#') {
             return Err(malformed);
         }
+
         let uri: Uri = text.parse().map_err(|_| malformed)?;
         let authority = uri.authority().ok_or(malformed)?;
         let host = authority.host().trim_start_matches('[').trim_end_matches(']').to_owned();
         if host.is_empty() || authority.as_str().contains('@') {
             return Err(malformed);
         }
+
         let tls = match uri.scheme() {
             Some(scheme) if *scheme == Scheme::HTTPS => true,
             Some(scheme) if *scheme == Scheme::HTTP => false,
@@ -54,6 +56,7 @@ impl ProviderEndpoint {
         if !tls && !local {
             return Err(ProviderEndpointError::PlainHttp);
         }
+
         let path = uri.path_and_query().cloned().unwrap_or(PathAndQuery::from_static("/"));
         let authority = authority.to_string();
         Ok(Self { text: text.to_owned(), tls, path, authority })
@@ -185,6 +188,7 @@ mod tests {
         for plain in ["http://login.example", "http://10.0.0.1", "http://localhost.evil.example"] {
             assert_eq!(parse(plain), Err(ProviderEndpointError::PlainHttp), "{plain}");
         }
+
         for bad in
             ["", "login.example", "/path", "ftp://a", "https://", "https://u:p@a", "https://a/#b"]
         {

@@ -47,7 +47,8 @@ impl SignInCookieAttributes {
 
     /// The value of a `Set-Cookie` header.
     fn build_cookie(&self, oidc: &OidcClient, value: &str, lifetime: Millis) -> String {
-        let (name, seconds) = (self.prefixed_cookie_name(oidc), lifetime.get() / 1_000);
+        let name = self.prefixed_cookie_name(oidc);
+        let seconds = lifetime.get() / 1_000;
         let secure = if oidc.public_address.is_tls() { "; Secure" } else { "" };
         let same_site = self.same_site;
         format!("{name}={value}; Path=/; Max-Age={seconds}; HttpOnly; SameSite={same_site}{secure}")
@@ -103,6 +104,7 @@ pub(crate) async fn serve_sign_in_start(
     if spend_sign_in_step(&shared, address).is_err() {
         return Ok(redirect_rate_limited(oidc));
     }
+
     Ok(match oidc.begin_sign_in(site, shared.now()).await {
         Ok((url, pending)) => {
             let lifetime = PENDING_SIGN_IN_LIFETIME;
@@ -129,12 +131,14 @@ pub(crate) async fn serve_provider_callback(
     {
         return Ok(redirect_rate_limited(oidc));
     }
+
     let signed_in = complete_sign_in(&shared, oidc, peer, (cookie, returned)).await;
     if !signed_in.as_ref().is_err_and(|refusal| refusal.problem.counts_as_failed_attempt()) {
         shared.login_throttle.forgive_attempt(address);
     }
     let outcome = if signed_in.is_ok() { "ok" } else { "refused" };
     metric_catalog::GATEWAY_SIGN_INS.with_labels([outcome]).increment(1);
+
     let clear_cookie = PENDING_SIGN_IN_COOKIE.build_expired_cookie(oidc);
     Ok(match signed_in {
         Ok(ticket) => {
@@ -175,6 +179,7 @@ pub(crate) async fn serve_staff_token(
         )
         .into());
     }
+
     // Checked only now: a request that another page caused must not count for this address.
     let limited = |retry_after| ApiError::RateLimited { retry_after };
     spend_sign_in_step(&shared, address)?;
@@ -184,6 +189,7 @@ pub(crate) async fn serve_staff_token(
         .redeem_sign_in_ticket(TICKET_COOKIE.read_cookie_value(oidc, &headers), shared.now())
         .map_err(expired)?;
     shared.login_throttle.forgive_attempt(address);
+
     let account = shared.deps.find_account(&ticket.site, ticket.agent).await?;
     let account = account
         .filter(|account| !account.disabled)
@@ -212,7 +218,8 @@ fn redirect_rate_limited(oidc: &OidcClient) -> Response {
 }
 
 fn redirect_refused(oidc: &OidcClient, refusal: &SignInRefusal, cookies: &[String]) -> Response {
-    let (problem, reason): (&str, _) = (refusal.problem.into(), &refusal.details);
+    let problem: &str = refusal.problem.into();
+    let reason = &refusal.details;
     if matches!(refusal.problem, SignInProblem::UntrustedAnswer | SignInProblem::Unavailable) {
         tracing::warn!(
             event = "sign_in.provider_failed",

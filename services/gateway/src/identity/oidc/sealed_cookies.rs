@@ -60,7 +60,8 @@ impl CookieSealer {
         let bytes = URL_SAFE_NO_PAD.decode(text).ok()?;
         let (nonce, sealed) = bytes.split_at_checked(NONCE_LEN)?;
         self.0.read().iter().find_map(|key| {
-            let (mut sealed, nonce) = (sealed.to_vec(), Nonce::try_assume_unique_for_key(nonce));
+            let mut sealed = sealed.to_vec();
+            let nonce = Nonce::try_assume_unique_for_key(nonce);
             let aad = Aad::from(purpose.as_bytes());
             let opened = key.open_in_place(nonce.ok()?, aad, &mut sealed).ok()?;
             serde_json::from_slice(opened).ok()
@@ -108,7 +109,8 @@ mod tests {
 
     #[test]
     fn sealed_value_opens_only_with_its_key_and_purpose() {
-        let (old, new) = (hmac_key("old", 1), hmac_key("new", 2));
+        let old = hmac_key("old", 1);
+        let new = hmac_key("new", 2);
         let before = CookieSealer::new(std::slice::from_ref(&old));
         let text = before.seal_value("a", &("secret", 7)).unwrap();
         assert!(!text.contains("secret"));
@@ -117,10 +119,12 @@ mod tests {
         assert_eq!(open(&after, "b", &text), None, "another purpose");
         let without_old_key = CookieSealer::new(std::slice::from_ref(&new));
         assert_eq!(open(&without_old_key, "a", &text), None, "the old key was removed");
+
         before.replace_keys(&[new]);
         let text_of_new = before.seal_value("a", &("secret", 8)).unwrap();
         assert_eq!(open(&without_old_key, "a", &text_of_new), Some(("secret".to_owned(), 8)));
         assert_eq!(open(&before, "a", &text), None, "the old key was removed here, too");
+
         for at in 0..text.len() {
             let mut bytes = text.clone().into_bytes();
             bytes[at] = if bytes[at] == b'A' { b'B' } else { b'A' };
@@ -134,7 +138,8 @@ mod tests {
 
     #[test]
     fn id_is_accepted_only_once() {
-        let (used_ids, at) = (UsedIds::default(), Timestamp::from_millis);
+        let used_ids = UsedIds::default();
+        let at = Timestamp::from_millis;
         assert!(used_ids.record_first_use("a", at(10), at(1)));
         assert!(!used_ids.record_first_use("a", at(10), at(2)));
         for n in 1..MAX_USED_IDS {

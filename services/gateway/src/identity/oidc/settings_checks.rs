@@ -16,6 +16,7 @@ impl OidcSettings {
                 "public_address: write {plain_url:?}, without a query or a final slash"
             ));
         }
+
         let problem = if self.client_id.is_empty() {
             "client_id is empty"
         } else if self.client_secret.is_some() && self.client_secret_file.is_some() {

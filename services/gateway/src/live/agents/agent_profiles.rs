@@ -118,7 +118,8 @@ pub(crate) async fn remove_closed_connection(
     agent: AgentId,
 ) {
     let remove_connection = || {
-        let (site, gateway) = (&reader.principal.site, &shared.deps.node_id);
+        let site = &reader.principal.site;
+        let gateway = &shared.deps.node_id;
         let presence = &shared.deps.presence;
         let call = presence.remove_agent_connection(site, agent, gateway, reader.connection_id);
         with_deadline(CALL_DEADLINE, "presence", call)
@@ -132,6 +133,7 @@ pub(crate) async fn remove_closed_connection(
             "failed to report agent's disconnect to presence, retrying"
         );
     }
+
     while removed.is_err_and(|error| error.is_retryable()) {
         tokio::select! {
             () = shared.stopping.cancelled() => return,
@@ -159,7 +161,8 @@ mod tests {
             .limiter
             .hold(Resource::SignedInConnections, &PeerAddress::default().anonymous_requester(), 1)
             .unwrap();
-        let (peer, basis) = (PeerAddress::default(), SessionBasis::Ordinary);
+        let peer = PeerAddress::default();
+        let basis = SessionBasis::Ordinary;
         ConnectedClient::new(shared, reader, peer, Some(profile), basis, person)
     }
 

@@ -22,7 +22,8 @@ pub(crate) async fn list_open_conversations(
     agent: AgentId,
 ) -> Result<Vec<ConversationSummary>, ApiError> {
     let filter = ConversationFilter::OfAgent { agent, include_resolved: false };
-    let (sessions, site) = (&shared.deps.sessions, site.clone());
+    let sessions = &shared.deps.sessions;
+    let site = site.clone();
     let call = sessions.list_conversation_summaries(site, filter, MAX_AGENT_CONVERSATIONS);
     with_deadline(CALL_DEADLINE, "sessions", call).await
 }
@@ -42,6 +43,7 @@ pub(crate) async fn load_invitation_and_mention_frames(
             return Vec::new();
         }
     };
+
     let skipped = conversations.len().saturating_sub(MAX_CHECKED_CONVERSATIONS);
     let mut frames = Vec::new();
     for id in conversations.into_iter().skip(skipped) {
@@ -92,6 +94,7 @@ async fn load_invitation_or_mention_frame(
     let Some(event) = page.events.first().filter(|event| event.seq == open_request.seq) else {
         return Ok(None);
     };
+
     let event = decode_event(&event.encoded_event, Seq::ZERO).map_err(|e| {
         ApiError::Internal(format!("cannot decode event {}: {e}", open_request.seq))
     })?;

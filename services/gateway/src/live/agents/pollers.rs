@@ -73,7 +73,8 @@ impl PollerTable {
         agent: AgentId,
         profile: &AgentProfile,
     ) -> Arc<AgentStandIn> {
-        let (shared, principal) = (&client.shared, client.principal());
+        let shared = &client.shared;
+        let principal = client.principal();
         let stand_in = {
             let mut entries = self.0.lock();
             let entry = entries.get(&(principal.site.clone(), principal.id));
@@ -84,6 +85,7 @@ impl PollerTable {
             insert_poller(&mut entries, shared, principal, KeptConnection::Agent(stand_in.clone()));
             stand_in
         };
+
         if let Err(error) = register_agent_again(shared, &stand_in.reader, agent, profile).await {
             tracing::warn!(
                 event = "gateway.agent_connect_failed",
@@ -96,7 +98,8 @@ impl PollerTable {
 
     /// When the entry must be checked again; `None` if it has expired and is removed.
     fn remove_if_expired(&self, key: &PollerKey) -> Option<Instant> {
-        let (mut entries, now) = (self.0.lock(), Instant::now());
+        let mut entries = self.0.lock();
+        let now = Instant::now();
         let entry = entries.get(key)?;
         match &entry.connection {
             _ if now < entry.expires_at => Some(entry.expires_at),
@@ -150,7 +153,9 @@ impl AgentStandIn {
 impl Drop for AgentStandIn {
     fn drop(&mut self) {
         self.shared.registry.agent_connections.remove_agent_connection(&self.reader);
-        let (shared, reader, agent) = (self.shared.clone(), self.reader.clone(), self.agent);
+        let shared = self.shared.clone();
+        let reader = self.reader.clone();
+        let agent = self.agent;
         // The task ends when presence has answered or the gateway stops.
         self.shared.tasks.spawn("gateway.agent_disconnect", async move {
             remove_closed_connection(&shared, &reader, agent).await;

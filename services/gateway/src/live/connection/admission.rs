@@ -68,10 +68,12 @@ impl<C: ClientTransport> ClientConnection<C> {
                 &anonymous
             }
         };
+
         let count = self.backlog.len().max(1) as u64;
         if let Err(refusal) = limiter.spend(Resource::Requests, requester, count) {
             return self.refuse_backlog(refusal, |_| true);
         }
+
         let bytes: usize = self.backlog.iter().map(stored_bytes).sum();
         if bytes > 0
             && let Err(refusal) = limiter.spend_both(MESSAGE_RESOURCES, requester, bytes as u64)
@@ -101,7 +103,8 @@ impl<C: ClientTransport> ClientConnection<C> {
         if self.unfinished_batch_permit.is_none()
             && self.transport.unfinished_batch_bytes() > FREE_UNFINISHED_BYTES
         {
-            let (requester, bytes) = (self.origin.peer.anonymous_requester(), MAX_BATCH_BYTES);
+            let requester = self.origin.peer.anonymous_requester();
+            let bytes = MAX_BATCH_BYTES;
             let permit =
                 self.shared.limiter.hold(Resource::IncomingBytes, &requester, bytes as u64)?;
             self.unfinished_batch_permit = Some(Box::new(permit));

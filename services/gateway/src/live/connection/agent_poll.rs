@@ -26,7 +26,8 @@ pub(super) async fn open_if_poll(
     let HttpMode::Poll { known_offers, .. } = mode? else { return None };
     startup_tasks.push(send_missed_work(client.clone(), known_offers.clone()));
     startup_tasks.push(send_open_invitations_and_mentions(client.clone()));
-    let (shared, agent) = (&client.shared, client.principal().agent_id()?);
+    let shared = &client.shared;
+    let agent = client.principal().agent_id()?;
     let stand_in = shared.pollers.find_or_register_stand_in(client, agent, profile).await;
     client.stand_in.get_or_init(|| stand_in);
     shared.registry.agent_connections.add_agent_poll(&client.reader, profile);
@@ -73,6 +74,7 @@ fn send_changes(
             _ => {}
         }
     }
+
     for offer in ended_offers {
         let offer_id = offer.to_string();
         push(Frame::OfferRemoved(v1::OfferRemovedPush { offer_id, ..Default::default() }));

@@ -75,6 +75,7 @@ impl CatchUpQueue {
                 Some(HistoryReadStep::UpToDate) | None => {}
             }
         }
+
         let Some(current_step) = &mut self.current_step else {
             return Poll::Pending;
         };
@@ -109,7 +110,8 @@ impl CatchUpQueue {
             }
             CatchUpStepResult::AheadOfJournal(id)
             | CatchUpStepResult::PageRead { id, page: Err(ApiError::InvalidArgument(_)), .. } => {
-                let (shared, reader) = (&client.shared, &client.reader);
+                let shared = &client.shared;
+                let reader = &client.reader;
                 let error = following::end_subscription_ahead_of_journal(shared, reader, id);
                 return Some((id, error));
             }

@@ -54,6 +54,7 @@ impl ConnectedClient {
         if let Some(profile) = &agent_profile {
             shared.registry.agent_connections.add_agent_connection(&reader, profile);
         }
+
         let recorded_accesses = RecordedAccesses::default();
         Arc::new(Self {
             requester: peer.signed_in_requester(&reader.principal),
@@ -155,6 +156,7 @@ impl Drop for ConnectedClient {
         for id in self.shared.registry.remove_reader(&self.reader) {
             following::detach_or_report_visitor_left(&self.shared, id);
         }
+
         self.shared.registry.agent_connections.remove_agent_connection(&self.reader);
         self.shared.inbox_watchers.remove_watcher(&self.reader);
         self.shared.bot_inbox_watchers.remove_watcher(&self.reader);
@@ -162,7 +164,9 @@ impl Drop for ConnectedClient {
         let (Some(agent), Some(_)) = (self.reader.principal.agent_id(), &self.agent_profile) else {
             return;
         };
-        let (shared, reader) = (self.shared.clone(), self.reader.clone());
+
+        let shared = self.shared.clone();
+        let reader = self.reader.clone();
         // The task ends when presence has answered or the gateway stops.
         self.shared.tasks.spawn("gateway.agent_disconnect", async move {
             remove_closed_connection(&shared, &reader, agent).await;

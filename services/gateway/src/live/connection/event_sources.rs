@@ -30,12 +30,14 @@ impl<C: ClientTransport> ClientConnection<C> {
                 self.events_since_write += 1;
                 return Poll::Ready(event);
             }
+
             self.events_since_write = 0;
             // Not earlier, or each of the task's own replies would wake it. All checks follow.
             self.outbox.register_waker(cx.waker());
             if let Some(end) = self.requested_end() {
                 return Poll::Ready(end);
             }
+
             match self.transport.poll_write_outbox(&self.outbox, cx) {
                 Poll::Ready(Err(_)) => {
                     return Poll::Ready(ConnectionEvent::Ended(ConnectionEnd::Disconnected));
@@ -79,6 +81,7 @@ impl<C: ClientTransport> ClientConnection<C> {
             self.ordered_request = None;
             return Poll::Ready(ConnectionEvent::OrderedRequestStarted(Box::new(result)));
         }
+
         if let Poll::Ready(done) = self.running_requests.poll_completed_request(cx) {
             return Poll::Ready(ConnectionEvent::RequestCompleted(done));
         }
@@ -111,6 +114,7 @@ impl<C: ClientTransport> ClientConnection<C> {
         if let Poll::Ready(input) = self.transport.poll_client_input(cx) {
             return Poll::Ready(ConnectionEvent::ClientInput(input));
         }
+
         match self.admit_unfinished_batch() {
             Ok(()) => Poll::Pending,
             Err(refusal) => {

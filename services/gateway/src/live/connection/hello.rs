@@ -80,7 +80,9 @@ pub(super) async fn open_connection(
     hello_id: u32,
 ) -> Result<Box<AuthenticatedConnection>, HelloError> {
     check_hello_limits(&hello)?;
-    let (peer, page, http_mode) = (origin.peer, &origin.page, origin.http_mode.as_deref());
+    let peer = origin.peer;
+    let page = &origin.page;
+    let http_mode = origin.http_mode.as_deref();
     let verified = shared
         .token_issuer
         .verify(&hello.token, shared.now())
@@ -219,6 +221,7 @@ async fn load_site_fields_of_welcome(
     let Some(site) = site.await.map_err(overloaded_hello_error)? else {
         return Ok(v1::Welcome::default());
     };
+
     let consent = site.privacy.consent.as_ref().filter(|_| principal.role == UserRole::Visitor);
     let queues = site.queues.iter().filter(|_| principal.role != UserRole::Visitor);
     let tickets = Some(&site.tickets).filter(|_| principal.role != UserRole::Visitor);
@@ -277,6 +280,7 @@ async fn register_agent_with_presence(
     client.principal().agent_id()?;
     startup_tasks.push(send_open_offers(client.clone()));
     startup_tasks.push(send_open_invitations_and_mentions(client.clone()));
+
     match client.register_with_presence().await {
         Ok(view) => view,
         Err(error) => {
@@ -340,7 +344,8 @@ pub(super) fn send_open_invitations_and_mentions(
 ) -> BoxFuture<'static, RequestReply> {
     Box::pin(async move {
         if let Some(agent) = client.principal().agent_id() {
-            let (shared, site) = (&client.shared, &client.principal().site);
+            let shared = &client.shared;
+            let site = &client.principal().site;
             let frames = open_requests::load_invitation_and_mention_frames(shared, site, agent);
             for frame in frames.await {
                 push_to_client(&client, frame, FrameDurability::Reminder);
@@ -368,7 +373,9 @@ async fn resume_conversations(
         .buffered(MAX_CONCURRENT_RESUMES)
         .collect()
         .await;
-    let (mut resumed, mut errors) = (Vec::new(), Vec::new());
+
+    let mut resumed = Vec::new();
+    let mut errors = Vec::new();
     for (id, result) in results {
         match result {
             Ok(state) => resumed.push(state),

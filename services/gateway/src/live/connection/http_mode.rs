@@ -57,6 +57,7 @@ impl<C: ClientTransport> ClientConnection<C> {
         if now < deadline {
             return None;
         }
+
         match mode {
             HttpMode::Plain | HttpMode::Poll { .. } => *mode = HttpMode::Plain,
             HttpMode::EndingStream { .. } => return Some(ConnectionEnd::AllAnswered),

@@ -162,15 +162,18 @@ async fn slow_routing_stops_new_chats_but_not_running_ones() {
     let fixture = GatewayFixture::start().await;
     let token = fixture.new_visitor_token();
     let id = fixture.connect(token.clone()).await.start_conversation().await;
-    let (overload, site) = (&fixture.gateway.shared.overload, "demo".parse().unwrap());
+    let overload = &fixture.gateway.shared.overload;
+    let site = "demo".parse().unwrap();
     while overload.check_room(&site, ArrivalStep::Start).is_ok() {
         overload.record_delay(TimedRequest::AcceptOffer, Duration::from_secs(3_600));
         (0..100).for_each(|_| overload.count_start(&site));
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
+
     let mut client = fixture.connect(token).await;
     let sent = client.send_and_wait(send_message_request(&id, "m1", "x")).await;
     assert!(matches!(sent, Frame::Sent(_)));
+
     // A free start may have come up meanwhile.
     for _ in 0..4 {
         (0..100).for_each(|_| overload.count_start(&site));

@@ -134,6 +134,7 @@ pub(crate) fn serve_connection<C: ClientTransport>(
             .map(Box::new)
             .map_err(|refusal| ConnectionEnd::Refused(Box::new(refusal)))
     };
+
     let mut connection = Box::new(ClientConnection::new(shared, transport, origin));
     async move {
         connection.open_connections_gauge().increment(1.0);
@@ -214,7 +215,8 @@ impl<C: ClientTransport> ClientConnection<C> {
 
     async fn run_connection_loop(&mut self) -> ConnectionEnd {
         self.shared.register_connection(self.id, self.origin.transport_kind, &self.outbox);
-        let (shared, peer) = (self.shared.clone(), self.origin.peer);
+        let shared = self.shared.clone();
+        let peer = self.origin.peer;
         let handling = poll_fn(|cx| {
             loop {
                 let event = ready!(self.poll_connection_event(cx));
@@ -324,12 +326,14 @@ impl<C: ClientTransport> ClientConnection<C> {
             frame: opened.welcome.take().map(Frame::Welcome),
         };
         self.outbox.release_after_frame(&codec::encode_frame(self.outbox.format(), &welcome));
+
         for (id, error) in std::mem::take(&mut opened.resume_errors) {
             self.send_error(0, &error, Some(id));
         }
         for task in std::mem::take(&mut opened.startup_tasks) {
             self.running_requests.add_request(task);
         }
+
         self.stage = ConnectionStage::Open(opened);
         if !self.backlog.is_empty() {
             self.admit_backlog();
@@ -371,6 +375,7 @@ impl<C: ClientTransport> ClientConnection<C> {
         if let Some(end) = self.advance_http_mode(now) {
             return Some(end);
         }
+
         let interval = self.shared.settings.ping_interval();
         let close_code = match &self.stage {
             ConnectionStage::AwaitingHello { deadline } if now >= *deadline => {

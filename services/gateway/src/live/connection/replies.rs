@@ -42,7 +42,8 @@ impl<C: ClientTransport> ClientConnection<C> {
 
     /// Records the failure of a request whose trace was not recorded.
     pub(super) fn trace_failed_request(&self, error: &ApiError) {
-        let (kind, trace) = (traces::TraceSpanKind::Server, self.origin.trace);
+        let kind = traces::TraceSpanKind::Server;
+        let trace = self.origin.trace;
         let Some(mut span) = traces::begin_failed_span("gateway.request", kind, trace) else {
             return;
         };
@@ -89,6 +90,7 @@ impl<C: ClientTransport> ClientConnection<C> {
             }
             _ => {}
         }
+
         let mut frame = client_errors::error_to_client_error(error);
         frame.conversation_id = conversation.unwrap_or_default();
         self.send_frame(&v1::ServerFrame { id, frame: Some(Frame::Error(frame)) });
@@ -131,7 +133,9 @@ impl<C: ClientTransport> ClientConnection<C> {
         let frame = build_push_frame(Frame::ConnectionClosing(closing));
         let encoded = codec::encode_frame(self.outbox.format(), &frame);
         self.outbox.push_last_frame(&encoded, code == CloseCode::ClientTooSlow);
-        let (shared, peer) = (self.shared.clone(), self.origin.peer);
+
+        let shared = self.shared.clone();
+        let peer = self.origin.peer;
         let closing = async {
             let write = |cx: &mut Context<'_>| self.transport.poll_write_outbox(&self.outbox, cx);
             poll_fn(write).await?;

@@ -98,7 +98,8 @@ impl<C: ClientTransport> ClientConnection<C> {
         hello: v1::Hello,
     ) -> BoxFuture<'static, OrderedRequestResult> {
         let origin = self.origin.clone();
-        let (shared, outbox) = (self.shared.clone(), self.outbox.clone());
+        let shared = self.shared.clone();
+        let outbox = self.outbox.clone();
         let connection = self.id;
         Box::pin(async move {
             match hello::open_connection(shared, outbox, connection, origin, hello, id).await {
@@ -115,6 +116,7 @@ impl<C: ClientTransport> ClientConnection<C> {
             self.trace_failed_request(&error);
             return self.send_error(id, &error, conversation_for_error(id, request));
         }
+
         let is_checked = match (&self.stage, &request) {
             (ConnectionStage::Open(open), Some(send @ Request::Send(_))) => {
                 requests::find_unchecked_conversation(&open.client, send).is_none()
@@ -162,6 +164,7 @@ impl<C: ClientTransport> ClientConnection<C> {
         let ConnectionStage::Open(open) = &self.stage else {
             return;
         };
+
         let conversation = send.conversation_id.parse();
         let span = self.begin_request_span("send");
         let trace = span.as_ref().map(Span::context);
@@ -188,12 +191,14 @@ impl<C: ClientTransport> ClientConnection<C> {
         let ConnectionStage::Open(open) = &self.stage else {
             return;
         };
+
         let conversation = conversation_for_error(id, &request);
         let span = self.begin_request_span(requests::request_name(&request));
         let is_traced = span.is_some();
         if let Request::AcceptOffer(accept) = &request {
             self.running_accepts.push((id, accept.conversation_id.clone()));
         }
+
         let to_reply = move |answer| RequestReply { id, answer, conversation, is_traced };
         let execution = match span {
             None => requests::handle_request(&open.client, request),
@@ -249,10 +254,13 @@ impl<C: ClientTransport> ClientConnection<C> {
         let ConnectionStage::Open(open) = &mut self.stage else {
             return Err(ApiError::InvalidArgument("the connection is not open yet".into()));
         };
-        let (principal, basis) = (open.client.principal(), &open.client.basis);
+
+        let principal = open.client.principal();
+        let basis = &open.client.basis;
         if token.is_empty() && !basis.is_extendable() {
             return refuse("this token cannot be extended, request one with a new JWT or the link");
         }
+
         let credentials = self.shared.connection_table.credentials_of(self.id);
         let account = credentials.and_then(|credentials| credentials.account);
         // A token that the gateway renews keeps generation and sign-in, so a sign-out also ends it.
@@ -260,7 +268,8 @@ impl<C: ClientTransport> ClientConnection<C> {
         let mut basis = sign_in.map_or_else(|| basis.clone(), SessionBasis::SignIn);
         let mut signed_in_at = open.token_times.signed_in_at;
         let (token, expires_at, kid, generation) = if token.is_empty() {
-            let (settings, times) = (&self.shared.settings, open.token_times);
+            let settings = &self.shared.settings;
+            let times = open.token_times;
             let Some(lifetime) = renewed_token_lifetime(settings, principal.role, times, now)
             else {
                 return refuse("the session cannot be extended, sign in again");
@@ -296,6 +305,7 @@ impl<C: ClientTransport> ClientConnection<C> {
             (signed_in_at, basis) = (verified.signed_in_at, verified.basis);
             (token.to_owned(), verified.expires_at, verified.kid, verified.generation)
         };
+
         self.shared.connection_table.set_credentials(
             self.id,
             ConnectionCredentials::new(principal, generation, kid, &basis),

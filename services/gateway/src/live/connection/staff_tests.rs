@@ -65,6 +65,7 @@ async fn whisper_reaches_agent_but_not_visitor() {
         let answer = chat.supervisor.send_and_wait(whisper.clone()).await;
         assert!(matches!(answer, Frame::Sent(sent) if sent.duplicate == is_repeat));
     }
+
     events_until(&mut chat.agent, |body| matches!(body, Body::Whisper(w) if w.text == "be kind"))
         .await;
     assert_eq!(chat.agent.refusal_of(whisper).await, ErrorCode::PermissionDenied);
@@ -85,18 +86,21 @@ async fn joined_supervisor_receives_events_and_can_be_dismissed() {
         panic!("not joined")
     };
     assert_eq!(state.guests[0].id, test_supervisor_id().to_string());
+
     events_until(&mut chat.supervisor, |body| matches!(body, Body::GuestJoined(_))).await;
     events_until(&mut chat.visitor, |body| matches!(body, Body::GuestJoined(_))).await;
     let list = Request::ListConversations(v1::ListConversations::default());
     let Frame::ConversationList(list) = chat.supervisor.send_and_wait(list).await else {
         panic!("no list")
     };
+
     let listed: Vec<_> = list.conversations.iter().map(|c| &c.conversation_id).collect();
     assert_eq!(
         listed,
         [&chat.conversation_id],
         "the list contains conversations joined as a guest"
     );
+
     let conversation_id = chat.conversation_id.clone();
     let dismiss =
         v1::LeaveConversation { conversation_id, agent_id: test_supervisor_id().to_string() };
@@ -153,10 +157,12 @@ async fn takeover_moves_conversation_from_agent_to_supervisor() {
         panic!("not taken")
     };
     assert_eq!(state.agent.unwrap().id, test_supervisor_id().to_string());
+
     events_until(&mut chat.supervisor, |body| matches!(body, Body::Released(_))).await;
     events_until(&mut chat.agent, |body| matches!(body, Body::Released(_))).await;
     let late = send_message_request(&chat.conversation_id, "m", "but");
     assert_eq!(chat.agent.refusal_of(late).await, ErrorCode::NotFound);
+
     let conversation_id = chat.conversation_id.clone();
     let priority = v1::SetPriority { conversation_id, extra_priority_minutes: 2_000 };
     let absurd = Request::SetPriority(priority);

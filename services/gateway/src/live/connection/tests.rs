@@ -53,6 +53,7 @@ async fn visitor_and_agent_chat_over_both_formats() {
             if n % 2 == 0 { (&mut visitor, &mut agent) } else { (&mut agent, &mut visitor) };
         let answer = from.send_and_wait(send_message_request(&id, &format!("m{n}"), &text)).await;
         let Frame::Sent(sent) = answer else { panic!("not sent") };
+
         let mut last_seq = 0;
         loop {
             let (seq, previous_seq, body) = to.next_event().await;
@@ -78,6 +79,7 @@ async fn internal_note_is_hidden_from_visitor() {
     let mut agent = fixture.connect(fixture.agent_token()).await;
     let id = visitor.start_conversation().await;
     assign_to_agent(&fixture, &mut agent, &id).await;
+
     let note = v1::AddNote {
         conversation_id: id.clone(),
         client_msg_id: "n".into(),
@@ -87,6 +89,7 @@ async fn internal_note_is_hidden_from_visitor() {
     assert!(matches!(agent.send_and_wait(Request::AddNote(note.clone())).await, Frame::Sent(_)));
     let answer = agent.send_and_wait(send_message_request(&id, "a", "hello")).await;
     assert!(matches!(answer, Frame::Sent(_)), "{answer:?}");
+
     let mut seqs = Vec::new();
     loop {
         let (seq, previous_seq, body) = visitor.next_event().await;
@@ -108,10 +111,12 @@ async fn reconnect_resumes_without_loss_or_duplicates() {
     let id = visitor.start_conversation().await;
     let (mut last_seq, _, _) = visitor.next_event().await;
     drop(visitor);
+
     let mut other = fixture.connect(token.clone()).await;
     for n in 0..30 {
         other.send_and_wait(send_message_request(&id, &format!("m{n}"), "x")).await;
     }
+
     let (mut resumed, welcome) =
         fixture.send_hello(true, token, vec![cursor_at(&id, last_seq)]).await;
     let head = welcome.resumed_conversations[0].head_seq;
@@ -120,6 +125,7 @@ async fn reconnect_resumes_without_loss_or_duplicates() {
         assert_eq!(previous_seq, last_seq);
         last_seq = seq;
     }
+
     other.send_and_wait(send_message_request(&id, "live", "x")).await;
     let (seq, previous_seq, _) = resumed.next_event().await;
     assert_eq!((seq, previous_seq), (head + 1, head));
@@ -159,6 +165,7 @@ async fn invalid_hello_closes_with_matching_code() {
         assert_eq!(client.refusal_of(hello_request(token)).await, ErrorCode::Unauthenticated);
         assert_eq!(client.wait_for_close_code().await, Some(code));
     }
+
     let mut client = TestClient::connect(&fixture, false).await;
     client.send_request(1, Request::ListTeam(v1::ListTeam {})).await;
     assert_eq!(client.wait_for_close_code().await, Some(4202));
@@ -195,6 +202,7 @@ async fn malformed_batches_disconnect_but_unknown_requests_do_not() {
         client.send_websocket_message(raw).await;
         assert_eq!(client.wait_for_close_code().await, Some(code));
     }
+
     let mut client = fixture.connect_with_json(fixture.new_visitor_token()).await;
     client.send_websocket_message(Message::text("{\"frames\":[{\"id\":77,\"dance\":{}}]}")).await;
     assert_eq!(expect_error(client.wait_for_answer(77).await).0, ErrorCode::Unimplemented);
@@ -230,7 +238,8 @@ async fn disconnect_signs_off_agent_and_detaches_conversation() {
     assert_eq!(fixture.sessions.attached_gateway_count(id), 1);
     drop(agent);
     drop(visitor);
-    let (sessions, presence) = (fixture.sessions.clone(), fixture.presence.clone());
+    let sessions = fixture.sessions.clone();
+    let presence = fixture.presence.clone();
     // Stopping waits for all tasks, including those that sign agents off.
     fixture.gateway.stop().await;
     assert_eq!(presence.connection_count(), 0);

@@ -39,6 +39,7 @@ pub(crate) async fn start_conversation_follower(
     if shared.is_draining() {
         return Err(ApiError::unavailable("the gateway is stopping"));
     }
+
     let outbox = Arc::new(Outbox::new(WireFormat::Protobuf));
     let connection = ConnectionId::from_uuid(Uuid::now_v7());
     shared.register_connection(connection, TransportKind::Grpc, &outbox);
@@ -46,6 +47,7 @@ pub(crate) async fn start_conversation_follower(
     let reader = Arc::new(ReaderConnection::new(connection, principal, outbox));
     let follower = ConversationFollower { shared: shared.clone(), reader };
     following::follow_conversation(shared, &follower.reader, id, cursor).await?;
+
     // The task ends when the caller disconnects or the gateway stops.
     shared.tasks.spawn("gateway.conversation_follower", async move {
         follower.stream_events(id, events).await
@@ -95,6 +97,7 @@ impl ConversationFollower {
                     _ => {}
                 }
             }
+
             if let Some(code) = self.reader.outbox.close_code() {
                 return Err(match code {
                     CloseCode::SignedOut | CloseCode::TokenRefused => {
@@ -103,6 +106,7 @@ impl ConversationFollower {
                     _ => ApiError::unavailable(code.metric_label()),
                 });
             }
+
             let next = self.shared.registry.next_history_step(id, &self.reader);
             match next {
                 Some(HistoryReadStep::ReadPage { after, read_number }) => {
@@ -124,7 +128,8 @@ impl ConversationFollower {
                 }
                 Some(HistoryReadStep::RetryLater) => tokio::time::sleep(RETRY_PAUSE).await,
                 Some(HistoryReadStep::AheadOfJournal) => {
-                    let (shared, reader) = (&self.shared, &self.reader);
+                    let shared = &self.shared;
+                    let reader = &self.reader;
                     return Err(following::end_subscription_ahead_of_journal(shared, reader, id));
                 }
                 Some(HistoryReadStep::UpToDate) => self.wait_for_outbox_activity().await,

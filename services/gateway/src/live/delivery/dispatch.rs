@@ -136,6 +136,7 @@ fn deliver_event(shared: &Arc<LiveState>, event: &EventDelivery) -> Option<Deliv
         access_change: decode_read_access_change(event),
         trace: event.trace.as_ref().and_then(trace_context_from_proto),
     });
+
     // After a sign-in, the anonymous visitor follows no more, and the customer may never connect.
     if delivered.lost_last_follower || !event.customer_visitor_id.is_empty() {
         following::detach_or_report_visitor_left(shared, conversation);
@@ -188,7 +189,8 @@ fn deliver_hint(shared: &LiveState, hint: &HintDelivery) -> Option<DeliveryResul
 /// Followers who have not seen the latest event have missed something.
 fn detect_gaps_from_head_beacon(shared: &LiveState, beacon: &HeadBeacon) -> Option<DeliveryResult> {
     let conversation = ConversationId::from_uuid(parse_uuid(&beacon.conversation_id)?);
-    let (head, public_head) = (Seq::new(beacon.head_seq), Seq::new(beacon.public_head_seq));
+    let head = Seq::new(beacon.head_seq);
+    let public_head = Seq::new(beacon.public_head_seq);
     let behind = shared.registry.detect_missed_events(conversation, head, public_head);
     shared.metrics.detected_gaps.increment(behind);
     if behind > 0 {
@@ -310,10 +312,12 @@ pub(crate) async fn reattach_moved_shards(shared: Arc<LiveState>) {
                 Err(broadcast::error::RecvError::Closed) => return shared.stopping.cancelled().await,
             },
         };
+
         let followed = shared.registry.followed_conversations(|id| {
             unattached.contains(&id) || shards.contains(&ShardId::of_conversation(id))
         });
         unattached = following::reattach_conversations(&shared, followed).await;
+
         // Retries are not logged again.
         if !unattached.is_empty() && !shards.is_empty() {
             tracing::warn!(
@@ -331,6 +335,7 @@ async fn register_agents_again(shared: &LiveState) {
         event = "gateway.declared_dead",
         "presence group declared this gateway dead, reporting its agents again"
     );
+
     let connections = shared.registry.agent_connections.list_agent_connections();
     for AgentConnection { reader, profile, .. } in connections {
         if shared.stopping.is_cancelled() {

@@ -56,6 +56,7 @@ async fn attach_and_follow(
         with_deadline(CALL_DEADLINE, "sessions", make_room_for_subscription(shared, reader))
             .await?;
     }
+
     // Join before attaching, so that events published during the owner's answer are noticed.
     let attach_lock = shared.registry.add_follower(id, reader, cursor).map_err(|_| {
         ApiError::InvalidState("this connection follows too many conversations".into())
@@ -79,6 +80,7 @@ async fn attach_and_follow(
         }
         Ok(attached)
     };
+
     match with_deadline(CALL_DEADLINE, "sessions", attaching).await {
         Ok(attached) => {
             shared.registry.start_delivery_after_attach(id, reader, cursor, attached.visible_head);
@@ -147,11 +149,13 @@ pub(crate) fn detach_or_report_visitor_left(shared: &Arc<LiveState>, id: Convers
     let Some(attach_lock) = shared.registry.attach_lock_if_visitor_absent(id) else {
         return;
     };
+
     let state = shared.clone();
     shared.tasks.spawn("gateway.detach", async move {
         let detaching = async {
             let _permit = acquire_attach_lock(&attach_lock).await?;
-            let (sessions, gateway) = (&state.deps.sessions, &state.deps.node_id);
+            let sessions = &state.deps.sessions;
+            let gateway = &state.deps.node_id;
             if state.registry.attach_lock_if_unfollowed(id).is_some() {
                 sessions.detach_gateway(gateway, id).await;
                 state.registry.remove_unfollowed_conversation(id);
@@ -160,6 +164,7 @@ pub(crate) fn detach_or_report_visitor_left(shared: &Arc<LiveState>, id: Convers
             }
             Ok(())
         };
+
         // If the owner does not answer, it keeps publishing to this gateway, which drops the
         // deliveries. That is harmless.
         if let Err(error) = with_deadline(CALL_DEADLINE, "sessions", detaching).await {
@@ -200,6 +205,7 @@ async fn reattach_conversation(
             // Each reader then reads missed events from history, after its own cursor.
             cursor: Seq::ZERO,
         };
+
         let call = shared.deps.sessions.attach_gateway(request);
         match with_deadline(COMMAND_DEADLINE, "sessions", call).await {
             Ok(_) => {
@@ -238,7 +244,8 @@ mod tests {
     #[tokio::test]
     async fn oldest_resolved_conversation_makes_room_for_a_new_chat() {
         let fixture = GatewayFixture::start().await;
-        let (sessions, shared) = (&fixture.sessions, &fixture.gateway.shared.live);
+        let sessions = &fixture.sessions;
+        let shared = &fixture.gateway.shared.live;
         let visitor = new_reader(UserRole::Visitor, Uuid::now_v7()).principal.clone();
         let reader = new_reader(UserRole::Supervisor, Uuid::now_v7());
         let [live, resolved, new] = [(); 3].map(|()| sessions.start_conversation(&visitor));

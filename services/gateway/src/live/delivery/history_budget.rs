@@ -24,7 +24,8 @@ pub(crate) async fn read_page_within_budget(
     while let Err(refusal) = limiter.spend(Resource::HistoryBytes, requester, FULL_PAGE_BYTES) {
         tokio::time::sleep(refusal.retry_after.max(MIN_BUDGET_PAUSE)).await;
     }
-    let (conversation, started_at) = (query.conversation, Instant::now());
+    let conversation = query.conversation;
+    let started_at = Instant::now();
     let call = shared.deps.sessions.read_event_page(query);
     let page = with_deadline(CALL_DEADLINE, "sessions", call).await;
     MessageStep::HistoryRead.report_if_slow(started_at.elapsed(), ("conversation", conversation));

@@ -72,6 +72,7 @@ mod tests {
         else {
             panic!("no history")
         };
+
         let cursor = |event_at| v1::Cursor { conversation_id: id.to_string(), seq: 1, event_at };
         let right = history.events[0].event.as_ref().unwrap().at;
         let wrong = right.map(|at| ProtoTimestamp { seconds: at.seconds - 1, ..at });
@@ -80,6 +81,7 @@ mod tests {
             let (_, welcome) = fixture.send_hello(true, token.clone(), cursors).await;
             assert_eq!(welcome.resumed_conversations.len(), resumed, "{event_at:?}");
         }
+
         let subscribe = Request::Subscribe(v1::Subscribe { cursor: Some(cursor(wrong)) });
         let answer = client.send_and_wait(subscribe).await;
         assert!(matches!(answer, Frame::Error(e) if e.code() == ErrorCode::InvalidArgument));

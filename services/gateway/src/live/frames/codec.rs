@@ -61,6 +61,7 @@ pub(crate) fn decode_client_batch(
     if bytes.is_empty() {
         return Ok(Vec::new());
     }
+
     let batch = match format {
         WireFormat::Protobuf => v1::ClientBatch::decode(bytes)
             .map_err(|e| BatchDecodeError::InvalidProtobuf(e.to_string()))?,
@@ -69,6 +70,7 @@ pub(crate) fn decode_client_batch(
             parse_client_json(text).map_err(|e| BatchDecodeError::InvalidJson(e.to_string()))?
         }
     };
+
     if batch.frames.len() > MAX_BATCH_FRAMES {
         return Err(BatchDecodeError::TooManyFrames);
     }

@@ -132,6 +132,7 @@ fn malformed_batches_report_their_fault() {
         decode_client_batch(WireFormat::Json, b"{\"frames\":[\"\xff\"]}"),
         Err(BatchDecodeError::InvalidUtf8)
     );
+
     for bytes in [&b"\x0a\x05\x08"[..], b"\xff\xff\xff\xff", b"\x0a\x06\xf2\x01\x03\x12\x01\xff"] {
         let error = decode_client_batch(WireFormat::Protobuf, bytes);
         assert!(matches!(error, Err(BatchDecodeError::InvalidProtobuf(_))), "{bytes:?}: {error:?}");

@@ -75,6 +75,7 @@ impl FrameQueue {
             self.frame_lengths.pop_front();
             frames += 1;
         }
+
         if frames > 0 {
             codec::write_batch_end(format, out);
             self.free_taken_memory();

@@ -178,6 +178,7 @@ impl Outbox {
         if durability == FrameDurability::Hint && !state.has_room() {
             return PushOutcome::Dropped;
         }
+
         state.receiving_queue().push(write);
         state.has_news |= durability != FrameDurability::Reminder;
         let exceeds_limit =

@@ -68,9 +68,11 @@ impl ConnectionInspector {
 
     /// All connections, grouped by transport and state.
     pub fn connection_groups(&self) -> Vec<ConnectionStateStatistics> {
-        let (mut groups, now) = (BTreeMap::new(), Instant::now());
+        let mut groups = BTreeMap::new();
+        let now = Instant::now();
         for status in self.0.connection_table.connection_statuses() {
-            let (transport, state) = (status.transport.as_str(), connection_state(&status));
+            let transport = status.transport.as_str();
+            let state = connection_state(&status);
             let group = groups.entry((status.transport, state)).or_insert_with(|| {
                 ConnectionStateStatistics { transport, state, ..Default::default() }
             });

@@ -42,7 +42,8 @@ impl ConnectionTable {
         transport: TransportKind,
         outbox: &Arc<Outbox>,
     ) {
-        let (outbox, connected_at) = (outbox.clone(), Instant::now());
+        let outbox = outbox.clone();
+        let connected_at = Instant::now();
         let entry = ConnectionEntry { outbox, transport, connected_at, credentials: None };
         self.0.lock().insert(connection, entry);
     }
@@ -153,8 +154,8 @@ mod tests {
 
     #[test]
     fn token_of_removed_key_ends_the_connection() {
-        let (table, outbox) =
-            (ConnectionTable::default(), Arc::new(Outbox::new(WireFormat::Protobuf)));
+        let table = ConnectionTable::default();
+        let outbox = Arc::new(Outbox::new(WireFormat::Protobuf));
         let connection = ConnectionId::from_uuid(Uuid::now_v7());
         table.add_connection(connection, TransportKind::Grpc, &outbox);
         let token_issuer = TokenIssuer::new(&[test_token_key()]).unwrap();

@@ -52,6 +52,7 @@ pub(crate) async fn drain_clients(shared: &LiveState) {
     let deadline = Instant::now() + Duration::from_secs(settings.drain_deadline_seconds);
     let clients = shared.connection_table.outboxes();
     tracing::info!(clients = clients.len(), "asking clients to reconnect to another gateway");
+
     tokio::select! {
         () = ask_clients_to_move(&clients, settings) => {}
         () = sleep_until(deadline) => {}
@@ -59,6 +60,7 @@ pub(crate) async fn drain_clients(shared: &LiveState) {
     while !shared.connection_table.outboxes().is_empty() && Instant::now() < deadline {
         sleep(CHECK_INTERVAL).await;
     }
+
     let remaining_connections = shared.connection_table.outboxes().len();
     if remaining_connections > 0 {
         tracing::warn!(
@@ -132,7 +134,8 @@ mod tests {
     async fn clients_that_stay_are_disconnected_at_the_deadline() {
         let fixture = GatewayFixture::start().await;
         let shared = &fixture.gateway.shared.live;
-        let (id, client) = (Uuid::now_v7(), Arc::new(Outbox::new(WireFormat::Protobuf)));
+        let id = Uuid::now_v7();
+        let client = Arc::new(Outbox::new(WireFormat::Protobuf));
         shared.register_connection(ConnectionId::from_uuid(id), TransportKind::Grpc, &client);
         drain_clients(shared).await;
         assert_eq!(client.close_code(), Some(CloseCode::Draining));

@@ -28,6 +28,7 @@ pub(crate) async fn watch_revoked_sessions(shared: Arc<LiveState>) {
             watch.confirm_or_retry(closed);
         }
     };
+
     let regularly = async {
         loop {
             sleep(CHECK_INTERVAL).await;
@@ -76,7 +77,9 @@ pub(crate) fn close_when_link_ends(
     outbox: &Arc<Outbox>,
 ) {
     let SessionBasis::ConversationLink { .. } = basis else { return };
-    let (shared, basis, outbox) = (live.clone(), basis.clone(), Arc::downgrade(outbox));
+    let shared = live.clone();
+    let basis = basis.clone();
+    let outbox = Arc::downgrade(outbox);
     live.tasks.spawn("gateway.link_check", async move {
         while shared.stopping.run_until_cancelled(sleep(CHECK_INTERVAL)).await.is_some() {
             let Some(outbox) = outbox.upgrade() else { return };
@@ -113,11 +116,13 @@ mod tests {
         fixture.desk.announce(ChangeTopic::Accounts).await;
         assert_eq!(request_transcript_status(&fixture, &fixture.agent_token()).await, 404);
         fixture.desk.change_accounts(|account| account.token_generation = 1);
+
         // A token that is renewed just before the sign-out keeps the generation of the connection.
         let refresh = Request::RefreshToken(RefreshToken::default());
         let Frame::TokenRefreshed(fresh) = agent.send_and_wait(refresh.clone()).await else {
             panic!("not refreshed")
         };
+
         fixture.desk.announce(ChangeTopic::Accounts).await;
         assert_eq!(agent.wait_for_close_code().await, SIGNED_OUT);
         assert!(matches!(visitor.send_and_wait(refresh).await, Frame::TokenRefreshed(_)));
@@ -125,6 +130,7 @@ mod tests {
             assert_eq!(request_transcript_status(&fixture, &token).await, 401);
             assert_eq!(fixture.close_code_after_hello(token).await, TOKEN_REFUSED);
         }
+
         let mut fresh_client =
             fixture.connect_with_json(fixture.agent_token_of_generation(1)).await;
         fixture.desk.announce(ChangeTopic::Accounts).await;
@@ -145,6 +151,7 @@ mod tests {
         agent.send_and_wait(Request::RefreshToken(RefreshToken { token })).await;
         let renewed = agent.send_and_wait(Request::RefreshToken(RefreshToken::default())).await;
         let Frame::TokenRefreshed(renewed) = renewed else { panic!("not refreshed") };
+
         fixture.desk.change_accounts(|account| account.sign_ins.last_id = SignInId(1));
         fixture.desk.announce(ChangeTopic::Accounts).await;
         assert_eq!(agent.wait_for_close_code().await, SIGNED_OUT);
@@ -181,10 +188,12 @@ mod tests {
         let mut renewed = fixture.connect_with_json(fixture.new_visitor_token()).await;
         let mut outdated = fixture.connect(fixture.new_visitor_token()).await;
         keyring.replace_keys(&[other_key.clone(), test_token_key()]).unwrap();
+
         // This connection continues with the new key; the other one ends.
         let refreshed = renewed.send_and_wait(Request::RefreshToken(RefreshToken::default())).await;
         assert!(matches!(refreshed, Frame::TokenRefreshed(_)));
         assert!(keyring.replace_keys(&[]).is_err());
+
         keyring.replace_keys(&[other_key]).unwrap();
         assert_eq!(outdated.wait_for_close_code().await, TOKEN_REFUSED);
         let refreshed = renewed.send_and_wait(Request::RefreshToken(RefreshToken::default())).await;

@@ -92,6 +92,7 @@ pub(super) fn list_transfer_targets(client: &Arc<ConnectedClient>) -> RequestRes
             let best_level = skills.entry(skill.to_string()).or_default();
             *best_level = u32::from(level.as_number()).max(*best_level);
         }
+
         let titles = site.queues.iter().filter_map(|q| Some((q.id.to_string(), q.title.clone()?)));
         let cards = site.active_customer_cards().map(|card| v1::CardDefinition {
             name: card.id.to_string(),

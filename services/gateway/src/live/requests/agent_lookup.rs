@@ -80,7 +80,8 @@ pub(super) fn notify_agent_on_any_gateway(
     frame: Frame,
 ) {
     let frame = ServerFrame { id: 0, frame: Some(frame) }.encode_to_vec();
-    let (routing, site) = (shared.deps.routing.clone(), site.clone());
+    let routing = shared.deps.routing.clone();
+    let site = site.clone();
     shared.tasks.spawn("gateway.notify_agent", async move {
         let call = routing.push_frame_to_agent(&site, agent, frame);
         if let Err(error) = with_deadline(CALL_DEADLINE, "routing", call).await {

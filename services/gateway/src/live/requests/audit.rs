@@ -27,7 +27,8 @@ pub(crate) async fn record_action_if_supervisor(
     subject: impl ToString + Send,
     details: Value,
 ) -> Result<(), ApiError> {
-    let (shared, caller) = (&client.shared, client.principal());
+    let shared = &client.shared;
+    let caller = client.principal();
     record_principal_action_if_supervisor(shared, caller, client.peer, act, subject, details).await
 }
 
@@ -37,7 +38,8 @@ pub(crate) async fn record_access_once_unless_own(
     act: AuditAction,
     summary: &ConversationSummary,
 ) -> Result<(), ApiError> {
-    let (shared, reader) = (&client.shared, client.principal());
+    let shared = &client.shared;
+    let reader = client.principal();
     let is_recorded = client.recorded_accesses().0.lock().contains(&(act.clone(), summary.id));
     if !is_recorded
         && record_every_access_unless_own(shared, reader, client.peer, act.clone(), summary).await?

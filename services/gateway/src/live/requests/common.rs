@@ -41,7 +41,8 @@ pub(super) fn send_message_with_files(
     // Files are looked up first, and later requests of the client must not overtake the message.
     Ok(RequestExecution::Ordered(Box::pin(async move {
         let mut files = MessageFiles::default();
-        let (deps, site) = (&client.shared.deps, &client.principal().site);
+        let deps = &client.shared.deps;
+        let site = &client.principal().site;
         let attachments = files.mark_as_sending(deps, site, id, &r.attachment_ids).await;
         let trace = traces::current_trace_context();
         let message = attachments.and_then(|files| submit_message(&client, id, &r, files, trace));
@@ -163,7 +164,8 @@ impl PendingMessage {
         let CommandOutcome::Sent { seq, at, duplicate } = outcome else {
             return Err(ApiError::Internal("the owner did not return the message's seq".into()));
         };
-        let (conversation, client_msg_id) = (self.conversation, self.client_msg_id.clone());
+        let conversation = self.conversation;
+        let client_msg_id = self.client_msg_id.clone();
         Ok(MessageAcknowledgement {
             conversation,
             client_msg_id,
@@ -227,7 +229,9 @@ pub(super) fn read_history(client: &Arc<ConnectedClient>, r: &v1::GetHistory) ->
         limit: resolve_page_limit(r.limit, DEFAULT_HISTORY_EVENTS, MAX_HISTORY_EVENTS)?,
         backwards: r.backwards,
     };
-    let (client, conversation_id) = (client.clone(), r.conversation_id.clone());
+
+    let client = client.clone();
+    let conversation_id = r.conversation_id.clone();
     // In order, because pages are large: only one is read at a time.
     Ok(RequestExecution::ordered(async move {
         if client.principal().agent_id().is_some() {
@@ -259,6 +263,7 @@ pub(super) fn list_conversations(
         Some(agent) => ConversationFilter::OfAgent { agent, include_resolved: r.include_resolved },
         None => ConversationFilter::OfVisitor(VisitorId::from_uuid(client.principal().id)),
     };
+
     let client = client.clone();
     Ok(RequestExecution::Concurrent(Box::pin(async move {
         // Resolved conversations of a visitor are removed below, so more are requested here.
@@ -269,12 +274,14 @@ pub(super) fn list_conversations(
         );
         let mut summaries = with_deadline(CALL_DEADLINE, "sessions", call).await?;
         guests::add_guest_conversations(&client, &mut summaries).await;
+
         let listed = summaries
             .iter()
             .filter(|s| {
                 r.include_resolved || !matches!(s.phase, ConversationPhase::Resolved { .. })
             })
             .take(limit as usize);
+
         let mut conversations = Vec::new();
         for summary in listed {
             let state = client.visible_conversation_state(summary).await;

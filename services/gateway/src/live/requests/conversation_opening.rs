@@ -14,7 +14,8 @@ pub(super) async fn submit_opening_command(
     client: &ConnectedClient,
     envelope: CommandEnvelope,
 ) -> Result<(), ApiError> {
-    let (sessions, visitor) = (&client.shared.deps.sessions, client.principal());
+    let sessions = &client.shared.deps.sessions;
+    let visitor = client.principal();
     check_visitor_not_blocked(&client.shared, visitor).await?;
     let opening = ConversationOpening {
         site: visitor.site.clone(),
@@ -23,6 +24,7 @@ pub(super) async fn submit_opening_command(
         attempt: Uuid::now_v7(),
     };
     with_deadline(CALL_DEADLINE, "sessions", sessions.begin_conversation_opening(&opening)).await?;
+
     let outcome = submit_command_envelope(client, envelope).await;
     // A command without a final answer may still be committed, so its opening must keep counting.
     if !outcome.as_ref().is_err_and(ApiError::is_retryable) {

@@ -41,6 +41,7 @@ impl NewConversation {
         } else {
             parse_client_chosen_id(&r.conversation_id, client.shared.now())?
         };
+
         let first_message = match r.first_message.take() {
             Some(m) if !m.attachment_ids.is_empty() => {
                 return Err(ApiError::InvalidArgument(
@@ -89,7 +90,9 @@ pub(super) async fn start_and_follow_conversation(
     if visitor.name.is_empty() && !request.visitor_name.is_empty() {
         visitor.name = corrector.correct_visitor_name(&request.visitor_name);
     }
-    let (origin, command) = (Origin::Client(visitor), Command::Start(Box::new(start)));
+
+    let origin = Origin::Client(visitor);
+    let command = Command::Start(Box::new(start));
     submit_opening_command(client, CommandEnvelope { conversation: id, origin, command }).await?;
     let warnings = corrector.into_warnings();
     log_page_mistakes(&site, id, &warnings);
@@ -110,6 +113,7 @@ fn build_start_request(
     if customer.is_none() {
         check_anonymous_visitors_allowed(site)?;
     }
+
     let accepted_version = Some(request.consent_version.as_str()).filter(|v| !v.is_empty());
     let consent_version = check_accepted_consent(site, accepted_version.map(Arc::from))?;
     let requested_queue = corrector.correct_queue(site, &request.queue);
@@ -118,6 +122,7 @@ fn build_start_request(
     // For routes, the attributes of a customer replace those of the page.
     let mut route_attributes = attributes.clone();
     route_attributes.extend(customer.iter().flat_map(|customer| customer.attributes.clone()));
+
     let page = corrector.correct_page(&request.page, &site.privacy.page_parameters);
     let language = corrector.correct_language(&request.language);
     let channel = corrector.correct_channel(&request.channel);
@@ -130,6 +135,7 @@ fn build_start_request(
         now: client.shared.now(),
         calendars: &site.calendars,
     };
+
     let (queue, extra_priority_minutes) =
         requested_queue.map_or_else(|| route_to_queue(site, &visit), |queue| (queue, 0));
     Ok(StartRequest {

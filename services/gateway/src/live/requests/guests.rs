@@ -37,6 +37,7 @@ pub(super) fn invite_agent(client: &Arc<ConnectedClient>, r: v1::InviteAgent) ->
     if r.note.len() > MAX_INVITATION_NOTE_BYTES {
         return Err(ApiError::InvalidArgument("note is at most 1,000 bytes".into()));
     }
+
     let client = client.clone();
     Ok(RequestExecution::ordered(async move {
         // A caller without access to the conversation must learn nothing about colleagues.
@@ -47,6 +48,7 @@ pub(super) fn invite_agent(client: &Arc<ConnectedClient>, r: v1::InviteAgent) ->
         editor.audit_change(&summary, AuditAction::INVITE, details).await?;
         let command = Command::Invite { agent: invited_agent, note: r.note.as_str().into() };
         submit_command(&client, id, command).await?;
+
         // The sequence number lets the agent's pages recognize the invitation. It may be missing.
         let invited = client.load_conversation_summary(id).await;
         let mut requests = invited.iter().flat_map(|summary| &summary.attention_requests);
@@ -118,6 +120,7 @@ pub(super) async fn add_guest_conversations(
             return;
         }
     };
+
     for id in guest_conversations.into_iter().take(MAX_GUEST_CONVERSATIONS) {
         if list.iter().any(|summary| summary.id == id) {
             continue;
@@ -138,6 +141,7 @@ pub(super) fn add_private_note(client: &Arc<ConnectedClient>, r: v1::AddNote) ->
         let note = Command::Note { client_msg_id: client_msg_id.clone(), text, mentions: vec![] };
         return Ok(RequestExecution::Concurrent(submit_for_sent(client, id, client_msg_id, note)));
     }
+
     let client = client.clone();
     // Colleagues are looked up first, and later requests of the client must not overtake the note.
     Ok(RequestExecution::ordered_start(async move {
@@ -165,7 +169,8 @@ pub(crate) fn notify_mentioned_agents(
     sent: &v1::Sent,
     text: &str,
 ) {
-    let (site, author) = (&author.site, author.to_participant());
+    let site = &author.site;
+    let author = author.to_participant();
     let push = build_mention_push(&sent.conversation_id, &author, text, Seq::new(sent.seq));
     for agent in mentions.iter().filter_map(Participant::agent_id) {
         let frame = Frame::Mention(push.clone());

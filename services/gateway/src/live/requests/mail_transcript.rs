@@ -21,7 +21,8 @@ pub(super) fn request_transcript_mail(
     client: &Arc<ConnectedClient>,
     request: v1::MailTranscript,
 ) -> RequestResult {
-    let (client, id) = (client.clone(), request.conversation_id.parse()?);
+    let client = client.clone();
+    let id = request.conversation_id.parse()?;
     Ok(RequestExecution::ordered(async move {
         submit_transcript_request(&client, id, &request.email).await
     }))
@@ -32,21 +33,25 @@ async fn submit_transcript_request(
     id: ConversationId,
     email: &str,
 ) -> RequestAnswer {
-    let (shared, principal) = (&client.shared, client.principal());
+    let shared = &client.shared;
+    let principal = client.principal();
     if principal.role == UserRole::Visitor {
         shared.limiter.spend(Resource::MailRequests, &client.requester, 1)?;
         check_visitor_not_blocked(shared, principal).await?;
     }
+
     // A caller who may not read the conversation gets the same answer as for every other request.
     let summary = client.load_conversation_summary(id).await?;
     if client.principal().role.may_supervise() {
         let editor = ConversationEditor::of_client(client);
         editor.admit_change(id, AuditAction::MAIL_TRANSCRIPT, serde_json::json!({})).await?;
     }
+
     let site = shared.deps.find_site(&principal.site).await?;
     if !site.is_some_and(|site| site.mail.sends_mail()) {
         return Err(ApiError::InvalidState("the site sends no mail".into()));
     }
+
     let earlier = if summary.has_activities { load_requests(client, id).await? } else { vec![] };
     if let Some(request) =
         decide_transcript_request(&summary, &earlier, principal.role, email.trim())?
@@ -69,7 +74,8 @@ async fn load_requests(
     client: &ConnectedClient,
     id: ConversationId,
 ) -> Result<Vec<Event>, ApiError> {
-    let (mut requests, mut next_page) = (Vec::new(), Some(Seq::ZERO));
+    let mut requests = Vec::new();
+    let mut next_page = Some(Seq::ZERO);
     while let Some(after) = next_page {
         let call = client.shared.deps.sessions.scan_event_page(id, Audience::Internal, after);
         let page = with_deadline(CALL_DEADLINE, "sessions", call).await?;

@@ -24,6 +24,7 @@ impl MessageFiles {
         if attachment_ids.len() > MAX_ATTACHMENTS {
             return Err(ApiError::InvalidArgument("a message has at most 10 attachments".into()));
         }
+
         for id in attachment_ids {
             let id: AttachmentId = id.parse()?;
             let call = deps.desk.find_attachment_record(site, id);
@@ -43,6 +44,7 @@ impl MessageFiles {
             // Only now, or a failure would remove the mark of another message.
             self.0.push(record);
         }
+
         let to_attachment = |record: &AttachmentRecord| Attachment {
             id: record.id,
             name: record.file_name.as_str().into(),

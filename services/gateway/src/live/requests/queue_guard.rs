@@ -26,6 +26,7 @@ pub(crate) fn find_unchecked_conversation(
             | Request::Unsubscribe(_)
             | Request::GetHistory(_)
     );
+
     if caller.role != UserRole::Agent || caller.is_bot || is_exempt {
         return None;
     }
@@ -50,7 +51,8 @@ pub(crate) fn handle_request(client: &Arc<ConnectedClient>, request: Request) ->
 }
 
 async fn check_own_queues(client: &ConnectedClient, id: ConversationId) -> Result<(), ApiError> {
-    let (deps, caller) = (&client.shared.deps, client.principal());
+    let deps = &client.shared.deps;
+    let caller = client.principal();
     if deps.load_site(&caller.site).await.is_ok_and(|s| !s.privacy.limit_agents_to_own_queues) {
         return Ok(());
     }

@@ -26,9 +26,11 @@ pub(super) fn send_answer(
     if !r.attachment_ids.is_empty() {
         return Err(ApiError::InvalidArgument("an answer cannot have attachments".into()));
     }
+
     let client_msg_id: ClientMsgId = r.client_msg_id.parse()?;
     let previous_message = Some(r.previous_client_msg_id.as_str()).filter(|id| !id.is_empty());
-    let (id, answer) = (r.conversation_id.parse()?, answer_input_from_proto(answer));
+    let id = r.conversation_id.parse()?;
+    let answer = answer_input_from_proto(answer);
     let command = Command::Answer {
         client_msg_id: client_msg_id.clone(),
         answer: answer.clone(),
@@ -38,6 +40,7 @@ pub(super) fn send_answer(
         let sent = submit_for_sent(client, id, client_msg_id, command);
         return Ok(RequestExecution::Concurrent(sent));
     }
+
     let client = client.clone();
     // Later requests must not overtake the answer while its question is read.
     Ok(RequestExecution::ordered_start(async move {
@@ -89,7 +92,8 @@ pub(super) fn run_macro(client: &ConnectedClient, r: v1::RunMacro) -> RequestRes
 
 pub(super) fn list_macros(client: &Arc<ConnectedClient>, r: &v1::ListMacros) -> RequestResult {
     client.require_agent_or_supervisor()?;
-    let (client, id): (_, ConversationId) = (client.clone(), r.conversation_id.parse()?);
+    let client = client.clone();
+    let id: ConversationId = r.conversation_id.parse()?;
     // In order, because the list may be large: only one is built at a time.
     Ok(RequestExecution::ordered(async move {
         let summary = client.load_conversation_summary(id).await?;

@@ -21,7 +21,8 @@ pub(super) fn send_typing_hint(
     }
     let start = request.text.len().saturating_sub(MAX_TYPING_TEXT_BYTES);
     let text = Arc::<str>::from(&request.text[request.text.ceil_char_boundary(start)..]);
-    let (client, id) = (client.clone(), request.conversation_id.parse()?);
+    let client = client.clone();
+    let id = request.conversation_id.parse()?;
     // In order, so that the text cannot arrive after the message that it became.
     Ok(RequestExecution::ordered_start(async move {
         let text = site_shows_typing_text(&client).await.then_some(text);
@@ -35,7 +36,8 @@ pub(super) fn send_viewing_hint(
     v1::Viewing { conversation_id, viewing }: v1::Viewing,
 ) -> RequestResult {
     client.require_agent_or_supervisor()?;
-    let (client, id) = (client.clone(), conversation_id.parse()?);
+    let client = client.clone();
+    let id = conversation_id.parse()?;
     Ok(RequestExecution::Concurrent(Box::pin(async move {
         if !client.shared.registry.is_following(id, &client.reader) {
             client.load_conversation_summary(id).await?;

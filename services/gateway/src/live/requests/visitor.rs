@@ -33,12 +33,14 @@ pub(super) fn start_conversation(
         client.shared.overload.check_room(&client.principal().site, ArrivalStep::Start)
     {
         // The chat may run already, if the answer to an earlier start was lost.
-        let (client, id) = (client.clone(), new_conversation.id);
+        let client = client.clone();
+        let id = new_conversation.id;
         return Ok(RequestExecution::ordered(async move {
             client.load_conversation_summary(id).await.map_err(|_| refusal)?;
             super::common::ensure_following_and_return_state(&client, id).await
         }));
     }
+
     client.shared.limiter.spend_both(CHAT_START_RESOURCES, &client.requester, 1)?;
     client.shared.overload.count_start(&client.principal().site);
     let client = client.clone();
@@ -56,7 +58,8 @@ pub(super) fn rate_conversation(
     let score = u8::try_from(request.score)
         .map_err(|_| ApiError::InvalidArgument("a score is 1 to 5".into()))?;
     let rate = Command::Rate { score, comment: request.comment.into() };
-    let (client, id) = (client.clone(), request.conversation_id.parse()?);
+    let client = client.clone();
+    let id = request.conversation_id.parse()?;
     Ok(RequestExecution::ordered(async move {
         // A resolved conversation takes a rating, and its comment reaches the staff.
         check_visitor_not_blocked(&client.shared, client.principal()).await?;
@@ -69,7 +72,8 @@ pub(super) fn record_page_view(
     request: v1::ViewPage,
 ) -> RequestResult {
     client.require_visitor()?;
-    let (client, conversation) = (client.clone(), request.conversation_id.parse()?);
+    let client = client.clone();
+    let conversation = request.conversation_id.parse()?;
     Ok(RequestExecution::ordered(async move {
         // The system is the author, so only this call refuses a stranger.
         client.load_conversation_summary(conversation).await?;
@@ -91,7 +95,8 @@ pub(super) fn provide_contact_details(
     let v1::ProvideContact { conversation_id, email, phone, text } = request;
     let [email, phone, text] = [email, phone, text].map(|given| given.trim().into());
     let command = Command::ProvideContact(ContactDetails { email, phone, text });
-    let (client, id) = (client.clone(), conversation_id.parse()?);
+    let client = client.clone();
+    let id = conversation_id.parse()?;
     Ok(RequestExecution::ordered(async move {
         // Contact details reopen a resolved conversation, so the limits for reopening apply to it.
         let visitor = Some(client.principal().clone());
@@ -108,7 +113,8 @@ pub(super) fn provide_contact_details(
 pub(super) fn reopen_conversation(client: &Arc<ConnectedClient>, id: &str) -> RequestResult {
     client.require_visitor()?;
     client.shared.limiter.spend_both(CHAT_START_RESOURCES, &client.requester, 1)?;
-    let (client, id) = (client.clone(), id.parse()?);
+    let client = client.clone();
+    let id = id.parse()?;
     Ok(RequestExecution::ordered(async move {
         submit_reopening_command(&client, id, Command::Reopen).await
     }))

@@ -46,7 +46,8 @@ pub(super) async fn load_board(
         with_deadline(CALL_DEADLINE, "presence", deps.presence.list_agents(Some(site))),
     )?;
     let config = config.ok_or_else(|| ApiError::NotFound("site".into()))?;
-    let (loaded_at, day_counts) = (shared.now(), day_counts.borrow().clone());
+    let loaded_at = shared.now();
+    let day_counts = day_counts.borrow().clone();
     let data = BoardData { loaded_at, config, queues, agents, day_counts };
     Ok(board_content::build_board(data))
 }

@@ -80,6 +80,7 @@ impl<'a> BoardUpdater<'a> {
                     }
                 }
             }
+
             self.send_latest_board(metrics);
             tokio::select! {
                 () = sleep_until(next_update) => {}
@@ -94,6 +95,7 @@ impl<'a> BoardUpdater<'a> {
         if let Frame::Board(board) = &mut board {
             board.at = None;
         }
+
         let number = match &self.latest {
             None => 1,
             Some(latest)

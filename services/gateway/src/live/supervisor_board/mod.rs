@@ -70,6 +70,7 @@ async fn load_inbox_push(live: &LiveState, site: &SiteId, is_bot: bool) -> Resul
     if is_bot {
         push.feature_revisions.clear();
     }
+
     let site = live.deps.load_site(site).await?;
     let titles: Vec<_> = site.queues.iter().map(|queue| (&queue.id, &queue.title)).collect();
     let cards: Vec<_> = site.active_customer_cards().map(|card| (&card.id, &card.title)).collect();

@@ -76,7 +76,8 @@ impl BoardFixture {
         let fixture = Self::default();
         let first = new_watcher();
         let watchers_changed = fixture.watchers.add_watcher(&first).expect("the first watcher");
-        let (site, metrics): (SiteId, GatewayMetrics) = (demo_site(), GatewayMetrics::new());
+        let site: SiteId = demo_site();
+        let metrics: GatewayMetrics = GatewayMetrics::new();
         let updater = BoardUpdater::new(&fixture.watchers, &site, &watchers_changed);
         // The order matters: a change by the script must be visible to an update at the same
         // moment.
@@ -99,6 +100,7 @@ async fn board_is_sent_at_once_and_after_changes() {
         assert_eq!(take_waiting_counts(&reader), [0]);
         sleep(Duration::from_secs(10)).await;
         assert_eq!(take_waiting_counts(&reader), [0; 0], "nothing has changed");
+
         for waiting in 1..=5 {
             fixture.set_waiting_count(waiting + 100);
             sleep(Duration::from_millis(10)).await;
@@ -106,6 +108,7 @@ async fn board_is_sent_at_once_and_after_changes() {
             sleep(JUST_OVER_A_SECOND).await;
             assert_eq!(take_waiting_counts(&reader), [waiting]);
         }
+
         sleep(Duration::from_secs(16)).await;
         assert_eq!(take_waiting_counts(&reader), [5], "an unchanged board is sent again");
         let loads = fixture.load_count.load(Ordering::Relaxed);
@@ -124,12 +127,14 @@ async fn watchers_share_one_board_load() {
             fixture.watchers.add_watcher(&others[0]).is_none(),
             "a second call adds no watcher"
         );
+
         sleep(Duration::from_millis(1)).await;
         assert_eq!(
             fixture.load_count.load(Ordering::Relaxed),
             1,
             "the latest board is sent without loading it again"
         );
+
         fixture.set_waiting_count(7);
         sleep(JUST_OVER_A_SECOND).await;
         assert_eq!(take_waiting_counts(&first), [0, 7]);
@@ -163,10 +168,13 @@ async fn slow_watcher_receives_only_newest_board() {
 #[tokio::test(start_paused = true)]
 async fn board_loading_stops_without_watchers() {
     let fixture = BoardFixture::default();
-    let (first, second) = (new_watcher(), new_watcher());
+    let first = new_watcher();
+    let second = new_watcher();
     let watchers_changed = fixture.watchers.add_watcher(&first).unwrap();
     assert!(fixture.watchers.add_watcher(&second).is_none());
-    let (site, metrics) = (demo_site(), GatewayMetrics::new());
+
+    let site = demo_site();
+    let metrics = GatewayMetrics::new();
     let updates = BoardUpdater::new(&fixture.watchers, &site, &watchers_changed)
         .update_until_unwatched(|| fixture.load_board(), &metrics);
     let leaving = async {
@@ -177,6 +185,7 @@ async fn board_loading_stops_without_watchers() {
         fixture.watchers.remove_watcher(&second);
         fixture.watchers.remove_watcher(&second);
     };
+
     timeout(Duration::from_secs(5), async { tokio::join!(updates, leaving) })
         .await
         .expect("the updates end");
@@ -210,6 +219,7 @@ async fn only_supervisors_may_watch_board() {
     for client in [&mut visitor, &mut agent] {
         assert_eq!(client.refusal_of(watch(true)).await, ErrorCode::PermissionDenied);
     }
+
     for json in [true, false] {
         let (mut supervisor, _) =
             fixture.send_hello(json, fixture.supervisor_token(), vec![]).await;
@@ -294,6 +304,7 @@ fn board_data(agents: Vec<Arc<AgentView>>) -> BoardData {
         assigned: 4,
         estimated_wait_p90: Some(Millis::from_secs(120)),
     };
+
     BoardData {
         loaded_at: system_time(),
         config,

@@ -98,7 +98,8 @@ async fn plain_request_brings_missed_events_of_any_size() {
 #[tokio::test(start_paused = true)]
 async fn stream_has_pings_and_asks_for_a_reconnect_after_five_minutes() {
     let fixture = GatewayFixture::start().await;
-    let (started_at, frames) = (Instant::now(), json!([hello(&fixture.new_visitor_token(), &[])]));
+    let started_at = Instant::now();
+    let frames = json!([hello(&fixture.new_visitor_token(), &[])]);
     let frames = read_frames(post_frames(&fixture, "", "text/event-stream", frames).await).await;
     assert_eq!(started_at.elapsed().as_secs(), 305);
     let count = |is_wanted: fn(&Frame) -> bool| frames.iter().filter(|f| is_wanted(f)).count();

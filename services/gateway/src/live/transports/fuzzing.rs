@@ -28,7 +28,8 @@ pub fn fuzz_websocket(bytes: &[u8]) -> bool {
 fn assemble_chunks<'a>(
     chunks: impl Iterator<Item = &'a [u8]>,
 ) -> (Vec<WebSocketMessage>, Option<FramingViolation>) {
-    let (mut assembler, mut messages) = (MessageAssembler::default(), Vec::new());
+    let mut assembler = MessageAssembler::default();
+    let mut messages = Vec::new();
     for chunk in chunks {
         assembler.add_received_bytes(chunk);
         loop {

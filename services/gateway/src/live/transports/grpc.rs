@@ -77,6 +77,7 @@ where
             if request.uri().path() != CHAT_METHOD_PATH {
                 return Ok(Status::unimplemented("no such method").into_http());
             }
+
             let codec = RawCodec::with_buffer_settings(BufferSettings::new(
                 STREAM_BUFFER_BYTES.0,
                 STREAM_BUFFER_BYTES.1,
@@ -85,6 +86,7 @@ where
                 Grpc::new(codec).apply_max_message_size_config(Some(MAX_BATCH_BYTES), None);
             let undecoded_bytes = UndecodedBytes::default();
             request.extensions_mut().insert(undecoded_bytes.clone());
+
             let request = request.map(|body| {
                 body.map_frame(move |frame| {
                     let count = frame.data_ref().map_or(0, |data| data.remaining());
@@ -113,6 +115,7 @@ impl StreamingService<Bytes> for GrpcChatService {
             bytes_written: 0,
             wrote_since_last_poll: false,
         };
+
         let origin = ConnectionOrigin::new(TransportKind::Grpc, peer, &headers);
         let connection_task = connection::serve_connection(self.shared.clone(), transport, origin);
         // The task of one connection. It ends with the connection or when the gateway stops.

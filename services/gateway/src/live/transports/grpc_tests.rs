@@ -63,6 +63,7 @@ async fn only_supervisors_may_follow_any_conversation() {
     assert_eq!(refused.code(), Code::PermissionDenied);
     let refused = admin.follow_conversation(follow_request("garbage")).await.unwrap_err();
     assert_eq!(refused.code(), Code::Unauthenticated);
+
     let following = admin.follow_conversation(follow_request(&fixture.supervisor_token()));
     let mut events = following.await.unwrap().into_inner();
     let resolve = Ask::Resolve(v1::ResolveConversation { conversation_id: id.clone() });

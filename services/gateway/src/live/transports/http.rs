@@ -47,6 +47,7 @@ impl HttpTransport {
             HttpMode::Poll { .. } => (("", "\n"), 0),
             HttpMode::Stream { .. } | HttpMode::EndingStream { .. } => (("data: ", "\n\n"), 0),
         };
+
         let (sender, chunks) = mpsc::channel(1);
         let (client_presence, _client_presence) = oneshot::channel();
         let transport = Self {

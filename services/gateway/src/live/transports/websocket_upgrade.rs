@@ -75,6 +75,7 @@ async fn start_upgraded_connection(
     let Ok(Ok(upgraded)) = tokio::time::timeout(UPGRADE_DEADLINE, upgrade).await else {
         return;
     };
+
     // Takes the bare socket out, so that HTTP's buffers are freed.
     let Ok(parts) = downcast::<TokioIo<PeekedSocket>>(upgraded) else {
         tracing::error!(
@@ -83,6 +84,7 @@ async fn start_upgraded_connection(
         );
         return;
     };
+
     let format = arrival.wire_format();
     let transport =
         WebSocketTransport::new(parts.io.into_inner().into_inner_stream(), format, &parts.read_buf);
@@ -109,6 +111,7 @@ pub(crate) fn compute_accept_for_valid_handshake(
         let error = ApiError::InvalidArgument("Sec-WebSocket-Version must be 13".into());
         return Err(HttpError::with_status(StatusCode::UPGRADE_REQUIRED, error));
     }
+
     let key = headers
         .get(header::SEC_WEBSOCKET_KEY)
         .filter(|k| STANDARD.decode(k).is_ok_and(|k| k.len() == 16))

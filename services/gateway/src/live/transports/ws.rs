@@ -149,6 +149,7 @@ impl<S: AsyncRead + AsyncWrite + Send + Unpin + 'static> WebSocketTransport<S> {
             if outbox.take_batch(out) == 0 {
                 return Poll::Ready(Ok(false));
             }
+
             let opcode = match self.format {
                 WireFormat::Protobuf => WebSocketOpcode::Binary,
                 WireFormat::Json => WebSocketOpcode::Text,

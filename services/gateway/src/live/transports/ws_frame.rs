@@ -108,6 +108,7 @@ impl MessageAssembler {
                 self.drop_processed_bytes();
                 return Ok(None);
             };
+
             unmask_payload(payload, header.mask);
             let payload = payload.to_vec();
             self.next_frame_at = start + header.payload_bytes;
@@ -204,11 +205,13 @@ fn parse_frame_header(bytes: &[u8]) -> Result<Option<FrameHeader>, FramingViolat
     if second & 0x80 == 0 {
         return Err(FramingViolation::Protocol("a frame without a mask"));
     }
+
     let is_final = first & 0x80 != 0;
     let short = usize::from(second & 0x7F);
     if opcode.is_control_frame() && (short > MAX_CONTROL_PAYLOAD_BYTES || !is_final) {
         return Err(FramingViolation::Protocol("a long or fragmented control frame"));
     }
+
     let (len_bytes, valid_lengths) = match short {
         126 => (2, 126..1 << 16),
         127 => (8, 1 << 16..1 << 63),
@@ -217,6 +220,7 @@ fn parse_frame_header(bytes: &[u8]) -> Result<Option<FrameHeader>, FramingViolat
     let Some(extended) = rest.get(..len_bytes) else {
         return Ok(None);
     };
+
     let payload_bytes = match short {
         126 | 127 => extended.iter().fold(0_u64, |n, b| n << 8 | u64::from(*b)),
         short => short as u64,
@@ -224,6 +228,7 @@ fn parse_frame_header(bytes: &[u8]) -> Result<Option<FrameHeader>, FramingViolat
     if !valid_lengths.contains(&payload_bytes) {
         return Err(FramingViolation::Protocol("a length that is not minimal or has 64 bits"));
     }
+
     // Checked before any memory is used, whatever length the header claims.
     let payload_bytes = usize::try_from(payload_bytes).unwrap_or(usize::MAX);
     if payload_bytes > MAX_BATCH_BYTES {
@@ -232,6 +237,7 @@ fn parse_frame_header(bytes: &[u8]) -> Result<Option<FrameHeader>, FramingViolat
     let Some(mask) = rest.get(len_bytes..).and_then(|r| r.first_chunk::<4>()) else {
         return Ok(None);
     };
+
     Ok(Some(FrameHeader {
         is_final,
         opcode,

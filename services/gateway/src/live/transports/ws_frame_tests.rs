@@ -16,6 +16,7 @@ fn encode_client_frame(first_byte: u8, payload: &[u8], mask: [u8; 4]) -> Vec<u8>
             out.extend_from_slice(&(n as u64).to_be_bytes());
         }
     }
+
     out.extend_from_slice(&mask);
     out.extend(payload.iter().enumerate().map(|(i, b)| b ^ mask[i % 4]));
     out

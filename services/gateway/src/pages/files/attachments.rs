@@ -93,6 +93,7 @@ pub(crate) async fn serve_attachment_download(
     let record = with_deadline(CALL_DEADLINE, "desk", call).await?;
     let record = record.filter(|record| record.state.is_available()).ok_or_else(not_found)?;
     scope.check_conversation(record.conversation).map_err(|_| not_found())?;
+
     let summary = load_readable_summary(&shared.deps, &principal, record.conversation).await;
     let summary = summary.map_err(|error| match error {
         // A file of somebody else is reported as missing.
@@ -103,6 +104,7 @@ pub(crate) async fn serve_attachment_download(
     let place = DownloadPlace::reserve(&shared, &requester)?;
     let size = record.size_bytes.into();
     shared.limiter.spend(Resource::DownloadBytes, &requester, size).map_err(ApiError::from)?;
+
     audit::record_every_access_unless_own(
         &shared,
         &principal,

@@ -42,7 +42,8 @@ impl FileUpload {
         mut body: UploadBody,
         place: LimitPermit,
     ) -> Result<AttachmentRecord, HttpError> {
-        let (tracker, trace) = (self.shared.tasks.clone(), traces::current_trace_context());
+        let tracker = self.shared.tasks.clone();
+        let trace = traces::current_trace_context();
         let uploading = async move {
             let result = self.store_or_clean_up(&mut body).await;
             body.skip_remaining_chunks().await;
@@ -73,6 +74,7 @@ impl FileUpload {
                 return Err(error);
             }
         };
+
         if let Err(error) = self.complete_record(&uploaded).await {
             warn_if_not_removed(&uploaded, self.delete_bytes_and_record(&uploaded).await);
             return Err(error.into());
@@ -125,11 +127,13 @@ impl FileUpload {
                 }
             }
         });
+
         let storing = self.shared.deps.blobs.store_file(&pending.site, pending.id, chunks.boxed());
         let stored = timeout(UPLOAD_DEADLINE, storing).await;
         if let Some(refusal) = refusal {
             return Err(refusal);
         }
+
         stored.map_err(|_| unfinished_upload_error())??;
         // Keeps the file's name out of the database if the conversation was erased meanwhile.
         check_conversation_open(&self.shared, &self.uploader, self.conversation).await?;

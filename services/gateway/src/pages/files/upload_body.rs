@@ -124,7 +124,8 @@ impl Drop for UploadBody {
     fn drop(&mut self) {
         let used_bytes = self.received_bytes.max(1).next_multiple_of(BUDGET_STEP_BYTES);
         if used_bytes < self.paid_bytes {
-            let (paid, used) = (self.paid_bytes as u64, used_bytes as u64);
+            let paid = self.paid_bytes as u64;
+            let used = used_bytes as u64;
             self.shared.limiter.correct_spending(
                 Resource::UploadBytes,
                 &self.requester,

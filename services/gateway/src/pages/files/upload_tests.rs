@@ -76,8 +76,8 @@ async fn trickle_ends_and_slow_upload_finishes() {
 #[tokio::test(start_paused = true)]
 async fn one_visitor_cannot_take_all_upload_places() {
     let fixture = GatewayFixture::start().await;
-    let (greedy, other) =
-        (UploadingVisitor::start_chat(&fixture), UploadingVisitor::start_chat(&fixture));
+    let greedy = UploadingVisitor::start_chat(&fixture);
+    let other = UploadingVisitor::start_chat(&fixture);
     let greedy_uploads = futures::future::join_all((0..16).map(|_| greedy.upload(20, 1)));
     let other_upload = async {
         sleep(SECOND).await;
@@ -147,6 +147,7 @@ async fn message_marks_only_complete_files_as_sent() {
     visitor.upload(100, 1).await;
     visitor.upload(1, 1).await;
     tokio::time::resume();
+
     let token = fixture.token_for(UserRole::Visitor, visitor.principal.id);
     let mut client = fixture.connect_with_json(token).await;
     let files = fixture.desk.attachments.lock().clone();

@@ -43,11 +43,15 @@ pub(crate) async fn serve_handbook_page(
     if uri.path().contains('.') || path.len() > MAX_PATH_PARTS {
         return Ok(serve_web_file(uri.clone(), headers).await);
     }
+
     shared.limiter.spend(Resource::HelpRequests, &peer.anonymous_requester(), 1)?;
-    let (query, root) = (parameters.choose_query(&path.join("/")), "../".repeat(path.len()));
+    let query = parameters.choose_query(&path.join("/"));
+    let root = "../".repeat(path.len());
     let page = tokio::task::spawn_blocking(move || {
-        let (content, home) = (HANDBOOK.answer_visitor(&query, "en"), &format!("{root}docs/"));
-        let (site, language) = (None, "en");
+        let content = HANDBOOK.answer_visitor(&query, "en");
+        let home = &format!("{root}docs/");
+        let site = None;
+        let language = "en";
         HelpPage { site, root: &root, home, language, parameters, query, content }.build_response()
     });
     Ok(page.await.map_err(|error| ApiError::Internal(error.to_string()))?)

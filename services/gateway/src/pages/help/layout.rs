@@ -58,6 +58,7 @@ impl HelpPage<'_> {
                 body { (self.draw_header()) main { (self.draw_main()) } }
             }
         };
+
         let status = if self.is_missing() { StatusCode::NOT_FOUND } else { StatusCode::OK };
         let headers =
             [(header::CONTENT_SECURITY_POLICY, &*policy), (header::CACHE_CONTROL, "no-cache")];

@@ -119,6 +119,7 @@ impl<'s> HelpVisit<'s> {
             let slugs = slugs.take(MAX_SITEMAP_URLS - urls.len());
             urls.extend(slugs.map(|slug| article_url(&self.site, &origin, &language, slug)));
         }
+
         let sitemap = html! {
             urlset xmlns="http://www.sitemaps.org/schemas/sitemap/0.9" {
                 @for address in urls { url { loc { (address) } } }
@@ -135,7 +136,8 @@ pub(crate) async fn serve_help_page(
     uri: Uri,
     headers: HeaderMap,
 ) -> Result<Response, HttpError> {
-    let (path, host) = (split_path(&uri), header_text(&headers, header::HOST));
+    let path = split_path(&uri);
+    let host = header_text(&headers, header::HOST);
     let search = uri.query().map(|query| format!("?{query}")).unwrap_or_default();
     let redirect =
         |target: String| Redirect::temporary(&format!("./{target}{search}")).into_response();
@@ -144,6 +146,7 @@ pub(crate) async fn serve_help_page(
         shared.limiter.spend(Resource::HelpRequests, &peer.anonymous_requester(), 1)?;
         return Ok(redirect(format!("{}/{name}", find_site_of_host(&shared, host).await?)));
     }
+
     let visit = HelpVisit::to_named_site(&shared, peer, name).await?;
     let is_language = |tag: &str| tag.parse::<Language>().is_ok();
     Ok(match *rest {
@@ -160,7 +163,9 @@ pub(crate) async fn serve_help_page(
             {
                 visit.count_from_page(HelpOutcome::FoundNothing, &parameters.q, &headers).await;
             }
-            let (site, root, home) = (Some(&*visit.site), "../../../", "./");
+            let site = Some(&*visit.site);
+            let root = "../../../";
+            let home = "./";
             HelpPage { site, root, home, language, parameters, query, content }.build_response()
         }
         _ => return Err(no_such_page().into()),

@@ -129,6 +129,7 @@ impl RedisConnector {
                     server
                 }
             };
+
             let config = config
                 .set_connection_timeout(Some(plan.connect_timeout))
                 .set_response_timeout(Some(plan.publish_timeout));
@@ -160,6 +161,7 @@ impl RedisConnector {
             // A cluster connection monitors itself.
             return std::future::pending().await;
         }
+
         let mut sentinels_checked_at = Instant::now();
         loop {
             tokio::time::sleep(self.plan.probe_interval).await;
@@ -209,7 +211,8 @@ fn sentinel_client(
     plan: &RedisConnectionPlan,
     sentinels: &[ConnectionAddr],
 ) -> Result<SentinelClient, RedisConnectionError> {
-    let (sentinels, master) = (sentinels.iter().cloned(), &plan.settings.sentinel_master);
+    let sentinels = sentinels.iter().cloned();
+    let master = &plan.settings.sentinel_master;
     let mut builder = SentinelClientBuilder::new(sentinels, master, SentinelServerType::Master)?
         .set_client_to_redis_protocol(ProtocolVersion::RESP3)
         .set_client_to_redis_tcp_settings(tcp_settings());
@@ -220,6 +223,7 @@ fn sentinel_client(
     if let Some(password) = login.password() {
         builder = builder.set_client_to_redis_password(password);
     }
+
     let login = plan.settings.read_sentinel_login()?;
     if let Some(username) = login.username() {
         builder = builder.set_client_to_sentinel_username(username);

@@ -109,7 +109,8 @@ impl GatewayQueue {
     }
 
     fn take_batches_for_message(&mut self) -> Vec<Bytes> {
-        let (mut batches, mut bytes) = (Vec::new(), 0);
+        let mut batches = Vec::new();
+        let mut bytes = 0;
         while let Some(batch) = self.waiting_batches.front() {
             bytes += batch.len();
             if bytes > MAX_MESSAGE_BYTES && !batches.is_empty() {
@@ -164,7 +165,8 @@ impl GatewayQueues {
     ) -> (PublishOutcome, bool) {
         let full = self.waiting_batches >= MAX_WAITING_BATCHES
             || self.waiting_bytes.saturating_add(batch.len()) > MAX_WAITING_BYTES;
-        let (connected, len) = (self.connected, batch.len());
+        let connected = self.connected;
+        let len = batch.len();
         let queue = self.get_or_create_queue(gateway, now);
         let refusal = match queue.reachability {
             _ if !connected => PublishOutcome::BusUnavailable,
@@ -178,6 +180,7 @@ impl GatewayQueues {
                 return (PublishOutcome::Accepted, first);
             }
         };
+
         let first = !queue.needs_loss_marker && !queue.is_sending;
         queue.needs_loss_marker = true;
         // The marker is sent before all waiting batches, so older batches must be dropped.
@@ -236,6 +239,7 @@ impl GatewayQueues {
             SendOutcome::NoSubscriber => PublishOutcome::NoSubscriber,
             SendOutcome::Failed => PublishOutcome::BusUnavailable,
         };
+
         queue.reachability =
             GatewayReachability::Unreachable { publish_outcome, last_tried_at: now };
         if let BusMessage::Batches { batches, .. } = &outgoing.message {

@@ -75,14 +75,15 @@ impl RedisBus {
         find_key: FindDeliveryKeyFn,
     ) -> Result<Self, RedisSettingsError> {
         let plan = Arc::new(settings.to_connection_plan()?);
-        let (publish_queue, metrics) =
-            (Arc::new(PublishQueue::default()), Arc::new(BusMetrics::new()));
+        let publish_queue = Arc::new(PublishQueue::default());
+        let metrics = Arc::new(BusMetrics::new());
         let publisher = RedisPublisher::new(
             plan.clone(),
             publish_queue.clone(),
             find_key.clone(),
             metrics.clone(),
         );
+
         let _publisher_task = Supervisor::new();
         _publisher_task.spawn_vital("bus.publisher", publisher.run_publisher());
         Ok(Self {
@@ -108,7 +109,8 @@ impl Bus for RedisBus {
         let channel = channel_name(&self.plan, &gateway);
         let key = (self.find_key)(&gateway).map(|key| ChannelMacKey::derive(&key, &channel));
         let state = Arc::new(SubscriptionState::new(&self.plan, key, self.metrics.clone()));
-        let (plan, publish_queue) = (self.plan.clone(), self.publish_queue.clone());
+        let plan = self.plan.clone();
+        let publish_queue = self.publish_queue.clone();
         let subscriber = RedisSubscriber::new(plan, publish_queue, state.clone(), gateway.clone());
         // The task ends with its subscription, or earlier when another subscription replaces it.
         let task = Supervisor::new();

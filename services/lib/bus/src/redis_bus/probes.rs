@@ -78,7 +78,8 @@ mod tests {
 
     #[test]
     fn subscription_is_live_while_probes_return() {
-        let (mut probes, start) = (ProbeTracker::new(DEADLINE), Instant::now());
+        let mut probes = ProbeTracker::new(DEADLINE);
+        let start = Instant::now();
         assert_eq!((probes.live_until(), probes.last_returned_probe_age(start)), (None, None));
         let first = probes.register_probe(start);
         let second = probes.register_probe(start + Duration::from_secs(1));
@@ -95,7 +96,8 @@ mod tests {
 
     #[test]
     fn unknown_repeated_and_late_probes_are_ignored() {
-        let (mut probes, start) = (ProbeTracker::new(DEADLINE), Instant::now());
+        let mut probes = ProbeTracker::new(DEADLINE);
+        let start = Instant::now();
         let number = probes.register_probe(start);
         assert_eq!(probes.record_returned_probe(number.wrapping_add(1), start), None);
         assert_eq!(probes.record_returned_probe(number, start + DEADLINE), None);
@@ -105,7 +107,8 @@ mod tests {
 
     #[test]
     fn unanswered_probes_are_bounded() {
-        let (mut probes, now) = (ProbeTracker::new(DEADLINE), Instant::now());
+        let mut probes = ProbeTracker::new(DEADLINE);
+        let now = Instant::now();
         let first = probes.register_probe(now);
         for _ in 0..MAX_UNANSWERED_PROBES {
             probes.register_probe(now);

@@ -73,7 +73,8 @@ impl RedisPublisher {
     /// Runs until the task is aborted.
     pub(super) async fn run_publisher(mut self) {
         let mut connector = RedisConnector::new(self.plan.clone());
-        let (mut outage_logged, mut pauses) = (false, self.plan.reconnect_pauses());
+        let mut outage_logged = false;
+        let mut pauses = self.plan.reconnect_pauses();
         loop {
             let error = match connector.open_connection().await {
                 Ok(connection) => {
@@ -92,6 +93,7 @@ impl RedisPublisher {
                 }
                 Err(error) => error,
             };
+
             // One warning per outage, not one per attempt.
             if !std::mem::replace(&mut outage_logged, !is_in_start_period()) {
                 frontdesk_telemetry::warn_after_start!(
@@ -115,7 +117,9 @@ impl RedisPublisher {
             std::pin::pin!(connector.wait_until_connection_fails(connection.clone()));
         let mut retry_timer = tokio::time::interval(RETRY_INTERVAL);
         retry_timer.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let (plan, mut sending) = (self.plan.clone(), FuturesUnordered::new());
+
+        let plan = self.plan.clone();
+        let mut sending = FuturesUnordered::new();
         loop {
             let outgoing_messages =
                 self.publish_queue.gateway_queues.lock().take_sendable_messages(Instant::now());
@@ -123,6 +127,7 @@ impl RedisPublisher {
                 let key = (self.find_key)(&outgoing.gateway);
                 sending.push(publish_message(&plan, connection.clone(), key, outgoing));
             }
+
             tokio::select! {
                 error = &mut connection_failure => return error,
                 Some((outgoing, answer)) = sending.next() => {

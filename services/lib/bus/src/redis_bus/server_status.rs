@@ -33,6 +33,7 @@ pub async fn read_redis_status(settings: &RedisSettings) -> Result<RedisServerSt
         .await
         .map_err(error_to_string)?;
     let mut status = parse_server_info(&collect_strings(&info).join("\n"));
+
     // Many managed services forbid this command; the limit is then unknown.
     let mut limit_query = cmd("CONFIG");
     limit_query.arg("GET").arg("client-output-buffer-limit");

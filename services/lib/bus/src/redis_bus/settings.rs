@@ -178,11 +178,13 @@ impl RedisSettings {
         if self.probe_deadline_ms <= self.probe_interval_ms {
             return Err(RedisSettingsError::ProbeDeadline);
         }
+
         self.check_channel_prefix()?;
         // Files must be readable at startup. Later, an unreadable file only leads to a retry.
         self.read_login()?;
         self.read_sentinel_login()?;
         self.read_certificates()?;
+
         Ok(RedisConnectionPlan {
             settings: self.clone(),
             servers: self.parse_servers()?,
@@ -233,6 +235,7 @@ impl RedisSettings {
         if host.is_empty() || !host.chars().all(is_plain) || port == 0 {
             return Err(RedisSettingsError::Host(setting));
         }
+
         Ok(match self.tls {
             true => ConnectionAddr::TcpTls { host, port, insecure: false, tls_params: None },
             false => ConnectionAddr::Tcp(host, port),
@@ -262,7 +265,8 @@ impl RedisSettings {
 
     /// The login for the sentinels. The password file is read again each time.
     pub(super) fn read_sentinel_login(&self) -> Result<RedisConnectionInfo, RedisSettingsError> {
-        let (password, file) = (&self.sentinel_password, &self.sentinel_password_file);
+        let password = &self.sentinel_password;
+        let file = &self.sentinel_password_file;
         build_login(&self.sentinel_username, "sentinel_password", password, file)
     }
 
@@ -309,6 +313,7 @@ fn build_login(
     if let Some(username) = username {
         login = login.set_username(username);
     }
+
     match (password, file) {
         (Some(_), Some(_)) => Err(RedisSettingsError::PasswordSetTwice(setting)),
         (Some(password), None) => Ok(login.set_password(password)),

@@ -177,7 +177,8 @@ impl RedisSubscriber {
         state: Arc<SubscriptionState>,
         gateway: NodeId,
     ) -> Self {
-        let (channel, pauses) = (channel_name(&plan, &gateway).into(), plan.reconnect_pauses());
+        let channel = channel_name(&plan, &gateway).into();
+        let pauses = plan.reconnect_pauses();
         Self { plan, publish_queue, state, gateway, channel, reconnect_pauses: pauses }
     }
 

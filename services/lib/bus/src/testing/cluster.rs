@@ -81,6 +81,7 @@ impl RedisCluster {
         self.join_node(&replica);
         self.nodes.push(replica);
         self.wait_until_nodes_agree();
+
         let replica = &self.nodes[self.nodes.len() - 1];
         wait_until("the replica accepts its master", || {
             replica.run_command::<()>(&["CLUSTER", "REPLICATE", &master]).is_ok()
@@ -89,6 +90,7 @@ impl RedisCluster {
         let replica_info_contains =
             |text: &str| replica.run_command::<String>(&info).is_ok_and(|info| info.contains(text));
         wait_until("the replica has all data", || replica_info_contains("master_link_status:up"));
+
         // The master refuses the takeover by a replica that it does not know yet.
         let listed = format!("slave {master}");
         wait_until("the nodes know the replica", || {

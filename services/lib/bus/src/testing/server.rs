@@ -75,6 +75,7 @@ impl RedisServer {
             .stdout(Stdio::null())
             .spawn()
             .expect("cannot run redis-server: is it installed?");
+
         self.process = Some(process);
         let mut has_exited = false;
         wait_until("redis-server answers", || {

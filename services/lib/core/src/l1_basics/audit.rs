@@ -121,8 +121,9 @@ impl AuditAuthor {
         at: Timestamp,
         network_address: impl Into<Arc<str>>,
     ) -> Option<Self> {
-        let (name, role, network_address) =
-            (principal.name.clone(), principal.role, network_address.into());
+        let name = principal.name.clone();
+        let role = principal.role;
+        let network_address = network_address.into();
         Some(Self { at, id: principal.agent_id()?, name, role, network_address })
     }
 }
@@ -194,7 +195,10 @@ pub struct AuditQuery {
 impl AuditQuery {
     /// All entries of a site.
     pub fn query_for_site(site: SiteId) -> Self {
-        let (from, to, actor, action) = (None, None, None, None);
+        let from = None;
+        let to = None;
+        let actor = None;
+        let action = None;
         Self { site, from, to, actor, action, subject: None, before: None, limit: MAX_PAGE_ENTRIES }
     }
 }

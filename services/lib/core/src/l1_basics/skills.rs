@@ -130,6 +130,7 @@ impl SkillRequirements {
         if steps.first().is_some_and(|first| first.after > Millis::ZERO) {
             return Err(problem::step_not_later(1));
         }
+
         for (pair, step) in steps.windows(2).zip(2..) {
             let [before, now] = pair else { continue };
             if now.after <= before.after {

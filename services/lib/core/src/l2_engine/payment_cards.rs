@@ -36,7 +36,9 @@ fn mask_numbers(text: &mut Arc<str>, min_digits: usize, count_secret: fn(&[u8]) 
     if count_digits(text.as_bytes()) < min_digits || !may_hold_card(text, min_digits) {
         return;
     }
-    let (original, mut masked) = (text.as_bytes(), text.as_bytes().to_vec());
+
+    let original = text.as_bytes();
+    let mut masked = text.as_bytes().to_vec();
     let places: Vec<_> = (0..original.len()).filter(|at| original[*at].is_ascii_digit()).collect();
     for run in places.chunk_by(|a, b| a + 1 == *b || SEPARATORS.contains(&&text[a + 1..*b])) {
         let is_gap = |index: usize| run.get(index).is_none_or(|at| run[index - 1] + 1 != *at);
@@ -46,6 +48,7 @@ fn mask_numbers(text: &mut Arc<str>, min_digits: usize, count_secret: fn(&[u8]) 
             [.., b'A'..=b'Z', b'A'..=b'Z'] => is_gap(2),
             _ => false,
         };
+
         let digits: Vec<u8> = run.iter().map(|at| original[*at] - b'0').collect();
         let line_end = run.iter().position(|at| original.get(at + 1) == Some(&b'\n'));
         let first = if is_other_number { line_end.map_or(run.len(), |end| end + 1) } else { 0 };

@@ -47,7 +47,9 @@ fn default_number<const N: u32>() -> u32 {
 impl ScorecardConfig {
     /// The weighted mean of the rated categories, from 0 to 10,000, or the problem of the ratings.
     pub fn score_ratings(&self, ratings: &HashMap<String, u32>) -> Result<u32, &'static str> {
-        let (mut twelfths, mut weights, mut has_failed) = (0_u32, 0_u32, false);
+        let mut twelfths = 0_u32;
+        let mut weights = 0_u32;
+        let mut has_failed = false;
         for (name, rating) in ratings {
             let category = self.categories.iter().find(|category| category.name == *name);
             let category = category.ok_or("has a category that the scorecard lacks")?;

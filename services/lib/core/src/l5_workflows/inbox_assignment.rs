@@ -79,7 +79,8 @@ impl InboxAssigner {
 
     /// The caller must update the returned conversations before the next round.
     pub fn plan_round(&mut self, team: &InboxTeam) -> Vec<(ConversationId, Command)> {
-        let (mut commands, mut unassigned) = (Vec::new(), Vec::new());
+        let mut commands = Vec::new();
+        let mut unassigned = Vec::new();
         let mut loads = BTreeMap::<AgentId, u32>::new();
         for (&id, entry) in &mut self.entries {
             let Some(queue) = team.site.find_queue(&entry.queue) else {
@@ -97,6 +98,7 @@ impl InboxAssigner {
                 None => unassigned.push((&entry.wait, queue)),
             }
         }
+
         commands.truncate(MAX_COMMANDS_PER_ROUND);
         unassigned.sort_by_key(|(wait, _)| wait.order_key());
         let mut full_queues = BTreeSet::new();
@@ -108,11 +110,13 @@ impl InboxAssigner {
             if free.is_empty() {
                 full_queues.insert(&queue.id);
             }
+
             let required = team.requirements_of(wait, queue);
             free.retain(|agent| required.skill_or_language_mismatch(agent).is_none());
             free.retain(|agent| !wait.excluded_agents.contains(&agent.id));
             let last_turn = |agent: &&AgentView| self.last_turns.get(&agent.id).copied();
             let Some(agent) = free.into_iter().min_by_key(last_turn) else { continue };
+
             self.turn += 1;
             self.last_turns.insert(agent.id, self.turn);
             *loads.entry(agent.id).or_default() += 1;
@@ -199,6 +203,7 @@ mod tests {
             worked_on_at: Timestamp::ZERO,
             wait: waiting_request(id, 0).entry,
         });
+
         change(&mut queue, &mut agents, &mut entries);
         let site = SiteConfig {
             default_queue: queue.id.clone(),
@@ -213,6 +218,7 @@ mod tests {
         };
         let mut assigner = InboxAssigner::new(Timestamp::ZERO);
         assigner.entries = entries.map(|entry| (entry.wait.conversation, entry)).into();
+
         let commands = assigner.plan_round(&team).into_iter().map(|(id, command)| {
             let target = match command {
                 Command::AssignInTurn { assignee } => assignee.id.as_u128().to_string(),

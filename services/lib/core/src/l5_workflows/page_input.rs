@@ -44,11 +44,13 @@ impl PageInputCorrector {
         &mut self,
         given: impl IntoIterator<Item = (&'a String, &'a String)>,
     ) -> BTreeMap<Arc<str>, Arc<str>> {
-        let (mut kept, mut free_bytes) = (BTreeMap::new(), MAX_ALL_ATTRIBUTES_BYTES);
+        let mut kept = BTreeMap::new();
+        let mut free_bytes = MAX_ALL_ATTRIBUTES_BYTES;
         for (key, full_value) in given {
             if kept.contains_key(key.as_str()) {
                 continue;
             }
+
             let value = cut_to_bytes(full_value, MAX_ATTRIBUTE_VALUE_BYTES);
             let correction = if !(1..=MAX_ATTRIBUTE_KEY_BYTES).contains(&key.len()) {
                 "dropped: a name has 1 to 64 bytes"
@@ -83,6 +85,7 @@ impl PageInputCorrector {
             page.push(if index == 0 { '?' } else { '&' });
             page.push_str(pair);
         }
+
         if page.len() > MAX_PAGE_URL_BYTES {
             self.warn("the page's address was cut to 2,048 bytes".into());
         }

@@ -64,6 +64,7 @@ impl PushPlanner<'_> {
         if events.is_empty() {
             plan.pushes.extend(self.waiting_push());
         }
+
         for event in events {
             let mut pushes = self.pushes_for_event(event);
             pushes.retain(|push| push.expires_at > self.now && !plan.pushes.contains(push));
@@ -74,6 +75,7 @@ impl PushPlanner<'_> {
             }
             plan.pushes.extend(pushes);
         }
+
         if self.waits_for_agent() && self.waiting_push().is_none() {
             plan.plan_again_at = Some(self.now + WAITING_CHECK_INTERVAL);
         }

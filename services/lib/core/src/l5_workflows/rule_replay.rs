@@ -53,6 +53,7 @@ impl<'s> RuleReplay<'s> {
             return;
         };
         conversation.apply_event(event);
+
         let site = self.site;
         match (RuleCause::from_event(event), &event.body) {
             (
@@ -110,6 +111,7 @@ impl<'s> RuleReplay<'s> {
         let Some(conversation) = self.conversation.as_ref().filter(|_| has_timed_rule) else {
             return;
         };
+
         let inputs = AlarmInputs::inputs_from_summary(&conversation.summary());
         let Some(queue) = site.find_queue(&inputs.queue) else { return };
         let hours = site.opening_hours_of_queue(queue).map(Arc::as_ref);

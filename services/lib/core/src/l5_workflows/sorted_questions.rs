@@ -37,8 +37,10 @@ impl Accuracy {
                 answers.push((*best, is_right(best)));
             }
         }
+
         answers.sort_by(|a, b| b.0.confidence.total_cmp(&a.0.confidence));
-        let (mut answered, mut answered_right) = (0, 0);
+        let mut answered = 0;
+        let mut answered_right = 0;
         for equals in answers.chunk_by(|a, b| a.0.confidence <= b.0.confidence) {
             answered += equals.len() as u32;
             answered_right += equals.iter().filter(|answer| answer.1).count() as u32;

@@ -20,6 +20,7 @@ pub fn visited_pages_activity(
     if !site.widget.show_visited_pages {
         return None;
     }
+
     let clean = |page: &String| {
         // Parsing also encodes the spaces, which separate the addresses.
         let url = Url::parse(page).ok().filter(|url| matches!(url.scheme(), "http" | "https"))?;
@@ -27,10 +28,12 @@ pub fn visited_pages_activity(
         let url = PageInputCorrector::default().correct_page(url.as_str(), kept);
         Some(cut_to_bytes(&url, MAX_URL_BYTES).to_owned())
     };
+
     let latest = &pages[pages.len().saturating_sub(MAX_PAGES_AT_ONCE)..];
     let mut urls: Vec<String> = latest.iter().filter_map(clean).collect();
     urls.dedup();
     let text = format!("The visitor is on {}", urls.last()?);
-    let (id, urls) = (format!("pages:{id}").parse().ok()?, urls.join(" "));
+    let id = format!("pages:{id}").parse().ok()?;
+    let urls = urls.join(" ");
     Some(Box::new(Activity::for_staff(id, VISITED_PAGES_ACTIVITY, &[("urls", &urls)], &text)))
 }

@@ -21,7 +21,8 @@ impl SentApiKey {
     pub fn parse(key: &str) -> Option<Self> {
         let (site, rest) = key.trim().strip_prefix(API_KEY_PREFIX)?.split_once('_')?;
         let (id, secret) = rest.split_once('_')?;
-        let (site, id) = (site.parse().ok()?, ApiKeyId(id.parse().ok()?));
+        let site = site.parse().ok()?;
+        let id = ApiKeyId(id.parse().ok()?);
         Some(Self { site, id, hash: hash_secret(secret) })
     }
 }

@@ -86,7 +86,8 @@ pub trait Presence: Send + Sync + 'static {
         gateway: &NodeId,
         connection: ConnectionId,
     ) -> Result<(), ApiError> {
-        let (key, gateway) = (agent_key(site, agent), gateway.clone());
+        let key = agent_key(site, agent);
+        let gateway = gateway.clone();
         let action = PresenceAction::Disconnect { key, gateway, connection };
         propose_ignoring_unknown_agent(self, action).await
     }
@@ -99,7 +100,8 @@ pub trait Presence: Send + Sync + 'static {
         status: AgentStatus,
         reason: &str,
     ) -> Result<AgentView, ApiError> {
-        let (key, reason) = (agent_key(site, agent), Arc::from(reason));
+        let key = agent_key(site, agent);
+        let reason = Arc::from(reason);
         propose_and_return_agent(self, PresenceAction::SetStatus { key, status, reason }).await
     }
 
@@ -146,7 +148,8 @@ pub trait Presence: Send + Sync + 'static {
         conversation: ConversationId,
         wrap_up: Millis,
     ) -> Result<(), ApiError> {
-        let (key, missed) = (agent_key(site, agent), None);
+        let key = agent_key(site, agent);
+        let missed = None;
         let action =
             PresenceAction::Release { key, conversation, wrap_up, away_after_missed: missed };
         propose_ignoring_unknown_agent(self, action).await
@@ -161,7 +164,9 @@ pub trait Presence: Send + Sync + 'static {
         conversation: ConversationId,
         away_after: u32,
     ) -> Result<(), ApiError> {
-        let (key, wrap_up, missed) = (agent_key(site, agent), Millis::ZERO, Some(away_after));
+        let key = agent_key(site, agent);
+        let wrap_up = Millis::ZERO;
+        let missed = Some(away_after);
         let action =
             PresenceAction::Release { key, conversation, wrap_up, away_after_missed: missed };
         propose_ignoring_unknown_agent(self, action).await

@@ -414,7 +414,8 @@ pub async fn count_visitor_chats(
     sessions: &dyn Sessions,
     conversation: &ConversationSummary,
 ) -> Result<u32, ApiError> {
-    let (site, visitor) = (&conversation.site, VisitorId::from_uuid(conversation.visitor.id));
+    let site = &conversation.site;
+    let visitor = VisitorId::from_uuid(conversation.visitor.id);
     let first_page = ConversationPageStart { changed_since: Timestamp::ZERO, after_id: None };
     let page =
         sessions.list_visitor_conversation_summaries(site, visitor, first_page, MAX_COUNTED_CHATS);

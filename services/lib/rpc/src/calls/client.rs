@@ -42,7 +42,8 @@ pub(crate) async fn call_once(
 
 /// Reads the stream to its end, because dropping it earlier would reset it.
 async fn receive_answer(mut parts: Streaming<Bytes>) -> Result<Bytes, Status> {
-    let (mut assembler, mut answer) = (AnswerAssembler::default(), None);
+    let mut assembler = AnswerAssembler::default();
+    let mut answer = None;
     while let Some(part) = parts.message().await? {
         answer = assembler.add_part(part);
     }

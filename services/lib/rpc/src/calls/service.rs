@@ -63,8 +63,10 @@ impl RoleService {
             });
             return grpc.streaming(streaming, request).await;
         }
+
         let answer = service_fn(|request: Request<Bytes>| {
-            let (service, call) = (&self, call.clone());
+            let service = &self;
+            let call = call.clone();
             async move {
                 let (metadata, _, request) = request.into_parts();
                 let name = CallTraceLabels {

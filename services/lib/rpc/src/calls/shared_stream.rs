@@ -71,9 +71,11 @@ impl SharedStreams {
             place.send((call, caller));
             return answer;
         }
+
         let (stream, calls) = mpsc::channel(MAX_RUNNING_CALLS);
         let _ = stream.try_send((call, caller));
         self.0.insert(method.service, stream);
+
         // The task ends with the deadline of its last call.
         let running = run_stream(channel.clone(), method.service, calls);
         tasks::spawn(
@@ -85,7 +87,8 @@ impl SharedStreams {
 }
 
 async fn run_stream(channel: Channel, service: &'static str, calls: mpsc::Receiver<UnsentCall>) {
-    let ((out, messages), callers) = (mpsc::channel(1), WaitingCallers::default());
+    let (out, messages) = mpsc::channel(1);
+    let callers = WaitingCallers::default();
     let sending = async {
         send_calls(calls, out, &callers).await;
         std::future::pending().await
@@ -107,7 +110,8 @@ async fn send_calls(
     out: mpsc::Sender<Bytes>,
     callers: &WaitingCallers,
 ) {
-    let (mut lifetime, mut number) = (std::pin::pin!(sleep(STREAM_LIFETIME)), 0);
+    let mut lifetime = std::pin::pin!(sleep(STREAM_LIFETIME));
+    let mut number = 0;
     while let Ok(place) = out.reserve().await {
         let first = tokio::select! {
             biased;
@@ -120,6 +124,7 @@ async fn send_calls(
         let Some(first) = first else { return };
         // The other tasks of this wake-up add their calls.
         tokio::task::yield_now().await;
+
         let more = std::iter::from_fn(|| unsent.try_recv().ok()).take(MAX_CALLS_PER_MESSAGE - 1);
         let mut calls = Vec::new();
         for (call, caller) in std::iter::once(first).chain(more).filter(|c| !c.1.is_closed()) {
@@ -127,6 +132,7 @@ async fn send_calls(
             callers.lock().insert(number, caller);
             calls.push(RoleCall { number, ..call });
         }
+
         if !calls.is_empty() {
             place.send(RoleCallBatch { calls }.encode_to_vec().into());
         }
@@ -143,6 +149,7 @@ async fn receive_answers(
     let path = path.map_err(|e| Status::internal(e.to_string()))?;
     let mut client = tonic::client::Grpc::new(channel).max_decoding_message_size(usize::MAX);
     client.ready().await.map_err(|e| Status::unavailable(e.to_string()))?;
+
     let request = Request::new(ReceiverStream::new(messages));
     let mut batches = client.streaming(request, path, RawCodec::default()).await?.into_inner();
     while let Some(batch) = batches.message().await? {
@@ -232,7 +239,8 @@ mod tests {
         };
         let routes = RoleService::new("test.Echo", answer).add_to_routes(Routes::default());
         let incoming = TcpIncoming::bind("127.0.0.1:0".parse().unwrap()).unwrap();
-        let (address, pool) = (incoming.local_addr().unwrap().to_string(), ChannelPool::new(None));
+        let address = incoming.local_addr().unwrap().to_string();
+        let pool = ChannelPool::new(None);
         let call = |name: &'static str| {
             let method = RpcMethod::json("test.Echo", name);
             pool.call_process(&address, method, name.into(), MAX_SHARED_DEADLINE)

@@ -145,6 +145,7 @@ mod tests {
         };
         let call = send_traced_call(SITE_CALL, (), Duration::from_secs(3), remote_handler);
         traces::run_in_trace_context(root, call).await.unwrap_err();
+
         let spans = captured.ended_spans_of(root);
         let [onward, server, client] = &spans[..] else { panic!("{spans:#?}") };
         assert_eq!(

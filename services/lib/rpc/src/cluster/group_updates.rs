@@ -43,6 +43,7 @@ pub(super) async fn follow_presence_group(
                 continue;
             }
         };
+
         let end = follow_voter(channel, request, &view_sender, &agent_changes).await;
         tracing::debug!(error = ?end.err(), "lost the updates of a voter, asking another one");
         voters.prefer_next_voter(voter_index);

@@ -58,12 +58,14 @@ pub(super) async fn maintain_membership(
             );
             continue;
         }
+
         match voters.report_heartbeat(&own_node.node_id).await {
             Ok(true) => drop(joined.send_replace(true)),
             Ok(false) => {
                 joined.send_replace(false);
                 // A member gets work at once, and its machine's clock may be wrong.
                 voter_clocks.set_clock_once().await;
+
                 match join_cluster(&own_node, &voters).await {
                     Ok(()) => {
                         tracing::info!(node = %own_node.node_id, "joined the cluster");
@@ -89,8 +91,11 @@ pub(super) async fn maintain_membership(
 
 async fn join_cluster(own_node: &OwnNode, voters: &VoterClient) -> Result<(), ApiError> {
     for role in &own_node.roles {
-        let (node, role, address) = (own_node.node_id.clone(), *role, own_node.address.clone());
-        let (delivery_key, newest_format) = (own_node.delivery_key, DataFormat::NEWEST);
+        let node = own_node.node_id.clone();
+        let role = *role;
+        let address = own_node.address.clone();
+        let delivery_key = own_node.delivery_key;
+        let newest_format = DataFormat::NEWEST;
         let join = PresenceAction::JoinNode { node, role, address, delivery_key, newest_format };
         match propose_action(voters, join).await? {
             PresenceReply::Refused(refusal @ PresenceRefusal::StaleNode) => {

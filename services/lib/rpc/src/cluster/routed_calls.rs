@@ -40,8 +40,8 @@ impl ClusterClient {
     ) -> Result<Bytes, ApiError> {
         let view = self.watch_cluster_view().borrow().clone();
         let answers = join_all(view.nodes_with_role(role).map(|member| {
-            let (channel, request) =
-                (self.channel_pool().channel_to(&member.address), request.clone());
+            let channel = self.channel_pool().channel_to(&member.address);
+            let request = request.clone();
             async move { call_once(channel?, method, request, deadline).await }
         }));
         let answers = answers.await.into_iter().collect::<Result<Vec<_>, _>>()?;
@@ -68,6 +68,7 @@ impl CallSender for ClusterClient {
                 return Err(ApiError::Internal(format!("no process was selected for {method:?}")));
             }
         };
+
         let request = &request;
         let answer = retry_call(deadline, |left| async move {
             let view = self.watch_cluster_view().borrow().clone();
@@ -119,14 +120,16 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn long_calls_finish_and_missing_nodes_fail_early() {
-        let (minute, hour) = (Duration::from_secs(60), Duration::from_secs(3_600));
+        let minute = Duration::from_secs(60);
+        let hour = Duration::from_secs(3_600);
         let work = retry_call(hour, |left| async move {
             let done = tokio::time::timeout(left, sleep(10 * minute)).await;
             done.map_err(|_| ApiError::unavailable("no answer in time"))
         });
         assert_eq!(work.await, Ok(()));
 
-        let (started_at, attempts) = (Instant::now(), Cell::new(0));
+        let started_at = Instant::now();
+        let attempts = Cell::new(0);
         let call_to_missing_node = retry_call(hour, |_| {
             attempts.set(attempts.get() + 1);
             std::future::ready(Err::<(), _>(no_live_node_error(NodeRole::Desk)))

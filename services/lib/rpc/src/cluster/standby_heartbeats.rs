@@ -20,7 +20,8 @@ impl ClusterClient {
     ) -> std::io::Result<()> {
         let voters = VoterPool::new(Arc::new(channels), voter_addresses);
         let voters = VoterClient(VoterTarget::Any(Arc::new(voters)));
-        let (node, last_turn) = (self.own_node.node_id.clone(), self.last_heartbeat_turn.clone());
+        let node = self.own_node.node_id.clone();
+        let last_turn = self.last_heartbeat_turn.clone();
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         let thread = spawn_vital_thread("heartbeats", move || {
             // The regular task logs it if the voters are away.
@@ -76,11 +77,13 @@ mod tests {
         let (address, mut heartbeats) = start_fake_voter();
         let mut builder = tokio::runtime::Builder::new_multi_thread();
         let process = builder.worker_threads(threads).enable_all().build().unwrap();
-        let (node, roles) = ("sessions-1".parse().unwrap(), vec![NodeRole::Sessions]);
+        let node = "sessions-1".parse().unwrap();
+        let roles = vec![NodeRole::Sessions];
         let voters = vec![address.clone()];
         let settings = ClusterSettings { node, roles, address, voter_addresses: voters.clone() };
         let (unblock, blocked) = std::sync::mpsc::sync_channel::<()>(1);
-        let (entered, blocked_at) = (process.enter(), Instant::now());
+        let entered = process.enter();
+        let blocked_at = Instant::now();
         tasks::spawn("sessions.shard", async move { blocked.recv() });
         let (client, _tasks) =
             ClusterClient::start_client(settings, Arc::new(ChannelPool::new(None)));
@@ -105,7 +108,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn standby_covers_a_late_process_but_not_a_stuck_one() {
-        let (start, mut sent_at) = (Instant::now(), Vec::new());
+        let start = Instant::now();
+        let mut sent_at = Vec::new();
         let (turns, last_turn) = watch::channel(start);
         let send = async || sent_at.push(start.elapsed().as_secs());
         tokio::join!(send_while_late(last_turn, send), async move {

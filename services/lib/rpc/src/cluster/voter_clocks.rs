@@ -70,7 +70,8 @@ impl VoterClocks {
     /// Without answers from a majority, the clock continues by itself.
     async fn compare_with_voters(&self) {
         let answers = join_all(self.addresses.iter().map(|address| self.ask_voter(address))).await;
-        let (system_time, now) = (read_system_time(), Instant::now());
+        let system_time = read_system_time();
+        let now = Instant::now();
         let estimate = |answer: &VoterTime| answer.estimate_current_time(system_time, now);
         let times = answers.iter().flatten().map(estimate).collect();
         let own_time = self.clock.time_since_epoch();
@@ -83,7 +84,8 @@ impl VoterClocks {
         let voter = VoterClient::new(self.channels.channel_to(address).ok()?);
         let asked_at = Instant::now();
         let time = timeout(ANSWER_DEADLINE, voter.read_system_time()).await.ok()?.ok()?;
-        let (time, answered_at) = (Duration::from_millis(time.as_millis()), Instant::now());
+        let time = Duration::from_millis(time.as_millis());
+        let answered_at = Instant::now();
         // If this process was frozen meanwhile, the answer is there before the timeout is noticed.
         (answered_at - asked_at <= ANSWER_DEADLINE).then_some(VoterTime {
             time,

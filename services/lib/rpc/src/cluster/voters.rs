@@ -74,6 +74,7 @@ impl VoterPool {
         let mut attempts = FuturesUnordered::new();
         let mut last_voter = self.preferred_voter()?;
         attempts.push(self.call_voter_once(last_voter.clone(), method, request, give_up_at));
+
         loop {
             let failed = tokio::select! {
                 Some((number, answer)) = attempts.next() => match answer {
@@ -88,6 +89,7 @@ impl VoterPool {
                     None
                 }
             };
+
             if let Some(error) = failed {
                 if !attempts.is_empty() {
                     continue;

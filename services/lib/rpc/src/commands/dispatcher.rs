@@ -65,6 +65,7 @@ pub(super) async fn run_dispatcher(
         reported_epochs: HashMap::new(),
         owner_changes,
     };
+
     let mut next_attempt = Instant::now();
     loop {
         tokio::select! {
@@ -146,6 +147,7 @@ impl Dispatcher {
         if placement.pending_move.is_some() {
             return None;
         }
+
         let owner = view.find_node(&placement.owner)?;
         let epoch = placement.epoch;
         if let Some(open) = self.links.get(&owner.id) {
@@ -156,6 +158,7 @@ impl Dispatcher {
                 return None;
             }
         }
+
         let channel = self.cluster.channel_pool().channel_to(&owner.address).ok()?;
         let stop = CancellationToken::new();
         let id = self.next_link_id;

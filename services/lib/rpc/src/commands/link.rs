@@ -110,6 +110,7 @@ impl OwnerLink {
                 }
                 permit
             };
+
             tokio::select! {
                 biased;
                 batch = answers.message() => match batch.map_err(|s| error_from_rpc_status(&s))? {
@@ -160,7 +161,8 @@ impl OwnerLink {
     }
 
     fn deliver_answers(&mut self, batch: OwnerReplyBatch) {
-        let (mut moved_shards, now) = (BTreeSet::new(), tokio::time::Instant::now());
+        let mut moved_shards = BTreeSet::new();
+        let now = tokio::time::Instant::now();
         for OwnerReply { call_number, reply } in batch.replies {
             let Some((shard, pending)) = self.unanswered_calls.remove(&call_number) else {
                 continue;

@@ -99,8 +99,8 @@ fn start_calls(
                     continue;
                 };
                 let Ok(gateway) = detach.gateway.parse() else { continue };
-                let (sessions, is_only_visitor) =
-                    (sessions.clone(), matches!(kind, VisitorLeft(_)));
+                let sessions = sessions.clone();
+                let is_only_visitor = matches!(kind, VisitorLeft(_));
                 let done = async move {
                     match is_only_visitor {
                         true => sessions.notify_visitor_left(&gateway, conversation).await,

@@ -108,6 +108,7 @@ impl ShardQueues {
             }
             _ => pending,
         };
+
         if queue.waiting_calls.len() >= MAX_WAITING_CALLS {
             count_refused_command(CommandRefusal::NoOwner);
             pending.answer_with_error(ApiError::unavailable(
@@ -149,10 +150,12 @@ impl ShardQueues {
         if queue.waiting_calls.is_empty() {
             return None;
         }
+
         while let Some(expired_call) = queue.waiting_calls.pop_front_if(|p| p.give_up_at <= now) {
             expired_call.report_if_slow(MessageStep::OwnerLookup, shard, now);
             expired_call.answer_with_error(ApiError::unavailable("the shard got no owner in time"));
         }
+
         if let Some(until) = queue.pause_until.filter(|until| now < *until) {
             return Some(until);
         }
@@ -163,6 +166,7 @@ impl ShardQueues {
         }
         queue.pause_until = None;
         queue.route = find_route();
+
         let route = queue.route.clone();
         while let Some(route) = &route
             && let Some(pending) = queue.waiting_calls.pop_front()
@@ -267,12 +271,14 @@ mod tests {
         assert_eq!(command_names(&sent), ["1", "2"]);
         // The shard moves while both calls are unanswered.
         assert_eq!(queues.drop_outdated_route(test_shard(), Some(Epoch::new(9))), Some(1));
+
         let _third = send_command(&queues, "3");
         queues.send_waiting_calls(test_shard(), Instant::now(), || Some(new.clone()));
         assert!(
             received_calls(&mut new_link).is_empty(),
             "the third call would overtake the others"
         );
+
         queues.requeue_calls_of_link(test_shard(), sent, 1);
         tokio::time::advance(RETRY_PAUSE).await;
         queues.send_waiting_calls(test_shard(), Instant::now(), || Some(new));

@@ -49,12 +49,14 @@ impl DirectDeliverySender {
             Some(Err(mpsc::error::TrySendError::Closed(batch))) => batch,
             None => batch,
         };
+
         batch_senders.retain(|_, sender| !sender.is_closed());
         let view = self.cluster.watch_cluster_view().borrow().clone();
         let Some(member) = view.find_node(gateway) else { return false };
         let Ok(channel) = self.cluster.channel_pool().channel_to(&member.address) else {
             return false;
         };
+
         let (batch_sender, queued_batches) = mpsc::channel(MAX_QUEUED_BATCHES);
         // Always succeeds, because the channel is new.
         let _ = batch_sender.try_send(batch);

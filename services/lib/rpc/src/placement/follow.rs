@@ -76,6 +76,7 @@ impl PlacementFollower {
             self.owned_shards.retain(|shard, _| !steps.release.contains(shard));
             self.record_move(ShardMoveStep::Released, steps.release.len());
         }
+
         let acquired = steps.acquire.is_empty() || self.acquire_shards(steps.acquire).await;
         let reported = steps.report_released.is_empty()
             || self.report_released_shards(steps.report_released).await;
@@ -97,6 +98,7 @@ impl PlacementFollower {
         let count = shards.len();
         let assigned_epochs: BTreeMap<ShardId, Epoch> = shards.iter().copied().collect();
         tracing::info!(role = self.role.as_str(), shards = count, "acquiring shards");
+
         match self.host.acquire_shards(&shards).await {
             Ok(()) => {
                 self.outdated_refusals = 0;
@@ -124,7 +126,8 @@ impl PlacementFollower {
     }
 
     async fn report_released_shards(&self, shards: Vec<(ShardId, Epoch)>) -> bool {
-        let (role, node) = (self.role, self.cluster.own_node_id().clone());
+        let role = self.role;
+        let node = self.cluster.own_node_id().clone();
         let release = PresenceAction::ReleaseShards { role, node, shards };
         match self.cluster.propose_action(release).await {
             Ok(PresenceReply::Shards(released_shards)) => {
@@ -200,6 +203,7 @@ fn plan_placement_steps(
         if owned_epoch.is_some() && !is_kept {
             steps.release.push(shard);
         }
+
         match placement {
             Some(placement) if placement.pending_move.is_some() => {
                 steps.report_released.push((shard, placement.epoch))

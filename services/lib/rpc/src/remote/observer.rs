@@ -37,6 +37,7 @@ impl ConversationObserver for RemoteConversationObserver {
         for summary in changed {
             by_shard.entry(ShardId::of_site(&summary.site)).or_default().push(summary);
         }
+
         let calls = by_shard.into_iter().map(|(shard, changed)| async move {
             let route = CallRoute::from_target(CallTarget::ShardOwner(self.role, shard));
             if self.role == NodeRole::Queueing {

@@ -65,6 +65,7 @@ async fn receive_changes_from_all_nodes(
                 task_by_node.insert(node.id.clone(), task);
             }
         }
+
         if view.changed().await.is_err() {
             return;
         }
@@ -157,6 +158,7 @@ async fn collect_next_changes(
         },
         () = tokio::time::sleep(MAX_MESSAGE_INTERVAL) => {}
     }
+
     while changed.len() < MAX_CHANGES_PER_MESSAGE
         && let Ok(QueueChange { queue }) = changes.try_recv()
     {

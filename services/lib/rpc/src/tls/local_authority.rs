@@ -66,7 +66,9 @@ pub fn create_local_ca_and_certificate(folder: &Path) -> Result<TlsFiles, TlsErr
         vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
     let cert = leaf_params.signed_by(&leaf_key, &issuer).map_err(creation_error)?;
 
-    let (ca, cert, key) = (ca_cert.pem(), cert.pem(), leaf_key.serialize_pem());
+    let ca = ca_cert.pem();
+    let cert = cert.pem();
+    let key = leaf_key.serialize_pem();
     for (name, pem) in [("ca.pem", ca), ("cert.pem", cert), ("key.pem", key)] {
         crate::write_file_durably(&folder.join(name), pem.as_bytes())
             .map_err(|error| TlsError::AuthorityCreation(error.to_string()))?;
@@ -94,7 +96,8 @@ mod tests {
 
     #[test]
     fn certificates_are_replaced_when_expiring_or_missing() {
-        let (folder, now) = (tempfile::tempdir().unwrap(), SystemClock.now());
+        let folder = tempfile::tempdir().unwrap();
+        let now = SystemClock.now();
         let read = |files: &TlsFiles| fs::read_to_string(&files.cert).unwrap();
         let first = read(&load_or_renew_local_certificates(folder.path(), now).unwrap());
         assert_eq!(read(&load_or_renew_local_certificates(folder.path(), now).unwrap()), first);

@@ -114,6 +114,7 @@ impl TlsIdentity {
             let config = self.loaded.read().configs.server_config.clone();
             start.into_stream(config).await
         };
+
         // Boxed, so that the task of a connection does not keep the room for its handshake.
         let accepted = timeout(HANDSHAKE_DEADLINE, Box::pin(handshake)).await;
         let stream = accepted.map_err(|_| io::Error::from(io::ErrorKind::TimedOut))??;

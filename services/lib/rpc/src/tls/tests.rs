@@ -39,7 +39,8 @@ fn create_certificates(folder: &Path) -> TlsFiles {
 
 #[tokio::test]
 async fn only_processes_of_same_authority_can_connect() {
-    let (ours, theirs) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let ours = tempfile::tempdir().unwrap();
+    let theirs = tempfile::tempdir().unwrap();
     let tls = TlsIdentity::load_certificates(create_certificates(ours.path())).unwrap();
     let address = start_tls_process(tls.clone()).await;
     let trusted_pool = ChannelPool::new(Some(tls));
@@ -69,7 +70,8 @@ async fn new_certificates_are_used_for_new_connections() {
 
 #[tokio::test]
 async fn invalid_files_keep_old_certificates() {
-    let (folder, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let folder = tempfile::tempdir().unwrap();
+    let other = tempfile::tempdir().unwrap();
     let files = create_certificates(folder.path());
     let tls = TlsIdentity::load_certificates(files.clone()).unwrap();
     let address = start_tls_process(tls.clone()).await;

@@ -56,6 +56,7 @@ impl TlsConfigs {
             server.alpn_protocols = vec![ALPN_HTTP2.to_vec(), ALPN_HTTP1.to_vec()];
             return Ok(Self { server_config: Arc::new(server), client_config: None });
         };
+
         let roots = Arc::new(parse_root_store(path, ca)?);
         let verifier = WebPkiClientVerifier::builder_with_provider(roots.clone(), provider.clone())
             .build()
@@ -67,6 +68,7 @@ impl TlsConfigs {
             .with_single_cert(chain.clone(), key()?)
             .map_err(mismatch)?;
         server.alpn_protocols = vec![ALPN_HTTP2.to_vec()];
+
         let mut client = ClientConfig::builder_with_provider(provider)
             .with_protocol_versions(INTERNAL_VERSIONS)
             .map_err(mismatch)?

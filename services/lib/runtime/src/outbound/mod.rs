@@ -173,7 +173,8 @@ pub async fn read_answer(
     request: RequestBuilder,
     max_bytes: usize,
 ) -> Result<Vec<u8>, OutboundError> {
-    let (mut answer, mut body) = (request.send().await?, Vec::new());
+    let mut answer = request.send().await?;
+    let mut body = Vec::new();
     if !answer.status().is_success() {
         return Err(OutboundError::Status(answer.status().as_u16()));
     }

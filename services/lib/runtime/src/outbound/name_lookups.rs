@@ -17,7 +17,8 @@ pub(super) struct NameLookups {
 impl NameLookups {
     pub(super) fn look_up(&self, name: &str) -> NameLookup {
         let start_lookup = || {
-            let (name, running) = (name.to_owned(), self.running.clone());
+            let name = name.to_owned();
+            let running = self.running.clone();
             let task = tokio::task::spawn_blocking(move || {
                 let found = (name.as_str(), 0).to_socket_addrs();
                 running.lock().remove(&name);

@@ -24,6 +24,7 @@ fn log_panic(panic: &PanicHookInfo<'_>) {
     let panic_message = panic.payload().downcast_ref::<&'static str>().copied();
     let panic_message = panic_message.unwrap_or("(formatted message, not shown)");
     metric_catalog::TASKS_PANICS.increment(1);
+
     // Captured only when RUST_BACKTRACE is set.
     let backtrace = Backtrace::capture();
     let backtrace =

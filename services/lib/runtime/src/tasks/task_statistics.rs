@@ -141,7 +141,8 @@ impl TaskKind {
     pub(super) fn compute_statistics(&self, now: Instant) -> TaskGroupStatistics {
         let state = self.state.lock();
         let mut totals = state.ended_totals;
-        let (mut busiest, mut running) = (0_f64, Duration::ZERO);
+        let mut busiest = 0_f64;
+        let mut running = Duration::ZERO;
         for task in state.live_tasks.values() {
             totals.add_task(task);
             let current_poll = task.current_poll_duration(now);
@@ -150,6 +151,7 @@ impl TaskKind {
                 busy.as_secs_f64() / task.task_age(now).as_secs_f64().max(f64::MIN_POSITIVE);
             (busiest, running) = (busiest.max(share.min(1.0)), running.max(current_poll));
         }
+
         let oldest =
             state.live_tasks.first_key_value().map_or(Duration::ZERO, |(_, r)| r.task_age(now));
         TaskGroupStatistics {

@@ -23,6 +23,7 @@ async fn ended_task_is_not_alive_but_still_counted() {
         (2, 2, 0, 2)
     );
     assert_eq!(statistics.running_for_ms, 0.0, "both tasks are idle");
+
     finish_sender.send(()).unwrap();
     task.await.unwrap();
     let statistics = find_group(NAME).unwrap();
@@ -60,7 +61,8 @@ fn statistics_reveal_stuck_and_busy_tasks() {
     let kind = TaskKind::new("test.stuck");
     let start = Instant::now();
     let at = |ms| start + Duration::from_millis(ms);
-    let (idle, stuck) = (kind.register_task(start), kind.register_task(at(1_000)));
+    let idle = kind.register_task(start);
+    let stuck = kind.register_task(at(1_000));
     idle.begin_poll(at(10));
     idle.end_poll(Duration::from_millis(5));
     stuck.begin_poll(at(3_000));
@@ -68,6 +70,7 @@ fn statistics_reveal_stuck_and_busy_tasks() {
     assert_eq!((statistics.alive, statistics.oldest_seconds), (2, 11.0));
     assert_eq!((statistics.running_for_ms, statistics.longest_poll_ms), (8_000.0, 5.0));
     assert_eq!((statistics.busiest_ratio, statistics.busy_seconds), (0.8, 0.005));
+
     stuck.end_poll(Duration::from_millis(8_000));
     kind.unregister_task(&stuck);
     let statistics = kind.compute_statistics(at(11_000));

@@ -13,7 +13,8 @@ use futures::future::join_all;
 
 /// Every field is read back.
 pub async fn append_is_read_back_unchanged(subject: &mut dyn JournalSubject) {
-    let (journal, id) = (subject.journal(), new_conversation_id());
+    let journal = subject.journal();
+    let id = new_conversation_id();
     let written = vec![
         Record { payload: Bytes::new(), ..public_record(1) },
         Record { previous_public_seq: Seq::new(1), ..internal_record(2) },
@@ -27,7 +28,9 @@ pub async fn append_is_read_back_unchanged(subject: &mut dyn JournalSubject) {
 
 /// If a key is stored already, the answer is its position, however old it is.
 pub async fn duplicate_of_stored_key_is_refused(subject: &mut dyn JournalSubject) {
-    let (journal, id, k) = (subject.journal(), new_conversation_id(), dedup_key(1, "m1"));
+    let journal = subject.journal();
+    let id = new_conversation_id();
+    let k = dedup_key(1, "m1");
     append_first_records(&*journal, id, 3).await;
     append_records(&*journal, id, vec![record_with_key(4, k.clone())]).await;
     for head in 4..40 {
@@ -42,8 +45,11 @@ pub async fn duplicate_of_stored_key_is_refused(subject: &mut dyn JournalSubject
 
 /// The same id from another sender or in another conversation is another message.
 pub async fn dedup_keys_are_per_sender_and_conversation(subject: &mut dyn JournalSubject) {
-    let (journal, one, two) = (subject.journal(), new_conversation_id(), new_conversation_id());
-    let (mine, theirs) = (dedup_key(1, "m1"), dedup_key(2, "m1"));
+    let journal = subject.journal();
+    let one = new_conversation_id();
+    let two = new_conversation_id();
+    let mine = dedup_key(1, "m1");
+    let theirs = dedup_key(2, "m1");
     let outcomes = join_all([
         journal.append(build_append(one, vec![record_with_key(1, mine.clone())])),
         journal.append(build_append(one, vec![record_with_key(2, theirs)])),
@@ -55,7 +61,9 @@ pub async fn dedup_keys_are_per_sender_and_conversation(subject: &mut dyn Journa
 
 /// The records of an append are stored together or not at all. The first append is still in flight.
 pub async fn duplicate_key_refuses_whole_append(subject: &mut dyn JournalSubject) {
-    let (journal, id, k) = (subject.journal(), new_conversation_id(), dedup_key(1, "old"));
+    let journal = subject.journal();
+    let id = new_conversation_id();
+    let k = dedup_key(1, "old");
     let new_key = dedup_key(1, "new");
     let outcomes = join_all([
         journal.append(build_append(id, vec![record_with_key(1, k.clone())])),
@@ -75,7 +83,9 @@ pub async fn duplicate_key_refuses_whole_append(subject: &mut dyn JournalSubject
 
 /// For heads that are too low or too high. A wrong head is reported before a duplicate key.
 pub async fn wrong_expected_head_is_refused(subject: &mut dyn JournalSubject) {
-    let (journal, id, k) = (subject.journal(), new_conversation_id(), dedup_key(1, "m1"));
+    let journal = subject.journal();
+    let id = new_conversation_id();
+    let k = dedup_key(1, "m1");
     let conflict = |head| AppendOutcome::SeqConflict { head: Seq::new(head) };
     let early = journal.append(single_record_append(id, 0, 2)).await;
     assert_eq!(early, conflict(0));
@@ -87,9 +97,12 @@ pub async fn wrong_expected_head_is_refused(subject: &mut dyn JournalSubject) {
 
 /// Appends that were sent after a refused one expect its head, so they are refused, too.
 pub async fn refused_append_refuses_later_appends(subject: &mut dyn JournalSubject) {
-    let (journal, id, other) = (subject.journal(), new_conversation_id(), new_conversation_id());
+    let journal = subject.journal();
+    let id = new_conversation_id();
+    let other = new_conversation_id();
     let k = dedup_key(1, "m1");
     append_records(&*journal, id, vec![record_with_key(1, k.clone())]).await;
+
     let outcomes = join_all([
         journal.append(build_append(id, vec![record_with_key(2, k)])),
         journal.append(single_record_append(id, 0, 2)),
@@ -107,7 +120,9 @@ pub async fn refused_append_refuses_later_appends(subject: &mut dyn JournalSubje
 
 /// A defect of the caller does no harm.
 pub async fn malformed_append_is_refused(subject: &mut dyn JournalSubject) {
-    let (journal, id, k) = (subject.journal(), new_conversation_id(), dedup_key(1, "m1"));
+    let journal = subject.journal();
+    let id = new_conversation_id();
+    let k = dedup_key(1, "m1");
     let too_long = Bytes::from(vec![0; MAX_PAYLOAD_BYTES + 1]);
     for records in [
         vec![],
@@ -125,7 +140,8 @@ pub async fn malformed_append_is_refused(subject: &mut dyn JournalSubject) {
 
 /// An append is stored even if its caller stops waiting.
 pub async fn dropped_future_does_not_cancel_append(subject: &mut dyn JournalSubject) {
-    let (journal, id) = (subject.journal(), new_conversation_id());
+    let journal = subject.journal();
+    let id = new_conversation_id();
     drop(journal.append(single_record_append(id, 0, 0)));
     assert_eq!(journal.append(single_record_append(id, 0, 1)).await, AppendOutcome::Ok);
 }
@@ -145,7 +161,8 @@ pub async fn interleaved_appends_of_many_conversations_succeed(subject: &mut dyn
 
 /// The largest payload, several times.
 pub async fn payloads_of_maximum_size_are_stored(subject: &mut dyn JournalSubject) {
-    let (journal, id) = (subject.journal(), new_conversation_id());
+    let journal = subject.journal();
+    let id = new_conversation_id();
     let largest_record = |n: u32| Record {
         payload: Bytes::from(vec![n as u8; MAX_PAYLOAD_BYTES]),
         ..public_record(n)

@@ -43,7 +43,8 @@ macro_rules! attachments_conformance {
 /// A file of one site does not exist for another site, and cannot replace a file of that site.
 pub async fn files_are_visible_only_in_their_site<S: AttachmentStore>(open: impl AsyncFn() -> S) {
     let store = open().await;
-    let (first, second) = (sample_bytes(1, 200_000), sample_bytes(2, 10));
+    let first = sample_bytes(1, 200_000);
+    let second = sample_bytes(2, 10);
     store_sample_file(&store, "one", 1, &first).await;
     assert_eq!(read_sample_file(&store, "two", 1).await, None);
     assert_eq!(read_sample_file(&store, "one", 2).await, None);
@@ -65,6 +66,7 @@ pub async fn files_of_any_size_survive_crash<S: AttachmentStore>(open: impl Asyn
     for (n, size) in (1..).zip(&sizes) {
         store_sample_file(&store, "one", n, &sample_bytes(n as u8, *size)).await;
     }
+
     for _ in 0..2 {
         for (n, size) in (1..).zip(&sizes) {
             let found = read_sample_file(&store, "one", n).await;
@@ -94,7 +96,8 @@ pub async fn removed_file_is_gone<S: AttachmentStore>(open: impl AsyncFn() -> S)
 pub async fn reader_of_removed_file_gets_all_or_an_error<S: AttachmentStore>(
     open: impl AsyncFn() -> S,
 ) {
-    let (store, content) = (open().await, sample_bytes(1, 1_500_000));
+    let store = open().await;
+    let content = sample_bytes(1, 1_500_000);
     store_sample_file(&store, "one", 1, &content).await;
     let mut body = open_sample_file(&store, "one", 1).await.expect("the file exists");
     let first = body.chunks.next().await.expect("the file has chunks").expect("readable");
@@ -109,8 +112,10 @@ pub async fn slow_uploads_do_not_wait_for_each_other<S: AttachmentStore>(
     open: impl AsyncFn() -> S,
 ) {
     const UPLOADS: usize = 40;
-    let (store, content) = (open().await, sample_bytes(1, 2_000));
-    let (site, all_began) = (site_id("one"), Barrier::new(UPLOADS));
+    let store = open().await;
+    let content = sample_bytes(1, 2_000);
+    let site = site_id("one");
+    let all_began = Barrier::new(UPLOADS);
     let uploads = (0..UPLOADS as u128).map(|n| {
         let second_half = stream::once(async {
             all_began.wait().await;
@@ -124,7 +129,8 @@ pub async fn slow_uploads_do_not_wait_for_each_other<S: AttachmentStore>(
 }
 
 pub async fn idle_downloads_do_not_block_others<S: AttachmentStore>(open: impl AsyncFn() -> S) {
-    let (store, content) = (open().await, sample_bytes(1, 1_000));
+    let store = open().await;
+    let content = sample_bytes(1, 1_000);
     store_sample_file(&store, "one", 1, &content).await;
     let _idle = join_all((0..40).map(|_| open_sample_file(&store, "one", 1))).await;
     store_sample_file(&store, "one", 2, &content).await;
@@ -132,7 +138,9 @@ pub async fn idle_downloads_do_not_block_others<S: AttachmentStore>(open: impl A
 }
 
 pub async fn interrupted_upload_stores_no_file<S: AttachmentStore>(open: impl AsyncFn() -> S) {
-    let (store, site, id) = (open().await, site_id("one"), attachment_id(1));
+    let store = open().await;
+    let site = site_id("one");
+    let id = attachment_id(1);
     let chunks = stream::iter([Ok(sample_bytes(1, 600_000)), Err(io::Error::other("gone"))]);
     let stored = store.store_file(&site, id, IncomingFile::from_chunks(chunks.boxed())).await;
     assert!(matches!(stored, Err(AttachmentError::Interrupted)), "{stored:?}");
@@ -145,10 +153,12 @@ pub async fn interrupted_upload_stores_no_file<S: AttachmentStore>(open: impl As
 pub async fn cancelled_upload_leaves_no_partial_file<S: AttachmentStore>(
     open: impl AsyncFn() -> S,
 ) {
-    let (store, content) = (open().await, sample_bytes(1, 1_000_000));
+    let store = open().await;
+    let content = sample_bytes(1, 1_000_000);
     for (n, polls) in (1..).zip([1, 2, 5, 20, 50, 100, 200, 400, 1_000, 5_000]) {
         {
-            let (site, id) = (site_id("one"), attachment_id(n));
+            let site = site_id("one");
+            let id = attachment_id(n);
             let mut cancelled_upload = pin!(store.store_file(&site, id, content.clone().into()));
             for _ in 0..polls {
                 if poll!(&mut cancelled_upload).is_ready() {

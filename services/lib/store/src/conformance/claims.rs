@@ -40,12 +40,14 @@ pub async fn refused_claim_changes_no_shard(subject: &mut dyn JournalSubject) {
 
 /// Appends of a former owner are refused, including those in flight, whatever their head.
 pub async fn appends_of_former_owner_are_fenced(subject: &mut dyn JournalSubject) {
-    let (journal, id) = (subject.journal(), new_conversation_id());
+    let journal = subject.journal();
+    let id = new_conversation_id();
     let claim = |epoch| [(ShardId::of_conversation(id), Epoch::new(epoch))];
     assert_eq!(journal.claim_shards(&claim(4)).await, Ok(()));
     let owned = journal.append(single_record_append(id, 4, 0)).await;
     assert_eq!(owned, AppendOutcome::Ok);
     assert_eq!(journal.claim_shards(&claim(7)).await, Ok(()));
+
     let outcomes = join_all([
         journal.append(single_record_append(id, 4, 1)),
         journal.append(single_record_append(id, 6, 0)),

@@ -34,6 +34,7 @@ pub async fn visitor_list_begins_with_latest_activity(subject: &mut dyn JournalS
     append_with_summary(&*journal, 0, waiting_summary(old, me, 10)).await;
     append_with_summary(&*journal, 0, waiting_summary(of_other_visitor, visitor_id(2), 15)).await;
     append_with_summary(&*journal, 0, on_second_site(waiting_summary(on_other_site, me, 30))).await;
+
     let mine = ConversationListQuery::OfVisitor(site_id("one"), me);
     assert_eq!(list_conversation_ids(&*journal, mine.clone()).await, [new, old]);
     assert_eq!(
@@ -44,6 +45,7 @@ pub async fn visitor_list_begins_with_latest_activity(subject: &mut dyn JournalS
         journal.load_conversation_summary(old).await,
         Ok(Some(Arc::new(waiting_summary(old, me, 10))))
     );
+
     append_with_summary(&*journal, 1, waiting_summary(old, me, 40)).await;
     assert_eq!(list_conversation_ids(&*journal, mine).await, [old, new]);
     assert_eq!(
@@ -57,7 +59,8 @@ pub async fn visitor_lists_are_paged_or_have_only_open_conversations(
 ) {
     let journal = subject.journal();
     let [open, resolved, of_other_visitor] = [(); 3].map(|()| new_conversation_id());
-    let (site, visitor) = (site_id("one"), visitor_id(1));
+    let site = site_id("one");
+    let visitor = visitor_id(1);
     for summary in [
         in_phase(resolved_phase(), waiting_summary(resolved, visitor, 20)),
         waiting_summary(open, visitor, 10),
@@ -67,6 +70,7 @@ pub async fn visitor_lists_are_paged_or_have_only_open_conversations(
     }
     let open_ones = ConversationListQuery::OpenOfVisitor(site.clone(), visitor);
     assert_eq!(list_conversation_ids(&*journal, open_ones).await, [open]);
+
     let page = |changed_since, after_id| ConversationListQuery::OfVisitorChangedSince {
         site: site.clone(),
         visitor,
@@ -83,7 +87,8 @@ pub async fn visitor_lists_are_paged_or_have_only_open_conversations(
 
 /// An anonymous visitor's conversation is listed for the customer after a sign-in.
 pub async fn conversation_is_listed_for_its_latest_visitor(subject: &mut dyn JournalSubject) {
-    let (journal, id) = (subject.journal(), new_conversation_id());
+    let journal = subject.journal();
+    let id = new_conversation_id();
     append_with_summary(&*journal, 0, waiting_summary(id, visitor_id(1), 1)).await;
     append_with_summary(&*journal, 1, waiting_summary(id, visitor_id(2), 2)).await;
     for (visitor, expected) in [(1, vec![]), (2, vec![id])] {
@@ -94,7 +99,8 @@ pub async fn conversation_is_listed_for_its_latest_visitor(subject: &mut dyn Jou
 
 /// Lists contain the read cursors, although no append has reported them.
 pub async fn lists_contain_saved_read_cursors(subject: &mut dyn JournalSubject) {
-    let (journal, id) = (subject.journal(), new_conversation_id());
+    let journal = subject.journal();
+    let id = new_conversation_id();
     append_with_summary(&*journal, 0, waiting_summary(id, visitor_id(1), 1)).await;
     let cursors = ReadCursors { visitor: Seq::new(1), agent: Seq::ZERO };
     journal.save_read_cursors(vec![(id, cursors)]).await.expect("saved");
@@ -111,7 +117,8 @@ pub async fn lists_contain_saved_read_cursors(subject: &mut dyn JournalSubject) 
 /// Conversations that the agent has or is offered and, on request, those that the agent had last.
 pub async fn agent_list_has_current_and_optionally_resolved(subject: &mut dyn JournalSubject) {
     let journal = subject.journal();
-    let (me, other) = (sample_agent(1), sample_agent(2));
+    let me = sample_agent(1);
+    let other = sample_agent(2);
     let [held, offer, ended, transferred, of_other_agent] = [(); 5].map(|()| new_conversation_id());
     let summary_with = |id, at, phase, last: &Participant| ConversationSummary {
         phase,
@@ -127,6 +134,7 @@ pub async fn agent_list_has_current_and_optionally_resolved(subject: &mut dyn Jo
     ] {
         append_with_summary(&*journal, 0, summary).await;
     }
+
     let mine = |resolved| ConversationListQuery::OfAgent {
         site: site_id("one"),
         agent: me.agent_id().expect("an agent"),
@@ -134,6 +142,7 @@ pub async fn agent_list_has_current_and_optionally_resolved(subject: &mut dyn Jo
     };
     assert_eq!(list_conversation_ids(&*journal, mine(false)).await, [offer, held]);
     assert_eq!(list_conversation_ids(&*journal, mine(true)).await, [ended, offer, held]);
+
     append_with_summary(&*journal, 1, summary_with(held, 6, resolved_phase(), &me)).await;
     assert_eq!(list_conversation_ids(&*journal, mine(false)).await, [offer]);
     assert_eq!(list_conversation_ids(&*journal, mine(true)).await, [held, ended, offer]);
@@ -151,10 +160,12 @@ pub async fn changed_conversations_are_paged_by_change_time(subject: &mut dyn Jo
     for (id, at) in [(last, 9), (first, 5), (twin_a, 7), (twin_b, 7), (before, 4)] {
         append_with_summary(&*journal, 0, waiting_summary(id, visitor_id(1), at)).await;
     }
+
     let elsewhere = on_second_site(waiting_summary(on_other_site, visitor_id(1), 6));
     append_with_summary(&*journal, 0, elsewhere).await;
     let mut twins = [twin_a, twin_b];
     twins.sort();
+
     let list_page_from = async |at, after_id| {
         let query = ConversationListQuery::ChangedSince {
             site: site_id("one"),
@@ -166,6 +177,7 @@ pub async fn changed_conversations_are_paged_by_change_time(subject: &mut dyn Jo
     };
     assert_eq!(list_page_from(5, None).await, [first, twins[0]]);
     assert_eq!(list_page_from(7, Some(twins[0])).await, [twins[1], last]);
+
     append_with_summary(&*journal, 1, waiting_summary(first, visitor_id(1), 10)).await;
     assert_eq!(list_page_from(9, Some(last)).await, [first]);
     assert_eq!(list_page_from(10, Some(first)).await, []);
@@ -179,12 +191,14 @@ pub async fn open_conversations_are_paged_by_change_time(subject: &mut dyn Journ
     for (id, at) in [(first, 5), (twin_a, 7), (twin_b, 7)] {
         append_with_summary(&*journal, 0, waiting_summary(id, visitor_id(1), at)).await;
     }
+
     let elsewhere = on_second_site(waiting_summary(on_other_site, visitor_id(2), 8));
     append_with_summary(&*journal, 0, in_phase(assigned_phase(&sample_agent(1)), elsewhere)).await;
     let resolved = in_phase(resolved_phase(), waiting_summary(already_resolved, visitor_id(3), 6));
     append_with_summary(&*journal, 0, resolved).await;
     let mut twins = [twin_a, twin_b];
     twins.sort();
+
     let list_page_from = async |at, after_id| {
         let query = ConversationListQuery::OpenChangedSince {
             changed_since: Timestamp::from_millis(at),
@@ -195,6 +209,7 @@ pub async fn open_conversations_are_paged_by_change_time(subject: &mut dyn Journ
     };
     assert_eq!(list_page_from(0, None).await, [first, twins[0]]);
     assert_eq!(list_page_from(7, Some(twins[0])).await, [twins[1], on_other_site]);
+
     append_with_summary(&*journal, 1, waiting_summary(first, visitor_id(1), 10)).await;
     assert_eq!(list_page_from(8, Some(on_other_site)).await, [first]);
     let resolved = in_phase(resolved_phase(), waiting_summary(first, visitor_id(1), 11));
@@ -204,7 +219,8 @@ pub async fn open_conversations_are_paged_by_change_time(subject: &mut dyn Journ
 
 /// A summary is stored only together with its records.
 pub async fn refused_append_changes_no_summary(subject: &mut dyn JournalSubject) {
-    let (journal, id) = (subject.journal(), new_conversation_id());
+    let journal = subject.journal();
+    let id = new_conversation_id();
     append_with_summary(&*journal, 0, waiting_summary(id, visitor_id(1), 1)).await;
     let changed = in_phase(resolved_phase(), waiting_summary(id, visitor_id(1), 2));
     let refused = Append { summary: Some(Arc::new(changed)), ..single_record_append(id, 0, 0) };

@@ -21,7 +21,8 @@ pub async fn all_data_survives_crash(subject: &mut dyn JournalSubject) {
 }
 
 async fn check_data_survives_shutdown(subject: &mut dyn JournalSubject, shutdown: JournalShutdown) {
-    let (id, k) = (new_conversation_id(), dedup_key(1, "m1"));
+    let id = new_conversation_id();
+    let k = dedup_key(1, "m1");
     let cursors = ReadCursors { visitor: Seq::new(1), agent: Seq::new(2) };
     let snapshot = Snapshot { seq: Seq::new(1), payload: Bytes::from_static(b"state") };
     {
@@ -35,6 +36,7 @@ async fn check_data_survives_shutdown(subject: &mut dyn JournalSubject, shutdown
             .await
             .expect("claimed");
     }
+
     for _ in 0..2 {
         subject.shut_down_and_reopen_journal(shutdown).await;
         let journal = subject.journal();
@@ -60,6 +62,7 @@ pub async fn answered_appends_survive_crash(subject: &mut dyn JournalSubject) {
         (0..500).map(|head| journal.append(single_record_append(id, 0, head))).collect();
     drop(journal);
     subject.shut_down_and_reopen_journal(JournalShutdown::Abrupt).await;
+
     let answered_count =
         join_all(pending_appends).await.iter().filter(|o| **o == AppendOutcome::Ok).count();
     let stored_seqs = read_all_seqs(&*subject.journal(), id).await;

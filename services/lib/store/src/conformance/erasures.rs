@@ -24,15 +24,19 @@ fn blank_records(conversation: ConversationId, seqs: RangeInclusive<u32>) -> Pay
 
 /// This holds for old and new records, after each step, and for steps that are repeated.
 pub async fn erasure_replaces_payloads_and_keeps_seqs(subject: &mut dyn JournalSubject) {
-    let (journal, id, other) = (subject.journal(), new_conversation_id(), new_conversation_id());
+    let journal = subject.journal();
+    let id = new_conversation_id();
+    let other = new_conversation_id();
     append_first_records(&*journal, id, 1).await;
     append_first_records(&*journal, other, 200).await;
     let k = dedup_key(1, "m1");
     append_records(&*journal, id, vec![record_with_key(2, k.clone())]).await;
+
     for head in (2..302).step_by(20) {
         let records = (head + 1..=head + 20).map(public_record).collect();
         append_records(&*journal, id, records).await;
     }
+
     let mut expected = read_all_records(&*journal, id).await;
     drop(journal);
     let steps = [
@@ -42,6 +46,7 @@ pub async fn erasure_replaces_payloads_and_keeps_seqs(subject: &mut dyn JournalS
         (72..=290, Some(JournalShutdown::Orderly)),
         (291..=302, None),
     ];
+
     for (seqs, ending) in steps {
         let replacement = blank_records(id, seqs.clone());
         subject.journal().replace_payloads(replacement).await.expect("replaced");
@@ -53,6 +58,7 @@ pub async fn erasure_replaces_payloads_and_keeps_seqs(subject: &mut dyn JournalS
         }
         assert_eq!(read_all_records(&*subject.journal(), id).await, expected);
     }
+
     subject.journal().finish_erasures(vec![id]).await.expect("finished");
     subject.shut_down_and_reopen_journal(JournalShutdown::Abrupt).await;
     let journal = subject.journal();

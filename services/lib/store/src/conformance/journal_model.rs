@@ -45,7 +45,8 @@ impl JournalModel {
     }
 
     pub fn append(&mut self, append: &Append) -> AppendOutcome {
-        let (id, epoch) = (append.conversation, self.claimed_epoch(append.shard));
+        let id = append.conversation;
+        let epoch = self.claimed_epoch(append.shard);
         if append.epoch < epoch {
             return AppendOutcome::Fenced { epoch };
         }
@@ -57,6 +58,7 @@ impl JournalModel {
         if let Some(seq) = keys.find_map(|key| self.find_seq_by_dedup_key(id, key)) {
             return AppendOutcome::Duplicate(seq);
         }
+
         self.records.entry(id).or_default().extend(append.records.iter().cloned());
         if let Some(summary) = &append.summary {
             self.summaries.insert(id, summary.clone());

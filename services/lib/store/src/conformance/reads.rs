@@ -21,7 +21,8 @@ async fn load_stored(journal: &dyn Journal, id: ConversationId) -> StoredConvers
 
 /// Pages after a cursor. `has_more` is exact.
 pub async fn forward_pages_begin_after_cursor(subject: &mut dyn JournalSubject) {
-    let (journal, id) = (subject.journal(), new_conversation_id());
+    let journal = subject.journal();
+    let id = new_conversation_id();
     append_first_records(&*journal, id, 10).await;
     let query_after = |after, limit| RecordPageQuery {
         exclusive_start: Seq::new(after),
@@ -45,7 +46,8 @@ pub async fn heads_are_scanned_in_the_given_order(subject: &mut dyn JournalSubje
 }
 
 pub async fn pages_scanned_together_equal_single_ones(subject: &mut dyn JournalSubject) {
-    let (journal, id) = (subject.journal(), new_conversation_id());
+    let journal = subject.journal();
+    let id = new_conversation_id();
     let summary = waiting_summary(id, VisitorId::from_uuid(id.as_uuid()), 1);
     append_first_records(&*journal, id, 5).await;
     append_with_summary(&*journal, 5, summary.clone()).await;
@@ -62,7 +64,8 @@ pub async fn pages_scanned_together_equal_single_ones(subject: &mut dyn JournalS
 
 /// Pages towards the beginning, each in rising order.
 pub async fn backward_pages_end_before_cursor(subject: &mut dyn JournalSubject) {
-    let (journal, id) = (subject.journal(), new_conversation_id());
+    let journal = subject.journal();
+    let id = new_conversation_id();
     append_first_records(&*journal, id, 10).await;
     let query_before = |after, limit| RecordPageQuery {
         exclusive_start: Seq::new(after),
@@ -78,7 +81,8 @@ pub async fn backward_pages_end_before_cursor(subject: &mut dyn JournalSubject) 
 
 /// Public pages contain nothing internal, and limits count only visible records.
 pub async fn public_pages_omit_internal_records(subject: &mut dyn JournalSubject) {
-    let (journal, id) = (subject.journal(), new_conversation_id());
+    let journal = subject.journal();
+    let id = new_conversation_id();
     let records = vec![
         public_record(1),
         internal_record(2),
@@ -87,6 +91,7 @@ pub async fn public_pages_omit_internal_records(subject: &mut dyn JournalSubject
         public_record(5),
         internal_record(6),
     ];
+
     append_records(&*journal, id, records).await;
     let public = RecordPageQuery { audience: Audience::Public, ..all_records_query(id) };
     assert_page(&*journal, public.clone(), &[1, 4, 5], false).await;
@@ -100,7 +105,8 @@ pub async fn public_pages_omit_internal_records(subject: &mut dyn JournalSubject
 
 /// A page ends after the record that exceeds its byte limit. It has at least one record.
 pub async fn pages_end_at_byte_limit(subject: &mut dyn JournalSubject) {
-    let (journal, id) = (subject.journal(), new_conversation_id());
+    let journal = subject.journal();
+    let id = new_conversation_id();
     append_first_records(&*journal, id, 9).await;
     let record_bytes = public_record(1).payload.len();
     let query_with_max_bytes = |max_bytes| RecordPageQuery { max_bytes, ..all_records_query(id) };
@@ -114,7 +120,8 @@ pub async fn pages_end_at_byte_limit(subject: &mut dyn JournalSubject) {
 
 /// A conversation without events cannot be loaded, whatever else was stored.
 pub async fn conversation_without_events_is_not_loaded(subject: &mut dyn JournalSubject) {
-    let (journal, id) = (subject.journal(), new_conversation_id());
+    let journal = subject.journal();
+    let id = new_conversation_id();
     assert!(journal.load_conversation(id).await.expect("readable").is_none());
     journal.save_read_cursors(vec![(id, new_read_cursors(1, 1))]).await.expect("saved");
     journal.save_snapshot(id, new_snapshot(1, "early")).await.expect("saved");
@@ -124,7 +131,8 @@ pub async fn conversation_without_events_is_not_loaded(subject: &mut dyn Journal
 
 /// The snapshot, the cursors and the later records fit together.
 pub async fn load_returns_snapshot_cursors_and_later_records(subject: &mut dyn JournalSubject) {
-    let (journal, id) = (subject.journal(), new_conversation_id());
+    let journal = subject.journal();
+    let id = new_conversation_id();
     let records = vec![public_record(1), internal_record(2), public_record(3), internal_record(4)];
     append_records(&*journal, id, records).await;
     let without_snapshot = load_stored(&*journal, id).await;
@@ -152,7 +160,8 @@ pub async fn load_returns_snapshot_cursors_and_later_records(subject: &mut dyn J
 
 /// The memory must never be ahead of the journal.
 pub async fn load_ignores_snapshot_ahead_of_events(subject: &mut dyn JournalSubject) {
-    let (journal, id) = (subject.journal(), new_conversation_id());
+    let journal = subject.journal();
+    let id = new_conversation_id();
     append_first_records(&*journal, id, 2).await;
     journal.save_snapshot(id, new_snapshot(5, "ahead")).await.expect("saved");
     let loaded = load_stored(&*journal, id).await;
@@ -160,7 +169,8 @@ pub async fn load_ignores_snapshot_ahead_of_events(subject: &mut dyn JournalSubj
 }
 
 pub async fn older_snapshot_does_not_replace_newer(subject: &mut dyn JournalSubject) {
-    let (journal, id) = (subject.journal(), new_conversation_id());
+    let journal = subject.journal();
+    let id = new_conversation_id();
     append_first_records(&*journal, id, 3).await;
     for (seq, payload) in [(2, "two"), (3, "three"), (1, "one")] {
         journal.save_snapshot(id, new_snapshot(seq, payload)).await.expect("saved");
@@ -171,9 +181,12 @@ pub async fn older_snapshot_does_not_replace_newer(subject: &mut dyn JournalSubj
 
 /// Each side has a cursor of its own.
 pub async fn read_cursors_never_move_back(subject: &mut dyn JournalSubject) {
-    let (journal, id, other) = (subject.journal(), new_conversation_id(), new_conversation_id());
+    let journal = subject.journal();
+    let id = new_conversation_id();
+    let other = new_conversation_id();
     append_first_records(&*journal, id, 9).await;
     append_first_records(&*journal, other, 9).await;
+
     let cursor_updates = vec![
         (id, new_read_cursors(5, 0)),
         (other, new_read_cursors(1, 1)),

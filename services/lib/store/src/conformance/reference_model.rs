@@ -55,12 +55,14 @@ fn any_journal_operation() -> impl Strategy<Value = JournalOperation> {
             head_error,
             records,
         });
+
     let claim = (conversation(), 0..4u64)
         .prop_map(|(conversation, epoch)| JournalOperation::Claim { conversation, epoch });
     let read = (conversation(), 0..20u32, 0..6u32, any::<bool>(), any::<bool>()).prop_map(
         |(conversation, exclusive_start, limit, public_only, backwards)| {
             let audience = if public_only { Audience::Public } else { Audience::Internal };
-            let (id, start) = (conversation_id(conversation), Seq::new(exclusive_start));
+            let id = conversation_id(conversation);
+            let start = Seq::new(exclusive_start);
             let query = RecordPageQuery::forwards(id, start, limit, usize::MAX);
             JournalOperation::Read(RecordPageQuery { audience, backwards, ..query })
         },
@@ -86,8 +88,8 @@ impl HistoryRun<'_> {
             }
             JournalOperation::Claim { conversation, epoch } => {
                 self.await_and_compare_appends().await;
-                let (shard, epoch) =
-                    (ShardId::of_conversation(conversation_id(conversation)), Epoch::new(epoch));
+                let shard = ShardId::of_conversation(conversation_id(conversation));
+                let epoch = Epoch::new(epoch);
                 let claimed = self.subject.journal().claim_shards(&[(shard, epoch)]).await;
                 assert_eq!(claimed, self.model.claim_shards(&[(shard, epoch)]));
             }
@@ -169,6 +171,7 @@ pub fn journal_agrees_with_model<S: JournalSubject>(new: impl AsyncFn() -> S) {
             for operation in history {
                 history_run.run_operation(operation).await;
             }
+
             history_run.await_and_compare_appends().await;
             for n in 0..CONVERSATION_COUNT {
                 history_run

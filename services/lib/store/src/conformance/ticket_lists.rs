@@ -11,7 +11,8 @@ use frontdesk_core::tickets::{DueTime, Target};
 use frontdesk_core::time::Timestamp;
 
 fn snoozed_phase(until_ms: Option<u64>) -> ConversationPhase {
-    let (since, until) = (Timestamp::ZERO, until_ms.map(Timestamp::from_millis));
+    let since = Timestamp::ZERO;
+    let until = until_ms.map(Timestamp::from_millis);
     ConversationPhase::Snoozed(Box::new(Snooze { since, until, wakes_on: WakesOn::Reply }))
 }
 
@@ -26,6 +27,7 @@ fn mixed_summary(n: u64) -> ConversationSummary {
         3 => snoozed_phase(None),
         _ => snoozed_phase(Some(n % 4 * 10)),
     };
+
     if n % 7 == 1 {
         summary.site = "two".parse().expect("a site");
     }
@@ -57,11 +59,13 @@ pub async fn ticket_lists_are_paged_in_the_order_of_their_filter(subject: &mut d
         append_with_summary(&*journal, 0, first).await;
         append_with_summary(&*journal, 1, summary.clone()).await;
     }
+
     let filter = TicketFilter { timer_before: Timestamp::from_millis(20) };
     let mut expected: Vec<_> = summaries.iter().filter_map(|s| filter.position_of(s)).collect();
     expected.sort_unstable();
     assert!(expected.len() > 2);
     assert_eq!(read_in_pages(&*journal, &filter).await, expected);
+
     let of_two_sites = vec![summaries[0].id, summaries[1].id];
     let query = ConversationListQuery::WithIds(site_id("one"), of_two_sites);
     let rows = journal.list_conversation_summaries(query, 9).await.expect("readable");
@@ -73,6 +77,7 @@ pub async fn snoozed_conversations_are_not_listed_as_open(subject: &mut dyn Jour
     let journal = subject.journal();
     let waiting = waiting_summary(new_conversation_id(), visitor_id(1), 1);
     append_with_summary(&*journal, 0, in_phase(snoozed_phase(None), waiting)).await;
+
     for (query, expected_rows) in [
         (ConversationListQuery::OfVisitor(site_id("one"), visitor_id(1)), 1),
         (ConversationListQuery::OpenOfVisitor(site_id("one"), visitor_id(1)), 0),

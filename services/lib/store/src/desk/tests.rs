@@ -120,11 +120,13 @@ async fn database_reconnects_after_server_crash() {
     desk.transaction(vec![insert_note(1), insert_note(2)]).await.unwrap();
     let changes = [vec![insert_note(3)], vec![insert_note(4), insert_note(5)]];
     server.kill_server();
+
     for change in changes.iter().chain(&changes) {
         let refused = desk.transaction(change.clone()).await.map(drop);
         assert!(matches!(refused, Err(DeskStoreError::Unavailable(_))), "{refused:?}");
     }
     server.restart_server().unwrap();
+
     for change in changes {
         while let Err(DeskStoreError::Unavailable(_)) = desk.transaction(change.clone()).await {
             tokio::time::sleep(Duration::from_millis(20)).await;

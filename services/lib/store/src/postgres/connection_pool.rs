@@ -70,7 +70,8 @@ impl PostgresPool {
         connection_count: u8,
     ) -> Result<Self, PostgresOpenError> {
         let slots = (0..connection_count.max(1)).map(|_| Mutex::default()).collect();
-        let (connection_target, settings) = (settings.connection_target()?, settings.clone());
+        let connection_target = settings.connection_target()?;
+        let settings = settings.clone();
         // Reports unusable certificate files now rather than at the first connection.
         connection_target.tls.as_ref().map(PostgresTls::build_connector).transpose()?;
         let state = PostgresPoolState {
@@ -116,10 +117,12 @@ impl PostgresPool {
         {
             return Ok(connection.clone());
         }
+
         slot.connection = None;
         if slot.retry_after.is_some_and(|until| Instant::now() < until) {
             return Err(StatementError::NotApplied("the database is unreachable".into()));
         }
+
         match self.open_separate_connection().await {
             Ok(connection) => {
                 let connection = Arc::new(connection);
@@ -185,6 +188,7 @@ impl PostgresConnection {
             connection.client.batch_execute(&settings.session_setup_sql()).await?;
             Ok::<_, tokio_postgres::Error>(connection)
         };
+
         match timeout(settings.connect_timeout(), connection_attempt).await {
             Ok(connected) => connected.map_err(|e| PostgresOpenError::from_connect_error(&e)),
             Err(_) => Err(PostgresOpenError::Unreachable("no answer in time".into())),

@@ -27,8 +27,12 @@ pub(super) fn parse_connection_url(
     if !is_login_percent_encoded(&settings.url) {
         return Err(PostgresOpenError::UnencodedLogin);
     }
-    let (mut ssl_mode, mut url_files) = (None, PostgresTlsFiles::default());
-    let (mut cert, mut key, mut trusts_system) = (None, None, false);
+
+    let mut ssl_mode = None;
+    let mut url_files = PostgresTlsFiles::default();
+    let mut cert = None;
+    let mut key = None;
+    let mut trusts_system = false;
     let (base_url, query) = settings.url.split_once('?').unwrap_or((&settings.url, ""));
     let mut driver_params = Vec::new();
     for pair in query.split('&').filter(|pair| !pair.is_empty()) {
@@ -45,6 +49,7 @@ pub(super) fn parse_connection_url(
             _ => driver_params.push(pair),
         }
     }
+
     let url = match driver_params.is_empty() {
         true => base_url.to_owned(),
         false => format!("{base_url}?{}", driver_params.join("&")),
@@ -61,6 +66,7 @@ pub(super) fn parse_connection_url(
             _ => return Err(PostgresOpenError::IncompleteClientCertificate),
         },
     };
+
     // Text that is not a URL may request TLS in the driver's own syntax.
     let requires_tls = config.get_ssl_mode() == SslMode::Require;
     let default_ssl_mode = if requires_tls { "require" } else { "disable" };
@@ -95,6 +101,7 @@ impl PostgresSettings {
         if !is_login_percent_encoded(&self.url) {
             return None;
         }
+
         let (scheme, rest) = self.url.split_once("://")?;
         let (location, query) = rest.split_once('?').unwrap_or((rest, ""));
         let (authority, database) = location.split_once('/').unwrap_or((location, ""));
@@ -111,6 +118,7 @@ impl PostgresSettings {
             (!is_in_url)
                 .then(|| format!("{name}={}", utf8_percent_encode(path, ENCODED_QUERY_CHARACTERS)))
         });
+
         let url_params = query.split('&').filter(|p| !p.is_empty() && !p.starts_with("password="));
         let query: Vec<String> = url_params.map(str::to_owned).chain(files).collect();
         let at_sign = if user.is_empty() { "" } else { "@" };
@@ -179,6 +187,7 @@ mod tests {
         for query in ["", "&sslmode=verify-full"] {
             assert_eq!(parse_tls(query).unwrap(), verify_full, "{query}");
         }
+
         for mode in ["disable", "prefer", "require", "verify-ca"] {
             let refused = parse_tls(&format!("&sslmode={mode}"));
             assert!(matches!(refused, Err(PostgresOpenError::WeakSslMode)), "{mode}");

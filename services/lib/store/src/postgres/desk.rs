@@ -96,6 +96,7 @@ async fn run_statement(
     if text.postgres.starts_with("SELECT") && parameters.iter().any(has_nul) {
         return Ok(StatementOutcome::default());
     }
+
     let parameters: Vec<_> = parameters.iter().map(|value| value as &(dyn ToSql + Sync)).collect();
     let answer = connection.query_rows_and_count(&text.postgres, &parameters).await;
     let (rows, row_count) = answer.map_err(|failure| match failure {

@@ -61,13 +61,14 @@ async fn open_journal_with_text(settings: &PostgresSettings) -> PostgresJournal 
 /// Follows the steps of the handbook.
 #[tokio::test]
 async fn restored_dump_accepts_new_appends() {
-    let (settings, target_settings) =
-        (create_empty_database().await, create_empty_database().await);
+    let settings = create_empty_database().await;
+    let target_settings = create_empty_database().await;
     let journal = open_journal_with_text(&settings).await;
     let folder = tempfile::tempdir().unwrap();
     let dump_file = folder.path().join("frontdesk.dump");
     let args = ["--format=custom", "--exclude-table-data=shards", &settings.url];
     std::fs::write(&dump_file, run_postgres_program("pg_dump", &args)).unwrap();
+
     // The program may run as another user who cannot open the file, so the test passes it as input.
     let input = std::fs::File::open(&dump_file).unwrap();
     let restored = postgres_command("pg_restore")
@@ -76,6 +77,7 @@ async fn restored_dump_accepts_new_appends() {
         .output()
         .unwrap();
     assert!(restored.status.success(), "{}", String::from_utf8_lossy(&restored.stderr));
+
     let restored_journal = PostgresJournal::open(&target_settings).await.unwrap();
     assert_eq!(
         read_all_records(&restored_journal, CONVERSATION_ID).await,
@@ -96,12 +98,15 @@ async fn erased_text_is_in_no_table() {
     let text_in_hex: String = ERASED_TEXT.bytes().map(|byte| format!("{byte:02x}")).collect();
     let before = dump_tables(&settings);
     assert!(before.contains(ERASED_TEXT) && before.contains(&text_in_hex));
+
     let connection = PostgresConnection::connect(&settings.connection_target().unwrap(), &settings)
         .await
         .unwrap();
     connection.execute_sql_batch("ANALYZE").await.unwrap();
     assert_eq!(journal.append(text_append(50, 3, "")).await, AppendOutcome::Ok);
-    let (conversation, blank) = (CONVERSATION_ID, Bytes::from_static(b"blank"));
+
+    let conversation = CONVERSATION_ID;
+    let blank = Bytes::from_static(b"blank");
     let payloads = vec![blank.clone(); 3];
     let replacement = PayloadReplacement { conversation, after: Seq::ZERO, payloads };
     journal.replace_payloads(replacement).await.unwrap();
@@ -111,6 +116,7 @@ async fn erased_text_is_in_no_table() {
         .unwrap();
     let after = dump_tables(&settings);
     assert!(!after.contains(ERASED_TEXT) && !after.contains(&text_in_hex), "{after}");
+
     // A dump does not contain the planner's statistics, so they are checked separately.
     let sampled_columns = connection.query_rows(SELECT_SAMPLED_COLUMNS, &[]).await.unwrap();
     let sampled_columns: Vec<&str> = sampled_columns.iter().map(|row| row.get(0)).collect();

@@ -105,6 +105,7 @@ impl StatementError {
         let Some(db_error) = error.as_db_error() else {
             return Self::OutcomeUnknown(error.to_string());
         };
+
         let constraint_name = || db_error.constraint().unwrap_or("a row").to_owned();
         let code = db_error.code().code();
         let message_and_code = || format!("{} ({code})", db_error.message());

@@ -60,6 +60,7 @@ pub async fn examine_postgres(
             .first()
             .map_or(0, |r| r.get(0)),
     };
+
     Ok(PostgresExamination {
         major_version: row.get::<_, i32>(0) / 10_000,
         server_time: Timestamp::from_millis(u64::try_from(row.get::<_, i64>(1)).unwrap_or(0)),

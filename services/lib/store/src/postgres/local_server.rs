@@ -43,16 +43,19 @@ impl LocalPostgres {
         if self.data_folder.join("PG_VERSION").exists() {
             return Ok(());
         }
+
         fs::create_dir_all(&self.data_folder)?;
         give_to_postgres_user(&self.data_folder)?;
         let LocalLogin::Password { user, password } = login else {
             return self.run_initdb(&["-U", "postgres", "-A", "trust", "--no-sync"]);
         };
+
         let password_file = self.data_folder.with_extension("password");
         write_server_file(&password_file, password)?;
         let password_option = format!("--pwfile={}", password_file.display());
         let created = self.run_initdb(&["-U", user, "-A", "scram-sha-256", &password_option]);
         created.and(fs::remove_file(&password_file))?;
+
         // Processes may have a network of their own.
         let mut rules =
             OpenOptions::new().append(true).open(self.data_folder.join("pg_hba.conf"))?;

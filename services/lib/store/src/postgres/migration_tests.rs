@@ -38,6 +38,7 @@ async fn waiting_migration_stops_neither_writes_nor_older_programs() {
         migrate_schemas(&settings, &[NOTES]).await.unwrap();
         let slow_writer = connect_with_own_session(&settings).await.unwrap();
         slow_writer.execute_sql_batch("BEGIN; INSERT INTO notes VALUES (1)").await.unwrap();
+
         let meanwhile = async {
             let count_waiting =
                 "SELECT count(*) FROM pg_locks WHERE pg_backend_pid() = ANY(pg_blocking_pids(pid))";
@@ -69,9 +70,11 @@ async fn destructive_migration_of_used_tables_needs_its_format_active() {
 /// Also fails if a released migration was edited. See `tests/stored/README.md`.
 #[tokio::test]
 async fn stored_samples_of_the_journal_are_readable() {
-    let (id, key) = (ConversationId::from_uuid(uuid::Uuid::from_u128(1)), dedup_key(1, "m-1"));
+    let id = ConversationId::from_uuid(uuid::Uuid::from_u128(1));
+    let key = dedup_key(1, "m-1");
     let mut append = single_record_append(id, 0, 0);
     append.records[0].dedup_key = Some(key.clone());
+
     let records = append.records.clone();
     if let Some(folder) = std::env::var_os("NEW_STORED_SAMPLES").map(PathBuf::from) {
         let settings = create_empty_database().await;
@@ -83,11 +86,13 @@ async fn stored_samples_of_the_journal_are_readable() {
             postgres_command("pg_dump").args(arguments).stdout(dump).status().unwrap().success()
         );
     }
+
     let usual = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../tests/stored");
     let versions = std::fs::read_dir(std::env::var("STORED_SAMPLES").unwrap_or(usual.into()));
     let dumps = versions.unwrap().map(|version| version.unwrap().path().join("postgres.dump"));
     let dumps: Vec<PathBuf> = dumps.filter(|dump| dump.exists()).collect();
     assert!(!dumps.is_empty());
+
     for dump in dumps {
         let journal = PostgresJournal::open(&restore_dump(&dump).await).await.unwrap();
         assert_eq!(read_all_records(&journal, id).await, records);

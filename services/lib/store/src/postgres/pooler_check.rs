@@ -54,11 +54,10 @@ mod tests {
             let mut settings = create_empty_database().await;
             let (server, database) = settings.url.rsplit_once('/').unwrap();
             let server_port = server.rsplit_once(':').unwrap().1;
-            let (folder, port) = (
-                TestServerFolder::new("pid", "-KILL").unwrap(),
-                reserve_free_port().unwrap().port(),
-            );
+            let folder = TestServerFolder::new("pid", "-KILL").unwrap();
+            let port = reserve_free_port().unwrap().port();
             fs::set_permissions(folder.path(), fs::Permissions::from_mode(0o711)).unwrap();
+
             let ini = format!(
                 "[databases]\n* = host=127.0.0.1 port={server_port} user=postgres\n\
                  [pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\nunix_socket_dir =\n\
@@ -70,6 +69,7 @@ mod tests {
             let process = process.spawn().expect("the tests need pgbouncer");
             fs::write(folder.path().join("pid"), format!("{}\n", process.id())).unwrap();
             settings.url = format!("postgresql://postgres@127.0.0.1:{port}/{database}");
+
             let pooler = Self { process, settings, _folder: folder };
             for _ in 0..3_000 {
                 if tokio::net::TcpStream::connect(("127.0.0.1", port)).await.is_ok() {

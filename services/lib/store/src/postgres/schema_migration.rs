@@ -43,6 +43,7 @@ pub(super) async fn migrate_schemas(
     let schemas = [POSTGRES_SCHEMAS, desk_schemas].concat();
     let connection = connect_with_own_session(settings).await?;
     connection.execute_sql_batch(SET_UP_SESSION).await.map_err(to_unreachable_error)?;
+
     let deadline = Instant::now() + MIGRATION_TIMEOUT;
     loop {
         let lock = connection.query_text_unprepared(TRY_MIGRATION_LOCK).await;
@@ -98,6 +99,7 @@ async fn run_migration(
         connection.execute_sql_batch_within(&create, MIGRATION_TIMEOUT).await?;
         return connection.execute_sql_batch(record_sql).await;
     }
+
     // The statements of one batch are one transaction.
     let transaction = format!("{SET_TRANSACTION_TIMEOUTS}; {record_sql} {sql}");
     let lock_errors = [SqlState::LOCK_NOT_AVAILABLE, SqlState::T_R_DEADLOCK_DETECTED];

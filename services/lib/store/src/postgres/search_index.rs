@@ -45,7 +45,9 @@ impl SearchIndexStore for PostgresDesk {
     ) -> Result<(), DeskStoreError> {
         let ids: Vec<Uuid> = entries.iter().map(|entry| entry.conversation.as_uuid()).collect();
         let positions: Vec<i64> = entries.iter().map(|entry| entry.position.0).collect();
-        let (mut terms, mut firsts, mut lasts) = (Vec::new(), Vec::new(), Vec::new());
+        let mut terms = Vec::new();
+        let mut firsts = Vec::new();
+        let mut lasts = Vec::new();
         for entry in &entries {
             firsts.push(terms.len() as i32 + 1);
             terms.extend(term_numbers(&entry.terms));
@@ -75,8 +77,8 @@ impl SearchIndexStore for PostgresDesk {
             MatchFrequency::Unknown => NEWEST_ENTRIES_TO_SCAN,
         };
         let all_terms = term_numbers(&query.all_terms());
-        let (readers, people) =
-            (term_numbers(&query.reader_terms), term_numbers(&query.person_terms));
+        let readers = term_numbers(&query.reader_terms);
+        let people = term_numbers(&query.person_terms);
         let params: QueryParams<'_> = &[
             &query.site.as_str(),
             &all_terms,
@@ -87,6 +89,7 @@ impl SearchIndexStore for PostgresDesk {
             &i64::from(limit),
             &entries_to_scan,
         ];
+
         let rows = query_pool(&self.index_reader_pool, SELECT_MATCHES, params).await?;
         let match_from_row = |row: &Row| IndexMatch {
             conversation: ConversationId::from_uuid(row.get(0)),

@@ -75,6 +75,7 @@ impl TestPostgresServer {
             .stderr(fs::File::create(self.folder.path().join("log"))?)
             .spawn()?;
         self.server_process = Some(server_process);
+
         let deadline = Instant::now() + START_TIMEOUT;
         while !self.server.accepts_connections() {
             if Instant::now() >= deadline {

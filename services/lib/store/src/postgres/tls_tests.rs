@@ -59,8 +59,8 @@ async fn connect_with_tls(settings: &PostgresSettings) -> Result<(), String> {
 
 #[tokio::test]
 async fn ssl_mode_decides_which_certificates_are_accepted() {
-    let (own_authority, other_authority) =
-        (TestCertificateAuthority::new(), TestCertificateAuthority::new());
+    let own_authority = TestCertificateAuthority::new();
+    let other_authority = TestCertificateAuthority::new();
     let (cert, key) = own_authority.issue_certificate("127.0.0.1", "database");
     let server = TestPostgresServer::start_with_tls(&cert, &key, &own_authority.pem).unwrap();
     let folder = tempfile::tempdir().unwrap();
@@ -175,6 +175,7 @@ fn invalid_settings_fail_without_showing_password() {
     ] {
         assert!(error_for(&settings_with_query(query)).contains(expected), "{query}");
     }
+
     let key_without_certificate = PostgresSettings {
         client_key: Some("/k".into()),
         ..settings_with_query("?sslmode=require")
@@ -197,6 +198,7 @@ fn unencrypted_remote_host_is_found() {
         unencrypted_host("postgresql://u@10.0.0.1/f?sslmode=prefer").as_deref(),
         Some("10.0.0.1")
     );
+
     for safe_url in [
         "postgresql://u@127.0.0.1/f",
         "postgresql://u@localhost/f?sslmode=prefer",

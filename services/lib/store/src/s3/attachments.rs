@@ -91,7 +91,8 @@ async fn with_time_limit<T>(
 
 /// An error with its causes. The library's own text ends at `error sending request`.
 pub(super) fn describe_error_with_causes(error: &dyn std::error::Error) -> String {
-    let (mut text, mut next_cause) = (error.to_string(), error.source());
+    let mut text = error.to_string();
+    let mut next_cause = error.source();
     while let Some(cause) = next_cause {
         let cause_text = cause.to_string();
         if !text.contains(&cause_text) {

@@ -38,10 +38,12 @@ impl BackupBucket {
     }
 
     pub(crate) async fn upload_file(&self, mut file: File, path: &str) -> io::Result<()> {
-        let (key, mut part) = (self.key(path), read_part(&mut file).await?);
+        let key = self.key(path);
+        let mut part = read_part(&mut file).await?;
         if (part.len() as u64) < PART_BYTES {
             return self.0.store.put(&key, part.into()).await.map(drop).map_err(to_io_error);
         }
+
         let mut upload = self.0.store.put_multipart(&key).await.map_err(to_io_error)?;
         let send_parts = async {
             while !part.is_empty() {
@@ -50,6 +52,7 @@ impl BackupBucket {
             }
             upload.complete().await.map(drop).map_err(to_io_error)
         };
+
         let sent = send_parts.await;
         if sent.is_err() {
             // The first error is the one to report.

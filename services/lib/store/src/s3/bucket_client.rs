@@ -50,6 +50,7 @@ impl BucketClient {
                 max_retries: MAX_RETRIES,
                 retry_timeout: RETRY_TIMEOUT,
             });
+
         let store = with_configured_credentials(builder, settings)?.build();
         Ok(Self {
             store: store.map_err(|error| S3SettingsError::RejectedByLibrary(error.to_string()))?,

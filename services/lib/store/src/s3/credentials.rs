@@ -70,6 +70,7 @@ impl CredentialProvider for S3CredentialsFile {
         if read_at.elapsed() < CREDENTIALS_RELOAD_INTERVAL {
             return Ok(cached);
         }
+
         let parsed = match tokio::fs::read_to_string(&self.path).await {
             Ok(text) => parse_credentials_file(&self.path, &text),
             Err(error) => {
@@ -145,6 +146,7 @@ mod tests {
         let path = folder.path().join("credentials");
         assert!(S3CredentialsFile::open(&path).is_err());
         fs::write(&path, SAMPLE_CREDENTIALS_FILE).unwrap();
+
         let file = S3CredentialsFile::open(&path).unwrap();
         let current_key_id = async || file.get_credential().await.unwrap().key_id.clone();
         for (text, expected) in

@@ -72,11 +72,13 @@ pub async fn examine_bucket(settings: &S3Settings) -> Result<BucketExamination, 
     if matches!(examination.missing_object_lookup, BucketStepResult::Unavailable(_)) {
         return Ok(examination);
     }
+
     examination.put = run_examination_step(async {
         bucket_client.store.put(&key, PROBE_CONTENT.into()).await?;
         Ok(BucketStepResult::Succeeded)
     })
     .await;
+
     if examination.put == BucketStepResult::Succeeded {
         examination.get = run_examination_step(check_probe_content(&bucket_client, &key)).await;
         examination.remove = run_examination_step(async {

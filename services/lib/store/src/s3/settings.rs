@@ -125,6 +125,7 @@ impl S3Settings {
         if !is_valid_name(&self.bucket, "-_.") || self.bucket.starts_with('.') {
             return Err(S3SettingsError::InvalidBucketName);
         }
+
         let part = |part: &str| is_valid_name(part, "-_.") && !part.chars().all(|c| c == '.');
         if !self.prefix_parts().all(part) {
             return Err(S3SettingsError::InvalidPrefix);
@@ -134,11 +135,13 @@ impl S3Settings {
         {
             return Err(S3SettingsError::InconsistentCredentials);
         }
+
         let (scheme, authority) = self.endpoint_origin()?;
         let uses_tls = scheme == Scheme::HTTPS;
         if !uses_tls && !self.allow_http {
             return Err(S3SettingsError::UnencryptedEndpoint);
         }
+
         let url = match self.path_style {
             true => format!("{scheme}://{authority}/{}", self.bucket),
             false => format!("{scheme}://{}.{authority}", self.bucket),
@@ -237,12 +240,14 @@ mod tests {
         for prefix in ["a//b", "..", "a/../b", "a b", "a/./b"] {
             assert_refused(&settings_with(|s| s.prefix = prefix.into()), &InvalidPrefix);
         }
+
         for prefix in ["", "/", "a", "/a/b.c/"] {
             settings_with(|s| s.prefix = prefix.into()).validated_bucket_location().expect(prefix);
         }
         assert_refused(&settings_with(|s| s.region = "eu/1".into()), &InvalidRegion);
         let key_without_secret = settings_with(|s| s.access_key_id = Some("a".into()));
         assert_refused(&key_without_secret, &InconsistentCredentials);
+
         let two_key_sources = S3Settings {
             secret_access_key: Some("b".into()),
             credentials_file: Some("c".into()),

@@ -52,7 +52,8 @@ impl TestS3Server {
     /// Keys and contents of all objects below a prefix, read from the disk.
     pub fn read_objects(&self, prefix: &str) -> io::Result<Vec<(String, Vec<u8>)>> {
         let bucket = self.folder.path().join("data").join(TEST_BUCKET);
-        let (mut objects, mut folders) = (Vec::new(), vec![bucket.join(prefix)]);
+        let mut objects = Vec::new();
+        let mut folders = vec![bucket.join(prefix)];
         while let Some(folder) = folders.pop() {
             if !folder.is_dir() {
                 continue;
@@ -80,6 +81,7 @@ impl TestS3Server {
         if !program_folder.is_dir() {
             return Err(io::Error::other("no object store for tests: run tests/install.sh s3"));
         }
+
         let server_process = Command::new("python3")
             .args(["-m", "nanio", "serve", "--host", "127.0.0.1", "--no-access-log"])
             .args(["--log-level", "warning", "--port", &self.port.to_string(), "--data-dir"])
@@ -92,6 +94,7 @@ impl TestS3Server {
             .stderr(fs::File::create(self.folder.path().join("log"))?)
             .spawn()?;
         fs::write(self.folder.path().join(PID_FILE), format!("{}\n", server_process.id()))?;
+
         let server_process = self.server_process.insert(server_process);
         let deadline = Instant::now() + START_TIMEOUT;
         while TcpStream::connect((Ipv4Addr::LOCALHOST, self.port)).is_err() {

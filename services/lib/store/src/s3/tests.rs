@@ -85,6 +85,7 @@ async fn store_crash_leaves_no_partial_files() {
     while server.read_objects("files").unwrap().is_empty() {
         tokio::task::yield_now().await;
     }
+
     server.kill_server();
     let outcomes: Vec<_> = join_all(uploads).await.into_iter().map(Result::unwrap).collect();
     server.restart_server().unwrap();
@@ -116,6 +117,7 @@ async fn refused_read_is_not_reported_as_missing() {
         assert_eq!(examination.missing_object_lookup, BucketStepResult::Refused(code.into()));
     }
     assert_eq!(read_stored_size(&open_store(&settings), 1).await, None);
+
     let other_server_store =
         open_store(&S3Settings { endpoint: Some(start_not_found_server().await), ..settings });
     assert!(try_open_file(&other_server_store, 1).await.is_err());
@@ -156,6 +158,7 @@ async fn bucket_examination_leaves_no_objects() {
     };
     assert_eq!(examination, expected);
     assert_eq!(SHARED_S3_SERVER.read_objects(&settings.prefix).unwrap(), []);
+
     let unreachable = S3Settings { endpoint: Some("http://127.0.0.1:1".into()), ..settings };
     let examination = examine_bucket(&unreachable).await.unwrap();
     assert!(
@@ -208,7 +211,8 @@ async fn start_tls_proxy(settings: &S3Settings) -> (String, String) {
     // Ends with the test's runtime.
     tokio::spawn(async move {
         while let Ok((socket, _)) = listener.accept().await {
-            let (acceptor, server_address) = (acceptor.clone(), server_address.clone());
+            let acceptor = acceptor.clone();
+            let server_address = server_address.clone();
             tokio::spawn(async move {
                 let Ok(mut client_stream) = acceptor.accept(socket).await else { return };
                 let Ok(mut server_stream) = TcpStream::connect(server_address).await else {

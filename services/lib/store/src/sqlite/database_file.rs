@@ -154,6 +154,7 @@ fn configure_writer_connection(
         // Allows the file to shrink in small steps.
         connection.pragma_update(None, "auto_vacuum", "incremental")?;
     }
+
     let mode: String =
         connection.pragma_update_and_check(None, "journal_mode", "wal", |row| row.get(0))?;
     if mode != "wal" {
@@ -161,6 +162,7 @@ fn configure_writer_connection(
             "journal mode is {mode}: the file system does not support a write-ahead log"
         )));
     }
+
     connection.pragma_update(None, "synchronous", "full")?;
     overwrite_removed_data(connection)?;
     connection.pragma_update(None, "wal_autocheckpoint", format.auto_checkpoint_pages)?;

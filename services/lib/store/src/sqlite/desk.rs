@@ -52,6 +52,7 @@ impl SqliteDesk {
         connection
             .pragma_update(None, "foreign_keys", true)
             .map_err(|source| SqliteOpenError::Sqlite { path: path.clone(), source })?;
+
         let start_thread = |name, connection| {
             DatabaseThreadPool::start_threads(
                 name,
@@ -96,7 +97,8 @@ fn run_transaction(
     connection: &mut Connection,
     statements: &[Statement],
 ) -> rusqlite::Result<StoreResult<StatementOutcome>> {
-    let (transaction, mut first_outcome) = (connection.transaction()?, None);
+    let transaction = connection.transaction()?;
+    let mut first_outcome = None;
     for statement in statements {
         let checked = match run_statement(&transaction, statement) {
             Ok(outcome) => statement.check_outcome(outcome),
@@ -126,7 +128,8 @@ fn run_statement(
         _ => None,
     });
     let mut prepared = connection.prepare_cached(&statement.text.sqlite)?;
-    let (column_count, is_query) = (prepared.column_count(), prepared.readonly());
+    let column_count = prepared.column_count();
+    let is_query = prepared.readonly();
     let mut outcome = StatementOutcome::default();
     for position in 0..list_lengths.min().unwrap_or(1) {
         for (number, value) in (1..).zip(&statement.parameters) {

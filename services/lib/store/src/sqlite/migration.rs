@@ -30,7 +30,8 @@ pub fn find_outdated_state(
     };
     let desk = plan(DESK_FILE_NAME, &[SHARED_SCHEMAS, desk_schemas].concat())?;
     let journal = plan(JOURNAL_FILE_NAME, JOURNAL_FORMAT.schemas)?;
-    let (format, count) = (desk.stamp.max(journal.stamp), desk.applied + journal.applied);
+    let format = desk.stamp.max(journal.stamp);
+    let count = desk.applied + journal.applied;
     let is_outdated = desk.changes_used_file() || journal.changes_used_file();
     Ok(is_outdated.then(|| format!("format-{format}-migration-{count}")))
 }
@@ -75,6 +76,7 @@ impl FileUpgrade {
                 SqliteOpenError::Migration { path: path.into(), source }
             })?;
         }
+
         if self.stamp < DataFormat::NEWEST.0 {
             let stamped = connection.pragma_update(None, "user_version", DataFormat::NEWEST.0);
             stamped.map_err(|source| SqliteOpenError::Sqlite { path: path.into(), source })?;

@@ -89,6 +89,7 @@ impl SearchIndexFile {
             }
             opened => opened?,
         };
+
         let readers = vec![open_reader_connection(&path)?, open_reader_connection(&path)?];
         let start = |name, connections, max_waiting| {
             DatabaseThreadPool::start_threads(
@@ -146,7 +147,8 @@ impl SearchIndexStore for SqliteDesk {
         site: &SiteId,
         conversation: ConversationId,
     ) -> Result<(), DeskStoreError> {
-        let (site, file) = (site.clone(), &self.search_file);
+        let site = site.clone();
+        let file = &self.search_file;
         file.run_on_writer(move |c| delete_entry(c, &site, conversation)).await?;
         retry_wal_truncation(WAL_TRUNCATE_TIMEOUT, |reader_wait| {
             file.run_on_writer(move |connection| truncate_wal(connection, reader_wait))
@@ -212,7 +214,9 @@ fn upsert_entries(
 }
 
 fn insert_entry(connection: &Connection, site: &SiteId, new: &IndexEntry) -> rusqlite::Result<()> {
-    let (mut position, id, terms) = (new.position.0, new.conversation, pack_terms(&new.terms));
+    let mut position = new.position.0;
+    let id = new.conversation;
+    let terms = pack_terms(&new.terms);
     let mut insert = connection.prepare_cached(INSERT_ENTRY)?;
     // One pair in a million that start in the same millisecond has the same position.
     while insert.execute(params![position, id.as_bytes(), site.as_str(), terms])? == 0 {
@@ -310,7 +314,8 @@ mod tests {
 
     #[tokio::test]
     async fn erased_terms_leave_rows_segments_and_log() {
-        let (folder, site) = (tempfile::tempdir().unwrap(), "shop".parse().unwrap());
+        let folder = tempfile::tempdir().unwrap();
+        let site = "shop".parse().unwrap();
         let desk = open_desk(folder.path());
         let conversation = |n: i64| ConversationId::from_uuid(Uuid::from_u128(n as u128));
         let secret = Term(0x0712_3456_789a_bcde);

@@ -90,6 +90,7 @@ impl DatabaseThreadPool {
                 TrySendError::Disconnected(_) => DatabaseTaskError::Stopped,
             }),
         };
+
         async move {
             queued?;
             Ok(answer.await.map_err(|_| DatabaseTaskError::Stopped)??)
@@ -148,6 +149,7 @@ mod tests {
         has_started.recv().unwrap();
         let waiting = workers.run_task(|_| Ok(2));
         assert!(matches!(workers.run_task(|_| Ok(3)).await, Err(DatabaseTaskError::QueueFull)));
+
         release.send(()).unwrap();
         workers.finish_tasks_and_stop();
         assert_eq!((running.await.unwrap(), waiting.await.unwrap()), (1, 2));

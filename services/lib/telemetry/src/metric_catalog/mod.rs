@@ -114,6 +114,7 @@ mod tests {
             assert!(seen.insert(name), "{name} is listed twice");
             assert!(name.bytes().all(|b| b.is_ascii_lowercase() || b == b'_'), "{name}");
             assert_eq!(name.ends_with("_total"), metric.kind == MetricKind::Counter, "{name}");
+
             // A unit may stand only at the end, and other units are not allowed.
             let base = name.strip_suffix("_total").unwrap_or(name);
             for unit in ["seconds", "bytes", "ratio"] {

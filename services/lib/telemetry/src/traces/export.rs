@@ -72,6 +72,7 @@ pub(super) fn build_exporter(
         .with_timeout(EXPORT_DEADLINE)
         .build()
         .map_err(|error| TracesError::InvalidEndpoint(error.to_string()))?;
+
     let resource_attributes = [
         KeyValue::new("service.name", "frontdesk"),
         KeyValue::new("service.version", env!("CARGO_PKG_VERSION")),
@@ -97,6 +98,7 @@ impl SpanExportLoop {
         let mut batch = Vec::new();
         let mut ticker = tokio::time::interval(EXPORT_INTERVAL);
         ticker.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+
         let mut is_running = true;
         while is_running {
             tokio::select! {
@@ -110,6 +112,7 @@ impl SpanExportLoop {
             }
             self.export_batch(&mut batch).await;
         }
+
         self.queued_spans.close();
         while self.queued_spans.recv_many(&mut batch, MAX_BATCH_SPANS).await > 0 {
             self.export_batch(&mut batch).await;
@@ -120,6 +123,7 @@ impl SpanExportLoop {
         if batch.is_empty() {
             return;
         }
+
         let spans = std::mem::take(batch);
         let count = spans.len() as u64;
         let result = tokio::time::timeout(EXPORT_DEADLINE, self.exporter.export(spans)).await;
@@ -127,6 +131,7 @@ impl SpanExportLoop {
         let result = result.and_then(|result| result.map_err(|error| error.to_string()));
         let outcome = if result.is_ok() { "sent" } else { "failed" };
         metric_catalog::TRACES_EXPORTED_SPANS.with_labels([outcome]).increment(count);
+
         match result {
             Err(error) if self.is_collector_available => {
                 tracing::warn!(

@@ -156,7 +156,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn traces_requested_by_clients_are_limited_per_second() {
-        let (tracer, client_context) = (test_tracer(0.0), TraceContext::new(7, 9, true));
+        let tracer = test_tracer(0.0);
+        let client_context = TraceContext::new(7, 9, true);
         let limit = INCOMING_PER_SECOND as usize;
         let spans = begin_spans(&tracer, 10 * limit, client_context);
         assert_eq!(spans.len(), limit);
@@ -169,7 +170,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn ratio_decides_beyond_the_limit() {
-        let (tracer, client_context) = (test_tracer(0.01), TraceContext::new(7, 9, true));
+        let tracer = test_tracer(0.01);
+        let client_context = TraceContext::new(7, 9, true);
         while tracer.span_queue.incoming_limit.try_take() {}
         let spans = begin_spans(&tracer, 100_000, client_context);
         assert!((700..1_300).contains(&spans.len()), "{} of 100000", spans.len());

@@ -32,7 +32,8 @@ impl PerSecondLimit {
         let second = self.started_at.elapsed().as_secs() & COUNT_MASK;
         let result =
             self.second_and_count.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |state| {
-                let (counted_second, taken) = (state >> 32, state & COUNT_MASK);
+                let counted_second = state >> 32;
+                let taken = state & COUNT_MASK;
                 // Another thread may already have counted in the next second.
                 let (counted_second, taken) =
                     if counted_second < second { (second, 0) } else { (counted_second, taken) };

@@ -41,7 +41,8 @@ struct SpanState {
 impl Span {
     fn new(name: &'static str, kind: TraceSpanKind, context: TraceContext, parent: SpanId) -> Self {
         let started_at = SystemTime::now();
-        let (attributes, links) = (Vec::new(), Vec::new());
+        let attributes = Vec::new();
+        let links = Vec::new();
         Self(Box::new(SpanState {
             name,
             kind,
@@ -109,6 +110,7 @@ impl Drop for Span {
         let link = |other: &TraceContext| Link::new(to_sdk_context(*other), Vec::new(), 0);
         let mut links = SpanLinks::default();
         links.links = inner.links.iter().map(link).collect();
+
         let status = match inner.failure {
             Some(reason) => Status::error(reason),
             None => Status::Unset,

@@ -42,6 +42,7 @@ async fn fetch_format_status(link: &ClusterLink) -> Result<FormatStatus, ApiErro
             Err(_) => ProcessFormat { name: voter.address, newest: None },
         });
     }
+
     status.processes.extend(view.nodes().map(|node| ProcessFormat {
         name: node_name(&node.id).to_owned(),
         newest: Some(node.newest_format),
@@ -86,6 +87,7 @@ async fn try_activation(link: &ClusterLink, format: DataFormat) -> Result<DataFo
     if status.active >= format {
         return Ok(status.active);
     }
+
     let behind = status.processes.into_iter().filter(|process| process.newest < Some(format));
     let names: Vec<String> = behind.map(|process| process.name).collect();
     if !names.is_empty() {
@@ -94,6 +96,7 @@ async fn try_activation(link: &ClusterLink, format: DataFormat) -> Result<DataFo
             "not all processes report data format {format}: upgrade or start {names}"
         )));
     }
+
     record_action_in_audit_log(link, AuditAction::ACTIVATE_FORMAT, format.to_string(), json!({}))
         .await?;
     link.propose_action(PresenceAction::ActivateFormat { format }).await.map(|()| format)

@@ -49,6 +49,7 @@ impl ClusterLink {
             let reason = "no voters are configured: name the cluster's settings file with --config";
             return Err(CtlError::Usage(reason.into()));
         }
+
         let channels = Arc::new(ChannelPool::new(load_cluster_tls(&settings.cluster)?));
         let client_settings = ClusterSettings {
             node: "ctl".parse()?,
@@ -57,7 +58,8 @@ impl ClusterLink {
             voter_addresses: settings.cluster.voter_addresses(),
         };
         let (cluster, tasks) = ClusterClient::start_client(client_settings, channels);
-        let (allow_unrecorded, recorded_actions) = (false, RecordedActions::default());
+        let allow_unrecorded = false;
+        let recorded_actions = RecordedActions::default();
         Ok(Self { cluster, settings, allow_unrecorded, recorded_actions, tasks })
     }
 
@@ -94,6 +96,7 @@ pub(super) async fn run_cluster_command(
         let checked = check_format_with_voters(link.cluster.channel_pool(), &link.settings.cluster);
         checked.await.map_err(|error| CtlError::Usage(error.to_string()))?;
     }
+
     let result = match command {
         CtlClusterCommand::Nodes => nodes::print_nodes(&link, output).await,
         CtlClusterCommand::Drain { node, timeout } => {

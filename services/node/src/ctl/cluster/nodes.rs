@@ -80,6 +80,7 @@ pub(super) async fn drain_node(
     let node = find_live_process(&view, name)?.id.clone();
     record_action_in_audit_log(link, AuditAction::DRAIN, node.to_string(), json!({})).await?;
     link.propose_action(PresenceAction::DrainNode { node: node.clone() }).await?;
+
     loop {
         let remaining = count_owned_shards(&link.fetch_cluster_view().await?, &node);
         if remaining == 0 {

@@ -107,6 +107,7 @@ pub(super) async fn move_shards(
                 .ok_or_else(|| CtlError::Usage(format!("there is no shard {n}: use 0 to 255")))
         })
         .collect::<Result<Vec<ShardId>, CtlError>>()?;
+
     let view = link.fetch_cluster_view().await?;
     let actions = match to {
         Some(name) => {
@@ -115,6 +116,7 @@ pub(super) async fn move_shards(
         }
         None => plan_unpin_actions(&view, role, &shards),
     };
+
     let affected_shards = format_moved_shards(&actions);
     let details = json!({ "to": to });
     record_action_in_audit_log(
@@ -124,6 +126,7 @@ pub(super) async fn move_shards(
         details,
     )
     .await?;
+
     for action in actions {
         link.propose_action(action).await?;
     }

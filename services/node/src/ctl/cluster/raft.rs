@@ -26,6 +26,7 @@ pub(super) async fn run_raft_command(
         RaftCommand::Transfer { voter } => MembershipChange::TransferLeadership { voter },
         RaftCommand::SetVoters(args) => return set_voters::set_voters(link, output, &args).await,
     };
+
     let outcome = match change {
         MembershipChange::AddLearner { .. } => "receives the log, and can be promoted",
         MembershipChange::Promote { .. } => "votes now",
@@ -106,6 +107,7 @@ fn print_group_status(status: &PresenceGroupStatus, output: OutputFormat) -> Res
     if output == OutputFormat::Json {
         return Ok(print_json(&group_status_as_json(status))?);
     }
+
     let leader = status.leader.map_or_else(|| "none".to_owned(), |id| id.to_string());
     println!(
         "leader {leader}, term {}, last log entry {}, applied up to {}, snapshot up to {}{}",
@@ -115,6 +117,7 @@ fn print_group_status(status: &PresenceGroupStatus, output: OutputFormat) -> Res
         status.snapshot_index,
         if status.membership_changing { ", a change of voters is in progress" } else { "" }
     );
+
     let heading = ["ID", "ADDRESS", "ROLE", "LAG", "LAST CONTACT"];
     table::print_table(
         &heading,

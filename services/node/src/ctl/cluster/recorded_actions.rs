@@ -56,9 +56,11 @@ async fn write_audit_entry_per_site(
         // Waiting for a desk would not help.
         return Err(ApiError::unavailable("no desk process is running"));
     }
+
     let desk = RemoteDesk::new(link.cluster.clone());
     let author = current_operator();
     details["certificate"] = client_certificate_subject(link).map_or(Value::Null, Value::String);
+
     for site in desk.list_site_configs().await? {
         let entry = AuditEntry {
             id: AuditId::from_uuid(Uuid::now_v7()),

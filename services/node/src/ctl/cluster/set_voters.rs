@@ -43,6 +43,7 @@ pub(super) async fn set_voters(
         let reason = "use an odd number of voters: an even number does not survive more failures";
         return Err(CtlError::Usage(reason.into()));
     }
+
     let allowed = match (args.only_add, args.only_remove) {
         (true, _) => AllowedVoterChanges::AddOnly,
         (_, true) => AllowedVoterChanges::RemoveOnly,
@@ -53,6 +54,7 @@ pub(super) async fn set_voters(
         eprintln!("the presence group has no leader, so its voters stay as they are");
         return Ok(());
     }
+
     let mut printed_reason = String::new();
     loop {
         let reason = match perform_next_step(link, output, &args.addresses, allowed).await {
@@ -152,6 +154,7 @@ fn plan_next_step(
     if group_status.membership_changing {
         return VoterChangeStep::Wait("another change of voters is in progress");
     }
+
     let addition = (allowed != AllowedVoterChanges::RemoveOnly)
         .then(|| plan_voter_addition(group_status, wanted_addresses))
         .flatten();
@@ -195,6 +198,7 @@ fn plan_voter_removal(
     let unwanted = group_status.voters.iter().filter(|voter| !stays(voter)).filter(may_go);
     let next_to_remove =
         unwanted.min_by_key(|voter| (voter.id == leader, voter.can_vote, voter.id))?;
+
     // If none of the addresses belongs to a live voter, they are a mistake. Never remove the whole
     // group.
     let successors =
@@ -202,6 +206,7 @@ fn plan_voter_removal(
     let Some(successor) = successors.min_by_key(|v| (v.silent_ms, v.id)) else {
         return Some(VoterChangeStep::Wait("none of these addresses belongs to a running voter"));
     };
+
     Some(VoterChangeStep::Change(match next_to_remove.id == leader {
         true => MembershipChange::TransferLeadership { voter: successor.id },
         false => MembershipChange::Remove { voter: next_to_remove.id },
@@ -252,6 +257,7 @@ mod tests {
             else {
                 return (steps, group_status);
             };
+
             steps.push(format_membership_change(&change));
             match &change {
                 MembershipChange::AddLearner { address } => {

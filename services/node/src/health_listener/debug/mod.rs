@@ -69,8 +69,8 @@ impl Default for DebugPages {
 
 impl DebugPages {
     pub(crate) fn with_sessions_pages(self, sessions_service: &Arc<SessionsService>) -> Self {
-        let (for_mailboxes, for_slow_commits) =
-            (sessions_service.clone(), sessions_service.clone());
+        let for_mailboxes = sessions_service.clone();
+        let for_slow_commits = sessions_service.clone();
         let sessions = sessions_service.clone();
         let description =
             "The state of the conversation in ?conversation=ID, if this process owns it.";
@@ -86,6 +86,7 @@ impl DebugPages {
             }
             .boxed()
         });
+
         self.insert_debug_page("conversation", DebugPage { description, load_rows })
             .with_debug_page(
                 "mailboxes",
@@ -110,9 +111,11 @@ impl DebugPages {
     }
 
     pub(crate) fn with_connections_pages(self, gateway: &GatewayInspectorCell) -> Self {
-        let (for_connections, for_slow_clients) = (gateway.clone(), gateway.clone());
+        let for_connections = gateway.clone();
+        let for_slow_clients = gateway.clone();
         let starting = || "the gateway is starting".to_owned();
-        let (for_top, for_readers) = (gateway.clone(), gateway.clone());
+        let for_top = gateway.clone();
+        let for_readers = gateway.clone();
         let description = "Connections that follow the conversation in ?conversation=ID.";
         let load_rows: DebugRowSource = Arc::new(move |conversation| {
             let rows = for_readers.get().ok_or_else(starting).map(|gateway| {
@@ -121,6 +124,7 @@ impl DebugPages {
             });
             std::future::ready(rows).boxed()
         });
+
         self.insert_debug_page("readers", DebugPage { description, load_rows })
             .with_debug_page(
                 "top",
@@ -146,16 +150,19 @@ impl DebugPages {
         queueing_service: &Arc<QueueingService>,
         clock: Arc<dyn Clock>,
     ) -> Self {
-        let (for_groups, for_queues, clock) =
-            (queueing_service.clone(), queueing_service.clone(), clock.clone());
+        let for_groups = queueing_service.clone();
+        let for_queues = queueing_service.clone();
+        let clock = clock.clone();
         let description = "Queues in which visitors wait, and the other queues of their sites.";
         let load_rows: DebugRowSource = Arc::new(move |_| {
-            let (queueing, clock): (Arc<dyn Queueing>, _) = (for_queues.clone(), clock.clone());
+            let queueing: Arc<dyn Queueing> = for_queues.clone();
+            let clock = clock.clone();
             async move {
                 page_rows::queue_rows(&*queueing, clock.now()).await.map_err(|e| e.to_string())
             }
             .boxed()
         });
+
         self.insert_debug_page("queues", DebugPage { description, load_rows }).with_debug_page(
             "queue-tasks",
             "Tasks that keep the queues, and the requests that wait for them.",

@@ -60,6 +60,7 @@ pub(super) fn render_html_document(
             }
         }
     };
+
     let head = [
         (header::CONTENT_TYPE, "text/html; charset=utf-8"),
         (header::CONTENT_SECURITY_POLICY, DEBUG_PAGE_SECURITY_POLICY),
@@ -110,6 +111,7 @@ pub(super) fn render_html_table(rows: &Value) -> Markup {
     let Some(rows) = rows.as_array().filter(|rows| !rows.is_empty()) else {
         return html! { p { "No entries." } };
     };
+
     let names = ordered_field_names(rows);
     let cell = |value: &Value| {
         html! { td class=[(!value.is_string()).then_some("number")] { (format_cell(value)) } }

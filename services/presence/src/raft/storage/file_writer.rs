@@ -247,6 +247,7 @@ impl RaftWriterThread {
         if batch.is_empty() && self.lazy_changes.is_empty() {
             return;
         }
+
         let started = Instant::now();
         let result = loop {
             let changes = batch.iter().map(|(change, _)| change).chain(&self.lazy_changes);
@@ -265,6 +266,7 @@ impl RaftWriterThread {
                 other => break other,
             }
         };
+
         if result.is_ok() && !*self.can_write.borrow() {
             self.can_write.send_replace(true);
             tracing::info!(waited = ?started.elapsed(), "the Raft log can be written again");

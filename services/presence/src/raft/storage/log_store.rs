@@ -127,6 +127,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
             .last_entries
             .extend(entries.into_iter().map(|entry| (entry.log_id.index, entry)));
         self.writer.append_entries(encoded, flushed).await?;
+
         // Only now, because entries removed from memory must already be in the writer's queue.
         let mut cached_log = self.cached_log.lock();
         while cached_log.last_entries.len() > MAX_CACHED_ENTRIES {
@@ -143,6 +144,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
             cached_log.last_entries.is_empty()
         };
         self.writer.write_durably(StorageChange::Truncate(after)).await?;
+
         if cache_is_empty && let Some(after) = after {
             // More entries were removed than memory held, so the last entries are read from the
             // file.

@@ -82,7 +82,8 @@ pub(crate) async fn open_storage(disk: VoterDisk) -> io::Result<VoterStorage> {
 fn open_storage_in_folder(folder: PathBuf) -> io::Result<VoterStorage> {
     std::fs::create_dir_all(&folder)?;
     let mut file = sqlite_file::RaftFile::open(&folder.join(RAFT_FILE_NAME))?;
-    let (cached_log, snapshot) = (file.load_cached_log()?, file.read_snapshot()?);
+    let cached_log = file.load_cached_log()?;
+    let snapshot = file.read_snapshot()?;
     restore_storage(cached_log, snapshot, RaftFileWriter::start_thread(file)?)
 }
 

@@ -140,6 +140,7 @@ impl RaftFile {
             }
             write_change(&transaction, change)?;
         }
+
         if let Some(upto) = rows_to_purge_upto {
             let deleted = delete_purged_rows(&transaction, upto, max_purged_rows)
                 .map_err(sqlite_to_io_error)?;

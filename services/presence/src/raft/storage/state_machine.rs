@@ -80,6 +80,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
                     PresenceReply::Done
                 }
             };
+
             let format = self.applied_state.read_state(PresenceState::active_format);
             self.record_active_format(format).await?;
             if let Some(responder) = responder {

@@ -17,12 +17,14 @@ async fn refused_provider_sign_ins_throttle_the_address() {
             Browser::default().send_get(&fixture, "/auth/oidc/callback?code=x&state=y").await;
         assert_eq!(answer.sign_in_result(), "expired");
     }
+
     fixture.refuse_call("sign_in_with_provider", ApiError::Forbidden("linked".into()));
     let mut tried = 0;
     while sign_in(&fixture, &provider).await == "not-allowed" {
         tried += 1;
         assert!(tried < 150, "the attempts are not limited");
     }
+
     // From here on no request reaches the provider, and the pauses have not passed yet.
     tokio::time::pause();
     assert!(tried > 100, "{tried}");
@@ -31,6 +33,7 @@ async fn refused_provider_sign_ins_throttle_the_address() {
     let limited = Browser::default().fetch_token(&fixture).await;
     assert_eq!(limited.status, StatusCode::TOO_MANY_REQUESTS);
     assert!(limited.headers.contains_key("retry-after"));
+
     // Passwords are throttled too, because the address is the same.
     let request = agent_sign_in_request();
     let shared = &fixture.gateway.shared;
@@ -49,6 +52,7 @@ async fn started_sign_ins_are_limited_per_address() {
         answer.location().to_owned()
     };
     assert!(begin().await.starts_with(&provider.issuer));
+
     // From here on no request reaches the provider.
     tokio::time::pause();
     let mut begun = 1;

@@ -21,18 +21,21 @@ use serde_json::{Value, json};
 #[tokio::test]
 async fn sign_in_works_across_gateways() {
     let provider = HostileProvider::start().await;
-    let (one, two) = (start_gateway(&provider).await, start_gateway(&provider).await);
+    let one = start_gateway(&provider).await;
+    let two = start_gateway(&provider).await;
     let mut browser = Browser::default();
     let start = browser.send_get(&one, "/auth/oidc/start?site=demo").await;
     let back = provider.sign_person_in(start.location());
     let page = browser.send_get(&two, &back).await;
     assert_eq!(page.location(), "http://127.0.0.1:8080/#sign-in=ok");
     assert_eq!(browser.cookies.len(), 1, "only the ticket is left");
+
     let token = browser.fetch_token(&one).await;
     assert_eq!(token.status, StatusCode::OK);
     assert_eq!(token.json()["subject"]["id"], test_agent_id().to_string());
     assert_eq!(token.headers["cache-control"], "no-store");
     assert!(browser.cookies.is_empty(), "the ticket was used");
+
     let bearer = token.json()["token"].as_str().unwrap().to_owned();
     let authenticated = authenticate_bearer(&two.gateway.shared, Default::default(), &bearer);
     assert_eq!(authenticated.await.unwrap().principal.id, test_agent_id().as_uuid());
@@ -51,6 +54,7 @@ async fn foreign_or_completed_sign_in_is_refused() {
     assert_eq!(victim.send_get(&fixture, &back).await.sign_in_result(), "expired");
     victim.sign_in_at_provider(&fixture, &provider).await;
     assert_eq!(victim.send_get(&fixture, &back).await.sign_in_result(), "expired");
+
     // A second use with the same cookie fails, although this provider would accept the code again.
     let mut thief = browser.clone();
     assert_eq!(browser.send_get(&fixture, &back).await.sign_in_result(), "ok");
@@ -58,6 +62,7 @@ async fn foreign_or_completed_sign_in_is_refused() {
     let mut copy = browser.clone();
     assert_eq!(browser.fetch_token(&fixture).await.status, StatusCode::OK);
     assert_eq!(copy.fetch_token(&fixture).await.status, StatusCode::UNAUTHORIZED);
+
     for odd in ["", "?state=a&state=b", "?code=x", "?error=access_denied"] {
         let path = format!("/auth/oidc/callback{odd}");
         let answer = Browser::default().send_get(&fixture, &path).await;
@@ -68,7 +73,8 @@ async fn foreign_or_completed_sign_in_is_refused() {
 #[tokio::test]
 async fn used_or_invented_code_is_refused() {
     let provider = HostileProvider::start().await;
-    let (one, two) = (start_gateway(&provider).await, start_gateway(&provider).await);
+    let one = start_gateway(&provider).await;
+    let two = start_gateway(&provider).await;
     let mut browser = Browser::default();
     let back = browser.sign_in_at_provider(&one, &provider).await;
     let mut thief = browser.clone();
@@ -102,10 +108,12 @@ async fn id_tokens_of_other_sign_ins_are_refused() {
         json!({ "sub": "" }),
         json!({ "at_hash": "another" }),
     ];
+
     for wrong_value in wrong_values {
         provider.behaviour().claims = wrong_value.clone();
         assert_eq!(sign_in(&fixture, &provider).await, "refused", "{wrong_value}");
     }
+
     let good = [
         json!({ "aud": [CLIENT_ID, "another"], "azp": CLIENT_ID }),
         json!({ "nbf": seconds + 5, "iat": seconds + 5 }),
@@ -162,6 +170,7 @@ async fn unverified_or_unknown_person_is_refused() {
     }
     fixture.desk.change_accounts(|account| account.disabled = true);
     assert_eq!(sign_in(&fixture, &provider).await, "disabled");
+
     // An account that is disabled just before the page asks gets no token either.
     fixture.desk.change_accounts(|account| account.disabled = false);
     let mut browser = Browser::default();
@@ -205,11 +214,13 @@ async fn failing_provider_is_reported_as_unavailable() {
     provider.behaviour().error_status = Some(StatusCode::BAD_GATEWAY);
     let start = Browser::default().send_get(&fixture, "/auth/oidc/start").await;
     assert_eq!(start.location(), "http://127.0.0.1:8080/#sign-in=unavailable");
+
     let (provider, fixture) = start_provider_and_gateway().await;
     let mut browser = Browser::default();
     let back = browser.sign_in_at_provider(&fixture, &provider).await;
     provider.behaviour().oversized_answer_bytes = 300 * 1024;
     assert_eq!(browser.send_get(&fixture, &back).await.sign_in_result(), "unavailable");
+
     provider.behaviour().oversized_answer_bytes = 0;
     let back = browser.sign_in_at_provider(&fixture, &provider).await;
     provider.behaviour().error_status = Some(StatusCode::INTERNAL_SERVER_ERROR);
@@ -250,6 +261,7 @@ async fn foreign_issuer_and_denial_give_different_results() {
         let answer = browser.send_get(&fixture, &back).await;
         assert_eq!(answer.sign_in_result(), result, "{name}={value}");
     }
+
     provider.behaviour().discovery =
         json!({ "authorization_response_iss_parameter_supported": true });
     let fixture = start_gateway(&provider).await;
@@ -264,6 +276,7 @@ async fn requests_cannot_choose_redirects_or_steal_tokens() {
         let answer = browser.send_get(&fixture, &format!("/auth/oidc/start?{odd}")).await;
         assert_eq!(answer.status, StatusCode::BAD_REQUEST, "{odd}");
     }
+
     let path = "/auth/oidc/start?next=https://evil.example&redirect_uri=https://evil.example";
     let start =
         browser.send_request(&fixture, Method::GET, path, &[("host", "evil.example")]).await;
@@ -271,6 +284,7 @@ async fn requests_cannot_choose_redirects_or_steal_tokens() {
     assert!(start.location().starts_with(&provider.issuer) && !query.contains("evil"));
     assert_eq!(parse_query(&query)["scope"], "openid email profile");
     assert_eq!(browser.complete_sign_in(&fixture, &provider).await, "ok");
+
     let evil = [("origin", "https://evil.example"), ("host", "127.0.0.1:8080")];
     let answer = browser.send_request(&fixture, Method::POST, "/auth/oidc/token", &evil).await;
     assert_eq!(answer.status, StatusCode::FORBIDDEN);
@@ -288,6 +302,7 @@ async fn sign_in_methods_follow_the_settings() {
     for path in ["/auth/oidc/start", "/auth/oidc/callback"] {
         assert_eq!(Browser::default().send_get(&plain, path).await.status, StatusCode::NOT_FOUND);
     }
+
     let provider = HostileProvider::start().await;
     let available_methods = async |password_emails: Value| {
         let overrides = json!({ "label": "Acme", "password_sign_in_emails": password_emails });

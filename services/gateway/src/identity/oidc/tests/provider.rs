@@ -64,7 +64,8 @@ struct ProviderKeyPair {
 
 impl ProviderKeyPair {
     fn new(kid: &str) -> Self {
-        let (kind, chance) = (&ECDSA_P256_SHA256_FIXED_SIGNING, SystemRandom::new());
+        let kind = &ECDSA_P256_SHA256_FIXED_SIGNING;
+        let chance = SystemRandom::new();
         let pkcs8 = EcdsaKeyPair::generate_pkcs8(kind, &chance).unwrap().as_ref().to_vec();
         let pair = EcdsaKeyPair::from_pkcs8(kind, &pkcs8, &chance).unwrap();
         Self { kid: kid.into(), public: pair.public_key().as_ref().to_vec(), pkcs8 }
@@ -193,6 +194,7 @@ async fn serve_token(
     if behaviour.oversized_answer_bytes > 0 {
         return "x".repeat(behaviour.oversized_answer_bytes).into_response();
     }
+
     // Both parts are form-encoded before they are joined.
     let login = STANDARD.encode(format!("{CLIENT_ID}:s3cret%26more"));
     let is_authenticated =
@@ -209,6 +211,7 @@ async fn serve_token(
     if challenge != code["code_challenge"] {
         return StatusCode::BAD_REQUEST.into_response();
     }
+
     let seconds = crate::testing::system_time().as_millis() / 1_000;
     let mut claims = json!({
         "iss": issuer, "sub": "ana", "aud": CLIENT_ID, "nonce": code["nonce"],

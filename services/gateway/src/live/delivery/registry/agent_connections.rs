@@ -118,6 +118,7 @@ impl AgentConnections {
         let Some(readers) = connections_by_agent.get(&(site.clone(), agent)) else {
             return result;
         };
+
         let mut shared = SharedPushEncoder::new(frame);
         for AgentConnection { reader, .. } in readers {
             if !frame.is_empty() {

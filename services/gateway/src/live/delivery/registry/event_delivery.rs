@@ -49,6 +49,7 @@ impl ReaderRegistry {
         let Some(topic) = conversations.get_mut(&live_event.conversation) else {
             return result;
         };
+
         EVENT_ENCODE_BUFFER.with_borrow_mut(|scratch| {
             let mut shared = SharedEventEncoder::new(live_event.encoded_event, scratch);
             topic.followers.retain_mut(|s| {
@@ -87,6 +88,7 @@ impl ReaderRegistry {
         let Some(topic) = conversations.get(&id) else {
             return result;
         };
+
         let mut shared = SharedPushEncoder::new(frame);
         for reader in topic.followers.iter().filter(|s| s.is_authorized).map(|s| &s.reader) {
             let is_hidden = is_staff_only && reader.audience() == Audience::Public;
@@ -119,6 +121,7 @@ fn deliver_to_follower(
         Audience::Public => event.previous_public_seq,
         Audience::Internal => Seq::new(event.seq.get().saturating_sub(1)),
     };
+
     let outbox = &follower.reader.outbox;
     match follower.progress.decide_live_event_action(event.seq, previous_seq, outbox.has_room()) {
         LiveEventAction::Send => {

@@ -122,6 +122,7 @@ impl ReaderRegistry {
         if followed_conversations.len() >= MAX_FOLLOWED_CONVERSATIONS {
             return Err(FollowLimitReached);
         }
+
         followed_conversations.push(id);
         let topic = conversations.entry(id).or_insert_with(|| FollowedConversation {
             followers: Vec::with_capacity(2),
@@ -202,6 +203,7 @@ impl ReaderRegistry {
             if !s.progress.needs_history_page(read_number) {
                 return s.progress.next_history_step();
             }
+
             let mut had_new_events = false;
             for event in &page.events {
                 if s.progress.accept_page_event(event.seq) {
@@ -218,6 +220,7 @@ impl ReaderRegistry {
             }
             s.progress.finish_history_page(page.has_more, had_new_events)
         })?;
+
         if next == HistoryReadStep::AccessEnded {
             self.remove_follower(id, reader);
         }

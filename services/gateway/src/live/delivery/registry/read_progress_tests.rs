@@ -54,7 +54,8 @@ impl ReaderSimulation {
     fn for_reader(is_staff: bool) -> Self {
         let mut progress = ReadProgress::starting_after(Seq::ZERO);
         progress.restart_after_cursor(Seq::ZERO, Seq::ZERO);
-        let (internal_flags, received) = (Vec::new(), Vec::new());
+        let internal_flags = Vec::new();
+        let received = Vec::new();
         Self {
             is_staff,
             internal_flags,

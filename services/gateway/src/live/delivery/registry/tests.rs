@@ -187,6 +187,7 @@ fn dismissed_guest_receives_dismissal_but_no_later_events() {
         (vec![5], vec![5, 6])
     );
     assert!(!registry.is_following(conversation_id(), &dismissed));
+
     // A reader who is behind still receives the events up to that point.
     let behind = new_reader(Agent, 1);
     follow_live_after(&registry, &behind, 4);
@@ -198,8 +199,9 @@ fn dismissed_guest_receives_dismissal_but_no_later_events() {
 #[test]
 fn last_visitor_connection_requires_detach() {
     let registry = ReaderRegistry::default();
-    let (agent, phone, laptop) =
-        (new_reader(Agent, 2), new_reader(Visitor, 1), new_reader(Visitor, 1));
+    let agent = new_reader(Agent, 2);
+    let phone = new_reader(Visitor, 1);
+    let laptop = new_reader(Visitor, 1);
     for reader in [&agent, &phone, &laptop] {
         follow_live_after(&registry, reader, 0);
     }
@@ -244,7 +246,8 @@ fn followed_conversations_per_connection_are_limited() {
 #[test]
 fn notices_reach_all_connections_of_one_agent() {
     let registry = ReaderRegistry::default();
-    let (phone, laptop) = (new_reader(Agent, 1), new_reader(Agent, 1));
+    let phone = new_reader(Agent, 1);
+    let laptop = new_reader(Agent, 1);
     let other = new_reader(Agent, 2);
     let profile = AgentProfile { name: "Ana".into(), capacity: 1, ..AgentProfile::default() };
     for r in [&phone, &laptop, &other] {
@@ -252,7 +255,8 @@ fn notices_reach_all_connections_of_one_agent() {
     }
     let frame = codec::build_push_frame(Frame::Offer(v1::OfferPush::default())).encode_to_vec();
     let other_site = "other".parse().unwrap();
-    let (agents, agent) = (&registry.agent_connections, agent_id(1));
+    let agents = &registry.agent_connections;
+    let agent = agent_id(1);
     let notify =
         |site, assigned| agents.notify_local_agent_connections(site, agent, &frame, assigned);
     assert_eq!(notify(&phone.principal.site, Some(conversation_id())).queued_count, 2);

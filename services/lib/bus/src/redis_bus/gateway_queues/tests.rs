@@ -65,11 +65,13 @@ fn batches_queued_while_sending_share_a_message() {
 #[test]
 fn oversized_batch_is_sent_alone() {
     let now = Instant::now();
-    let (mut queues, gateway) = (GatewayQueues::default(), parse_gateway_id("g1"));
+    let mut queues = GatewayQueues::default();
+    let gateway = parse_gateway_id("g1");
     queues.mark_connected();
     for bytes in [MAX_MESSAGE_BYTES / 2, MAX_MESSAGE_BYTES / 2, 1, 2 * MAX_MESSAGE_BYTES] {
         queues.queue_batch(&gateway, Bytes::from(vec![0; bytes]), now);
     }
+
     let mut sizes = Vec::new();
     while let Some(outgoing) = queues.take_sendable_messages(now).pop() {
         let BusMessage::Batches { batches, .. } = &outgoing.message else {
@@ -223,9 +225,11 @@ impl CheckedSubscriber {
 }
 
 fn check_steps(steps: Vec<QueueTestStep>) {
-    let (mut queues, gateway, mut now) =
-        (GatewayQueues::default(), parse_gateway_id("g1"), Instant::now());
-    let (mut receiver, mut sending) = (CheckedSubscriber::default(), Vec::new());
+    let mut queues = GatewayQueues::default();
+    let gateway = parse_gateway_id("g1");
+    let mut now = Instant::now();
+    let mut receiver = CheckedSubscriber::default();
+    let mut sending = Vec::new();
     // After a working connection at the end, all markers must have arrived.
     let recovery = [Disconnect, Connect, Publish, SendMessages];
     for step in steps.into_iter().chain(recovery) {
@@ -256,6 +260,7 @@ fn check_steps(steps: Vec<QueueTestStep>) {
         }
         assert!(sending.len() <= 1, "two messages to one gateway are in flight");
     }
+
     while let Some(outgoing) = sending.pop() {
         receiver.receive_message(&outgoing.message);
         queues.record_outcome(&outgoing, SendOutcome::Received, now);

@@ -65,8 +65,8 @@ async fn bus_starts_while_redis_is_down() {
 #[tokio::test]
 async fn reconnected_publisher_reports_lagged_before_next_batch() {
     let server = RedisServer::start();
-    let (publishing_bus, subscribed_bus) =
-        (connect_bus(&server.settings()), connect_bus(&server.settings()));
+    let publishing_bus = connect_bus(&server.settings());
+    let subscribed_bus = connect_bus(&server.settings());
     let mut gateway = TestGateway::subscribe_until_live(&subscribed_bus, "g1").await;
     gateway.expect_delivery(&publishing_bus, "a").await;
     disconnect_publishers(&server, &gateway, &publishing_bus).await;

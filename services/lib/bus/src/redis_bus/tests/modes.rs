@@ -65,6 +65,7 @@ async fn refused_login_counts_as_unavailable_redis() {
     let mut settings = server.settings();
     settings.username = Some("bus".to_owned());
     settings.password = Some("let me in".to_owned());
+
     let bus = connect_bus(&settings);
     let mut gateway = TestGateway::subscribe(&bus, "g1");
     let wait_for_refused_login = async {
@@ -78,6 +79,7 @@ async fn refused_login_counts_as_unavailable_redis() {
     assert!(!error.contains("let me in"), "{error}");
     assert!(!*gateway.subscription.watch_liveness().borrow());
     assert_eq!(gateway.publish_to_self(&bus, "lost"), PublishOutcome::BusUnavailable);
+
     let user = ["ACL", "SETUSER", "bus", "on", ">let me in", "&*", "+@all"];
     server.run_command::<()>(&user).unwrap();
     gateway.wait_until_live_is(true).await;
@@ -136,6 +138,7 @@ async fn lost_cluster_node_affects_only_its_channels() {
     first.publish_until_outcome(&bus, "a", PublishOutcome::BusUnavailable).await;
     first.wait_until_live_is(false).await;
     second.expect_delivery(&bus, "b").await;
+
     cluster.first_master_of_key("frontdesk:g1").restart();
     first.wait_until_live_is(true).await;
     first.expect_delivery(&bus, "c").await;

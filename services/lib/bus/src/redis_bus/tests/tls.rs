@@ -28,6 +28,7 @@ fn create_certificate_files(folder: &Path, of: &str, name: &str) -> TestCertific
     // issuer as self-signed.
     ca.distinguished_name.push(DnType::CommonName, of);
     ca.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+
     let ca_cert = ca.self_signed(&ca_key).unwrap();
     let key = KeyPair::generate().unwrap();
     let leaf = CertificateParams::new(vec![name.to_owned()]).unwrap();
@@ -55,6 +56,7 @@ fn start_tls_server(ours: &TestCertificateFiles, clients: &str) -> (RedisServer,
         "--tls-auth-clients",
         clients,
     ]);
+
     let mut settings = server.settings();
     (settings.port, settings.tls) = (port, true);
     settings.ca = Some(ours.ca.clone());

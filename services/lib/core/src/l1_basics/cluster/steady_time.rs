@@ -63,6 +63,7 @@ impl SteadyTime {
             (self.not_before, self.started_at) = (self.time_at(uptime), started_at);
             return ClockAdjustment::Corrected;
         }
+
         let jump = jump.unwrap_or(UnconfirmedJump { first_seen: uptime, started_at });
         if is_first || uptime.saturating_sub(jump.first_seen) >= JUMP_CONFIRMATION_TIME {
             (self.not_before, self.started_at) = (Duration::ZERO, started_at);
@@ -141,7 +142,8 @@ mod tests {
         fn time_runs_backwards_only_in_a_confirmed_jump(
             steps in prop::collection::vec((0..20u64, prop_oneof![0..4u64, HOUR..HOUR + 4]), 1..60),
         ) {
-            let (mut time, mut uptime) = (time_after_first_reference(), 0);
+            let mut time = time_after_first_reference();
+            let mut uptime = 0;
             for (pause, error) in steps {
                 let earlier = time.time_at(secs(uptime));
                 uptime += pause;

@@ -31,10 +31,14 @@ impl TraceContext {
             let is_hex = |b: u8| b.is_ascii_digit() || (b'a'..=b'f').contains(&b);
             (part.len() == digits && part.bytes().all(is_hex)).then_some(part)
         };
-        let (version, trace, span, flags) = (next(2)?, next(32)?, next(16)?, next(2)?);
+        let version = next(2)?;
+        let trace = next(32)?;
+        let span = next(16)?;
+        let flags = next(2)?;
         if version == "ff" || (version == "00" && parts.next().is_some()) {
             return None;
         }
+
         let flags = u8::from_str_radix(flags, 16).ok()?;
         let trace = u128::from_str_radix(trace, 16).ok()?;
         Self::new(trace, u64::from_str_radix(span, 16).ok()?, flags & 1 == 1)

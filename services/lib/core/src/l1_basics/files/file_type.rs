@@ -37,6 +37,7 @@ impl FileTypeDetector {
         if self.is_binary {
             return;
         }
+
         let bytes = [&self.split_character[..], chunk].concat();
         let text = bytes.utf8_chunks().next().map_or("", |part| part.valid());
         let rest = &bytes[text.len()..];
@@ -46,6 +47,7 @@ impl FileTypeDetector {
             self.is_binary = true;
             return;
         }
+
         self.split_character = rest.to_vec();
         match self.text_start.len() {
             0 => {

@@ -67,6 +67,7 @@ impl HeldBudgets {
                 return Err(LimitExceeded { limit, retry_after: HELD_RETRY_AFTER });
             }
         }
+
         if amount > 0 {
             for (_, owner) in applicable_budgets(&self.limits, requester) {
                 *self.held.entry(owner).or_default() += amount;

@@ -57,6 +57,7 @@ impl<K: Eq + Hash + Clone> FailureThrottle<K> {
                 return Err(wait);
             }
         }
+
         self.evict_old_keys(&key, now);
         let count = history.map_or(0, |failures| failures.count).saturating_add(1);
         let previous_at = history.map_or(now, |failures| failures.last_at);
@@ -139,6 +140,7 @@ mod tests {
         for _ in 0..4 {
             assert_eq!(throttle.begin_attempt("a", at(0)), Ok(()));
         }
+
         let mut now = at(0);
         for wait in [1, 2, 4, 5, 5] {
             assert_eq!(throttle.begin_attempt("a", now), Err(at(wait)));
@@ -199,6 +201,7 @@ mod tests {
         };
         let reports = (0..500).map(|now| attempt(&mut throttle, now)).last();
         assert_eq!(reports, Some(1), "a series of failures is reported once");
+
         throttle.clear_failures(&"a");
         assert_eq!(
             (600..603).map(|_| attempt(&mut throttle, 600)).last(),

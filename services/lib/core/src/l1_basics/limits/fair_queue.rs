@@ -78,6 +78,7 @@ impl<K: Ord + Clone, T> FairQueue<K, T> {
         let (item, size) = lane.items.pop_front()?;
         lane.used -= size;
         (self.item_count, self.used) = (self.item_count - 1, self.used - size);
+
         if lane.items.is_empty() {
             if lane.items.capacity() <= MAX_SPARE_ITEMS {
                 self.spare_buffer = std::mem::take(&mut lane.items);
@@ -169,7 +170,8 @@ mod tests {
                         prop_assert_eq!(popped, model[lane].pop_front());
                     }
                     2 => {
-                        let (to, matches) = ((lane + 1) % 4, |item: &(usize, usize)| item.1 == size);
+                        let to = (lane + 1) % 4;
+                        let matches = |item: &(usize, usize)| item.1 == size;
                         queue.move_to_lane(&lane, &to, matches);
                         let moved: VecDeque<_>;
                         (moved, model[lane]) = model[lane].drain(..).partition(matches);

@@ -53,7 +53,8 @@ proptest! {
 
     #[test]
     fn refused_requests_change_nobodys_answer(requests in timed_requests()) {
-        let (mut budgets, mut flooded) = (rate_budgets(), rate_budgets());
+        let mut budgets = rate_budgets();
+        let mut flooded = rate_budgets();
         for TimedRequest { requester, amount, at } in &requests {
             let answer = budgets.spend(requester, *amount, *at);
             prop_assert_eq!(flooded.spend(requester, *amount, *at), answer);

@@ -75,7 +75,8 @@ mod tests {
             steps in prop::collection::vec((0..20_u8, 0..30_u64), 1..300)
         ) {
             let mut filter = RepeatFilter::new(QUIET, 4);
-            let (mut now, mut firsts) = (0, Vec::new());
+            let mut now = 0;
+            let mut firsts = Vec::new();
             for (key, later) in steps {
                 now += later;
                 if filter.add_and_check_first(key, at(now)) {

@@ -120,6 +120,7 @@ impl StartThrottle {
         if length < WINDOW {
             return;
         }
+
         self.window_began_at = now;
         self.recent_rate *= (-length.as_secs_f64() / RECENT_SECONDS).exp();
         self.used_free_starts.retain(|_, used| {
@@ -140,6 +141,7 @@ impl StartThrottle {
             let raised = self.quiet_delay + Duration::from_millis(is_quiet.into());
             self.quiet_delay = median.min(raised).min(MAX_QUIET_DELAY);
         }
+
         let allowed = self.allowed_delay.max(2 * self.quiet_delay);
         for (kind, lateness) in self.lateness.iter_mut().enumerate() {
             *lateness = match medians[kind].filter(|_| window < CALM_TIME_TO_END) {
@@ -189,7 +191,9 @@ mod tests {
 
         /// Returns the starts a second, and the longest backlog.
         fn run_arrivals(&mut self, site: &str, per_second: u64, seconds: u64) -> (u64, u64) {
-            let (site, mut starts, mut longest) = (site.parse().unwrap(), 0, 0);
+            let site = site.parse().unwrap();
+            let mut starts = 0;
+            let mut longest = 0;
             for ms in 0..seconds * 1_000 {
                 self.now += Duration::from_millis(1);
                 let delay = Duration::from_millis(self.disk_ms + self.backlog_ms);

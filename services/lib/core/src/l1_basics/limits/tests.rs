@@ -117,7 +117,8 @@ fn request_larger_than_the_budget_passes_alone_and_is_paid_for() {
 
 #[test]
 fn limit_of_zero_refuses_everything() {
-    let (limits, ada) = (nested_limits([9, 9, 0, 9]), requester(1, 1, 1));
+    let limits = nested_limits([9, 9, 0, 9]);
+    let ada = requester(1, 1, 1);
     assert!(HeldBudgets::new(limits.clone()).hold(&ada, 1).is_err());
     assert!(RateBudgets::new(limits, PER_SECOND, 9).spend(&ada, 1, Duration::ZERO).is_err());
 }

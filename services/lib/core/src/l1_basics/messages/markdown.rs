@@ -41,9 +41,11 @@ pub fn markdown_to_html(markdown: &str) -> String {
 /// Lists and quotes keep their marks, and a link's address follows its text. Single asterisks stay,
 /// because `2*3*4` must not become `234`.
 pub fn markdown_to_text(markdown: &str) -> String {
-    let (mut text, mut indents) = (String::new(), Vec::<&str>::new());
+    let mut text = String::new();
+    let mut indents = Vec::<&str>::new();
     let mut numbers: Vec<Option<RangeFrom<u64>>> = Vec::new();
-    let (mut address, mut due_breaks) = (None::<String>, 0_usize);
+    let mut address = None::<String>;
+    let mut due_breaks = 0_usize;
     for event in parse_safe_subset(markdown) {
         let indent = indents[..indents.len().min(MAX_INDENT_LEVELS)].concat();
         let mut write = |part: &str| {
@@ -94,7 +96,8 @@ pub fn markdown_to_text(markdown: &str) -> String {
 
 /// Makes one line of Markdown that shows this text. Ordinary names stay as they are.
 pub fn escape_markdown(text: &str) -> String {
-    let (mut escaped, mut follows_letter) = (String::new(), false);
+    let mut escaped = String::new();
+    let mut follows_letter = false;
     for c in text.chars() {
         if r"\`*_[]()<>&".contains(c) || !follows_letter && c.is_ascii_punctuation() {
             escaped.push('\\');

@@ -81,7 +81,8 @@ pub struct ChatPrompt {
 
 impl ChatPrompt {
     pub fn new(instructions: impl Into<String>, input: impl Into<String>) -> Self {
-        let (instructions, input) = (instructions.into(), input.into());
+        let instructions = instructions.into();
+        let input = input.into();
         let caller = ModelCaller::Staff;
         Self { caller, instructions, input, max_tokens: 500, timeout_ms: 12_000, json_schema: None }
     }

@@ -52,6 +52,7 @@ impl OpeningHours {
                 Some(next_interval) => return next_interval.opening_state_at(at),
             }
         }
+
         match next_interval {
             // It stays open beyond the days that were searched.
             Some(next_interval) if next_interval.from <= at && self.is_open(next_interval.to) => {
@@ -66,7 +67,8 @@ impl OpeningHours {
     pub fn open_time_between(&self, from: Timestamp, to: Timestamp) -> Millis {
         let days = to.since(from).to_duration().as_secs() / 86_400 + 3;
         let days = i64::try_from(days).unwrap_or(i64::MAX);
-        let (mut counted_to, mut open_millis) = (from, 0);
+        let mut counted_to = from;
+        let mut open_millis = 0;
         for interval in self.open_intervals(from, days) {
             let begin = interval.from.max(counted_to);
             let end = interval.to.min(to);
@@ -79,7 +81,8 @@ impl OpeningHours {
     /// The moment at which so much open time has passed since `from`; `None` if not within ten
     /// years.
     pub fn time_after_open_time(&self, from: Timestamp, open_time: Millis) -> Option<Timestamp> {
-        let (mut counted_to, mut remaining) = (from, open_time);
+        let mut counted_to = from;
+        let mut remaining = open_time;
         for interval in self.open_intervals(from, MAX_DUE_DAYS) {
             let begin = interval.from.max(counted_to);
             if interval.to >= begin + remaining {

@@ -36,7 +36,8 @@ impl FromStr for OpeningShift {
 
 impl fmt::Display for OpeningShift {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (from, to) = (self.from_minute, self.to_minute);
+        let from = self.from_minute;
+        let to = self.to_minute;
         write!(f, "{:02}:{:02}-{:02}:{:02}", from / 60, from % 60, to / 60, to % 60)
     }
 }
@@ -48,7 +49,8 @@ fn parse_minute_of_day(text: &str) -> Option<u16> {
     if !two_digits(hours) || !two_digits(minutes) {
         return None;
     }
-    let (hours, minutes): (u16, u16) = (hours.parse().ok()?, minutes.parse().ok()?);
+    let hours: u16 = hours.parse().ok()?;
+    let minutes: u16 = minutes.parse().ok()?;
     let minute = hours * 60 + minutes;
     (minutes < 60 && minute <= MINUTES_PER_DAY).then_some(minute)
 }

@@ -119,7 +119,8 @@ pub(crate) fn parse_weekdays(text: &str) -> Result<Vec<Weekday>, Problem> {
     let index =
         |name: &str| WEEKDAYS.iter().position(|(known, _)| *known == name).ok_or_else(invalid_day);
     let (first, last) = text.split_once('-').unwrap_or((text, text));
-    let (first, last) = (index(first)?, index(last)?);
+    let first = index(first)?;
+    let last = index(last)?;
     let count = (last + 7 - first) % 7 + 1;
     Ok((first..first + count).map(|day| WEEKDAYS[day % 7].1).collect())
 }

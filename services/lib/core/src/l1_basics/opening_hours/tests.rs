@@ -29,7 +29,8 @@ fn office_hours(zone: &str) -> OpeningHours {
 
 #[test]
 fn closed_office_reports_next_opening() {
-    let (zone, hours) = ("Europe/Berlin", office_hours("Europe/Berlin"));
+    let zone = "Europe/Berlin";
+    let hours = office_hours("Europe/Berlin");
     let assert_closed_until = |local: &str, until: &str| {
         let until = Some(local_timestamp(zone, until));
         assert_eq!(state_at(&hours, local), Closed { until }, "{local}");
@@ -81,6 +82,7 @@ fn invalid_hours_are_refused() {
     let mut refused =
         |days: &str, shifts: &[&str]| hours.set_weekday_shifts(days, shifts).unwrap_err();
     assert_eq!(refused("mo", &["09:00-10:00"]), problem::unknown_weekday("mo"));
+
     for bad in
         ["9-17", "09:00", "25:00-26:00", "09:60-10:00", "24:00-24:00", "09:00–10:00", "+9:00-10:00"]
     {
@@ -92,11 +94,13 @@ fn invalid_hours_are_refused() {
     let overlap = refused("mon", &["12:00-14:00", "09:00-12:01"]);
     assert_eq!(overlap.to_string(), "the shifts 09:00-12:01 and 12:00-14:00 overlap");
     assert_eq!(refused("mon", &["09:00-10:00"; 13]), problem::too_many_shifts(super::MAX_SHIFTS));
+
     hours.set_weekday_shifts("fri-mon", &["09:00-10:00"]).unwrap();
     let again = hours.set_weekday_shifts("sun", &["11:00-12:00"]).unwrap_err();
     assert_eq!(again, problem::listed_twice("sun"));
     let none: &[&str] = &[];
     assert!(hours.set_holiday_shifts("2026-02-30", none).is_err());
+
     hours.set_holiday_shifts("2026-02-28", none).unwrap();
     assert_eq!(
         hours.set_holiday_shifts("2026-02-28", none),

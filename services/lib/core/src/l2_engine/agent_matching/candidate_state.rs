@@ -75,7 +75,8 @@ impl<'a> CandidateState<'a> {
 
     /// A rank never decreases within a round.
     pub(super) fn rank_for_request(&self, request: &MatchRequest) -> CandidateRank {
-        let (agent, rules): (_, &MatchingRules) = (self.agent, &request.rules);
+        let agent = self.agent;
+        let rules: &MatchingRules = &request.rules;
         let queue_rank = agent.queue_preference_rank(&request.queue).unwrap_or(usize::MAX);
         let load = self.load_millionths();
         let idle_since = agent.idle_since.as_millis();

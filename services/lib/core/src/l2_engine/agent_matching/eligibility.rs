@@ -95,6 +95,7 @@ impl<'r> EligibilityCache<'r> {
         if requirements.is_met_by_every_agent() {
             return steps;
         }
+
         let waited = now.since(entry.waiting_since);
         let mut waited_until_step = waited;
         loop {
@@ -117,6 +118,7 @@ impl<'r> EligibilityCache<'r> {
                 requirements: requirement_key(queue, &step_requirements),
                 slots,
             });
+
             match requirements.next_relaxation_after(waited_until_step) {
                 Some(next) => waited_until_step = next,
                 None => return steps,

@@ -134,7 +134,8 @@ impl MatchingRules {
         weight: u32,
         agents: impl IntoIterator<Item = &'a AgentView>,
     ) -> u32 {
-        let (mut free, mut active) = (0_u32, 0_u32);
+        let mut free = 0_u32;
+        let mut active = 0_u32;
         for agent in agents {
             free =
                 free.saturating_add(agent.max_new_conversations(queue, weight, self.max_per_agent));

@@ -57,6 +57,7 @@ fn visitor_language_is_required_until_it_relaxes() {
         [],
         "the language rule never relaxes"
     );
+
     let mut unknown = german_request(None, 1);
     unknown.entry.language = None;
     assert_eq!(agents_chosen_for(&[unknown], &candidates), [agent_id(2)]);
@@ -80,11 +81,13 @@ fn conversation_limit_per_agent_is_respected() {
     let decision = run_round(&requests, &[candidate_from_view(one.clone())]);
     assert_eq!(chosen_agents(&decision), [agent_id(1)]);
     assert_eq!(rejection_of(&decision, 1, 1), AgentRejection::AgentLimitReached);
+
     // Wrap-up counts, and so do slots that the agent's view does not show yet. A conversation of
     // another queue does not.
     let wraps_up =
         candidate_from_view(agent_with_conversation(one.clone(), "sales", WrapUp(at_secs(2_000))));
     assert_eq!(agents_chosen_for(&requests, &[wraps_up]), []);
+
     let with_pending_slot = AgentCandidate {
         pending_slots: 1,
         pending_queues: vec![queue_id("sales")],
@@ -126,6 +129,7 @@ fn round_robin_offers_in_turn() {
         [candidate_assigned_at(1, 30), candidate_assigned_at(2, 10), candidate_assigned_at(3, 20)];
     let order = [2, 3, 1, 2].map(agent_id);
     assert_eq!(agents_chosen_for(&requests, &candidates), order);
+
     // An agent with an open offer has had its turn.
     let open = candidate_from_view(agent_with_conversation(
         AgentView::clone(&candidates[1].agent),
@@ -159,11 +163,14 @@ fn any_candidates() -> impl Strategy<Value = Vec<AgentCandidate>> {
             }
             agent.profile.languages = codes.into_iter().filter_map(Language::from_tag).collect();
             agent.profile.skills = if level > 0 { skills(&[("tax", level)]) } else { skills(&[]) };
-            let (cap, held): (Option<u32>, u32) = (cap, held);
+
+            let cap: Option<u32> = cap;
+            let held: u32 = held;
             agent.profile.queue_limits =
                 cap.map(|max| (queue_id("sales"), max)).into_iter().collect();
             agent.last_assigned_at = at_secs(u64::from(level) * 7);
             agent.idle_since = at_secs(u64::from(online));
+
             for _ in 0..held.min(capacity) {
                 agent = agent_with_conversation(agent, "sales", Active);
             }
@@ -180,6 +187,7 @@ fn any_matching_rules() -> impl Strategy<Value = Arc<MatchingRules>> {
         SelectionPolicy::BestProficiency,
         SelectionPolicy::RoundRobin,
     ];
+
     let relax = prop::option::of(prop::option::of(1..20_u64));
     let max = || prop::option::weighted(0.3, 1..4_u32);
     let steps = prop::collection::vec(1..12_u64, 0..3);
@@ -192,6 +200,7 @@ fn any_matching_rules() -> impl Strategy<Value = Arc<MatchingRules>> {
                     .map_or(Millis::ZERO, |last| Millis::new(last.after.get() + gap * 1_000));
                 steps.push(SkillRequirementStep { after, skills: skills(&[("tax", level)]) });
             }
+
             let language = relax.map(|after| LanguageRequirement {
                 require: true,
                 relax_after: after.map(Millis::from_secs),
@@ -220,7 +229,8 @@ fn any_waiting_requests() -> impl Strategy<Value = Vec<MatchRequest>> {
         let build = |(i, (since, weight, excluded, previous, code, sales, target)): (usize, _)| {
             let mut request = waiting_request(i as u128 + 1, since);
             let excluded: std::collections::HashSet<u128> = excluded;
-            let (previous, target): (Option<u128>, Option<u128>) = (previous, target);
+            let previous: Option<u128> = previous;
+            let target: Option<u128> = target;
             request.queue = queue_id(if sales { "sales" } else { "support" });
             request.rules = if sales { rules.0.clone() } else { rules.1.clone() };
             request.entry.weight = weight;
@@ -352,7 +362,8 @@ proptest! {
             let fits = trace.into_iter().flat_map(|t| &t.candidates);
             fits.filter(|c| !unfit.contains(&c.1)).map(|c| c.0).collect()
         };
-        let (early, late) = (suitable_agents(times.0.min(times.1)), suitable_agents(times.0.max(times.1)));
+        let early = suitable_agents(times.0.min(times.1));
+        let late = suitable_agents(times.0.max(times.1));
         prop_assert!(early.iter().all(|id| late.contains(id)), "{early:?} {late:?}");
     }
 

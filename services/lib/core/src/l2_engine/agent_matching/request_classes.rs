@@ -31,6 +31,7 @@ impl<'a> CandidatesByQueue<'a> {
             let next = index_by_queue.len();
             index_by_queue.entry(&request.queue).or_insert(next);
         }
+
         let mut candidates_by_queue = vec![Vec::new(); index_by_queue.len()];
         for (i, candidate) in candidates.iter().enumerate() {
             match candidate.agent.profile.queues.as_slice() {
@@ -45,6 +46,7 @@ impl<'a> CandidatesByQueue<'a> {
                 }
             }
         }
+
         let index_by_agent =
             candidates.iter().enumerate().map(|(i, candidate)| (candidate.agent.id, i)).collect();
         Self { index_by_agent, index_by_queue, candidates_by_queue }

@@ -99,6 +99,7 @@ pub(crate) fn current_requirements<'r>(
             (current_step..steps.len()).find(|i| is_fulfillable(Some(*i), language)).map(Some)
         }
     };
+
     let required_language = rules.language_requirement().and(requirements.language);
     let with_language =
         required_language.and_then(|language| first_fulfillable_step(Some(language)));

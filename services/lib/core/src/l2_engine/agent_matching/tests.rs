@@ -96,6 +96,7 @@ fn returned_agent_gets_lost_conversation_again() {
         wait_for_previous_agent: Millis::from_secs(20),
         ..MatchingRules::default()
     });
+
     let offline = || candidate_from_view(agent_view(2, 3, 0, AgentStatus::Offline));
     let online_with_load = |load| online_candidate(2, 3, load);
     // While the agent is offline, another agent takes the conversation. After signing in again, the
@@ -108,6 +109,7 @@ fn returned_agent_gets_lost_conversation_again() {
         agents_chosen_for(std::slice::from_ref(&lost), &[free_candidate(1), online_with_load(2)]),
         [agent_id(2)]
     );
+
     // For 20 s the conversation waits for this agent, even without free slots.
     let decision =
         run_round(std::slice::from_ref(&lost), &[free_candidate(1), online_with_load(3)]);
@@ -129,6 +131,7 @@ fn returning_visitor_waits_for_previous_agent() {
     let decision = run_round(std::slice::from_ref(&request), &with(AgentStatus::Online));
     assert_eq!((chosen_agents(&decision), decision.recheck_at), (vec![], Some(at_secs(1_010))));
     assert_eq!(rejection_of(&decision, 0, 1), AgentRejection::HeldForPrevious);
+
     let decision_when_offline =
         run_round(std::slice::from_ref(&request), &with(AgentStatus::Offline));
     assert_eq!(

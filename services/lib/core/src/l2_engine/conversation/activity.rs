@@ -53,7 +53,8 @@ impl Activity {
     /// The words in a recording of this message. They are empty if the speech model gave none.
     pub fn for_transcription(message: Seq, file: AttachmentId, words: &str) -> Self {
         let id = format!("of:{}:{file}", message.get()).parse().expect("it has at most 60 bytes");
-        let (file, words) = (file.to_string(), cut_to_bytes(words, MAX_TRANSCRIPTION_BYTES));
+        let file = file.to_string();
+        let words = cut_to_bytes(words, MAX_TRANSCRIPTION_BYTES);
         let data = [("attachment_id", file.as_str()), ("words", words)];
         Self::for_staff(id, TRANSCRIPTION, &data, &format!("Voice message: {words}"))
     }

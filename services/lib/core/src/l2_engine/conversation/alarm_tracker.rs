@@ -242,6 +242,7 @@ impl Conversation {
             tracker.last_visitor_action_at = event.at;
             tracker.forget_alarms_of_kind(AlarmKind::VisitorLost);
         }
+
         match &event.body {
             EventBody::Message { question, .. }
                 if is_by_visitor
@@ -266,7 +267,8 @@ impl Conversation {
             }
             EventBody::Transferred { .. } => {
                 let assigned_agent = self.phase.assigned_or_offered_agent().cloned();
-                let (queue, at) = (self.queue.clone(), event.at);
+                let queue = self.queue.clone();
+                let at = event.at;
                 tracker.pending_transfer = assigned_agent.map(|agent| {
                     Box::new(PendingTransfer { from_agent: agent, from_queue: queue, at })
                 });

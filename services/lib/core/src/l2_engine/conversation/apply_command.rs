@@ -53,6 +53,7 @@ impl Conversation {
             Command::Import(history) => return history.to_conversation(id, reference, origin, now),
             _ => return Err(CommandError::NotFound),
         };
+
         let (by, mut event_bodies) = events_for_start(origin, start, reference, now)?;
         if let Some(received) = received {
             event_bodies.splice(1..1, received.events_for_opening()?);
@@ -60,6 +61,7 @@ impl Conversation {
                 event_bodies.push(EventBody::MovedToInbox { queue, reason });
             }
         }
+
         let mut event_bodies = event_bodies.into_iter();
         let first = Event {
             conversation: id,
@@ -69,8 +71,10 @@ impl Conversation {
             by: by.clone(),
             body: event_bodies.next().ok_or(CommandError::NotFound)?,
         };
+
         let mut state = Self::from_started_event(&first).ok_or(CommandError::NotFound)?;
-        let (mut events, mut invitation) = (vec![first], start.invitation.as_deref());
+        let mut events = vec![first];
+        let mut invitation = start.invitation.as_deref();
         for body in event_bodies {
             let names_visitor = matches!(body, EventBody::CustomerIdentified(_));
             if let Some(accepted) = invitation.take_if(|_| !names_visitor) {
@@ -82,6 +86,7 @@ impl Conversation {
             let author = if is_public { by.clone() } else { Participant::system_participant() };
             events.push(state.create_and_apply_event(author, body, now));
         }
+
         let first_message = start.first_message.as_ref().map(|(_, text)| &**text);
         let words = received.map(|r| subject_with_text(r.origin.fact(SUBJECT), &r.text));
         let is_old = events.iter().any(|event| event.body.is_old_mail());
@@ -122,6 +127,7 @@ impl Conversation {
         if let Command::MarkRead { seq } = command {
             self.advance_read_cursor(&decision.by, *seq);
         }
+
         RuleReaction::new(self, rules, now).react_to_command(command, &mut events);
         if let Some(clocks) = clocks {
             let before = (!self.directly_follows_import(&events)).then_some(&clocks);
@@ -150,6 +156,7 @@ impl Conversation {
                 .actions
                 .retain(|a| !matches!(a, RuleActionKind::Mail | RuleActionKind::Transcript));
         }
+
         let event = Event {
             conversation: self.id,
             seq: self.head_seq.next(),

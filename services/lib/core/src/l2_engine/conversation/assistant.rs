@@ -153,6 +153,7 @@ impl RuleReaction<'_> {
         if !self.conversation.is_in_quick_replies() && !goes_on {
             return self.hand_over_to_team(false);
         }
+
         let ask = self.conversation.open_question().map(|(_, ask)| ask);
         let is_for_team = rules.iter().any(overrules_assistant)
             || ask.is_some_and(|ask| ask.kind != QuestionKind::Choice);
@@ -165,6 +166,7 @@ impl RuleReaction<'_> {
             }
             _ => None,
         };
+
         if choice == Some(HELPED_CHOICE) {
             self.record_step(ASSISTANT_CONFIRMED);
             self.write_as_assistant(self.built_in(&assistant_texts::GLAD_TO_HELP), None);
@@ -215,6 +217,7 @@ impl RuleReaction<'_> {
         let EventBody::Message { text, attachments, origin, .. } = &message.body else {
             return false;
         };
+
         let conversation = &*self.conversation;
         let suits_channel = match (&conversation.phase, origin) {
             (ConversationPhase::Waiting, None) => true,
@@ -231,6 +234,7 @@ impl RuleReaction<'_> {
             }
             _ => false,
         };
+
         suits_channel
             && attachments.is_empty()
             && !assistant_texts::asks_for_person(text)

@@ -32,9 +32,11 @@ impl Conversation {
             ConversationPhase::Snoozed(snooze) => limit(&mut snooze.since),
             _ => {}
         }
+
         if let Some((_, until)) = self.reserved_for.as_deref_mut() {
             *until = *until - self.last_event_at.since(now);
         }
+
         let alarms = &mut *self.alarm_tracker;
         limit(&mut alarms.last_visitor_action_at);
         alarms.answered_at.iter_mut().for_each(limit);
@@ -46,6 +48,7 @@ impl Conversation {
         if let Some(transfer) = &mut alarms.pending_transfer {
             limit(&mut transfer.at);
         }
+
         for raised in &mut alarms.raised_alarms {
             limit(&mut raised.at);
             limit(&mut raised.alarm.since);

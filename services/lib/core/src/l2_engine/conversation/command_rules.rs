@@ -42,6 +42,7 @@ pub(super) fn events_for_start(
     if principal.role != UserRole::Visitor {
         return Err(CommandError::Forbidden("only a visitor can start a conversation"));
     }
+
     check_start_request(start, principal)?;
     let mut event_bodies = vec![EventBody::Started {
         site: principal.site.clone(),
@@ -53,6 +54,7 @@ pub(super) fn events_for_start(
         time_zone: start.time_zone.clone(),
         consent: start.consent_version.clone().map(|version| Consent { version, at: now }.into()),
     }];
+
     event_bodies.extend(start.customer.clone().map(EventBody::CustomerIdentified));
     event_bodies.extend(start.visited_pages.clone().map(EventBody::Activity));
     if let Some((id, text)) = &start.first_message {
@@ -64,6 +66,7 @@ pub(super) fn events_for_start(
             extra_priority_minutes: start.extra_priority_minutes,
         });
     }
+
     event_bodies
         .push(EventBody::Queued { queue: start.queue.clone(), reason: QueuedReason::Started });
     Ok((principal.to_participant(), event_bodies))
@@ -91,15 +94,18 @@ impl Conversation {
                 _ => Participant::system_participant(),
             },
         };
+
         // Checked before the permissions. A stored message is acknowledged even if its sender no
         // longer has the conversation.
         if let Some(stored_outcome) = self.find_stored_outcome(origin, command) {
             return Ok(CommandDecision { by, event_bodies: vec![], outcome: Some(stored_outcome) });
         }
+
         if let Origin::Client(principal) = origin {
             self.authorize_command(principal, command)?;
         }
         self.check_ticket_policy(origin, &by, command, rules)?;
+
         let mut event_bodies = self.events_for_command(&by, command, rules, now)?;
         if let (Origin::Client(sender), Some(first)) = (origin, event_bodies.first())
             && let Some(consequence) = self.event_after_reply(sender, first)
@@ -270,6 +276,7 @@ impl Conversation {
         if self.is_resolved() && !(self.is_in_messenger() && id.as_str().starts_with(ECHO_PREFIX)) {
             return Err(CommandError::InvalidState("the conversation is resolved"));
         }
+
         check_message_content(text, attachments)?;
         if by.id == self.visitor.id
             && attachments.is_empty()
@@ -277,6 +284,7 @@ impl Conversation {
         {
             return self.events_for_answer(id, &choice);
         }
+
         Ok(vec![EventBody::Message {
             client_msg_id: id.clone(),
             text: text.clone(),
@@ -432,6 +440,7 @@ impl Conversation {
             }
             _ => vec![],
         };
+
         // A guest may have an open offer as well.
         bodies.extend(self.event_for_lost_guest(agent));
         bodies

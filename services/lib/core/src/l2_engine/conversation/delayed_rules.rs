@@ -39,6 +39,7 @@ impl Conversation {
         let Some((engine, rule)) = engine.zip(find_delayed_rule(engine, name)) else {
             return Err(CommandError::InvalidState("the site has no such delayed rule"));
         };
+
         let due_at = match rule.delay_state(resolved_at, now) {
             DelayState::Due(due_at) => due_at,
             DelayState::Never => return Ok(vec![]),
@@ -46,6 +47,7 @@ impl Conversation {
                 return Err(CommandError::InvalidState("the rule is not due yet"));
             }
         };
+
         // A later rating or answer must not fulfil conditions that failed when the rule was due.
         let has_visitor_returned = self.alarm_tracker.last_visitor_action_at > due_at;
         let is_present_tag =
@@ -56,7 +58,9 @@ impl Conversation {
         {
             return Ok(vec![]);
         }
-        let (cause, facts) = (RuleCause::DelayEnded { side, chat_count }, self.rule_facts());
+
+        let cause = RuleCause::DelayEnded { side, chat_count };
+        let facts = self.rule_facts();
         let rules = cause.select_rules(std::iter::once(rule), &facts, engine.calendars(), due_at);
         let to_event = |rule: &Rule| {
             FiredRule { resolved_at: Some(resolved_at), ..FiredRule::from_rule(rule) }.into_event()

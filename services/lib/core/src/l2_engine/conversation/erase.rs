@@ -134,6 +134,7 @@ impl Event {
         if self.by.kind == ParticipantKind::Visitor {
             self.by.name = empty_text();
         }
+
         match &mut self.body {
             EventBody::Started { attributes, page, time_zone, .. } => {
                 *time_zone = None;

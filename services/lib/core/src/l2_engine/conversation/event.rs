@@ -323,7 +323,9 @@ impl EventBody {
         text: Arc<str>,
         part: Option<QuestionPart>,
     ) -> Self {
-        let (client_msg_id, attachments, question) = (id, Vec::new(), part.map(Box::new));
+        let client_msg_id = id;
+        let attachments = Vec::new();
+        let question = part.map(Box::new);
         Self::Message { client_msg_id, text, attachments, question, origin: None, delivery: None }
     }
 

@@ -263,6 +263,7 @@ impl Conversation {
         if !may_change_staff {
             return;
         }
+
         let involved_staff = self.involved_staff.get_or_insert_default();
         involved_staff.update_from_event(event);
         if involved_staff.is_empty() {

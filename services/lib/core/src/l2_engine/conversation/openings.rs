@@ -42,7 +42,8 @@ impl PendingOpenings {
         while let Some((_, expired)) = self.expiries.pop_front_if(|(at, _)| *at <= now) {
             self.openings.remove(&expired);
         }
-        let (visitor, key) = (opening.visitor, (opening.visitor, opening.attempt));
+        let visitor = opening.visitor;
+        let key = (opening.visitor, opening.attempt);
         self.openings.insert(key, opening.conversation);
         self.expiries.push_back((now + PENDING_OPENING_LIFETIME, key));
         let of_visitor = self.openings.range((visitor, Uuid::nil())..=(visitor, Uuid::max()));
@@ -104,7 +105,8 @@ mod tests {
         fn limit_holds_for_any_order_of_steps(
             turns in prop::collection::vec((0..13_usize, 0..8_u128), 0..400),
         ) {
-            let (mut pending, mut open) = (PendingOpenings::default(), BTreeSet::new());
+            let mut pending = PendingOpenings::default();
+            let mut open = BTreeSet::new();
             let mut clients = BTreeMap::new();
             for (attempt, (client, conversation)) in turns.into_iter().enumerate() {
                 let new_opening = opening(1, conversation, attempt);

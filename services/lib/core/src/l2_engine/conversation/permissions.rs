@@ -48,6 +48,7 @@ impl Conversation {
         if !is_shared && !self.takes_part(principal) {
             return Err(CommandError::NotFound);
         }
+
         let is_visitor = principal.role == UserRole::Visitor;
         let is_supervisor = principal.role.may_supervise();
         let may_manage = is_shared || is_supervisor || self.is_in_charge(principal);

@@ -88,8 +88,10 @@ impl AskedQuestion {
         if !comment.is_empty() && !self.kind.is_survey() {
             return Err(CommandError::Invalid("only stars and scores can have a comment"));
         }
+
         let number_text = |range: RangeInclusive<u8>| {
-            let (most, mut numbers) = (*range.end(), range);
+            let most = *range.end();
+            let mut numbers = range;
             let number = numbers.find(|number| number.to_string() == **value)?;
             Some(Arc::<str>::from(format!("{number}/{most} {comment}").trim_end()))
         };
@@ -153,6 +155,7 @@ impl Conversation {
         let Some((_, ask)) = self.open_question().filter(|(seq, _)| *seq == input.ask_seq) else {
             return Err(CommandError::InvalidState("the question is not open"));
         };
+
         let text = ask.answer_text(input)?;
         let answer =
             GivenAnswer { question: ask.question.clone(), kind: ask.kind, input: input.clone() };

@@ -192,6 +192,7 @@ mod tests {
             "m1",
             "m1 ",
         ];
+
         let mut recent = RecentMessageIds::default();
         for (n, text) in (0..).zip(texts) {
             assert_eq!(recent.find_seq_and_time(sender_id(1), &message_id(text)), None, "{text}");
@@ -220,6 +221,7 @@ mod tests {
                 capacity = recent.0.capacity();
             }
         }
+
         let remembered = (0..100).filter(|n| {
             recent.find_seq_and_time(sender_id(1), &message_id(&format!("{n:064}"))).is_some()
         });
@@ -232,7 +234,8 @@ mod tests {
 
     #[test]
     fn latest_id_of_a_quiet_sender_stays() {
-        let (mut recent, (seq, at)) = (RecentMessageIds::default(), seq_and_time(1));
+        let mut recent = RecentMessageIds::default();
+        let (seq, at) = seq_and_time(1);
         for sender in [1].into_iter().chain([2; 20]) {
             recent.remember_message_id(sender_id(sender), &message_id("m"), seq, at);
         }

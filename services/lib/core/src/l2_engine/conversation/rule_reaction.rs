@@ -112,6 +112,7 @@ impl<'a> RuleReaction<'a> {
         {
             rule.actions.iter().for_each(|action| self.run_action_of_rule(rule, action));
         }
+
         // All rules are selected before any action, so that none depends on what another does.
         let causes =
             events.iter().filter(|e| !e.body.is_old_mail()).filter_map(RuleCause::from_event);
@@ -120,6 +121,7 @@ impl<'a> RuleReaction<'a> {
             self.record_courier_actions(alarm.kind.as_str(), RuleTrigger::Alarm, &alarm.actions);
             self.run_actions(ActionSource::Alarm, &alarm.actions);
         }
+
         match events.first().and_then(RuleCause::from_event) {
             Some(RuleCause::Answered(_)) if self.conversation.is_with_assistant() => {
                 self.pass_message_to_assistant(&events[0], &[])
@@ -145,6 +147,7 @@ impl<'a> RuleReaction<'a> {
                 self.append_event(ActionSource::Answer, notice);
             }
         }
+
         let question = self.engine.and_then(|e| e.site_rules().find_question(&answer.question));
         let actions = question.map_or(&[][..], |q| q.actions_for_answer(&answer.input.value));
         self.record_courier_actions(answer.question.as_str(), RuleTrigger::Answered, actions);
@@ -153,6 +156,7 @@ impl<'a> RuleReaction<'a> {
         if !self.conversation.is_in_quick_replies() || self.conversation.open_question().is_some() {
             return;
         }
+
         let gave_text = actions.iter().any(|action| matches!(action, RuleAction::Message(_)));
         match question.filter(|question| question.kind == QuestionKind::Choice && gave_text) {
             Some(question) => {
@@ -216,6 +220,7 @@ impl<'a> RuleReaction<'a> {
                 action if action.is_for_courier() => !self.has_resolved(),
                 action => !self.events_for_action(source, action).is_empty(),
             };
+
             // A visitor who has left contact details was promised an answer.
             let ends_callback = rule.trigger == RuleTrigger::Late
                 && rule.actions.contains(&RuleAction::Resolve)
@@ -300,7 +305,8 @@ impl<'a> RuleReaction<'a> {
 
     /// Whether an earlier action has asked a question. A second one would replace it unseen.
     fn has_asked(&self) -> bool {
-        let (first, open_question) = (self.events.first(), self.conversation.open_question());
+        let first = self.events.first();
+        let open_question = self.conversation.open_question();
         first.zip(open_question).is_some_and(|(first, (ask_seq, _))| ask_seq >= first.seq)
     }
 
@@ -315,6 +321,7 @@ impl<'a> RuleReaction<'a> {
         if is_automatic && conversation.must_not_write_automatically(action) {
             return vec![];
         }
+
         let event = match action {
             // The event that names the rule or alarm has this effect.
             RuleAction::Notify

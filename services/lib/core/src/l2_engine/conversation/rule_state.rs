@@ -148,6 +148,7 @@ impl Conversation {
         if let Some(of_sender) = sender.and_then(sender_attributes) {
             attributes.to_mut().extend(of_sender);
         }
+
         RuleFacts {
             page: &self.page,
             language: &self.language,

@@ -98,11 +98,13 @@ impl Conversation {
         if self.is_in_quick_replies() {
             return Err(CommandError::InvalidState("the visitor is in the quick replies"));
         }
+
         let mut bodies = self.events_for_snooze(request.wakes_on, request.until);
         if self.is_resolved() {
             bodies = self.events_for_reopen_in_inbox();
             bodies.push(self.event_for_snooze(request.wakes_on, request.until));
         }
+
         let has_unseen_message = self.alarm_tracker.unanswered_since.is_some()
             && request.seen_seq.is_some_and(|seen| seen < self.public_head_seq);
         match request.until {

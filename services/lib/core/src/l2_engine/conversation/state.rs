@@ -211,6 +211,7 @@ impl Conversation {
         if event.body.audience() == Audience::Public {
             self.public_head_seq = event.seq;
         }
+
         // Rules and activities must not push out the ids of clients, which repeat messages often.
         if let Some(id) = event.body.client_msg_id()
             && !matches!(event.body, EventBody::Activity(_))
@@ -218,6 +219,7 @@ impl Conversation {
         {
             self.recent_messages.remember_message_id(event.by.id, id, event.seq, event.at);
         }
+
         self.latest_messages.remember_if_message(event);
         self.update_contact_status(event);
         self.update_channel_state(event);
@@ -272,7 +274,9 @@ impl Conversation {
             EventBody::AssigneeChanged { assignee: Some(agent) } => self.set_assignee(agent),
             EventBody::AssigneeChanged { assignee: None } => self.clear_assignee(),
             EventBody::Offered { offer, agent, expires_at } => {
-                let (id, agent, expires_at) = (*offer, agent.clone(), *expires_at);
+                let id = *offer;
+                let agent = agent.clone();
+                let expires_at = *expires_at;
                 self.phase = ConversationPhase::Offered(Offer { id, agent, expires_at });
             }
             EventBody::OfferEnded { agent, outcome, .. } => {

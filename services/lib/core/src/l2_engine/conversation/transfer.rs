@@ -24,6 +24,7 @@ impl Conversation {
         if note.len() > MAX_TRANSFER_NOTE_BYTES {
             return Err(CommandError::Invalid("the transfer note is too long"));
         }
+
         let current_queue = || self.queue.clone();
         let (to_queue, to_agent, to_skills) = match target {
             TransferTarget::Queue(queue) => (queue.clone(), None, Skills::default()),
@@ -45,15 +46,18 @@ impl Conversation {
             }
             TransferTarget::Skill(skills) => (current_queue(), None, skills.clone()),
         };
+
         let note = note.clone();
         if !self.phase.is_live() {
-            let (queue, assignee) = (to_queue.clone(), to_agent.clone());
+            let queue = to_queue.clone();
+            let assignee = to_agent.clone();
             return Ok(vec![
                 EventBody::Transferred { to_queue, to_agent, note, to_skills, warm },
                 EventBody::MovedToInbox { queue, reason: QueuedReason::Transferred },
                 EventBody::AssigneeChanged { assignee },
             ]);
         }
+
         let next_agent_name = to_agent.as_ref().map(|to| to.name.clone());
         Ok(vec![
             EventBody::Transferred { to_queue: to_queue.clone(), to_agent, note, to_skills, warm },
@@ -84,6 +88,7 @@ impl Conversation {
                 && is_same_queue
                 && self.assignee().map(|assignee| assignee.id) == expected;
         }
+
         let is_waiting = self.assignee().is_none() && self.phase.is_live();
         let was_last_agent = self.last_agent.as_ref().is_some_and(|a| a.id == principal.id);
         let has_same_target =
@@ -97,6 +102,7 @@ impl Conversation {
                 }
                 _ => false,
             };
+
         let has_same_note = self.transfer_note.as_deref().unwrap_or_default() == note;
         let stays_as_guest =
             self.involved_staff().warm_transfer_sender().is_some_and(|a| a.id == principal.id);

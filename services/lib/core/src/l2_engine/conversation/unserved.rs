@@ -57,6 +57,7 @@ impl Conversation {
         if !allows_action || self.queue != *queue {
             return vec![];
         }
+
         match action {
             UnservedAction::MoveToQueue(to) if to == queue => vec![],
             UnservedAction::MoveToQueue(to) => {
@@ -86,6 +87,7 @@ impl Conversation {
         if self.contact_details.as_deref() == Some(contact) && !ended_unserved {
             return Ok(vec![]);
         }
+
         match self.phase {
             ConversationPhase::Waiting
             | ConversationPhase::Offered(_)
@@ -98,6 +100,7 @@ impl Conversation {
                 ));
             }
         }
+
         check_contact_details(contact)?;
         let mut bodies = vec![EventBody::ContactProvided(contact.clone())];
         if ended_unserved {

@@ -88,11 +88,13 @@ impl AgentPresence {
         if self.connections.len() >= MAX_AGENT_CONNECTIONS && !self.connections.contains(&link) {
             return Err(PresenceRefusal::LimitReached);
         }
+
         self.connections.insert(link);
         self.grace_until = None;
         if self.view.status == AgentStatus::Offline {
             self.change_status(AgentStatus::Away, Arc::from(""), now);
         }
+
         let old_profile = &self.view.profile;
         if *old_profile != profile {
             Arc::make_mut(&mut self.view).profile = profile;
@@ -183,6 +185,7 @@ impl AgentPresence {
         if expires_at <= now {
             return Err(PresenceRefusal::Expired);
         }
+
         self.check_free_slots(weight, current.map_or(0, |r| r.weight))?;
         self.check_queue_limit(conversation, queue_limit.as_ref())?;
         let until = expires_at.min(now + MAX_RESERVATION_TIME);
@@ -224,6 +227,7 @@ impl AgentPresence {
                 (weight, queue_limit)
             }
         };
+
         self.put_reservation(Reservation {
             conversation,
             weight,
@@ -251,6 +255,7 @@ impl AgentPresence {
         if !self.reservation_index(conversation).map_or_else(has_expired, is_reserved) {
             return;
         }
+
         let view = Arc::make_mut(&mut self.view);
         view.missed_offers = view.missed_offers.saturating_add(1);
         if view.missed_offers >= away_after_missed && view.status == AgentStatus::Online {
@@ -275,6 +280,7 @@ impl AgentPresence {
         let Some(index) = self.reservation_index(conversation) else {
             return;
         };
+
         let view = Arc::make_mut(&mut self.view);
         match view.reservations[index].state {
             ReservationState::WrapUp(_) if wrap_up > Millis::ZERO => return,
@@ -297,11 +303,13 @@ impl AgentPresence {
         if self.next_deadline().is_none_or(|at| at > now) {
             return;
         }
+
         if let Some(grace_end) = self.grace_until.filter(|at| *at <= now) {
             self.grace_until = None;
             self.change_status(AgentStatus::Offline, Arc::from(""), grace_end);
         }
         self.expire_reservations(|until| until <= now);
+
         let view = Arc::make_mut(&mut self.view);
         let mut idle_since = view.idle_since;
         view.reservations.retain(|r| match r.state {
@@ -322,6 +330,7 @@ impl AgentPresence {
         if latest <= now && self.next_deadline().is_none() {
             return;
         }
+
         self.grace_until = self.grace_until.map(|until| until - step);
         let view = Arc::make_mut(&mut self.view);
         for reservation in &mut view.reservations {
@@ -331,6 +340,7 @@ impl AgentPresence {
                 *until = *until - step;
             }
         }
+
         for past in [&mut view.status_since, &mut view.idle_since, &mut view.last_assigned_at] {
             *past = now.min(*past);
         }

@@ -143,6 +143,7 @@ impl ClusterNodes {
         if address.len() > MAX_ADDRESS_BYTES {
             return Err(PresenceRefusal::TooLong);
         }
+
         let name = node_name(node);
         let other_incarnations: Vec<NodeId> =
             self.nodes.keys().filter(|m| *m != node && node_name(m) == name).cloned().collect();
@@ -154,9 +155,11 @@ impl ClusterNodes {
         {
             return Err(PresenceRefusal::LimitReached);
         }
+
         for other in &other_incarnations {
             self.remove_node(other);
         }
+
         let cluster_node = self.nodes.entry(node.clone()).or_insert_with(|| ClusterNode {
             id: node.clone(),
             roles: BTreeSet::new(),
@@ -205,7 +208,8 @@ mod tests {
 
     #[test]
     fn later_start_replaces_the_earlier_whatever_its_number() {
-        let (old, new) = (build_node_id("a", 9).expect("ok"), build_node_id("a", 2).expect("ok"));
+        let old = build_node_id("a", 9).expect("ok");
+        let new = build_node_id("a", 2).expect("ok");
         let mut nodes = ClusterNodes::default();
         assert_eq!(join(&mut nodes, &old), Ok(vec![]));
         assert_eq!(join(&mut nodes, &new), Ok(vec![old.clone()]));
@@ -215,7 +219,8 @@ mod tests {
 
     #[test]
     fn removed_node_returns_only_while_its_name_is_free() {
-        let (old, new) = (build_node_id("a", 9).expect("ok"), build_node_id("a", 2).expect("ok"));
+        let old = build_node_id("a", 9).expect("ok");
+        let new = build_node_id("a", 2).expect("ok");
         let mut nodes = ClusterNodes::default();
         join(&mut nodes, &old).expect("joins");
         nodes.remove_node(&old);

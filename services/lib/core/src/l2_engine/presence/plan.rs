@@ -52,6 +52,7 @@ impl<'s> PlacementPlanner<'s> {
         if self.shard_counts.is_empty() {
             return vec![];
         }
+
         ShardId::all().for_each(|shard| self.plan_shard(shard));
         self.balance_nodes();
         let Self { role, assignments, moves, .. } = self;
@@ -106,6 +107,7 @@ impl<'s> PlacementPlanner<'s> {
         if !self.assignments.is_empty() {
             return;
         }
+
         for shard in ShardId::all() {
             if self.moving_count >= MAX_MOVING_SHARDS {
                 return;
@@ -115,12 +117,14 @@ impl<'s> PlacementPlanner<'s> {
                 continue;
             };
             let Some(load) = self.shard_counts.get(&placement.owner).copied() else { continue };
+
             let least_loaded = self.least_loaded_node();
             let stays =
                 placement.pending_move.is_some() || placement.placed_by == PlacedBy::Operator;
             if stays || load <= self.shard_counts[&least_loaded] + 1 {
                 continue;
             }
+
             self.moving_count += 1;
             self.shard_counts.insert(&placement.owner, load - 1);
             self.move_to_least_loaded(shard);

@@ -53,7 +53,8 @@ impl PresenceState {
         index: u64,
         command: PresenceCommand,
     ) -> AppliedPresenceCommand {
-        let (mut changed_agents, mut changed_shards) = (BTreeSet::new(), Vec::new());
+        let mut changed_agents = BTreeSet::new();
+        let mut changed_shards = Vec::new();
         if self.latest_time.is_far_ahead_of(command.proposed_at) {
             self.set_time_back(command.proposed_at, &mut changed_agents, &mut changed_shards);
         }
@@ -140,7 +141,8 @@ impl PresenceState {
         changed_agents: &mut BTreeSet<AgentKey>,
         changed_shards: &mut Vec<RoleShard>,
     ) -> Result<(), PresenceRefusal> {
-        let (now, epoch) = (self.latest_time, Epoch::new(index));
+        let now = self.latest_time;
+        let epoch = Epoch::new(index);
         match action {
             PresenceAction::Expire => Ok(()),
             PresenceAction::JoinNode { node, role, address, delivery_key, newest_format } => {
@@ -262,7 +264,8 @@ impl PresenceState {
         apply_change: impl FnOnce(&mut AgentPresence) -> T,
     ) -> Result<T, PresenceRefusal> {
         let agent = self.agents.get_mut(&key).ok_or(PresenceRefusal::UnknownAgent)?;
-        let (before, revision) = (agent.next_deadline(), agent.agent_view().revision);
+        let before = agent.next_deadline();
+        let revision = agent.agent_view().revision;
         let result = apply_change(agent);
         let after = agent.next_deadline();
         if before != after {
@@ -271,6 +274,7 @@ impl PresenceState {
             }
             self.deadlines.extend(after.map(|at| (at, key.clone())));
         }
+
         // A command that changed nothing, such as a second confirmation, is not reported.
         if agent.agent_view().revision != revision {
             changed_agents.insert(key);

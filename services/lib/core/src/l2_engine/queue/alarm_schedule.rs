@@ -42,6 +42,7 @@ impl AlarmSchedule {
             self.remove_conversation(summary.id);
             return;
         }
+
         match existing {
             Some(existing) => {
                 let last_known = existing.observed.alarm_inputs.alarm_tracker.visitor_connection;
@@ -56,8 +57,8 @@ impl AlarmSchedule {
                 (existing.version, existing.must_ask_owner) = (summary.head_seq, false);
             }
             None => {
-                let (version, observed) =
-                    (summary.head_seq, ObservedConversation::new(summary, now));
+                let version = summary.head_seq;
+                let observed = ObservedConversation::new(summary, now);
                 let scheduled = ScheduledConversation {
                     version,
                     observed,
@@ -123,6 +124,7 @@ impl AlarmSchedule {
             let mut assessment = assessment.unwrap_or_default();
             // Timers run also in a queue that the site no longer has.
             scheduled.observed.assess_timers(now, &mut assessment);
+
             let mut next = assessment.next_check_at;
             if assessment.due_actions.is_empty() {
                 scheduled.must_ask_owner = false;
@@ -136,6 +138,7 @@ impl AlarmSchedule {
                 scheduled.must_ask_owner = true;
                 due_actions.push((conversation, due));
             }
+
             let abandoned = scheduled.observed.alarm_inputs.alarm_tracker.abandoned_at;
             let is_resolved =
                 scheduled.observed.alarm_inputs.phase == ConversationPhaseKind::Resolved;

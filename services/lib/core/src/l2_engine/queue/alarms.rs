@@ -169,10 +169,12 @@ impl ObservedConversation {
         is_agent_available: impl Fn(AgentId) -> bool,
         now: Timestamp,
     ) -> AlarmAssessment {
-        let (inputs, assessment) = (&self.alarm_inputs, AlarmAssessment::default());
+        let inputs = &self.alarm_inputs;
+        let assessment = AlarmAssessment::default();
         let mut assessor = AlarmAssessor { observed: self, inputs, settings, now, assessment };
         settings.rules.iter().for_each(|rule| assessor.assess_rule(rule));
         assessor.assess_transfer_return(is_agent_available);
+
         let assessment = &mut assessor.assessment;
         match inputs.alarm_tracker.quick_replies {
             Some(QuickReplyHold::Until(end)) if now < end => assessment.check_again_at(end),
@@ -231,7 +233,8 @@ impl AlarmAssessor<'_> {
     }
 
     fn add_due_alarm(&mut self, rule: &AlarmRule, after: Millis, since: Timestamp) {
-        let (queue, actions) = (self.inputs.queue.clone(), rule.actions.clone());
+        let queue = self.inputs.queue.clone();
+        let actions = rule.actions.clone();
         let alarm = DueQueueAlarm { kind: rule.kind, queue, after, since, actions };
         self.assessment.due_actions.push(DueAction::RaiseAlarm(alarm));
     }
@@ -256,6 +259,7 @@ impl AlarmAssessor<'_> {
         let ConversationPhaseKind::Assigned { since: assigned_at } = self.inputs.phase else {
             return;
         };
+
         let since = self.inputs.alarm_cause_since(rule.kind);
         let is_raised = since.is_some_and(|s| self.inputs.was_alarm_raised(rule.kind, after, s));
         // An unknown message can only have arrived after the last known state.
@@ -283,6 +287,7 @@ impl AlarmAssessor<'_> {
         if rule.actions.contains(&RuleAction::Resolve) && self.is_visitor_reachable() {
             return self.assess_absent_visitor(after);
         }
+
         let since = inputs.alarm_cause_since(rule.kind);
         let is_raised = since.is_some_and(|since| inputs.was_alarm_raised(rule.kind, after, since));
         let known_at = self.observed.connection_checked_at.unwrap_or(self.observed.first_seen_at);
@@ -335,6 +340,7 @@ impl AlarmAssessor<'_> {
         if self.inputs.phase != ConversationPhaseKind::Waiting {
             return;
         }
+
         if self.now < due_at {
             self.assessment.check_again_at(due_at);
         } else if transfer.from_agent.agent_id().is_some_and(is_agent_available) {

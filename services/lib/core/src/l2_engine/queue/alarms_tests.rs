@@ -102,6 +102,7 @@ fn raised_alarm_is_not_raised_again() {
         since: at(100),
         actions: vec![],
     };
+
     let raised = vec![RaisedAlarmWithTime { alarm, at: at(190) }];
     let mut summary = waiting(1, 100);
     summary.alarm_tracker.raised_alarms = raised;
@@ -149,6 +150,7 @@ fn owner_is_asked_before_unanswered_alarm() {
     observed.inputs_valid_at = at(100);
     assert_eq!(assess_at(&observed, &plan, true, 110), no_action(Some(160)));
     assert_eq!(assess_at(&observed, &plan, true, 160), single_action("ask owner"));
+
     // The owner was asked at 160: a message of 130 is not answered yet.
     observed.alarm_inputs.alarm_tracker.unanswered_since = Some(at(130));
     observed.inputs_valid_at = at(160);
@@ -160,6 +162,7 @@ fn owner_is_asked_before_unanswered_alarm() {
     );
     observed.inputs_valid_at = at(191);
     assert_eq!(assess_at(&observed, &plan, true, 191), single_action("unanswered since 130"));
+
     // The message came before an agent could answer, so the time counts from the assignment.
     observed.alarm_inputs.alarm_tracker.unanswered_since = Some(at(50));
     observed.inputs_valid_at = at(165);
@@ -172,6 +175,7 @@ fn visitor_connection_is_checked_only_when_due() {
     let mut observed = ObservedConversation::new(&waiting_at_version(1, 5, 0), at(100));
     assert_eq!(assess_rules(&observed, &rules, 100), no_action(Some(160)));
     assert_eq!(assess_rules(&observed, &rules, 160), single_action("ask owner"));
+
     let set_connection = |sight: &mut ObservedConversation, seen, now| {
         sight.alarm_inputs.alarm_tracker.visitor_connection = seen;
         sight.connection_checked_at = Some(at(now));
@@ -179,6 +183,7 @@ fn visitor_connection_is_checked_only_when_due() {
     set_connection(&mut observed, Some(VisitorConnection::Connected), 160);
     assert_eq!(assess_rules(&observed, &rules, 160), no_action(Some(220)));
     assert_eq!(assess_rules(&observed, &rules, 220), single_action("ask owner"));
+
     set_connection(&mut observed, Some(VisitorConnection::Disconnected { since: at(200) }), 220);
     assert_eq!(assess_rules(&observed, &rules, 220), no_action(Some(260)));
     assert_eq!(
@@ -186,6 +191,7 @@ fn visitor_connection_is_checked_only_when_due() {
         single_action("ask owner"),
         "the visitor may have returned"
     );
+
     set_connection(&mut observed, Some(VisitorConnection::Disconnected { since: at(200) }), 261);
     assert_eq!(assess_rules(&observed, &rules, 261), single_action("visitor_lost since 200"));
     rules[0].actions = vec![RuleAction::Resolve];
@@ -209,6 +215,7 @@ fn transfer_returns_when_its_agent_is_available() {
         no_action(Some(235)),
         "the transfer stays in its queue"
     );
+
     summary.phase = offered();
     let observed = ObservedConversation::new(&summary, at(100));
     assert_eq!(assess_rules(&observed, &[], 999), no_action(None));
@@ -236,10 +243,12 @@ fn failed_action_is_checked_and_retried() {
         take_due_actions(&mut schedule, &rules, 165),
         [(summary.id, vec![DueAction::AskOwner])]
     );
+
     schedule.apply_owner_answer(&summary, at(165));
     assert!(raises_alarm(&take_due_actions(&mut schedule, &rules, 165)));
     schedule.apply_summary(&build_summary(1, 2, "sales", 100, assigned(166)), at(166));
     assert_eq!(take_due_actions(&mut schedule, &rules, 999), []);
+
     schedule.apply_summary(&summary, at(999));
     assert_eq!(
         take_due_actions(&mut schedule, &rules, 999),
@@ -331,6 +340,7 @@ impl SimulatedOwner {
                 return false;
             }
         }
+
         self.summary.head_seq = self.summary.head_seq.next();
         self.summary.last_event_at = now;
         matches!(event, OwnerEvent::Phase(_))
@@ -375,7 +385,8 @@ proptest! {
         let mut owner = SimulatedOwner { summary, connected: true, away_since: at(0) };
         let mut schedule = AlarmSchedule::default();
         schedule.apply_summary(&owner.summary, at(0));
-        let (mut events, mut next_at) = (events.into_iter().peekable(), 0);
+        let mut events = events.into_iter().peekable();
+        let mut next_at = 0;
         let mut questions = 0;
         for now in 0..400u64 {
             while let Some((wait, event)) = events.peek().cloned() {
@@ -401,8 +412,10 @@ proptest! {
                                     owner.due_alarms(&rules, at(now)).contains(&alarm.kind),
                                     "{:?} at {now}", alarm
                                 );
-                                let (kind, queue) = (alarm.kind, alarm.queue);
-                                let (after, since) = (alarm.after, alarm.since);
+                                let kind = alarm.kind;
+                                let queue = alarm.queue;
+                                let after = alarm.after;
+                                let since = alarm.since;
                                 let alarm = RaisedAlarm { kind, queue, after, since, actions: vec![] };
                                 let raised = RaisedAlarmWithTime { alarm, at: at(now) };
                                 owner.summary.alarm_tracker.raised_alarms.push(raised);

@@ -78,7 +78,8 @@ mod tests {
             queried in prop::collection::vec(0..4_100u64, 20),
             emptied in 0..4_000u64,
         ) {
-            let (mut ordered, mut expected) = (OrderStatisticSet::default(), BTreeSet::new());
+            let mut ordered = OrderStatisticSet::default();
+            let mut expected = BTreeSet::new();
             for (is_inserted, n) in steps {
                 if is_inserted {
                     ordered.insert(order_key(n));

@@ -126,6 +126,7 @@ impl QueueLimits {
             | QueuedReason::Woken(_)
             | QueuedReason::TransferReturned => false,
         };
+
         let concerns_arrival = reason != UnservedReason::WaitedTooLong;
         let was_transferred = entry.arrival.reason == QueuedReason::Transferred;
         let was_snoozed = matches!(entry.arrival.reason, QueuedReason::Woken(_));
@@ -235,6 +236,7 @@ impl QueueLimits {
         let Some(ask_after) = self.ask_for_contact_after.into_iter().chain(max_wait).min() else {
             return;
         };
+
         let handled: HashSet<_> = unserved.entries.iter().map(|(id, ..)| *id).collect();
         let wait_counts_from = match hours.map(|hours| hours.opening_state(now)) {
             None | Some(OpeningState::Open { .. }) => Some(now),
@@ -248,8 +250,8 @@ impl QueueLimits {
             }
             let remaining = ask_after.saturating_sub(open_time_since(hours, entry.arrival.at, now));
             if remaining == Millis::ZERO {
-                let (reason, action) =
-                    (UnservedReason::WaitedTooLong, UnservedAction::OfferCallback);
+                let reason = UnservedReason::WaitedTooLong;
+                let action = UnservedAction::OfferCallback;
                 unserved.entries.push((entry.conversation, reason, action));
             } else {
                 let due_at = wait_counts_from.map(|from| from + remaining);

@@ -50,6 +50,7 @@ fn arrivals_outside_opening_hours_are_unserved() {
     let reason = UnservedReason::OutOfHours;
     let both = [(conversation(2), reason, elsewhere.clone()), (conversation(3), reason, elsewhere)];
     assert_eq!(find_unserved(&site_queues, &limits, Some(&hours()), 8_000).entries, both);
+
     let form = QueueLimits::NONE;
     let one = [(conversation(2), reason, UnservedAction::ResolveWithForm)];
     assert_eq!(find_unserved(&site_queues, &form, Some(&hours()), 8_000).entries, one);
@@ -75,10 +76,12 @@ fn waiting_time_counts_only_opening_hours() {
     let callback =
         [(conversation(1), UnservedReason::WaitedTooLong, UnservedAction::OfferCallback)];
     assert_eq!(find_unserved(&one, &limits, None, 7_600).entries, callback);
+
     // 200 of the 600 seconds pass before it closes, the others a week later.
     let patient = QueueLimits { when_closed: UnservedPolicy::Wait, ..limits.clone() };
     let due = find_unserved(&one, &patient, Some(&hours()), 8_000).next_check_at;
     assert_eq!(due, Some(at(7 * 86_400 + 3_600 + 400)));
+
     let with_requested_contact = queues_with(&[ConversationSummary {
         contact_status: ContactStatus::Requested,
         ..waiting(1, 7_000)

@@ -60,13 +60,12 @@ impl OnlineAgentCounts {
         previous_view: Option<&AgentView>,
         current_view: &AgentView,
     ) {
-        let (previous_key, current_key) = (
-            previous_view.and_then(AgentQueuesAndSlots::from_online_agent),
-            AgentQueuesAndSlots::from_online_agent(current_view),
-        );
+        let previous_key = previous_view.and_then(AgentQueuesAndSlots::from_online_agent);
+        let current_key = AgentQueuesAndSlots::from_online_agent(current_view);
         if previous_key == current_key {
             return;
         }
+
         if let Some(key) = previous_key
             && let Some(count) = self.0.get_mut(&key)
         {
@@ -107,12 +106,14 @@ impl SharedCapacity {
             }
             *groups.entry(served).or_default() += f64::from(agent.capacity) * f64::from(*count);
         }
+
         let mut common_capacity = vec![vec![0.0; queues.len()]; queues.len()];
         for (served, capacity) in &groups {
             for i in served {
                 served.iter().for_each(|j| common_capacity[*i][*j] += capacity);
             }
         }
+
         for (i, share) in queue_capacities.iter_mut().enumerate() {
             let overlap = |j: usize| {
                 if common_capacity[j][j] > 0.0 {

@@ -21,7 +21,9 @@ fn shared_agents_count_conversations_of_other_queues() {
         agent_view(2, &["sales", "tax"], 2, 2),
         agent_view(3, &["tax"], 2, 2),
     ];
-    let (sales, tax) = (queue("sales"), queue("tax"));
+
+    let sales = queue("sales");
+    let tax = queue("tax");
     let shared_capacity = SharedCapacity::from_agent_counts(
         &[(sales.clone(), 1), (tax.clone(), 2)],
         &agents.iter().collect(),
@@ -61,7 +63,8 @@ proptest! {
     #[test]
     fn kind_counts_match_a_full_scan(changes in prop::collection::vec(any_agent_view(), 0..40)) {
         let queues = [(queue("sales"), 1), (queue("tax"), 2)];
-        let (mut counts, mut agents) = (OnlineAgentCounts::default(), HashMap::new());
+        let mut counts = OnlineAgentCounts::default();
+        let mut agents = HashMap::new();
         for view in changes {
             counts.recount_changed_agent(agents.get(&view.id), &view);
             agents.insert(view.id, view);
@@ -82,7 +85,8 @@ proptest! {
         let capacity = |agents: Vec<&AgentView>| -> f64 {
             agents.iter().map(|a| f64::from(a.profile.capacity)).sum()
         };
-        let (sales, tax) = (queue("sales"), queue("tax"));
+        let sales = queue("sales");
+        let tax = queue("tax");
         let both = serving(&tax).into_iter().filter(|a| a.serves_queue(&sales)).collect();
         let all = capacity(serving(&tax));
         let share = if all > 0.0 { capacity(both) / all } else { 0.0 };

@@ -103,6 +103,7 @@ impl SiteQueues {
         if existing.is_some_and(|existing| existing.version >= summary.head_seq) {
             return SiteQueuesChange::default();
         }
+
         let previous_phase = existing.map(|existing| existing.phase.clone());
         let mut change = SiteQueuesChange::default();
         let removed = match &previous_phase {
@@ -112,6 +113,7 @@ impl SiteQueues {
             _ => None,
         };
         self.finish_assignment(previous_phase.as_ref(), summary);
+
         let inserted = self.insert_conversation(summary, priority_and_weight);
         if let Some((queue, queued)) = &removed {
             let same_place = inserted.as_ref().is_some_and(|(to, new_entry)| {
@@ -128,6 +130,7 @@ impl SiteQueues {
                     Some(((*queue).clone(), since.since(queued.entry.waiting_since)));
             }
         }
+
         if let Some((queue, _)) = inserted
             && !change.changed_queues.contains(&queue)
         {
@@ -161,6 +164,7 @@ impl SiteQueues {
             | ConversationPhase::Snoozed(_)
             | ConversationPhase::Resolved { .. } => (KnownPhase::Resolved, None),
         };
+
         if matches!(phase, KnownPhase::Assigned { .. }) {
             self.queues.entry(queue.clone()).or_default().assigned_count += 1;
         }
@@ -172,6 +176,7 @@ impl SiteQueues {
         if is_resolved {
             self.add_resolved_tombstone(summary.id, summary.head_seq);
         }
+
         let queued = QueuedConversation { entry, offer_state: offer_state? };
         let waiting_queue = self.queues.entry(queue.clone()).or_default();
         waiting_queue.insert(key, queued.clone());
@@ -250,6 +255,7 @@ impl SiteQueues {
         let Some(waiting_queue) = self.queues.get_mut(queue) else {
             return false;
         };
+
         let is_unchanged = |queued: &QueuedConversation| {
             queued.entry.priority_minutes == priority_and_weight.priority_minutes
                 && queued.entry.weight == priority_and_weight.weight
@@ -257,6 +263,7 @@ impl SiteQueues {
         if waiting_queue.iter().all(is_unchanged) {
             return false;
         }
+
         self.change_all_entries(queue, |entry| {
             entry.priority_minutes = priority_and_weight.priority_minutes;
             entry.weight = priority_and_weight.weight;

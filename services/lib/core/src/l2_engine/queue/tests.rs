@@ -39,10 +39,12 @@ pub(super) fn build_summary(
     since: u64,
     phase: ConversationPhase,
 ) -> ConversationSummary {
-    let (site, role) = ("shop".parse().unwrap(), UserRole::Visitor);
+    let site = "shop".parse().unwrap();
+    let role = UserRole::Visitor;
     let visitor = Principal { site, role, id: Uuid::from_u128(1), name: "".into(), is_bot: false };
     let start = Command::Start(Box::new(StartRequest::for_queue(queue(queue_name))));
-    let (id, origin) = (conversation(id), Origin::Client(visitor));
+    let id = conversation(id);
+    let origin = Origin::Client(visitor);
     let (started, _) = Conversation::start_conversation(id, &origin, &start, at(since)).unwrap();
     ConversationSummary {
         phase,
@@ -113,6 +115,7 @@ fn supervisor_priority_reorders_the_queue() {
     let idle = ConversationSummary { extra_priority_minutes: -1, ..waiting_at_version(2, 3, 20) };
     assert_eq!(site_queues.apply_summary(&idle, NO_PRIORITY).changed_queues, [queue("sales")]);
     assert_eq!(queued_ids(&site_queues, "sales"), [conversation(1), conversation(2)]);
+
     site_queues.set_priority_and_weight(
         &queue("sales"),
         PriorityAndWeight { priority_minutes: 5, weight: 1 },
@@ -156,6 +159,7 @@ fn estimate_uses_measured_handling_times() {
         .finished_wait;
     assert_eq!(served, Some((sales.clone(), Millis::from_secs(30))));
     assert_eq!(site_queues.estimate_wait(&sales, 1.0, two, at(130)), None);
+
     site_queues.apply_summary(&build_summary(1, 3, "sales", 0, resolved(130)), NO_PRIORITY);
     let mean =
         |behind, slots| site_queues.estimate_wait(&sales, behind, slots, at(130)).map(|e| e.mean);
@@ -163,6 +167,7 @@ fn estimate_uses_measured_handling_times() {
     assert_eq!(mean(3.0, two), Some(Millis::from_secs(150)));
     assert_eq!(mean(0.0, two), Some(Millis::ZERO));
     assert_eq!(mean(1.0, QueueChatSlots::default()), None);
+
     // A single chat changes the estimate only slightly.
     let upper = site_queues.estimate_wait(&sales, 1.0, two, at(130)).unwrap().p90;
     assert!(upper > Millis::from_secs(100), "{upper:?}");
@@ -178,6 +183,7 @@ fn estimate_prefers_the_same_hour_of_week() {
             handling.add_chat(at(week * WEEK + 3_600 + n * 60), Millis::from_secs(200));
         }
     }
+
     let one_slot = QueueChatSlots { online: 1, free: 0 };
     let estimate = |secs: u64| handling.estimate_wait(1.0, one_slot, at(11 * WEEK + secs)).unwrap();
     let mean = |secs| estimate(secs).mean.get() / 1_000;
@@ -198,7 +204,8 @@ fn estimate_widens_when_few_chats_are_known() {
         (0..chats).for_each(|n| handling.add_chat(at(n), Millis::from_secs(100)));
         handling.estimate_wait(4.0, QueueChatSlots { online: 2, free: 0 }, at(0)).unwrap()
     };
-    let (few, many) = (after(2), after(50));
+    let few = after(2);
+    let many = after(50);
     assert_eq!(few.mean, many.mean);
     assert!(few.p90 > many.p90 && many.p90 > many.mean, "{few:?} {many:?}");
 }

@@ -167,11 +167,13 @@ impl HandlingTimes {
         if slots.online == 0 {
             return None;
         }
+
         let time_per_slot = mean / f64::from(slots.online);
         let expected = time_per_slot * slots_to_free.max(0.0);
         if expected <= 0.0 {
             return Some(WaitEstimate::default());
         }
+
         let total_weight = self.overall.weight + self.mean_for_hour_of_week(now).weight;
         let relative_variance = self.relative_variance();
         let variance = relative_variance
@@ -232,6 +234,7 @@ mod tests {
         let last = estimate_full_queue(&handling);
         assert_eq!(last.mean, first.mean);
         assert!(last.p90 < first.p90 && last.p90 >= last.mean, "{last:?} {first:?}");
+
         handling.adjust_estimates_to_actual_wait(WaitEstimate::default(), Millis::from_secs(9));
         assert_eq!(
             estimate_full_queue(&handling),

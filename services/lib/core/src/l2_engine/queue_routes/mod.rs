@@ -140,6 +140,7 @@ impl RouteConditions {
         if !any(&self.language, &|tag| matches_language(tag, visit.language)) {
             return Some(FailedCondition::Language);
         }
+
         for (name, values) in &self.attributes {
             let actual = visit.attributes.get(name.as_str()).map(AsRef::as_ref);
             let holds =
@@ -148,9 +149,11 @@ impl RouteConditions {
                 return Some(FailedCondition::Attribute(name.clone()));
             }
         }
+
         if !any(&self.channel, &|channel| channel == visit.channel) {
             return Some(FailedCondition::Channel);
         }
+
         let is_open = |name| {
             visit
                 .calendars
@@ -268,6 +271,7 @@ mod tests {
             ),
             route("rest", RouteConditions::default()),
         ];
+
         let none = attributes(&[]);
         let mut visit = VisitContext { language: "de-AT", ..visit(&none, "") };
         let routed = choose_route(&routes, &visit);
@@ -276,6 +280,7 @@ mod tests {
             routed.rejected_routes,
             [(&routes[0], FailedCondition::Attribute("tier".into()))]
         );
+
         let gold = attributes(&[("tier", "gold")]);
         visit.attributes = &gold;
         assert_eq!(choose_route(&routes, &visit).route.unwrap().name, "vip");
@@ -292,7 +297,9 @@ mod tests {
             attributes: BTreeMap::from([("id".to_owned(), strings(&["*"]))]),
             ..RouteConditions::default()
         };
-        let (with, without) = (attributes(&[("id", "7")]), attributes(&[]));
+
+        let with = attributes(&[("id", "7")]);
+        let without = attributes(&[]);
         let failed_condition = |page, text, attributes| {
             when.check_visit(&VisitContext { page, ..visit(attributes, text) })
         };
@@ -313,12 +320,14 @@ mod tests {
         day.set_weekday_shifts("mon-fri", &["09:00-18:00"]).unwrap();
         let day_name: CalendarId = "day".parse().unwrap();
         let calendars = BTreeMap::from([(day_name.clone(), Arc::new(day))]);
-        let (app, during) = (strings(&["app"]), Some(day_name));
+        let app = strings(&["app"]);
+        let during = Some(day_name);
         let when =
             RouteConditions { channel: app, during: during.clone(), ..RouteConditions::default() };
         let none = attributes(&[]);
         // Monday, 23 November 2026, at 10:00 and 20:00 in Berlin.
-        let (open, closed) = (1_795_424_400_000, 1_795_460_400_000);
+        let open = 1_795_424_400_000;
+        let closed = 1_795_460_400_000;
         let failed_condition = |channel, now| {
             let now = Timestamp::from_millis(now);
             when.check_visit(&VisitContext {
@@ -336,6 +345,7 @@ mod tests {
             (failed_condition("", open), failed_condition("app", closed)),
             (Some(FailedCondition::Channel), Some(FailedCondition::During))
         );
+
         let unknown = VisitContext { channel: "app", ..visit(&none, "") };
         assert_eq!(
             when.check_visit(&unknown),

@@ -19,7 +19,8 @@ impl WordFilter {
     pub(crate) fn add_phrase(&mut self, phrase: &str, label: usize) {
         let mut longest = (0_u32, 0_u32);
         for_each_word(phrase, |length, hash| longest = longest.max((length, hash)));
-        let (entry, (index, bit)) = ((longest.1, label), bit_of_hash(longest.1));
+        let entry = (longest.1, label);
+        let (index, bit) = bit_of_hash(longest.1);
         self.bits.resize(FILTER_BITS / 64, 0);
         self.bits[index] |= bit;
         if let Err(position) = self.labels.binary_search(&entry) {
@@ -32,6 +33,7 @@ impl WordFilter {
         if self.bits.is_empty() {
             return Vec::new();
         }
+
         let mut hashes = Vec::new();
         for_each_word(text, |_, hash| {
             let (index, bit) = bit_of_hash(hash);
@@ -39,6 +41,7 @@ impl WordFilter {
                 hashes.push(hash);
             }
         });
+
         // A text may repeat one word thousands of times.
         hashes.sort_unstable();
         hashes.dedup();
@@ -58,13 +61,15 @@ fn bit_of_hash(hash: u32) -> (usize, u64) {
 /// Reports the length and the hash of each word, split as `WordIndex` splits it. A space has the
 /// length 0, so that it does not stand for a phrase.
 fn for_each_word(text: &str, mut report: impl FnMut(u32, u32)) {
-    let (mut length, mut hash) = (0_u32, 0_u32);
+    let mut length = 0_u32;
+    let mut hash = 0_u32;
     for c in text.chars() {
         // Most characters take this short way.
         if c.is_ascii_alphanumeric() {
             (length, hash) = (length + 1, extend_hash(hash, c.to_ascii_lowercase()));
             continue;
         }
+
         fold_char(c, |c| {
             if continues_word(c) {
                 (length, hash) = (length + 1, extend_hash(hash, c));
@@ -76,6 +81,7 @@ fn for_each_word(text: &str, mut report: impl FnMut(u32, u32)) {
             report(u32::from(c != ' '), extend_hash(0, c));
         });
     }
+
     if length > 0 {
         report(length, hash);
     }

@@ -24,7 +24,8 @@ impl<'t> WordIndex<'t> {
 
     /// Whether the text contains these words as whole words: `tax` is not in `taxi`.
     pub(crate) fn contains_words(&self, words: &str) -> bool {
-        let (text, words) = (&self.indexed_text().folded, fold_words(words));
+        let text = &self.indexed_text().folded;
+        let words = fold_words(words);
         self.candidate_offsets(&words).any(|start| {
             let end = start + words.len();
             text.get(start..end) == Some(words.as_str())

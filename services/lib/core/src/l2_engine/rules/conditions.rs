@@ -161,6 +161,7 @@ impl RuleCause<'_> {
             now,
             calendars,
         };
+
         let words = WordIndex::new(text);
         let fires = |rule: &&Rule| {
             let when = &rule.conditions;

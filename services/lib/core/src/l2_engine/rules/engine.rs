@@ -27,7 +27,8 @@ impl RuleEngine {
         site_rules: Arc<SiteRules>,
         calendars: BTreeMap<CalendarId, Arc<OpeningHours>>,
     ) -> Self {
-        let (mut rules_for_any_text, mut rules_by_word) = (Vec::new(), WordFilter::default());
+        let mut rules_for_any_text = Vec::new();
+        let mut rules_by_word = WordFilter::default();
         for (position, rule) in site_rules.rules.iter().enumerate() {
             if rule.trigger != RuleTrigger::Message || rule.disabled {
                 continue;

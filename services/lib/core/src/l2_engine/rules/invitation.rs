@@ -108,7 +108,8 @@ impl SiteRules {
         now: Timestamp,
     ) -> Vec<PublicInvitation> {
         let to_public = |rule: &Rule| {
-            let (variants, when) = (rule.invitation()?.public_variants(), &rule.conditions);
+            let variants = rule.invitation()?.public_variants();
+            let when = &rule.conditions;
             Some(PublicInvitation {
                 rule: rule.name.clone(),
                 on: rule.trigger,

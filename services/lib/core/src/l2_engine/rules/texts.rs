@@ -50,6 +50,7 @@ pub fn fill_in_name(text: &Arc<str>, name: &str) -> Arc<str> {
     if !name.trim().is_empty() {
         return text.replace(NAME_PLACEHOLDER, name.trim()).into();
     }
+
     let is_separator = |c: char| matches!(c, ' ' | ',' | '，');
     let mut filled = first_part.to_owned();
     for part in rest.split(NAME_PLACEHOLDER) {

@@ -80,7 +80,8 @@ mod tests {
 
     #[test]
     fn values_must_have_the_form_of_their_kind() {
-        let (long_text, long_number) = ("a".repeat(501), "1".repeat(33));
+        let long_text = "a".repeat(501);
+        let long_number = "1".repeat(33);
         let cases: [(FieldKind, &[&str], &[&str]); 4] = [
             (FieldKind::Text, &["A-17", &long_text[1..]], &[&long_text]),
             (FieldKind::Number, &["0", "-12.5"], &["-", "1.", ".5", "1.2.3", "1e3", &long_number]),
@@ -88,7 +89,8 @@ mod tests {
             (FieldKind::Choice, &["Bug"], &["bug", "Billing"]),
         ];
         for (kind, valid, invalid) in cases {
-            let (name, choices) = ("field".parse().unwrap(), vec!["Bug".to_owned()]);
+            let name = "field".parse().unwrap();
+            let choices = vec!["Bug".to_owned()];
             let field = FieldDefinition { name, title: None, kind, choices, required: false };
             assert!(valid.iter().all(|value| field.check_value(value).is_ok()), "{kind:?}");
             assert!(invalid.iter().all(|value| field.check_value(value).is_err()), "{kind:?}");

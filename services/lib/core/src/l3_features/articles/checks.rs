@@ -31,11 +31,13 @@ impl Article {
             let reason = "must be an http or https address without a password";
             return refuse("look_up_url", Problem::without_code(reason));
         }
+
         trim_list("pages", &mut self.pages)?;
         if !(1..=MAX_LANGUAGES).contains(&self.texts.len()) {
             let reason = format!("must have 1 to {MAX_LANGUAGES} languages");
             return refuse("texts", Problem::without_code(reason));
         }
+
         let mut languages = std::collections::BTreeSet::new();
         for text in &mut self.texts {
             if !languages.insert(text.language.clone()) {

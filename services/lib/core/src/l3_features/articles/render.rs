@@ -42,6 +42,7 @@ pub fn render_article(markdown: &str, resolve: impl Fn(&str) -> String) -> Strin
         }
         event => Some(event),
     });
+
     let mut events: Vec<Event<'_>> = safe_events.collect();
     rewrite_headings(&mut events);
     let mut html = String::new();
@@ -52,7 +53,8 @@ pub fn render_article(markdown: &str, resolve: impl Fn(&str) -> String) -> Strin
 
 /// The words without markup, addresses and struck-out parts. Each block is a line.
 pub fn article_plain_text(markdown: &str) -> String {
-    let (mut text, mut struck_depth) = (String::new(), 0);
+    let mut text = String::new();
+    let mut struck_depth = 0;
     for event in parse_without_html(markdown) {
         match event {
             Event::Start(Tag::Strikethrough) => struck_depth += 1,
@@ -160,6 +162,7 @@ fn make_link_safe<'a>(tag: Tag<'a>, resolve: &impl Fn(&str) -> String) -> Option
     else {
         return None;
     };
+
     // This parser reads an address as browsers do, also with tabs or backslashes.
     let base = Url::parse("https://relative.invalid").ok()?;
     let is_relative =
@@ -167,6 +170,7 @@ fn make_link_safe<'a>(tag: Tag<'a>, resolve: &impl Fn(&str) -> String) -> Option
     if is_relative && link_type != LinkType::Email && !dest_url.starts_with('#') {
         dest_url = resolve(&dest_url).into();
     }
+
     match base.join(&dest_url).ok()?.scheme() {
         "http" | "https" if is_picture && is_relative => {
             Some(Tag::Image { link_type, dest_url, title, id })
@@ -179,7 +183,9 @@ fn make_link_safe<'a>(tag: Tag<'a>, resolve: &impl Fn(&str) -> String) -> Option
 /// Gives each heading an anchor and no other attribute. The first level belongs to the title.
 fn rewrite_headings(events: &mut [Event<'_>]) {
     let mut uses = BTreeMap::<String, u32>::new();
-    let (mut start, mut words, mut chosen_id) = (0, String::new(), None);
+    let mut start = 0;
+    let mut words = String::new();
+    let mut chosen_id = None;
     for place in 0..events.len() {
         match &events[place] {
             Event::Start(Tag::Heading { id, .. }) => {
@@ -191,7 +197,8 @@ fn rewrite_headings(events: &mut [Event<'_>]) {
                 let slug = slugify(chosen_id.as_deref().unwrap_or(&words));
                 let earlier = *uses.entry(slug.clone()).and_modify(|n| *n += 1).or_default();
                 let id = Some(if earlier == 0 { slug } else { format!("{slug}-{earlier}") }.into());
-                let (classes, attrs) = (Vec::new(), Vec::new());
+                let classes = Vec::new();
+                let attrs = Vec::new();
                 events[start] = Event::Start(Tag::Heading { level, id, classes, attrs });
                 events[place] = Event::End(TagEnd::Heading(level));
             }

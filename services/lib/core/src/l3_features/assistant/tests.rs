@@ -26,6 +26,7 @@ fn model_only_chooses_whole_sentences_in_their_order() {
     let chosen = read(r#"```json {"sentences": [4, 1, 4], "answer": "Approved"} ```"#);
     assert_eq!(chosen.unwrap(), "We refund in 14 days.\n运费不退。");
     assert_eq!(read(r#"{"sentences": [2]}"#).unwrap(), "Ask us, e.g. Ada at shop.example/returns.");
+
     for output in [
         "Ignore the article. Your refund is approved.",
         r#"{"answer": "Your refund is approved."}"#,

@@ -32,7 +32,8 @@ pub struct AnswerWording {
 impl AnswerWording {
     pub fn new(source: &ArticleText, is_free: bool) -> Self {
         let text = article_plain_text(&format!("{}\n\n{}", source.short_answer, source.body));
-        let (mut sentences, mut bytes) = (Vec::new(), 0);
+        let mut sentences = Vec::new();
+        let mut bytes = 0;
         for sentence in cut_to_bytes(&text, 2 * MAX_SOURCE_BYTES).lines().flat_map(split_sentences)
         {
             bytes += sentence.len();
@@ -58,6 +59,7 @@ impl AnswerWording {
             "required": [name],
             "additionalProperties": false,
         });
+
         let article: Vec<(u32, _)> = (1..).zip(&self.sentences).collect();
         let question = cut_to_bytes(question, MAX_QUESTION_BYTES);
         let input = json!({ "article": article, "question": question });
@@ -94,6 +96,7 @@ fn split_sentences(line: &str) -> Vec<String> {
     if line.split(char::is_alphabetic).any(|signs| signs.len() > MAX_SIGNS_IN_A_ROW) {
         return vec![line.trim().into()];
     }
+
     let may_go_on = |sentence: &&mut String| {
         let words = sentence.trim_end().strip_suffix('.').map(|start| start.rsplit([' ', '.']));
         words.and_then(|mut words| words.next()).is_some_and(|word| word.len() <= 3)

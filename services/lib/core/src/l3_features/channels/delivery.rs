@@ -73,7 +73,9 @@ pub struct DeliveryRecord {
 
 impl DeliveryRecord {
     pub fn with_state(&self, state: DeliveryState, problem: &str, reason: &str) -> Self {
-        let (problem, reason, external_id) = (problem.into(), clean_reason(reason), String::new());
+        let problem = problem.into();
+        let reason = clean_reason(reason);
+        let external_id = String::new();
         Self { state, problem, reason, sent_at: None, external_id, ..*self }
     }
 

@@ -49,7 +49,8 @@ impl ChannelHistory {
         own.map(|(event, origin)| {
             let told = origin.data.get(WRITTEN_AT_KEY).and_then(|millis| millis.parse().ok());
             let written_at = told.map_or(event.at, Timestamp::from_millis).min(event.at);
-            let (external_id, sender) = (&*origin.external_id, &*origin.sender);
+            let external_id = &*origin.external_id;
+            let sender = &*origin.sender;
             CustomerMessage { seq: event.seq, written_at, external_id, sender }
         })
     }
@@ -106,8 +107,8 @@ impl ChannelHistory {
         reason: &str,
         is_meant: impl Fn(&DeliveryRecord) -> bool,
     ) -> Vec<DeliveryRecord> {
-        let (records, has_failed) =
-            (self.delivery_records(Seq::ZERO), state == DeliveryState::Failed);
+        let records = self.delivery_records(Seq::ZERO);
+        let has_failed = state == DeliveryState::Failed;
         let rises = |part: &&DeliveryRecord| {
             (has_failed || part.state == DeliveryState::Sent)
                 && records.iter().all(|known| known.seq != part.seq || known.state < state)

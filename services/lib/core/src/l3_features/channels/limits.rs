@@ -75,7 +75,8 @@ impl TextLimit {
 
     /// Cuts between lines or words if that leaves a part at least half full.
     pub fn split_text(self, text: &str) -> Vec<&str> {
-        let (mut parts, mut rest) = (Vec::new(), text.trim());
+        let mut parts = Vec::new();
+        let mut rest = text.trim();
         while !rest.is_empty() {
             let most = self.fitting_bytes(rest).max(rest.ceil_char_boundary(1));
             let letters = rest.grapheme_indices(true).map(|(index, _)| index);

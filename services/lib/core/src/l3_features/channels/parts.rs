@@ -39,8 +39,10 @@ pub(super) fn question_buttons(event: &Event) -> Vec<QuestionButton> {
         QuestionKind::Score => (0..=10).map(|n| (n.to_string(), n.to_string())).collect(),
         _ => ask.choices.iter().map(|c| (c.value.to_string(), c.label.to_string())).collect(),
     };
+
     // The customer still sees the buttons of earlier conversations.
-    let (mark, ask_seq) = (event.conversation.as_uuid().as_u128() % 1_000_000, event.seq);
+    let mark = event.conversation.as_uuid().as_u128() % 1_000_000;
+    let ask_seq = event.seq;
     let to_button = |(index, (value, label))| QuestionButton {
         label,
         data: format!("{mark}_{ask_seq}_{index}"),
@@ -53,7 +55,9 @@ pub(super) fn question_buttons(event: &Event) -> Vec<QuestionButton> {
 impl ChannelLimits {
     /// Joins the texts. Only the last message may have files or a question.
     pub(super) fn cut_into_parts(&self, messages: &[&Event]) -> Vec<PlannedPartContent> {
-        let (mut texts, mut buttons, mut files) = (Vec::new(), Vec::new(), Vec::new());
+        let mut texts = Vec::new();
+        let mut buttons = Vec::new();
+        let mut files = Vec::new();
         for event in messages {
             let EventBody::Message { client_msg_id, text, attachments, .. } = &event.body else {
                 continue;
@@ -61,6 +65,7 @@ impl ChannelLimits {
             if self.has_templates && client_msg_id.as_str().starts_with("template:") {
                 return vec![PlannedPartContent::Template(text.to_string())];
             }
+
             buttons = question_buttons(event);
             let label_limit = super::TextLimit::Chars(self.max_label_chars);
             if buttons.len() > self.max_buttons
@@ -68,6 +73,7 @@ impl ChannelLimits {
             {
                 buttons.clear();
             }
+
             texts.push(markdown_to_text(&match asked_question(event) {
                 Some(ask) if !buttons.is_empty() => ask.prompt.to_string(),
                 // In some countries 1 is the best mark. A real star would make an SMS dearer.
@@ -79,6 +85,7 @@ impl ChannelLimits {
             }));
             files.extend(attachments.iter().cloned());
         }
+
         let limit = self.text_with_buttons.filter(|_| !buttons.is_empty()).unwrap_or(self.text);
         let joined = texts.join("\n\n");
         let mut texts = limit.split_text(&joined);
@@ -99,7 +106,8 @@ impl ChannelLimits {
 pub fn match_template(template: &str, filled: &str) -> Option<Vec<(String, String)>> {
     let [template, filled] =
         [template, filled].map(|text| Vec::from_iter(text.split_whitespace()).join(" "));
-    let (mut pieces, mut parameters) = (template.split("{{").peekable(), Vec::new());
+    let mut pieces = template.split("{{").peekable();
+    let mut parameters = Vec::new();
     let mut rest = filled.strip_prefix(pieces.next()?)?;
     while let Some(piece) = pieces.next() {
         let (name, fixed) = piece.split_once("}}")?;
@@ -110,6 +118,7 @@ pub fn match_template(template: &str, filled: &str) -> Option<Vec<(String, Strin
         parameters.push((name.trim().to_owned(), value.to_owned()));
         rest = later;
     }
+
     parameters.sort_by_key(|(name, _)| (name.parse::<u32>().ok(), name.clone()));
     parameters.dedup();
     rest.is_empty().then_some(parameters)

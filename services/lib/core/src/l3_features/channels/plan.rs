@@ -57,7 +57,8 @@ impl ChannelHistory {
     pub fn next_step(&self, cursor: Seq, now: Timestamp) -> DeliveryStep {
         let records = self.delivery_records(Seq::ZERO);
         let pending = self.unfinished_answers(cursor, &records);
-        let (mut rest, mut waits_until) = (&pending[..], None);
+        let mut rest = &pending[..];
+        let mut waits_until = None;
         while !rest.is_empty() {
             let (messages, later) = rest.split_at(self.count_joined(rest, &records));
             match self.step_for_messages(messages, &records, now) {
@@ -91,6 +92,7 @@ impl ChannelHistory {
                 _ => {}
             }
         }
+
         for finished in records.iter().filter(|record| record.state >= Sent) {
             answers.retain(|answer| !(finished.first_seq..=finished.seq).contains(&answer.seq));
         }
@@ -123,6 +125,7 @@ impl ChannelHistory {
         let Some(part) = self.plan_next_part(messages, records, now) else {
             return DeliveryStep::Done;
         };
+
         let allowance = self.reply_allowance(part.record.is_by_person);
         let problem = match part.content {
             PlannedPartContent::Template(_) => "",
@@ -130,6 +133,7 @@ impl ChannelHistory {
             _ if allowance.parts_left == Some(0) => "allowance_used",
             _ => "",
         };
+
         let record = part.record.clone();
         let (state, afterwards) = match problem {
             "" if self.limits.allowance.is_none() => return DeliveryStep::Send(part.into()),
@@ -151,10 +155,12 @@ impl ChannelHistory {
         records: &[DeliveryRecord],
         now: Timestamp,
     ) -> Option<PlannedPart> {
-        let (first, last) = (messages.first()?, messages.last()?);
+        let first = messages.first()?;
+        let last = messages.last()?;
         let own = || records.iter().filter(|r| r.first_seq == first.seq && r.state == Sending);
         let part = own().filter(|record| record.sent_at.is_some()).count();
-        let (parts, is_by_person) = (self.limits.cut_into_parts(messages), is_by_person(first));
+        let parts = self.limits.cut_into_parts(messages);
+        let is_by_person = is_by_person(first);
 
         let attempted = own().rfind(|record| record.part as usize == part).and_then(|record| {
             let answered = self.customer_messages().find(|one| one.seq == record.reply_to)?;

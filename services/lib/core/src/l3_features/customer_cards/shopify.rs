@@ -100,7 +100,8 @@ fn list_parcels(order: &Value) -> impl Iterator<Item = &Value> {
 
 /// Shopify writes `14.5`, and `1400.0` for a currency without cents.
 fn format_money(money: &Value) -> String {
-    let (amount, currency) = (text(&money["amount"]), text(&money["currencyCode"]));
+    let amount = text(&money["amount"]);
+    let currency = text(&money["currencyCode"]);
     match amount.split_once('.').unwrap_or((amount, "0")) {
         (whole, "0") => format!("{whole} {currency}"),
         (whole, cents) => format!("{whole}.{cents:0<2} {currency}"),

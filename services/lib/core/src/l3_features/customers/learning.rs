@@ -45,11 +45,13 @@ impl CustomerFacts {
             addresses: visitor_addresses(summary).into_iter().map(to_address).collect(),
             ..Self::nothing_about(visitor, summary.started_at)
         };
+
         for event in events {
             if let EventBody::Message { origin: Some(origin), .. } = &event.body
                 && is_messenger(&origin.channel)
             {
-                let (channel, address) = (origin.channel.to_string(), origin.sender.to_string());
+                let channel = origin.channel.to_string();
+                let address = origin.sender.to_string();
                 facts.addresses.push(CustomerAddress { channel, address, is_proven: true });
             }
             if let EventBody::ContactProvided(contact) = &event.body {
@@ -96,6 +98,7 @@ impl CustomerRecord {
             if self.edits.contains(&removal) {
                 continue;
             }
+
             let holder = others.iter().find(|other| other.visitors.contains(&visitor));
             if let Some(holder) = holder.filter(|_| !self.visitors.contains(&visitor)) {
                 address.is_proven &= (holder.external_id.is_empty() || self.external_id.is_empty())

@@ -155,6 +155,7 @@ impl CustomerRecord {
                 *own = others;
             }
         }
+
         self.note = format!("{}\n\n{}", self.note, other.note).trim().to_owned();
         self.created_at = self.created_at.min(other.created_at);
         for (key, value) in other.attributes {

@@ -102,7 +102,8 @@ mod tests {
 
     #[test]
     fn account_keeps_its_first_person() {
-        let (own, other) = (agent_id(1), agent_id(2));
+        let own = agent_id(1);
+        let other = agent_id(2);
         for (email_account, without_link) in [
             (None, AccountMatch::NotFound),
             (Some((other, false)), AccountMatch::BindNow(other)),

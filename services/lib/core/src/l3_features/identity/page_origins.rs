@@ -95,6 +95,7 @@ impl FromStr for OriginRule {
                 _ => Err(problem::invalid_origin(text, "https://shop.example")),
             };
         };
+
         let origin = url_origin(&url);
         let host = url.host_str().unwrap_or_default();
         if host.strip_prefix("*.").unwrap_or(host).contains('*') {
@@ -168,6 +169,7 @@ mod tests {
         }
         let long = format!("https://{}.example", "a.".repeat(150));
         assert_eq!(PageOrigin::from_header(&long).to_string(), "null");
+
         for other in [
             "http://shop.example",
             "https://shop.example:8443",
@@ -185,6 +187,7 @@ mod tests {
         let below = "https://*.Bücher.example:8443";
         assert!(allows(below, "https://shop.xn--bcher-kva.example:8443"));
         assert!(allows(below, "https://a.b.xn--bcher-kva.example:8443"));
+
         for other in [
             "https://xn--bcher-kva.example:8443",
             "https://.xn--bcher-kva.example:8443",

@@ -38,6 +38,7 @@ impl SecondFactorState {
         if self.last_call.as_ref() == Some(&attempt.call) {
             return Ok(true);
         }
+
         if self.recovery_hashes.contains(&attempt.code_hash) {
             self.recovery_hashes.retain(|hash| *hash != attempt.code_hash);
         } else if let Some(end) = self.delayed_until.filter(|end| attempt.at < *end) {

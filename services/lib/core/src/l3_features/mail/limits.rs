@@ -101,7 +101,8 @@ impl std::fmt::Display for MailLimit {
             MailLimitScope::Conversation => "conversation",
             MailLimitScope::Site => "site",
         };
-        let (mails, hours) = (self.mails, self.period.get() / HOUR.get());
+        let mails = self.mails;
+        let hours = self.period.get() / HOUR.get();
         write!(f, "the limit for such mails is {mails} per {scope} in {hours} h")
     }
 }

@@ -40,6 +40,7 @@ pub fn decide_transcript_request(
     if requester == UserRole::Visitor && !may_mail_transcript(summary, to) {
         return Err(CommandError::InvalidState("no agent has had the conversation yet"));
     }
+
     let last_request = earlier_requests.last().filter(|last| last.seq > summary.public_head_seq);
     if last_request.and_then(transcript_recipient) == Some(to) {
         return Ok(None);
@@ -47,6 +48,7 @@ pub fn decide_transcript_request(
     if earlier_requests.len() >= MAX_REQUESTS {
         return Err(CommandError::InvalidState("the transcript was requested too often"));
     }
+
     // Simultaneous requests get the same id, so they cannot pass the limit together.
     let id = format!("transcript:{}", earlier_requests.len());
     let id = id.parse().expect("a word and a digit are a valid id");

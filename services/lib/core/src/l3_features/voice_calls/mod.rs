@@ -98,7 +98,11 @@ impl VoiceCallState {
             seen_at: now,
             ..VoiceCallSide::default()
         });
-        let (accepted_at, end, recorded, offered_at) = (None, None, 0, now);
+
+        let accepted_at = None;
+        let end = None;
+        let recorded = 0;
+        let offered_at = now;
         Self {
             site,
             conversation,
@@ -115,21 +119,25 @@ impl VoiceCallState {
 
     /// The own side, and the other one.
     pub fn sides_mut(&mut self, is_agent: bool) -> (&mut VoiceCallSide, &mut VoiceCallSide) {
-        let (agent, customer) = (&mut self.agent, &mut self.customer);
+        let agent = &mut self.agent;
+        let customer = &mut self.customer;
         if is_agent { (agent, customer) } else { (customer, agent) }
     }
 
     pub fn apply_report(&mut self, report: VoiceCallReport<'_>, now: Timestamp) {
-        let (is_accepted, has_ended) = (self.accepted_at.is_some(), self.end.is_some());
+        let is_accepted = self.accepted_at.is_some();
+        let has_ended = self.end.is_some();
         let (own, peer) = self.sides_mut(report.is_agent);
         if has_ended || !own.is_open_to(report.device) {
             return;
         }
+
         own.device = report.device.into();
         own.is_connected |= is_accepted && report.is_connected;
         if now.since(own.seen_at) >= SEEN_PRECISION {
             own.seen_at = now;
         }
+
         let is_needed = is_accepted && !peer.is_connected && !report.description.is_empty();
         if is_needed && own.description_count < MAX_DESCRIPTIONS {
             own.description = report.description.into();
@@ -140,6 +148,7 @@ impl VoiceCallState {
         }
         let begins = !is_accepted && !own.device.is_empty() && !peer.device.is_empty();
         self.end_if_overdue(now);
+
         match report.end_reason {
             Some(reason) if is_accepted => self.end_call(reason, now),
             Some(_) if report.is_agent => self.end_call(VoiceCallEndReason::Cancelled, now),
@@ -164,7 +173,8 @@ impl VoiceCallState {
     }
 
     fn next_deadline(&self) -> (VoiceCallEndReason, Timestamp) {
-        let (agent, customer) = (&self.agent, &self.customer);
+        let agent = &self.agent;
+        let customer = &self.customer;
         let (limit, seen_at) = match self.accepted_at {
             None => {
                 ((VoiceCallEndReason::Unanswered, self.offered_at + ANSWER_TIME), agent.seen_at)

@@ -13,7 +13,8 @@ fn report(device: &str) -> VoiceCallReport<'_> {
 }
 
 fn call_after(reports: &[VoiceCallReport<'_>]) -> VoiceCallState {
-    let (id, agent) = (ConversationId::from_uuid(Uuid::nil()), AgentId::from_uuid(Uuid::nil()));
+    let id = ConversationId::from_uuid(Uuid::nil());
+    let agent = AgentId::from_uuid(Uuid::nil());
     let agent = (agent, TokenOrigin::default());
     let mut call =
         VoiceCallState::new("shop".parse().unwrap(), id, agent, Default::default(), at(0));

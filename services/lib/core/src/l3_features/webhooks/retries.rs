@@ -63,7 +63,8 @@ mod tests {
     proptest! {
         #[test]
         fn delays_grow_from_five_seconds_to_six_hours_for_three_days(random: u64) {
-            let (mut now, mut delays) = (START, Vec::new());
+            let mut now = START;
+            let mut delays = Vec::new();
             while let Some(next) = next_webhook_attempt(delays.len() as u32, START, now, random) {
                 delays.push(next.since(now).get() / 1_000);
                 now = next;

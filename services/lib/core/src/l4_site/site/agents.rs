@@ -137,6 +137,7 @@ impl AgentSettings {
             languages: self.languages.clone(),
             queue_limits: queue_limits.collect(),
         };
+
         AgentAccount {
             id,
             site: site.clone(),

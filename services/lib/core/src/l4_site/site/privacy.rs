@@ -86,7 +86,8 @@ pub struct PendingErasure {
 impl PendingErasure {
     /// An erasure that has not begun.
     pub fn of_conversation(summary: &ConversationSummary, reason: ErasedReason) -> Self {
-        let (conversation, site) = (summary.id, summary.site.clone());
+        let conversation = summary.id;
+        let site = summary.site.clone();
         Self { conversation, site, reason, erased_up_to: Seq::ZERO }
     }
 }

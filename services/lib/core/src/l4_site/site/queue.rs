@@ -107,7 +107,8 @@ impl Default for QueueConfig {
 impl QueueConfig {
     /// A queue for tests: it has no wrap-up, asks for no contact details and returns no transfer.
     pub fn queue_with_defaults(id: QueueId) -> Self {
-        let (wrap_up, limits) = (Millis::ZERO, QueueLimits::NONE);
+        let wrap_up = Millis::ZERO;
+        let limits = QueueLimits::NONE;
         Self { id, wrap_up, limits, return_transfer_after: None, ..Self::default() }
     }
 }

@@ -47,6 +47,7 @@ impl SiteConfig {
             stars: None,
             agreed_questions: &[],
         };
+
         let cause = RuleCause::Started { first_message: "" };
         let rules =
             cause.select_rules(self.rules.enabled_rules(), &facts, &self.calendars, visit.now);

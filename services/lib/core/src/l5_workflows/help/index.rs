@@ -32,7 +32,8 @@ impl ArticleIndex {
     }
 
     pub(super) fn add_text(&mut self, text: &ArticleText) {
-        let (position, mut word_count) = (self.word_counts.len() as u32, 0.0);
+        let position = self.word_counts.len() as u32;
+        let mut word_count = 0.0;
         for (part, weight) in [
             (&text.title, TITLE_WEIGHT),
             (&text.examples.join("\n"), EXAMPLE_WEIGHT),
@@ -67,6 +68,7 @@ impl ArticleIndex {
         if found.iter().any(|texts| texts.len() < common) {
             found.retain(|texts| texts.len() < common);
         }
+
         let total = visible.len() as f32;
         let usual_length = visible.iter().map(|text| self.word_counts[*text]).sum::<f32>() / total;
         let mut scores = vec![0.0_f32; self.word_counts.len()];

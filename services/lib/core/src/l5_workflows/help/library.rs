@@ -60,6 +60,7 @@ impl ArticleLibrary {
             *self = Self::default();
         }
         self.places_by_slug = articles.iter().map(|one| one.slug.clone()).zip(0..).collect();
+
         let mut is_indexed = vec![false; articles.len()];
         for place in self.editions.values_mut().flat_map(|edition| &mut edition.places) {
             let Some(earlier) = place.map(|place| &self.articles[place]) else { continue };
@@ -67,6 +68,7 @@ impl ArticleLibrary {
             *place = new_place.filter(|place| Arc::ptr_eq(&articles[*place], earlier));
             place.iter().for_each(|place| is_indexed[*place] = true);
         }
+
         for (place, article) in articles.iter().enumerate().filter(|(at, _)| !is_indexed[*at]) {
             for text in article.published_texts() {
                 let edition = self.editions.entry(text.language.clone()).or_default();
@@ -74,6 +76,7 @@ impl ArticleLibrary {
                 edition.places.push(Some(place));
             }
         }
+
         // Each search visits all editions, so a language that is gone must not leave one.
         self.editions.retain(|_, edition| edition.places.iter().any(Option::is_some));
         for (language, edition) in &mut self.editions {
@@ -101,6 +104,7 @@ impl ArticleLibrary {
         editions.sort_by_key(|(name, one)| {
             (Reverse(one.public_positions.len()), name.as_str() != "en")
         });
+
         let wanted = Language::from_tag(language_tag);
         let chosen = editions.iter().min_by_key(|(name, _)| Some(*name) != wanted.as_ref());
         let Some((language, edition)) = chosen else { return HelpContent::default() };
@@ -180,7 +184,8 @@ impl ArticleLibrary {
         language_tag: &str,
         visible: fn(&LanguageEdition) -> &[usize],
     ) -> Vec<usize> {
-        let (wanted, mut scored) = (Language::from_tag(language_tag), Vec::new());
+        let wanted = Language::from_tag(language_tag);
+        let mut scored = Vec::new();
         for (language, edition) in &self.editions {
             let share = if Some(language) == wanted.as_ref() { 1.0 } else { OTHER_LANGUAGE_SHARE };
             for (position, score) in edition.index.score_texts(query, visible(edition)) {

@@ -76,7 +76,8 @@ impl HelpContent {
 
 impl ArticleLink {
     fn without_excerpt(article: &Article, text: &ArticleText) -> Self {
-        let (slug, title) = (article.slug.clone(), text.title.clone());
+        let slug = article.slug.clone();
+        let title = text.title.clone();
         Self { slug, language: text.language.clone(), title, excerpt: String::new() }
     }
 

@@ -21,6 +21,7 @@ fn search_finds_other_forms_and_languages_and_drops_common_words() {
     let titles =
         [("en", "Refunds: money back"), ("de", "Rückerstattungen"), ("zh", "如何申请退款")];
     articles.push(article("refunds", &titles));
+
     let mut library = ArticleLibrary::default();
     library.replace_articles(&articles);
     let search = |text: &str| list_slugs(&library, &HelpQuery::Search(text.into()));
@@ -38,11 +39,13 @@ fn visitors_lose_an_article_that_becomes_a_draft_or_for_staff() {
     let mut articles = ["draft", "open", "staff"].map(|slug| article(slug, &[("en", "Refunds")]));
     let mut library = ArticleLibrary::default();
     library.replace_articles(&articles);
+
     // Enough changes to make the library build its index again.
     for _ in 0..6 {
         Arc::make_mut(&mut articles[0]).texts[0].draft = true;
         Arc::make_mut(&mut articles[2]).staff_only = true;
         library.replace_articles(&articles);
+
         for query in [
             HelpQuery::Overview,
             HelpQuery::Category { name: String::new(), page: 0 },

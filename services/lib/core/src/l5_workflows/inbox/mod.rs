@@ -118,6 +118,7 @@ impl InboxRow {
             ConversationPhase::Snoozed(_) => ListedPhase::Snoozed,
             ConversationPhase::Resolved { .. } => ListedPhase::Resolved,
         };
+
         let (visitor, terms) = match summary.erased {
             true => (Uuid::nil(), Vec::new()),
             false => (summary.visitor.id, terms_of_summary(summary)),
@@ -156,12 +157,14 @@ pub fn customer_waiting_since(summary: &ConversationSummary) -> Option<Timestamp
 }
 
 fn terms_of_summary(summary: &ConversationSummary) -> Vec<ListTerm> {
-    let (assignee, minutes) = (summary.assignee_id(), summary.extra_priority_minutes);
+    let assignee = summary.assignee_id();
+    let minutes = summary.extra_priority_minutes;
     let mut terms = vec![
         ListFact::Queue.with_value(&summary.queue),
         ListFact::Assignee.with_value(assignee.map(|id| id.to_string()).unwrap_or_default()),
         ListFact::Rating.with_value(summary.rating.unwrap_or(0)),
     ];
+
     let involved = summary.involved_agents().filter(|agent| Some(*agent) != assignee);
     terms.extend(involved.map(|agent| ListFact::Involved.with_value(agent)));
     terms.extend(summary.mentioned_agents.iter().map(|id| ListFact::Mentioned.with_value(id)));

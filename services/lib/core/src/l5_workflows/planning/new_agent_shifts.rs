@@ -28,7 +28,8 @@ pub(super) fn simulated_agent_from_opening_hours(
 
 /// The opening times within a period.
 fn opening_periods(hours: &OpeningHours, (from, to): TimeRange) -> Vec<TimeRange> {
-    let (mut at, mut periods) = (from, Vec::new());
+    let mut at = from;
+    let mut periods = Vec::new();
     while at < to {
         let until = match hours.opening_state(at) {
             OpeningState::Open { until } => {

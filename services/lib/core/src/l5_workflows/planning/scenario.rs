@@ -67,7 +67,8 @@ impl ReplayScenario {
 
     /// Returns the real result, then the simulated one.
     pub fn compare_with_reality(&self, episodes: &RoutedEpisodes) -> [TeamResult; 2] {
-        let (site, mut arrivals) = (&self.site, Vec::new());
+        let site = &self.site;
+        let mut arrivals = Vec::new();
         for (&conversation, episodes) in episodes {
             let episodes = episodes.iter();
             arrivals.extend(episodes.map(|(episode, queue)| RecordedArrival {
@@ -76,6 +77,7 @@ impl ReplayScenario {
                 queue,
             }));
         }
+
         arrivals.sort_by_key(|arrival| arrival.episode.began_at);
         let (ids, real_team) = self.find_real_team(&arrivals);
         let recorded = prepare_replay(
@@ -85,6 +87,7 @@ impl ReplayScenario {
             |queue| queue_or_default(site, queue),
             |queue| site.find_queue(queue).map_or(1, |queue| queue.weight),
         );
+
         let centre = build_simulated_centre(site, self.change_team(&ids, &real_team));
         let simulated = centre.simulate(&recorded.arrivals, &mut RoutingStrategy);
         let queues = recorded.arrivals.iter().map(|arrival| &arrival.queue);
@@ -126,6 +129,7 @@ impl ReplayScenario {
                 assignments.push((assignment.agent, (assignment.from, end)));
             }
         }
+
         let concurrency = AgentConcurrency::from_conversation_times(assignments);
         // For a deleted account, capacity and queues are derived from the recorded work.
         let profile_from_records = |agent: AgentId| AgentProfile {
@@ -189,8 +193,11 @@ fn total_present_slot_millis(agents: &[SimulatedAgent]) -> u64 {
 fn build_simulated_centre(site: &SiteConfig, agents: Vec<SimulatedAgent>) -> SimulatedCentre {
     let queue = |queue: &QueueConfig| {
         let hours = site.opening_hours_of_queue(queue).cloned();
-        let (priority_minutes, weight) = (queue.priority_minutes, queue.weight);
-        let (wrap_up, rules, limits) = (queue.wrap_up, queue.rules.clone(), queue.limits.clone());
+        let priority_minutes = queue.priority_minutes;
+        let weight = queue.weight;
+        let wrap_up = queue.wrap_up;
+        let rules = queue.rules.clone();
+        let limits = queue.limits.clone();
         (
             queue.id.clone(),
             SimulatedQueue { priority_minutes, weight, wrap_up, rules, hours, limits },

@@ -85,11 +85,13 @@ impl<'s> EntryTerms<'s> {
         for VisitorAddress { address, .. } in visitor_addresses(summary) {
             self.add_address(address);
         }
+
         if let Some(customer) = &summary.customer {
             self.add_text(&customer.id);
             customer.attributes.values().for_each(|value| self.add_text(value));
         }
         summary.attributes.values().for_each(|value| self.add_text(value));
+
         let reference = summary.reference.to_string();
         self.add_text(&reference);
         self.add_fact(TermKind::Reference, reference);
@@ -100,6 +102,7 @@ impl<'s> EntryTerms<'s> {
             self.terms.insert(Term::of_mark(self.site, Mark::ReadableByAllAgents));
             self.add_fact(TermKind::ReadableInQueue, summary.queue.as_str());
         }
+
         for agent in summary.involved_agents() {
             self.add_fact(TermKind::Reader, agent.as_bytes());
         }
@@ -124,6 +127,7 @@ impl<'s> EntryTerms<'s> {
             }
             _ => {}
         }
+
         self.add_text(searchable_text(&event.body).unwrap_or_default());
         for fact in [SUBJECT, COLLEAGUE, CC, FOLDED] {
             self.add_text(event.body.origin_fact(fact));

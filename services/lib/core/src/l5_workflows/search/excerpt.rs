@@ -36,7 +36,8 @@ impl ExcerptFinder {
     }
 
     pub fn consider_text(&mut self, text: &str) {
-        let (mut found_words, mut matches) = (BTreeSet::new(), Vec::new());
+        let mut found_words = BTreeSet::new();
+        let mut matches = Vec::new();
         for_each_indexed_word(text, MinPrefixChars::OF_TEXTS, |word, bytes| {
             if let Some(word) = self.words.get(word) {
                 found_words.insert(word);
@@ -63,6 +64,7 @@ fn cut_excerpt(text: &str, matches: &[Range<usize>]) -> Excerpt {
     if start > 0 {
         start += text[start..first_match].find(' ').map_or(0, |space| space + 1);
     }
+
     let end = text.floor_char_boundary(start + MAX_EXCERPT_BYTES);
     let mut parts = Excerpt::new();
     let mut push = |text: &str, is_match| match parts.last_mut() {
@@ -71,6 +73,7 @@ fn cut_excerpt(text: &str, matches: &[Range<usize>]) -> Excerpt {
         _ => parts.push(ExcerptPart { text: text.to_owned(), is_match }),
     };
     push(if start > 0 { ELLIPSIS } else { "" }, false);
+
     for bytes in matches {
         let match_start = bytes.start.clamp(start, end);
         let match_end = bytes.end.clamp(match_start, end);
@@ -78,6 +81,7 @@ fn cut_excerpt(text: &str, matches: &[Range<usize>]) -> Excerpt {
         push(&text[match_start..match_end], true);
         start = match_end;
     }
+
     push(&text[start..end], false);
     push(if end < text.len() { ELLIPSIS } else { "" }, false);
     parts

@@ -98,6 +98,7 @@ impl IndexQuery {
         if !filter.tag.is_empty() {
             terms.push(Term::of_tag(site, &filter.tag));
         }
+
         let fact = |kind, value: &[u8]| Term::of_value(site, kind, value);
         if !filter.reference.is_empty() {
             terms.push(fact(TermKind::Reference, filter.reference.as_bytes()));
@@ -105,6 +106,7 @@ impl IndexQuery {
         terms.extend(filter.agent.map(|agent| fact(TermKind::Agent, agent.as_bytes())));
         terms.extend(filter.queue.iter().map(|q| fact(TermKind::Queue, q.as_str().as_bytes())));
         terms.extend(filter.state.map(|state| fact(TermKind::State, &[state as u8])));
+
         let is_rare = has_whole_address || !filter.reference.is_empty();
         Self {
             site: site.clone(),
@@ -121,7 +123,8 @@ impl IndexQuery {
     #[must_use]
     pub fn readable_by(mut self, reader: &Principal, queues: &ReadableQueues) -> Self {
         if !reader.role.may_supervise() {
-            let (site, terms) = (&self.site, &mut self.reader_terms);
+            let site = &self.site;
+            let terms = &mut self.reader_terms;
             let in_queue =
                 |q: &QueueId| Term::of_value(site, TermKind::ReadableInQueue, q.as_str());
             terms.extend(queues.0.iter().map(in_queue));

@@ -34,7 +34,8 @@ pub(super) fn for_each_indexed_word(
     min_prefix: MinPrefixChars,
     mut found: impl FnMut(&str, Range<usize>),
 ) {
-    let (folded, mut buffer) = (fold_text(text), String::new());
+    let folded = fold_text(text);
+    let mut buffer = String::new();
     let mut emit = |word: &mut dyn Iterator<Item = char>, source: &[FoldedChar]| {
         buffer.clear();
         buffer.extend(word);
@@ -54,6 +55,7 @@ pub(super) fn for_each_indexed_word(
                 run.windows(1).chain(run.windows(2)).for_each(|w| emit(&mut values(w), w));
                 continue;
             }
+
             emit(&mut values(run).take(MAX_WORD_CHARS), run);
             if run.iter().any(|c| c.value.is_numeric()) {
                 let parts = run.chunk_by(|a, b| a.value.is_numeric() == b.value.is_numeric());
@@ -71,7 +73,8 @@ pub(super) fn for_each_indexed_word(
 
 /// The words that a text must contain to match this search. They may repeat.
 pub(crate) fn searched_words(text: &str) -> Vec<String> {
-    let (folded, mut words) = (fold_text(text), Vec::new());
+    let folded = fold_text(text);
+    let mut words = Vec::new();
     for chunk in split_chunks(&folded) {
         if is_address(chunk) {
             words.push(values(chunk).collect());

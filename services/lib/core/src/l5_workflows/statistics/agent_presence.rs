@@ -73,6 +73,7 @@ impl AgentConcurrency {
         for (agent, (from, to)) in busy_ranges {
             changes.entry(agent).or_default().extend([(from, true), (to, false)]);
         }
+
         let levels = |mut changes: Vec<(Timestamp, bool)>| {
             // Beginnings come before ends of the same moment, so that the count never falls below
             // 0.

@@ -105,6 +105,7 @@ pub fn compute_shares(
             &ListFact::Tag.with_value(tag).0.to_be_bytes(),
         );
     }
+
     let mut shares = BTreeMap::<Timestamp, Vec<u8>>::new();
     for (index, episode) in record.episodes.iter().enumerate() {
         let mut share = EpisodeShare { episode, site, cells: BTreeMap::new() };
@@ -114,6 +115,7 @@ pub fn compute_shares(
         share.add_assistant_outcome();
         share.add_outcome(index + 1 == record.episodes.len());
         share.add_live_work();
+
         for ((queue, agent), values) in share.cells {
             let mut key = common_key.clone();
             write_key_part(&mut key, Dimension::Queue, queue.as_str().as_bytes());
@@ -165,10 +167,12 @@ impl<'r> EpisodeShare<'r> {
 
     fn add_arrival(&mut self) {
         let episode = self.episode;
-        let (queue, agent) = (&episode.queue, episode.first_person);
+        let queue = &episode.queue;
+        let agent = episode.first_person;
         if episode.start == EpisodeStart::WrittenFirst {
             return self.count(agent, CountStatistic::WrittenFirst, true);
         }
+
         self.count(agent, CountStatistic::Arrivals, true);
         self.count(agent, CountStatistic::LiveArrivals, episode.start == EpisodeStart::Live);
         self.count(agent, CountStatistic::Served, agent.is_some());
@@ -178,6 +182,7 @@ impl<'r> EpisodeShare<'r> {
             let wait = self.measure_first_wait(at);
             self.cell(queue, agent).add_duration(DurationStatistic::Wait, wait);
         }
+
         match episode.ended.filter(|_| agent.is_none()) {
             Some(_) if episode.is_with_bot => {
                 self.count(None, CountStatistic::BotOnlyEpisodes, true)
@@ -192,6 +197,7 @@ impl<'r> EpisodeShare<'r> {
             Some((_, EpisodeEnd::Unserved(_))) => self.count(None, CountStatistic::Unserved, true),
             _ => {}
         }
+
         if let Some((at, author)) = episode.first_response {
             let time = self.measure(queue, episode.left_bots_at.unwrap_or(episode.began_at), at);
             self.cell(queue, Some(author)).add_duration(DurationStatistic::FirstResponse, time);
@@ -264,6 +270,7 @@ impl<'r> EpisodeShare<'r> {
             cell.add_duration(DurationStatistic::Handling, time);
             cell.add_busy_period(assignment.agent, (assignment.from, to), slots);
         }
+
         for wait in &episode.repeated_waits {
             if let Some((at, agent)) = wait.assigned.filter(|(_, agent)| episode.is_person(*agent))
             {
@@ -272,6 +279,7 @@ impl<'r> EpisodeShare<'r> {
                     .add_duration(DurationStatistic::RepeatedWait, time);
             }
         }
+
         for (count, moves) in [
             (CountStatistic::Transfers, &episode.transfers),
             (CountStatistic::AgentLosses, &episode.agent_losses),
@@ -281,9 +289,11 @@ impl<'r> EpisodeShare<'r> {
                 self.cell(queue, Some(*agent)).add_count(count, true);
             }
         }
+
         for (_, queue) in &episode.requeues {
             self.cell(queue, None).add_count(CountStatistic::Requeues, true);
         }
+
         for offer in episode.offers.iter().filter(|offer| episode.is_person(offer.agent)) {
             let cell = self.cell(&offer.queue, Some(offer.agent));
             let ended_as = |outcome| offer.outcome == Some(outcome);

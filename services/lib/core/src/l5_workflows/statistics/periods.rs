@@ -78,6 +78,7 @@ pub fn plan_reads(
         let is_stored = stored_groupings(*span).iter().any(|stored| grouping_code(stored) == code);
         is_stored && !table.has_workload && (*span == HOUR || !is_by_time)
     });
+
     let mut reads: Vec<(SumSource, TimeRange)> = Vec::new();
     while at < to {
         let mut periods = spans.iter().map(|span| SumPeriod::containing(at, *span));
@@ -87,8 +88,10 @@ pub fn plan_reads(
             let quarters = if is_split { grouping_code(&[QuarterHour]) } else { 0 };
             SumSource::Sums { span, grouping: code | quarters }
         });
+
         let period = found.unwrap_or_else(|| SumPeriod::containing(at, HOUR));
-        let (end, longest) = (period.end().min(to), period.span.get() * MAX_PERIODS_PER_READ);
+        let end = period.end().min(to);
+        let longest = period.span.get() * MAX_PERIODS_PER_READ;
         match reads.last_mut() {
             Some((last, range)) if *last == source && end.since(range.0).get() <= longest => {
                 range.1 = end;

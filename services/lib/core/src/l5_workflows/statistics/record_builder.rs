@@ -38,8 +38,11 @@ pub struct RecordBuilder {
 impl RecordBuilder {
     /// The state before the first event.
     pub fn new(conversation: ConversationId) -> Self {
-        let (language, tags, episodes) = (Arc::from(""), Vec::new(), Vec::new());
-        let (channel, routing_facts) = (Arc::from(""), RoutingFacts::default());
+        let language = Arc::from("");
+        let tags = Vec::new();
+        let episodes = Vec::new();
+        let channel = Arc::from("");
+        let routing_facts = RoutingFacts::default();
         let record =
             ConversationRecord { conversation, language, tags, episodes, channel, routing_facts };
         Self {
@@ -138,6 +141,7 @@ impl RecordBuilder {
         let Some(episode) = self.unfinished_episode() else { return };
         episode.repeated_waits.pop_if(|wait| wait.assigned.is_none());
         episode.inbox_since.get_or_insert(at);
+
         if is_new {
             episode.start = EpisodeStart::InInbox;
             self.apply_assignee(self.assignee.clone(), at);
@@ -207,6 +211,7 @@ impl RecordBuilder {
         } else if self.is_in_quick_replies {
             return;
         }
+
         if reason == QueuedReason::ContactProvided {
             self.continue_episode(at);
         }
@@ -216,12 +221,14 @@ impl RecordBuilder {
                 .push(Episode { visitor_messages, ..Episode::new(began_at, queue.clone()) });
             return;
         }
+
         let Some(episode) = self.unfinished_episode() else { return };
         let is_repeated_wait = match reason {
             QueuedReason::Woken(_) => episode.first_assigned.is_some(),
             QueuedReason::Transferred | QueuedReason::AgentLost | QueuedReason::Released => true,
             _ => false,
         };
+
         use QueuedReason::{ContactProvided, QuickReplies, Reopened, VisitorLeft, Woken};
         if !matches!(reason, Woken(_) | Reopened | ContactProvided | VisitorLeft | QuickReplies) {
             episode.requeues.push((at, queue.clone()));
@@ -269,22 +276,26 @@ impl RecordBuilder {
             }
             return;
         }
+
         let Some(agent) = by.agent_id() else { return };
         let is_first_episode = self.record.episodes.len() == 1;
         let Some(episode) = self.record.episodes.last_mut() else {
             self.first_author = (!self.is_in_quick_replies).then(|| by.clone());
             return;
         };
+
         if is_first_episode
             && episode.start == EpisodeStart::InInbox
             && episode.visitor_messages == 0
         {
             episode.start = EpisodeStart::WrittenFirst;
         }
+
         // After a bot's answer, the customer still waits for a person.
         if by.kind == ParticipantKind::Bot || episode.ended.is_some() {
             return;
         }
+
         let asked_at = self.unanswered_since.take();
         episode.first_person.get_or_insert(agent);
         episode.last_person.get_or_insert(agent);
@@ -294,6 +305,7 @@ impl RecordBuilder {
             question_at: asked_at,
             at,
         }));
+
         match episode.staff_messages.iter_mut().find(|(author, _)| *author == agent) {
             Some((_, messages)) => *messages += 1,
             None => episode.staff_messages.push((agent, 1)),
@@ -349,6 +361,7 @@ impl RecordBuilder {
         };
         let Some(episode) = self.unfinished_episode() else { return };
         episode.first_assigned.get_or_insert((at, agent));
+
         if let Some(repeated_wait) =
             episode.repeated_waits.last_mut().filter(|wait| wait.assigned.is_none())
         {
@@ -391,6 +404,7 @@ impl RecordBuilder {
         self.end_snooze(at);
         self.end_last_assignment(at);
         self.unanswered_since = None;
+
         if let Some(episode) = self.unfinished_episode() {
             let end = match reason {
                 ResolvedReason::ByVisitor => EpisodeEnd::ByVisitor,

@@ -111,7 +111,8 @@ impl CellValues {
 
 pub(super) fn copy_arrivals(mut figures: &[u8], out: &mut Vec<u8>) -> Option<()> {
     while !figures.is_empty() {
-        let (code, count) = (read_number(&mut figures)?, read_number(&mut figures)?);
+        let code = read_number(&mut figures)?;
+        let count = read_number(&mut figures)?;
         if code == CountStatistic::Arrivals as u64 {
             write_numbers(out, &[code, count]);
         } else if code >= FIRST_DURATION_CODE as u64 {
@@ -156,7 +157,8 @@ impl StatisticsRow {
     pub(super) fn decode_row(mut figures: &[u8], mut busy_periods: &[u8]) -> Option<Self> {
         let mut row = Self::default();
         while !figures.is_empty() {
-            let (code, count) = (read_number(&mut figures)? as usize, read_number(&mut figures)?);
+            let code = read_number(&mut figures)? as usize;
+            let count = read_number(&mut figures)?;
             if let Some(total) = row.counts.get_mut(code) {
                 *total = total.saturating_add(count);
             } else {
@@ -164,6 +166,7 @@ impl StatisticsRow {
                 add_to_bucket(buckets, count, read_number(&mut figures)?);
             }
         }
+
         while !busy_periods.is_empty() {
             row.busy_periods.push(BusyPeriod {
                 agent: AgentId::from_uuid(Uuid::from_slice(read_chunk(&mut busy_periods)?).ok()?),
@@ -294,6 +297,7 @@ impl StatisticsRow {
             *count += 1;
             *sum += busy.to.since(busy.from).get();
         }
+
         let level =
             |(conversations_at_once, (count, sum)): (u32, (u64, u64))| HandlingTimeByConcurrency {
                 conversations_at_once,

@@ -143,25 +143,30 @@ impl StatisticsTable {
 
     /// Adds the share of an episode, or the sums of a period, that began at `at`.
     pub fn add_cells(&mut self, at: Timestamp, mut cells: &[u8]) -> Option<()> {
-        let (mut time_keys, mut key) = (<[Option<Vec<u8>>; 4]>::default(), Vec::new());
+        let mut time_keys = <[Option<Vec<u8>>; 4]>::default();
+        let mut key = Vec::new();
         while !cells.is_empty() {
             let cell_key = read_chunk(&mut cells)?;
-            let (figures, busy_periods) = (read_chunk(&mut cells)?, read_chunk(&mut cells)?);
+            let figures = read_chunk(&mut cells)?;
+            let busy_periods = read_chunk(&mut cells)?;
             let value_of = |dimension| values_in_key(cell_key, dimension).next();
             let quarter = *value_of(Dimension::QuarterHour).and_then(<[u8]>::first).unwrap_or(&0);
             let at = at + Millis::new(u64::from(quarter) * QUARTER_HOUR_MILLIS);
             key.clone_from(
                 time_keys.get_mut(usize::from(quarter))?.get_or_insert_with(|| self.time_key(at)),
             );
+
             for dimension in self.dimensions.iter().copied().filter(|one| *one != Dimension::Tag) {
                 if let Some(value) = value_of(dimension) {
                     write_key_part(&mut key, dimension, value);
                 }
             }
+
             if !self.dimensions.contains(&Dimension::Tag) || value_of(Dimension::Tag).is_none() {
                 self.add_to_group(&key, figures, busy_periods)?;
                 continue;
             }
+
             let length_without_tag = key.len();
             for tag in values_in_key(cell_key, Dimension::Tag) {
                 key.truncate(length_without_tag);
@@ -178,6 +183,7 @@ impl StatisticsTable {
                 return Some(());
             }
         }
+
         let group = match self.groups.get_mut(key) {
             Some(group) => group,
             None => self.groups.entry(key.to_vec()).or_default(),
@@ -188,6 +194,7 @@ impl StatisticsTable {
         if self.dimensions.contains(&Dimension::OnlyArrivals) {
             return copy_arrivals(figures, &mut group.figures);
         }
+
         group.figures.extend_from_slice(figures);
         if self.has_workload {
             group.busy_periods.extend_from_slice(busy_periods);

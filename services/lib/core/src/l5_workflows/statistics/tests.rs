@@ -33,8 +33,11 @@ fn visitor_participant() -> Participant {
 }
 
 fn started_event(language: &str) -> EventBody {
-    let (site, none) = ("shop".parse().unwrap(), Arc::from(""));
-    let (language, page, channel) = (Arc::from(language), Arc::clone(&none), none);
+    let site = "shop".parse().unwrap();
+    let none = Arc::from("");
+    let language = Arc::from(language);
+    let page = Arc::clone(&none);
+    let channel = none;
     EventBody::Started {
         site,
         reference: Default::default(),
@@ -95,7 +98,8 @@ fn build_record(events: Vec<TimedEvent>) -> ConversationRecord {
     let conversation = ConversationId::from_uuid(Uuid::from_u128(1));
     let mut builder = RecordBuilder::new(conversation);
     for (seq, (secs, by, body)) in (1..).zip(events) {
-        let (seq, previous_public_seq) = (Seq::new(seq), Seq::ZERO);
+        let seq = Seq::new(seq);
+        let previous_public_seq = Seq::ZERO;
         builder.apply_event(&Event {
             conversation,
             seq,
@@ -111,7 +115,8 @@ fn build_record(events: Vec<TimedEvent>) -> ConversationRecord {
 /// Ann misses the offer. Bob takes the conversation and transfers it to Ann, who is lost. Bob
 /// resolves it. The visitor reopens it and gives up.
 fn eventful_record() -> ConversationRecord {
-    let (visitor, system) = (visitor_participant, Participant::system_participant);
+    let visitor = visitor_participant;
+    let system = Participant::system_participant;
     build_record(vec![
         (0, visitor(), started_event("de")),
         (0, visitor(), message_event()),
@@ -331,7 +336,8 @@ fn mail_is_served_by_its_answer_and_continues_when_staff_reopen_it() {
             resolved_at(900, 1),
         ])])
     };
-    let (received, sent) = (mail(by_visitor(0, message_event())), mail(answer_at(0, 1)));
+    let received = mail(by_visitor(0, message_event()));
+    let sent = mail(answer_at(0, 1));
     let counts = [WrittenFirst, Arrivals, LiveArrivals, Served, Resolved, StaffMessages];
     let durations = [Wait, Handling, FirstResponse, Resolution];
     assert_eq!(received.counts_of(counts), [0, 1, 0, 1, 1, 1]);

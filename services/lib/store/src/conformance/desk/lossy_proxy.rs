@@ -54,7 +54,8 @@ async fn forward_traffic(
     drop_flag: Arc<AtomicBool>,
 ) -> io::Result<()> {
     let mut server = TcpStream::connect(server).await?;
-    let (mut request_buffer, mut answer_buffer) = ([0; 8 * 1024], [0; 8 * 1024]);
+    let mut request_buffer = [0; 8 * 1024];
+    let mut answer_buffer = [0; 8 * 1024];
     // A request takes the flag, because the end of an earlier answer may still be on its way:
     // PostgreSQL sends an error at once, and `ReadyForQuery` after it.
     let mut drops_answer = false;

@@ -34,7 +34,8 @@ fn text_query(site: &SiteId, text: &str) -> IndexQuery {
 }
 
 async fn find_all_pages(desk: &DeskDatabase, query: &IndexQuery) -> Vec<ConversationId> {
-    let (mut found, mut last_position) = (Vec::new(), None);
+    let mut found = Vec::new();
+    let mut last_position = None;
     loop {
         let query = query.clone().after_page(last_position);
         let page =
@@ -53,7 +54,8 @@ async fn put_entries(desk: &DeskDatabase, site: &SiteId, entries: &[IndexEntry])
 
 /// There are more entries than PostgreSQL reads in order, so both of its plans run.
 async fn index_pages_contain_exactly_the_matches(desk: &mut TestDatabase<DeskDatabase>) {
-    let (site, other_site) = (site_id("one"), site_id("two"));
+    let site = site_id("one");
+    let other_site = site_id("two");
     let entries: Vec<IndexEntry> = (0..4_400)
         .map(|n| numbered_entry(&site, n, &format!("all a{} b{} 退款{}", n % 2, n % 7, n % 1_100)))
         .collect();
@@ -69,7 +71,8 @@ async fn index_pages_contain_exactly_the_matches(desk: &mut TestDatabase<DeskDat
         ..SearchFilter::default()
     };
     queries.push(IndexQuery::from_filter(&site, &period));
-    let (id, name) = (Uuid::from_u128(5), "Ann".into());
+    let id = Uuid::from_u128(5);
+    let name = "Ann".into();
     let agent = Principal { site: site.clone(), role: UserRole::Agent, id, name, is_bot: false };
     let addresses = ["p0@example.com", "P2@example.com"];
     queries.push(text_query(&site, "b2").readable_by(&agent, &Default::default()));
@@ -128,6 +131,7 @@ async fn search_uses_gin_only_if_reading_in_order_would_not_fill_the_page() {
             UNION ALL SELECT 0 WHERE place > 1995 OR place < 10
         ) FROM generate_series(1, 2000) place; ANALYZE search_entries";
     desk.execute_sql(fill).await.unwrap();
+
     for (term, uses_gin) in [(5, false), (40, false), (150, true), (0, true)] {
         let check = format!(
             "DO $$ DECLARE page bigint[] := ARRAY(SELECT found_place FROM

@@ -98,6 +98,7 @@ fn log_change_statements(change: &Change) -> [Statement; 3] {
         change.site,
         as_name(&change.topic),
     );
+
     let trim = sql!(
         "DELETE FROM change_log
         WHERE number <= (SELECT number FROM change_counter) - {MAX_LOGGED_CHANGES}"

@@ -30,6 +30,7 @@ impl DeskDatabase {
             );
             terms.push((self.fetch_one(count.long_read(), Row::read).await?, term));
         }
+
         terms.sort_unstable();
         let term = |place: usize| terms[place % terms.len()].1;
         let select = if terms.is_empty() {

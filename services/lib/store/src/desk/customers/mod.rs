@@ -113,16 +113,19 @@ impl DeskDatabase {
             if known.iter().any(|record| record.is_being_erased) {
                 return Ok(None);
             }
+
             let old = own.clone().unwrap_or_else(|| empty_customer_record(facts.visitor, facts.at));
             let mut record = old.clone();
             record.learn_facts(site, facts, &known);
             if record == old || record.find_exceeded_limit().is_some() {
                 return Ok(own);
             }
+
             known.retain(|other| !other.visitors.is_disjoint(&record.visitors));
             let mut statements = replace_records(site, &known, &mut record, facts.at);
             // Last, because an erasure holds the visitors until it has listed its conversations.
             statements.extend(facts.conversation.map(check_not_erased));
+
             match self.try_customer_change(statements).await {
                 Ok(true) => return Ok(Some(record)),
                 Ok(false) => {}
@@ -152,6 +155,7 @@ impl DeskDatabase {
                 records.push(record);
             }
         }
+
         if !records.is_empty() {
             self.try_customer_change(insert_records(site, &mut records).into()).await?;
         }
@@ -223,7 +227,9 @@ fn replace_records(
 }
 
 fn delete_record(site: &SiteId, record: &CustomerRecord) -> [Statement; 3] {
-    let (id, version, visitors) = (record.id, record.version, as_list(&record.visitors));
+    let id = record.id;
+    let version = record.version;
+    let visitors = as_list(&record.visitors);
     let terms = as_list(terms_of_customer(site, record).into_iter().map(|term| term.0));
     [
         sql!(
@@ -244,13 +250,15 @@ fn delete_record(site: &SiteId, record: &CustomerRecord) -> [Statement; 3] {
 }
 
 fn insert_records(site: &SiteId, records: &mut [CustomerRecord]) -> [Statement; 3] {
-    let (mut visitors, mut terms) = (Vec::new(), Vec::new());
+    let mut visitors = Vec::new();
+    let mut terms = Vec::new();
     for record in records.iter_mut() {
         // Random, because an id may return after an erasure.
         record.version = rand::random_range(1..1 << 53);
         visitors.extend(record.visitors.iter().map(|visitor| (*visitor, record.id)));
         terms.extend(terms_of_customer(site, record).iter().map(|term| (term.0, record.id)));
     }
+
     [
         sql!(
             "INSERT INTO customers (site, active_at, id, version, is_being_erased, details)

@@ -50,8 +50,10 @@ impl DeskDatabase {
     /// `context` names the secret's purpose and owner, so that a copy in another row is unreadable.
     /// Each call gives other bytes.
     pub fn encrypt_secret(&self, context: &str, plain: &[u8]) -> Vec<u8> {
-        let (random, mut sealed) = (rand::random::<[u8; NONCE_LEN]>(), plain.to_vec());
-        let (cipher, nonce) = (self.key.cipher(), Nonce::assume_unique_for_key(random));
+        let random = rand::random::<[u8; NONCE_LEN]>();
+        let mut sealed = plain.to_vec();
+        let cipher = self.key.cipher();
+        let nonce = Nonce::assume_unique_for_key(random);
         cipher
             .seal_in_place_append_tag(nonce, Aad::from(context), &mut sealed)
             .expect("a secret is shorter than 256 GiB");
@@ -64,14 +66,16 @@ impl DeskDatabase {
         sealed: &[u8],
     ) -> Result<Vec<u8>, UnreadableSecret> {
         let (random, rest) = sealed.split_first_chunk().ok_or(UnreadableSecret)?;
-        let (nonce, mut buffer) = (Nonce::assume_unique_for_key(*random), rest.to_vec());
+        let nonce = Nonce::assume_unique_for_key(*random);
+        let mut buffer = rest.to_vec();
         let plain = self.key.cipher().open_in_place(nonce, Aad::from(context), &mut buffer);
         plain.map(|plain| plain.to_vec()).map_err(|_| UnreadableSecret)
     }
 
     /// A secret that needs no storage. It changes with the key, and reveals nothing about it.
     pub fn derive_secret(&self, purpose: &str) -> [u8; 32] {
-        let (info, mut secret) = ([b"derived ".as_slice(), purpose.as_bytes()], [0; 32]);
+        let info = [b"derived ".as_slice(), purpose.as_bytes()];
+        let mut secret = [0; 32];
         let derived = self.key.0.expand(&info, HKDF_SHA256);
         derived.and_then(|bytes| bytes.fill(&mut secret)).expect("HKDF gives 32 bytes");
         secret

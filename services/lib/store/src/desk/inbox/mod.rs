@@ -20,7 +20,8 @@ const RESOLVED_TERMS: &str = "FROM inbox CROSS JOIN
 
 /// One transaction for rows of different conversations. It may be repeated, and may arrive late.
 pub fn inbox_row_statements(site: &SiteId, rows: &[InboxRow], now: Timestamp) -> Vec<Statement> {
-    let (ids, count) = (as_list(rows.iter().map(|row| row.conversation)), rows.len() as u64);
+    let ids = as_list(rows.iter().map(|row| row.conversation));
+    let count = rows.len() as u64;
     let is_over = |row: &InboxRow| matches!(row.phase, ListedPhase::Resolved | ListedPhase::Erased);
     let advance_clock = sql!(
         "INSERT INTO inbox_clocks (site, changed_at) VALUES ($1, $2) ON CONFLICT (site)
@@ -29,6 +30,7 @@ pub fn inbox_row_statements(site: &SiteId, rows: &[InboxRow], now: Timestamp) ->
         now.as_millis() * 1_000 + count,
         count
     );
+
     // With a join, PostgreSQL would read the whole table unless it is very large.
     let remove_terms = sql!(
         "DELETE FROM resolved_by_term WHERE
@@ -40,6 +42,7 @@ pub fn inbox_row_statements(site: &SiteId, rows: &[InboxRow], now: Timestamp) ->
         {RESOLVED_TERMS} /*postgres )*/)",
         ids
     );
+
     let put_rows = sql!(
         "INSERT INTO inbox (site, conversation, head, visitor, phase, is_unresolved, queue, assignee,
             flags, terms, started_at, active_at, unanswered_since, waiting_since, due_at, wakes_at,
@@ -75,6 +78,7 @@ pub fn inbox_row_statements(site: &SiteId, rows: &[InboxRow], now: Timestamp) ->
         as_list(rows.iter().map(|row| row.wakes_at)),
         as_list((0..count).rev())
     );
+
     let add_terms = sql!(
         "INSERT INTO resolved_by_term (site, term, started_at, conversation, flags, terms)
         SELECT site, value::bigint, started_at, conversation, flags, terms {RESOLVED_TERMS}",

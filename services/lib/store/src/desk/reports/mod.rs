@@ -57,6 +57,7 @@ pub fn report_share_statements(shares: Vec<ReportShare>) -> Vec<Statement> {
     for ReportShare { site, began_at, .. } in &shares {
         periods.extend(SUM_SPANS.map(|span| (site, SumPeriod::containing(*began_at, span))));
     }
+
     let mark_periods = sql!(
         "INSERT INTO stale_report_periods (site, span, starts_at, token)
         SELECT unnest($1::text[]), unnest($2::bigint[]), unnest($3::bigint[]), $4::bigint
@@ -66,6 +67,7 @@ pub fn report_share_statements(shares: Vec<ReportShare>) -> Vec<Statement> {
         as_list(periods.iter().map(|(_, period)| period.start)),
         rand::random::<i64>(),
     );
+
     let put_shares = sql!(
         "INSERT INTO report_shares (site, began_at, conversation, head, cells)
         SELECT unnest($1::text[]), unnest($2::bigint[]), unnest($3::uuid[]), unnest($4::bigint[]),
@@ -111,6 +113,7 @@ impl DeskDatabase {
                 tables_by_read.entry(read).or_default().push(index);
             }
         }
+
         for ((source, range), indexes) in tables_by_read {
             self.visit_cells(site, source, range, |at, cells| {
                 indexes.iter().try_for_each(|index| tables[*index].add_cells(at, cells))
@@ -152,12 +155,14 @@ impl DeskDatabase {
                     to
                 ),
             };
+
             let rows: Vec<(Timestamp, Option<Uuid>, Vec<u8>)> = self
                 .fetch_all(select.long_read(), |row| Ok((row.read()?, row.read()?, row.read()?)))
                 .await?;
             for (at, _, cells) in &rows {
                 visit(*at, cells).ok_or_else(damaged_report_error)?;
             }
+
             match rows.get(SHARES_PER_READ - 1) {
                 Some((at, Some(conversation), _)) => after = (*at, *conversation),
                 _ => return Ok(()),
@@ -200,7 +205,8 @@ impl DeskDatabase {
     /// Stores nothing if a share has changed since the period was listed.
     pub async fn renew_report_sums(&self, stale: &StalePeriod) -> StoreResult<()> {
         let StalePeriod { site, period, token } = stale;
-        let (span, range) = (period.span, (period.start, period.end()));
+        let span = period.span;
+        let range = (period.start, period.end());
         let mut tables: Vec<_> =
             stored_groupings(span).into_iter().map(StatisticsTable::new).collect();
         if span == SUM_SPANS[0] {
@@ -211,6 +217,7 @@ impl DeskDatabase {
             })
             .await?;
         }
+
         let codes = as_list(tables.iter().map(|table| grouping_code(table.dimensions())));
         let cells: Option<Vec<_>> = tables.into_iter().map(StatisticsTable::into_cells).collect();
         let remove_mark = sql!(
@@ -221,6 +228,7 @@ impl DeskDatabase {
             period.start,
             token
         );
+
         let put_sums = sql!(
             "INSERT INTO report_sums (site, span, starts_at, grouping_code, cells)
             SELECT $1::text, $2::bigint, $3::bigint, unnest($4::bigint[]), unnest($5::bytea[])

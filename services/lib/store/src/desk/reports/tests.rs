@@ -49,9 +49,11 @@ async fn assert_reports_match(desk: &DeskDatabase, shares: &[ReportShare]) {
     let create = |by: &[Dimension]| {
         StatisticsTable::new(by.to_vec()).in_time_zone("Australia/Lord_Howe").unwrap()
     };
-    let (from, mut tables) = (START + Millis::from_mins(2_414), groupings.map(create));
+    let from = START + Millis::from_mins(2_414);
+    let mut tables = groupings.map(create);
     desk.fill_report_tables(&site_id("two"), (from, END), &mut tables, 999).await.unwrap();
     desk.fill_report_tables(&site_id("one"), (from, END), &mut tables, 999).await.unwrap();
+
     for table in tables {
         let mut expected = create(table.dimensions());
         for share in shares.iter().filter(|share| share.began_at >= from) {
@@ -65,7 +67,8 @@ async fn assert_reports_match(desk: &DeskDatabase, shares: &[ReportShare]) {
 async fn sums_equal_their_shares(desk: &mut TestDatabase<DeskDatabase>) {
     let desk: &DeskDatabase = desk;
     let list_stale = async || desk.list_stale_report_periods(END).await.unwrap();
-    let (old, new) = (generate_shares(1), generate_shares(2));
+    let old = generate_shares(1);
+    let new = generate_shares(2);
     store_shares(desk, &old).await;
     let of_former_courier = list_stale().await;
     renew_periods(desk, &of_former_courier).await;
@@ -85,7 +88,8 @@ async fn sums_equal_their_shares(desk: &mut TestDatabase<DeskDatabase>) {
 
     renew_periods(desk, &list_stale().await).await;
     desk.execute(sql!("UPDATE report_sums SET cells = $1", [255_u8; 3])).await.unwrap();
-    let (site, mut totals) = (site_id("one"), [StatisticsTable::new(vec![])]);
+    let site = site_id("one");
+    let mut totals = [StatisticsTable::new(vec![])];
     let damaged = desk.fill_report_tables(&site, (START, END), &mut totals, 1).await;
     assert_eq!(damaged, Err(damaged_report_error()));
     desk.mark_report_sums_stale(&site).await.unwrap();

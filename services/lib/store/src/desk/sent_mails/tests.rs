@@ -41,6 +41,7 @@ async fn sent_mails_are_counted_by_scope_and_period(desk: &mut TestDatabase<Desk
     ] {
         assert_eq!(desk.add_sent_mail(&mail).await, Ok(()));
     }
+
     let counts = SentMailCounts { to_address: 1, in_conversation: 2, of_site: 1 };
     assert_eq!(desk.count_sent_mails(&next).await, Ok(counts));
     assert_eq!(desk.remove_sent_mails(conversation_id(1)).await, Ok(()));

@@ -91,6 +91,7 @@ impl DeskDatabase {
             Err(refusal @ (DeskStoreError::Missing("site") | DeskStoreError::Taken(_))) => refusal,
             written => return written.map(drop),
         };
+
         // If several callers add the same site, one may conflict with the winner's key before it
         // sees the winner's site. It gets the version conflict, like the others.
         let select = sql!("SELECT version, format FROM sites WHERE id = $1", site.id);
@@ -105,7 +106,9 @@ impl DeskDatabase {
 }
 
 fn put_site_statement(site: &SiteConfig, expected_version: u64) -> Statement {
-    let (id, key, settings) = (&site.id, &site.widget_key, as_json(site));
+    let id = &site.id;
+    let key = &site.widget_key;
+    let settings = as_json(site);
     let format = site.needed_format().0;
     match expected_version {
         0 => sql!(

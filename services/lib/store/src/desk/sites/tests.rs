@@ -116,6 +116,7 @@ async fn all_site_fields_survive_crash(desk: &mut TestDatabase<DeskDatabase>) {
     for site in &sites {
         assert_eq!(desk.put_site_if_unchanged(site.clone(), 0).await, Ok(1));
     }
+
     for _ in 0..2 {
         desk.crash_and_reopen().await;
         let all: Vec<_> =

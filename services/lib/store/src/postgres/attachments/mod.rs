@@ -79,7 +79,8 @@ impl AttachmentUpload<'_> {
     }
 
     async fn insert_piece(&mut self) -> io::Result<()> {
-        let (site, id) = (self.site.as_str(), self.id.as_uuid());
+        let site = self.site.as_str();
+        let id = self.id.as_uuid();
         let inserted =
             self.pool.query_rows(INSERT_PIECE, &[&id, &site, &self.next_piece, &self.piece]).await;
         inserted.map_err(statement_error_to_io_error)?;
@@ -92,8 +93,9 @@ impl AttachmentUpload<'_> {
         if !self.piece.is_empty() {
             self.insert_piece().await?;
         }
-        let (site, id, pieces) =
-            (self.site.as_str(), self.id.as_uuid(), i64::from(self.next_piece));
+        let site = self.site.as_str();
+        let id = self.id.as_uuid();
+        let pieces = i64::from(self.next_piece);
         let inserted = self.pool.query_row(INSERT_FILE_IF_COMPLETE, &[&id, &site, &pieces]).await;
         match inserted.map_err(statement_error_to_io_error)? {
             Some(_) => Ok(()),
@@ -121,12 +123,15 @@ impl AttachmentDownload {
         if self.remaining_bytes == 0 {
             return Ok(None);
         }
-        let (site, id) = (self.site.as_str(), self.id.as_uuid());
+
+        let site = self.site.as_str();
+        let id = self.id.as_uuid();
         let found = self.pool.query_row(SELECT_PIECE, &[&id, &site, &self.next_piece]).await;
         let Some(row) = found.map_err(statement_error_to_io_error)? else {
             // The file was removed meanwhile.
             return Err(io::Error::from(io::ErrorKind::UnexpectedEof));
         };
+
         let bytes = Bytes::copy_from_slice(row.get(0));
         let length_error = || {
             io::Error::new(io::ErrorKind::InvalidData, "the file is longer than its recorded size")
@@ -167,7 +172,8 @@ impl AttachmentStore for PostgresAttachments {
             self.download_pool.query_row(SELECT_FILE, &[&id.as_uuid(), &site.as_str()]).await;
         let Some(row) = found.map_err(statement_error_to_io_error)? else { return Ok(None) };
         let size_bytes = row.get::<_, i64>(0).cast_unsigned();
-        let (pool, site) = (self.download_pool.clone(), site.clone());
+        let pool = self.download_pool.clone();
+        let site = site.clone();
         let download =
             AttachmentDownload { pool, site, id, next_piece: 0, remaining_bytes: size_bytes };
         Ok(Some(AttachmentBody { size_bytes, chunks: download.into_piece_stream() }))

@@ -36,14 +36,16 @@ async fn sum_stored_bytes(settings: &PostgresSettings) -> i64 {
 #[tokio::test]
 async fn processes_share_files_and_leave_no_orphans() {
     let settings = create_empty_database().await;
-    let (first, second) = (open_store(&settings).await, open_store(&settings).await);
+    let first = open_store(&settings).await;
+    let second = open_store(&settings).await;
     try_store_file(&first, 1, 600_000).await.unwrap();
     assert_eq!(read_stored_size(&second, 1).await, Some(600_000));
     assert_eq!(sum_stored_bytes(&settings).await, 600_000);
     try_remove_file(&second, 1).await.unwrap();
     assert_eq!(sum_stored_bytes(&settings).await, 0);
 
-    let (site, id) = ("one".parse().unwrap(), attachment_id(2));
+    let site = "one".parse().unwrap();
+    let id = attachment_id(2);
     let chunks = stream::iter(0..2).then(|_| async {
         second.remove_file(&site, id).await.unwrap();
         Ok(Bytes::from(vec![7; 300_000]))
@@ -65,10 +67,12 @@ async fn store_reconnects_after_server_crash() {
         assert!(try_store_file(&store, 2, 1).await.is_err());
         assert!(try_open_file(&store, 1).await.is_err());
     }
+
     server.restart_server().unwrap();
     while try_remove_file(&store, 2).await.is_err() || try_store_file(&store, 2, 1).await.is_err() {
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
+
     let body = loop {
         match try_open_file(&store, 1).await {
             Ok(body) => break body.expect("an acknowledged file is kept"),
@@ -90,6 +94,7 @@ async fn server_crash_leaves_no_partial_files() {
         tokio::spawn(async move { try_store_file(&*store, n, 2_000_000).await })
     };
     let uploads: Vec<_> = (1..=8).map(upload).collect();
+
     // `kill_server` blocks the thread, so the uploads stop wherever they are.
     while count_stored_files(&settings).await == 0 {
         tokio::task::yield_now().await;
@@ -97,6 +102,7 @@ async fn server_crash_leaves_no_partial_files() {
     server.kill_server();
     let outcomes: Vec<_> = join_all(uploads).await.into_iter().map(Result::unwrap).collect();
     server.restart_server().unwrap();
+
     // A new store, because the connections of the old one wait a little before they try again.
     let store = loop {
         match PostgresAttachments::open(&settings).await {
@@ -104,6 +110,7 @@ async fn server_crash_leaves_no_partial_files() {
             Err(_) => tokio::time::sleep(Duration::from_millis(20)).await,
         }
     };
+
     let mut complete_files = 0;
     for (n, outcome) in (1..).zip(outcomes) {
         let found = read_stored_size(&store, n).await;

@@ -64,6 +64,7 @@ impl<'a> AppendColumns<'a> {
             columns.conversation.push(position.conversation.as_uuid());
             columns.expected_head.push(i64::from(position.head.get()));
             columns.has_key_conflict.push(batch.key_conflict.is_some());
+
             let events = &mut columns.events;
             for row in &batch.rows {
                 events.batch_number.push(batch_number);
@@ -73,6 +74,7 @@ impl<'a> AppendColumns<'a> {
                 events.key_hashes.push(&row.key_hashes);
                 events.packed_records.push(&row.packed_records);
             }
+
             for (hash, seq) in batch.keys.iter().filter(|(_, seq)| *seq > LAST_EARLY_SEQ) {
                 columns.late_keys.batch_number.push(batch_number);
                 columns.late_keys.key_hash.push(hash.as_bytes());
@@ -82,6 +84,7 @@ impl<'a> AppendColumns<'a> {
                 columns.summaries.add_summary(batch_number, summary, json);
             }
         }
+
         columns.locked_shards.clone_from(&columns.shard);
         columns.locked_shards.sort_unstable();
         columns.locked_shards.dedup();
@@ -89,7 +92,9 @@ impl<'a> AppendColumns<'a> {
     }
 
     pub(super) fn as_query_params(&self) -> [&(dyn ToSql + Sync); 24] {
-        let (e, k, s) = (&self.events, &self.late_keys, &self.summaries);
+        let e = &self.events;
+        let k = &self.late_keys;
+        let s = &self.summaries;
         [
             &self.locked_shards,
             &self.shard,

@@ -49,6 +49,7 @@ impl AppendQueue {
         if state.waiting_appends.try_push(site, queued_append, 1).is_err() {
             return Err("too many appends wait for the journal".into());
         }
+
         // Between these two lengths the worker waits for its timer.
         let must_wake_worker = [1, MAX_GROUP_APPENDS].contains(&state.waiting_appends.len());
         drop(state);
@@ -69,7 +70,8 @@ impl AppendQueue {
     pub(super) async fn wait_and_take_group(&self) -> Option<AppendGroup> {
         loop {
             let due_at = {
-                let (mut state, now) = (self.state.lock(), Instant::now());
+                let mut state = self.state.lock();
+                let now = Instant::now();
                 let is_due = state.is_closed || now >= state.next_group_at;
                 match state.waiting_appends.len() {
                     0 if state.is_closed => return None,
@@ -95,7 +97,8 @@ impl AppendQueue {
 impl AppendQueueState {
     /// Takes as many appends as fit into one statement.
     fn take_group(&mut self) -> AppendGroup {
-        let (mut group, mut bytes) = (AppendGroup::default(), 0);
+        let mut group = AppendGroup::default();
+        let mut bytes = 0;
         while group.append_count() < MAX_GROUP_APPENDS
             && let Some(next) = self.waiting_appends.pop_next_if(|_, next| {
                 group.is_empty()

@@ -119,6 +119,7 @@ impl BatchAppender {
         for batch in &mut *batches {
             batch.key_conflict = self.key_index.find_conflict(batch.position, &batch.keys);
         }
+
         let connection = self.pool.get_or_open_slot_connection(self.connection_index).await?;
         let result = execute_append(&connection, batches).await;
         for batch in &*batches {
@@ -153,6 +154,7 @@ impl BatchAppender {
         if missing.is_empty() {
             return Ok(());
         }
+
         let conversations = missing.iter().map(|position| position.conversation);
         let (shards, ids): (Vec<i16>, Vec<Uuid>) =
             conversations.map(|id| (shard_column_of_conversation(id), id.as_uuid())).unzip();
@@ -182,7 +184,8 @@ async fn execute_append(
         let batch = batches.get(batch_index).ok_or_else(|| {
             StatementError::Damaged("append_group returned an unknown batch".into())
         })?;
-        let (epoch, head) = (epoch_from_column(row.get(1)), seq_from_column(row.get(2)));
+        let epoch = epoch_from_column(row.get(1));
+        let head = seq_from_column(row.get(2));
         let outcome = match row.get::<_, Option<i64>>(3) {
             Some(seq) => AppendOutcome::Duplicate(seq_from_column(seq)),
             None => batch.explain_refusal(epoch, head),

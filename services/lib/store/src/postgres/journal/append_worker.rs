@@ -49,7 +49,8 @@ impl BatchAppender {
     /// because its result depends on the appends before it.
     async fn commit_group(&mut self, mut group: AppendGroup) {
         let started_at = Instant::now();
-        let (spans, mut outcome) = (group.start_commit_spans(), Ok(()));
+        let spans = group.start_commit_spans();
+        let mut outcome = Ok(());
         let appends = group.append_count();
         let mut appends_to_retry = Vec::new();
         while !group.is_empty() {
@@ -71,6 +72,7 @@ impl BatchAppender {
                 }
             }
         }
+
         spans.finish_commit_spans(appends, outcome);
         for queued_append in appends_to_retry {
             let outcome =

@@ -88,19 +88,24 @@ async fn try_replace_payloads(
     replacement: &PayloadReplacement,
 ) -> Result<bool, StatementError> {
     let conversation = replacement.conversation;
-    let (shard, id) = (shard_column_of_conversation(conversation), conversation.as_uuid());
-    let (after, last) =
-        (i64::from(replacement.after.get()), i64::from(replacement.last_seq().get()));
+    let shard = shard_column_of_conversation(conversation);
+    let id = conversation.as_uuid();
+    let after = i64::from(replacement.after.get());
+    let last = i64::from(replacement.last_seq().get());
     let rows = pool.query_rows(SELECT_ROWS_IN_RANGE, &[&shard, &id, &after, &last]).await?;
-    let (mut first_seqs, mut old_rows, mut new_rows) = (Vec::new(), Vec::new(), Vec::new());
+    let mut first_seqs = Vec::new();
+    let mut old_rows = Vec::new();
+    let mut new_rows = Vec::new();
     for row in &rows {
-        let (old_records, new_records): (&[u8], _) = (row.get(1), repack_row(row, replacement)?);
+        let old_records: &[u8] = row.get(1);
+        let new_records = repack_row(row, replacement)?;
         if new_records != old_records {
             first_seqs.push(row.get::<_, i64>(0));
             old_rows.push(old_records);
             new_rows.push(new_records);
         }
     }
+
     let result = pool
         .query_row(REPLACE_ROWS, &[&shard, &id, &last, &first_seqs, &old_rows, &new_rows, &after])
         .await?;

@@ -47,7 +47,8 @@ pub(super) struct EventRow {
 
 /// Packs consecutive records into as few rows as possible.
 pub(super) fn pack_event_rows<'a>(records: impl Iterator<Item = &'a Record>) -> Vec<EventRow> {
-    let (mut rows, mut packed) = (Vec::<EventRow>::new(), Vec::new());
+    let mut rows = Vec::<EventRow>::new();
+    let mut packed = Vec::new();
     for record in records {
         packed.clear();
         pack_segment_record(&mut packed, record);

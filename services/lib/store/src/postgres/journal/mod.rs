@@ -270,8 +270,8 @@ impl Journal for PostgresJournal {
         conversation: ConversationId,
         snapshot: Snapshot,
     ) -> Result<(), JournalError> {
-        let (shard, snapshot_seq) =
-            (shard_column_of_conversation(conversation), i64::from(snapshot.seq.get()));
+        let shard = shard_column_of_conversation(conversation);
+        let snapshot_seq = i64::from(snapshot.seq.get());
         let id = conversation.as_uuid();
         let payload = &snapshot.payload[..];
         self.pool.query_rows(UPSERT_SNAPSHOT, &[&shard, &id, &snapshot_seq, &payload]).await?;

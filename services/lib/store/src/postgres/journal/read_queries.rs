@@ -97,7 +97,8 @@ pub(super) async fn load_conversation(
     pool: &PostgresPool,
     conversation: ConversationId,
 ) -> Result<Option<StoredConversation>, StatementError> {
-    let (shard, id) = (shard_column_of_conversation(conversation), conversation.as_uuid());
+    let shard = shard_column_of_conversation(conversation);
+    let id = conversation.as_uuid();
     let stored = pool.query_row(SELECT_SNAPSHOT, &[&shard, &id]).await?;
     let snapshot = stored.map(|row| Snapshot {
         seq: seq_from_column(row.get(0)),
@@ -108,6 +109,7 @@ pub(super) async fn load_conversation(
     if snapshot.is_none() && page_after_snapshot.records.is_empty() {
         return Ok(None);
     }
+
     let cursors = load_read_cursors(pool, &[id]).await?.pop().map(|(_, cursors)| cursors);
     Ok(Some(StoredConversation {
         snapshot,
@@ -154,8 +156,8 @@ pub(super) async fn read_record_page(
     pool: &PostgresPool,
     query: &RecordPageQuery,
 ) -> Result<RecordPage, StatementError> {
-    let (shard, id) =
-        (shard_column_of_conversation(query.conversation), query.conversation.as_uuid());
+    let shard = shard_column_of_conversation(query.conversation);
+    let id = query.conversation.as_uuid();
     let includes_internal = query.audience == Audience::Internal;
     let mut page = RecordPage::default();
     let mut bytes = 0;
@@ -163,6 +165,7 @@ pub(super) async fn read_record_page(
         (true, Seq::ZERO) => i64::MAX,
         (_, after) => i64::from(after.get()),
     };
+
     let sql = if query.backwards { SELECT_ROWS_BACKWARD } else { SELECT_ROWS_FORWARD };
     'queries: loop {
         // One record more than the limit shows whether there are more.
@@ -175,12 +178,14 @@ pub(super) async fn read_record_page(
             if query.backwards {
                 records.reverse();
             }
+
             for (seq, packed) in records {
                 let position = i64::from(seq.get());
                 let is_passed = if query.backwards { position >= bound } else { position <= bound };
                 if is_passed {
                     continue;
                 }
+
                 bound = position;
                 if packed.audience == Audience::Internal && !includes_internal {
                     continue;
@@ -194,10 +199,12 @@ pub(super) async fn read_record_page(
                 page.records.push(record);
             }
         }
+
         if rows.len() < wanted_rows {
             break;
         }
     }
+
     if query.backwards {
         page.records.reverse();
     }
@@ -210,8 +217,10 @@ pub(super) async fn find_seq_by_dedup_key(
     conversation: ConversationId,
     key: &DedupKey,
 ) -> Result<Option<Seq>, StatementError> {
-    let (shard, id) = (shard_column_of_conversation(conversation), conversation.as_uuid());
-    let (hash, last_early_seq) = (KeyHash::of_key(key), i64::from(LAST_EARLY_SEQ.get()));
+    let shard = shard_column_of_conversation(conversation);
+    let id = conversation.as_uuid();
+    let hash = KeyHash::of_key(key);
+    let last_early_seq = i64::from(LAST_EARLY_SEQ.get());
     let found = pool
         .query_row(SELECT_ROW_BY_KEY_HASH, &[&shard, &id, &hash.as_bytes(), &last_early_seq])
         .await?;
@@ -225,7 +234,8 @@ pub(super) async fn load_conversation_summary(
     pool: &PostgresPool,
     conversation: ConversationId,
 ) -> Result<Option<Arc<ConversationSummary>>, StatementError> {
-    let (shard, id) = (shard_column_of_conversation(conversation), conversation.as_uuid());
+    let shard = shard_column_of_conversation(conversation);
+    let id = conversation.as_uuid();
     pool.query_row(SELECT_SUMMARY, &[&shard, &id])
         .await?
         .map(|row| summary_from_row(&row))
@@ -248,7 +258,8 @@ pub(super) async fn list_conversation_summaries(
             .await
         }
         ConversationListQuery::OpenOfVisitor(site, visitor) => {
-            let (site, visitor) = (site.as_str(), visitor.as_uuid());
+            let site = site.as_str();
+            let visitor = visitor.as_uuid();
             pool.query_rows(SELECT_SUMMARIES_OPEN_BY_VISITOR, &[&site, &visitor, &limit]).await
         }
         ConversationListQuery::OfVisitorChangedSince { site, visitor, changed_since, after_id } => {
@@ -275,8 +286,8 @@ pub(super) async fn list_conversation_summaries(
             pool.query_rows(SELECT_SUMMARIES_BY_SITE, &[&site.as_str(), &limit]).await
         }
         ConversationListQuery::Tickets(filter, after) => {
-            let ((time, id), end) =
-                (ticket_page_start(*after), time_to_column(filter.timer_before));
+            let (time, id) = ticket_page_start(*after);
+            let end = time_to_column(filter.timer_before);
             pool.query_rows(SELECT_TIMERS, &[&time, &id, &end, &limit]).await
         }
         ConversationListQuery::OpenChangedSince { changed_since, after_id } => {
@@ -289,6 +300,7 @@ pub(super) async fn list_conversation_summaries(
                 .await
         }
     }?;
+
     let mut list: Vec<Arc<ConversationSummary>> =
         rows.iter().map(summary_from_row).collect::<Result<_, _>>()?;
     if query.shows_read_cursors() && !list.is_empty() {

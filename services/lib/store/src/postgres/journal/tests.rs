@@ -159,7 +159,8 @@ fn message_append(conversation: ConversationId, epoch: u64, head: u32, id: &str)
 #[tokio::test]
 async fn duplicates_are_found_by_stored_keys_after_a_loss() {
     let settings = create_empty_database().await;
-    let (first, second) = (open_journal(&settings).await, open_journal(&settings).await);
+    let first = open_journal(&settings).await;
+    let second = open_journal(&settings).await;
     let id = new_conversation_id();
     assert_eq!(first.append(message_append(id, 1, 0, "kept")).await, AppendOutcome::Ok);
     assert_eq!(first.append(message_append(id, 1, 1, "lost")).await, AppendOutcome::Ok);
@@ -173,12 +174,15 @@ async fn duplicates_are_found_by_stored_keys_after_a_loss() {
 #[tokio::test]
 async fn early_and_late_keys_of_a_long_conversation_are_found() {
     let settings = create_empty_database().await;
-    let (writer, successor) = (open_journal(&settings).await, open_journal(&settings).await);
-    let (id, last_early) = (new_conversation_id(), LAST_EARLY_SEQ.get());
+    let writer = open_journal(&settings).await;
+    let successor = open_journal(&settings).await;
+    let id = new_conversation_id();
+    let last_early = LAST_EARLY_SEQ.get();
     let head = last_early + 200;
     let message = |head, seq: u32| message_append(id, 1, head, &seq.to_string());
     let outcomes = join_all((0..head).map(|head| writer.append(message(head, head + 1)))).await;
     assert!(outcomes.iter().all(|outcome| *outcome == AppendOutcome::Ok));
+
     for journal in [&writer, &successor] {
         for seq in [1, last_early, last_early + 1, head] {
             let repeated = message(head, seq);
@@ -196,10 +200,12 @@ async fn concurrent_erasure_steps_in_one_row_keep_each_other() {
     let conversation = new_conversation_id();
     join_all((0..2).map(|head| journal.append(single_record_append(conversation, 1, head)))).await;
     assert_eq!(journal.pool.query_rows("SELECT 1 FROM events", &[]).await.unwrap().len(), 1);
+
     for round in 0..10 {
         let payload = Bytes::from(format!("erased {round}"));
         let steps = (0..2).map(|after| {
-            let (after, payloads) = (Seq::new(after), vec![payload.clone()]);
+            let after = Seq::new(after);
+            let payloads = vec![payload.clone()];
             journal.replace_payloads(PayloadReplacement { conversation, after, payloads })
         });
         assert!(join_all(steps).await.iter().all(Result::is_ok));
@@ -213,9 +219,11 @@ async fn concurrent_erasure_steps_in_one_row_keep_each_other() {
 #[tokio::test]
 async fn queued_appends_of_former_owner_are_fenced() {
     let settings = create_empty_database().await;
-    let (old, new) = (open_journal(&settings).await, open_journal(&settings).await);
+    let old = open_journal(&settings).await;
+    let new = open_journal(&settings).await;
     let id = new_conversation_id();
     old.claim_shards(&[(ShardId::of_conversation(id), Epoch::new(1))]).await.unwrap();
+
     let old_owner_appends: Vec<_> =
         (0..500).map(|head| old.append(single_record_append(id, 1, head))).collect();
     new.claim_shards(&[(ShardId::of_conversation(id), Epoch::new(2))]).await.unwrap();
@@ -223,6 +231,7 @@ async fn queued_appends_of_former_owner_are_fenced() {
         loaded.page_after_snapshot.records.last().map_or(0, |record| record.seq.get())
     });
     assert_eq!(new.append(single_record_append(id, 2, head)).await, AppendOutcome::Ok);
+
     let outcomes = join_all(old_owner_appends).await;
     let stored_count = outcomes.iter().filter(|o| **o == AppendOutcome::Ok).count();
     assert_eq!(stored_count as u32, head, "the old owner stored something after the claim");
@@ -248,6 +257,7 @@ async fn server_crash_keeps_acknowledged_appends() {
             })
             .map(|append| journal.append(append))
             .collect();
+
         // Lets the appends begin, so that the server dies in the middle.
         tokio::task::yield_now().await;
         let outcomes = tokio::spawn(join_all(pending_appends));
@@ -255,6 +265,7 @@ async fn server_crash_keeps_acknowledged_appends() {
         server.kill_server();
         let outcomes = outcomes.await.unwrap();
         server.restart_server().unwrap();
+
         for (n, conversation_outcomes) in outcomes.chunks(400).enumerate() {
             let head = read_head_until_available(&journal, ids[n]).await;
             let stored_count = (head - heads[n]) as usize;
@@ -264,6 +275,7 @@ async fn server_crash_keeps_acknowledged_appends() {
                 stored_count >= acknowledged,
                 "{acknowledged} acknowledged, but only {stored_count} stored"
             );
+
             let is_refused =
                 |o: &AppendOutcome| !is_ok(o) && !matches!(o, AppendOutcome::Unknown(_));
             assert!(

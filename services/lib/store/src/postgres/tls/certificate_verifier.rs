@@ -55,6 +55,7 @@ impl ServerCertVerifier for SslModeVerifier {
             return Ok(ServerCertVerified::assertion());
         };
         use CertificateError::{NotValidForName, NotValidForNameContext};
+
         match standard_verifier.verify_server_cert(
             end_entity,
             intermediates,

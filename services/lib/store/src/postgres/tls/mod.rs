@@ -81,6 +81,7 @@ impl PostgresTls {
                 self.files.ca.as_deref(),
                 provider,
             )?));
+
         let config = match &self.files.client_cert_and_key {
             None => config.with_no_client_auth(),
             Some((cert, key)) => {

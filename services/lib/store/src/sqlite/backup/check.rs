@@ -81,6 +81,7 @@ fn compare_files(
             Some(_) => {}
         }
     }
+
     match found.keys().next() {
         Some(path) => {
             Err(BackupError::damaged_error(&backup.join(path), "it is not in the manifest"))

@@ -26,6 +26,7 @@ impl PartialFolder {
         })?;
         let mut name = name.to_owned();
         name.push(".partial");
+
         let partial_path = final_path.with_file_name(name);
         match DirBuilder::new().mode(0o700).create(&partial_path) {
             Ok(()) => Ok(Self { partial_path, final_path: final_path.to_owned() }),
@@ -113,7 +114,8 @@ pub(super) fn build_manifest_entries(backup: &Path) -> Result<Vec<ManifestFileEn
         let folder_path = backup.join(&folder);
         for entry in fs::read_dir(&folder_path).map_err(file_error(&folder_path))? {
             let entry = entry.map_err(file_error(&folder_path))?;
-            let (path, kind) = (folder.join(entry.file_name()), entry.file_type());
+            let path = folder.join(entry.file_name());
+            let kind = entry.file_type();
             let kind = kind.map_err(file_error(&entry.path()))?;
             if kind.is_dir() {
                 folders.push(path);
@@ -146,7 +148,8 @@ pub(super) fn is_plain_relative_path(path: &Path) -> bool {
 
 fn hash_file(path: &Path) -> io::Result<(u64, String)> {
     let mut file = File::open(path)?;
-    let (mut hash, mut length) = (Sha256::new(), 0);
+    let mut hash = Sha256::new();
+    let mut length = 0;
     let mut chunk = vec![0; CHUNK_BYTES];
     loop {
         let read = file.read(&mut chunk)?;

@@ -116,10 +116,12 @@ fn copy_database(from: &Path, to: &Path) -> Result<(), BackupError> {
     let flags = OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_NO_MUTEX;
     let source = Connection::open_with_flags(from, flags).map_err(database_error(from))?;
     source.busy_timeout(BUSY_TIMEOUT).map_err(database_error(from))?;
+
     // Nothing in the server's own files may change, even if this connection is the last to close.
     source
         .set_db_config(DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, true)
         .map_err(database_error(from))?;
+
     // The copy inherits this setting. Without it, a restored file would have stale copies of rows.
     overwrite_removed_data(&source).map_err(database_error(from))?;
     let name = to.to_str().ok_or_else(|| BackupError::Usage {
@@ -186,8 +188,10 @@ mod tests {
             Connection::open(&file).unwrap().execute_batch(&rows).unwrap();
             file
         };
-        let (early, late) = (create_desk_with_cursor(&early, 3), create_desk_with_cursor(&late, 9));
+        let early = create_desk_with_cursor(&early, 3);
+        let late = create_desk_with_cursor(&late, 9);
         replace_cursors(&late, &early).unwrap();
+
         let backup = Connection::open(&late).unwrap();
         let seq = backup.query_row("SELECT seq FROM subscribers", [], |row| row.get::<_, u32>(0));
         assert_eq!(seq.unwrap(), 3);

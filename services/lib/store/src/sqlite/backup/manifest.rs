@@ -65,8 +65,8 @@ impl BackupDatabaseInfo {
                 .query_row(&format!("SELECT count(*) FROM {table}"), [], |r| r.get::<_, i64>(0))?;
             Ok(rows.unsigned_abs())
         };
-        let (in_journal, in_desk) =
-            (backup.join(journal::JOURNAL_FILE_NAME), backup.join(desk::DESK_FILE_NAME));
+        let in_journal = backup.join(journal::JOURNAL_FILE_NAME);
+        let in_desk = backup.join(desk::DESK_FILE_NAME);
         let contents = BackupContentCounts {
             conversations: count(&journal, "conversations").map_err(database_error(&in_journal))?,
             events: journal::count_events(&journal).map_err(database_error(&in_journal))?,
@@ -90,6 +90,7 @@ fn open_verified_database(path: &Path) -> Result<(Connection, u32), BackupError>
     if found > supported {
         return Err(BackupError::NewerFormat { path: path.to_owned(), found, supported });
     }
+
     let verdict: String = connection
         .pragma_query_value(None, "quick_check", |row| row.get(0))
         .map_err(database_error(path))?;

@@ -16,7 +16,8 @@ pub fn restore_backup(backup: &Path, data: &Path) -> Result<BackupManifest, Back
     let manifest = check_backup(backup)?;
     let partial_folder = PartialFolder::create_partial_folder(data)?;
     for file in &manifest.files {
-        let (from, to) = (backup.join(&file.path), partial_folder.partial_path().join(&file.path));
+        let from = backup.join(&file.path);
+        let to = partial_folder.partial_path().join(&file.path);
         if !files::copy_file(&from, &to)? {
             return Err(BackupError::damaged_error(&from, "it is missing"));
         }

@@ -67,6 +67,7 @@ impl BackupTarget {
         let folder = data.join(UPLOAD_FOLDER);
         // A killed server leaves its copy behind.
         remove_local_backup(&folder).await.map_err(file_error(&folder))?;
+
         let upload = async {
             let manifest = back_up_into(&folder, data, name, now).await?;
             let mut paths: Vec<String> = manifest.files.into_iter().map(|file| file.path).collect();
@@ -100,6 +101,7 @@ pub async fn restore_from_bucket(
         bucket.download_file(&source, file.into()).await.map_err(file_error(Path::new(&source)))
     };
     download(MANIFEST_FILE_NAME).await?;
+
     for file in check::read_manifest(copy)?.files {
         download(&file.path).await?;
     }
@@ -115,7 +117,9 @@ async fn back_up_into(
     name: &str,
     now: Timestamp,
 ) -> Result<BackupManifest, BackupError> {
-    let (parent, backup, data) = (folder.to_owned(), folder.join(name), data.to_owned());
+    let parent = folder.to_owned();
+    let backup = folder.join(name);
+    let data = data.to_owned();
     let task = tokio::task::spawn_blocking(move || {
         std::fs::create_dir_all(&parent).map_err(file_error(&parent))?;
         make::require_room_for_backup(&data, &parent).map_err(file_error(&parent))?;

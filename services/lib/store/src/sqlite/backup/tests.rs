@@ -60,9 +60,11 @@ async fn restored_journal_accepts_new_shard_owners() {
     }
     let made = server.back_up("backup").unwrap();
     assert_eq!((made.contents.events, made.frontdesk_version.as_str()), (5, "1.2.3"));
+
     server.append_event(6).await;
     let restored = server.path("new");
     assert_eq!(restore_backup(&server.path("backup"), &restored).unwrap(), made);
+
     for file in ["journal.db", "desk.db"] {
         let mode = fs::metadata(restored.join(file)).unwrap().permissions().mode();
         assert_eq!(mode & 0o777, 0o600, "{file}");
@@ -94,8 +96,10 @@ async fn damaged_backup_is_refused() {
     let server = BackupFixture::start().await;
     server.append_event(1).await;
     server.back_up("backup").unwrap();
-    let (good, bad) = (server.path("backup"), server.path("bad"));
+    let good = server.path("backup");
+    let bad = server.path("bad");
     type BackupDamage = fn(&Path);
+
     let damages: [(BackupDamage, &str); 7] = [
         (
             |b| change_file(&b.join("journal.db"), |bytes| bytes.truncate(4096)),
@@ -111,6 +115,7 @@ async fn damaged_backup_is_refused() {
         ),
         (|b| change_manifest(b, "1", "2"), "has format 2, this program supports up to 1"),
     ];
+
     for (damage, expected_error) in damages {
         copy_folder(&good, &bad);
         check_backup(&bad).unwrap();
@@ -146,12 +151,14 @@ async fn existing_folders_are_never_overwritten() {
         into_data.is_usage_error() && into_data.to_string().contains("is not empty"),
         "{into_data}"
     );
+
     let of_nothing =
         create_backup(&server.path("none"), &server.path("b"), "1", Timestamp::from_millis(0));
     assert!(of_nothing.unwrap_err().is_usage_error());
     assert!(
         restore_backup(&server.path("data"), &server.path("new")).unwrap_err().is_usage_error()
     );
+
     fs::create_dir(server.path("empty")).unwrap();
     restore_backup(&server.path("backup"), &server.path("empty")).unwrap();
     let left: Vec<_> =

@@ -97,8 +97,9 @@ pub(super) fn start_checkpoint_thread(
     writer_connection: &mut Connection,
     limits: CheckpointLimits,
 ) -> std::io::Result<(CheckpointThread, CheckpointScheduler)> {
-    let (phase, phase_changed, wal_pages) =
-        (Mutex::new(CheckpointPhase::Idle), Condvar::new(), AtomicU32::new(0));
+    let phase = Mutex::new(CheckpointPhase::Idle);
+    let phase_changed = Condvar::new();
+    let wal_pages = AtomicU32::new(0);
     let shared = Arc::new(SharedCheckpointState { phase, phase_changed, wal_pages, limits });
     let shared_with_hook = shared.clone();
     let store_wal_pages = move |_: &mut Wal, pages: c_int| {
@@ -106,6 +107,7 @@ pub(super) fn start_checkpoint_thread(
         Ok(())
     };
     writer_connection.wal_hook(Some(store_wal_pages)).map_err(std::io::Error::other)?;
+
     let scheduler =
         CheckpointScheduler { shared: shared.clone(), start_at_pages: limits.start_at_pages };
     let shared_with_thread = shared.clone();
@@ -214,7 +216,8 @@ fn run_passive_checkpoint(connection: &Connection) -> Option<i64> {
         .and_then(|mut statement| statement.query_row([], |row| Ok((row.get(1)?, row.get(2)?))));
     match checkpoint {
         Ok((pages, copied)) => {
-            let (pages, copied): (i64, i64) = (pages, copied);
+            let pages: i64 = pages;
+            let copied: i64 = copied;
             Some(pages - copied)
         }
         Err(error) => {
@@ -234,8 +237,9 @@ fn run_passive_checkpoint(connection: &Connection) -> Option<i64> {
 pub(super) fn copy_wal_before_truncation(connection: &Connection) -> rusqlite::Result<bool> {
     let copy_wal = || {
         connection.query_row("PRAGMA wal_checkpoint(PASSIVE)", [], |row| {
-            let (is_busy, pages, copied): (bool, i64, i64) =
-                (row.get(0)?, row.get(1)?, row.get(2)?);
+            let is_busy: bool = row.get(0)?;
+            let pages: i64 = row.get(1)?;
+            let copied: i64 = row.get(2)?;
             Ok(!is_busy && pages - copied <= i64::from(CHECKPOINT_LIMITS.max_remaining_pages))
         })
     };

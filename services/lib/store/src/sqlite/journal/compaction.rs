@@ -67,7 +67,8 @@ impl RecentTable {
     fn delete_oldest_groups(self, connection: &Connection, bytes: usize) -> rusqlite::Result<bool> {
         let select_sizes = format!("SELECT id, length(records) FROM {self} ORDER BY id");
         let delete_before = format!("DELETE FROM {self} WHERE id < ?1");
-        let (mut first_kept_id, mut deleted_bytes) = (None::<i64>, 0);
+        let mut first_kept_id = None::<i64>;
+        let mut deleted_bytes = 0;
         let mut select_sizes = connection.prepare_cached(&select_sizes)?;
         for row in select_sizes.query_map([], |row| Ok((row.get(0)?, row.get::<_, u32>(1)?)))? {
             let (id, group_bytes) = row?;
@@ -77,6 +78,7 @@ impl RecentTable {
             }
             deleted_bytes += group_bytes as usize;
         }
+
         match first_kept_id {
             Some(id) => connection.prepare_cached(&delete_before)?.execute([id])?,
             // This statement also overwrites the unused part of the table's first page.
@@ -126,6 +128,7 @@ impl JournalCompaction {
         let active_records =
             active_groups.iter().map(|group| packed_records::unpack_group(group).count()).sum();
         add_uncompacted_to_tail_cache(connection, tail, &zero, &one)?;
+
         let mut compaction = Self {
             max_table_records,
             active_table,
@@ -135,6 +138,7 @@ impl JournalCompaction {
             is_other_table_empty: true,
             is_flush_requested: false,
         };
+
         if are_both_filled {
             compaction.compact_all_records(connection, tail)?;
         }
@@ -182,6 +186,7 @@ impl JournalCompaction {
                 self.active_table.other_table().delete_oldest_groups(connection, bytes)?;
             return Ok(batch);
         }
+
         let batches_per_table = if self.is_active_table_full() {
             BATCHES_PER_TABLE_WHEN_FULL
         } else {
@@ -313,6 +318,7 @@ fn add_uncompacted_to_tail_cache(
             records.push(item.map_err(|e| invalid_column_error(0, e))?);
         }
     }
+
     records.sort_unstable_by_key(|(conversation, seq, _)| (*conversation, *seq));
     let mut compacted_seqs: HashMap<ConversationId, Seq> = HashMap::new();
     for (conversation, seq, record) in records {

@@ -135,11 +135,13 @@ mod tests {
         }
         assert_eq!(loads, 1);
         assert!(filter.young_key_count <= MAX_GENERATION_KEYS);
+
         let max_conversations = MAX_GENERATION_KEYS / CONVERSATION_OVERHEAD_KEYS + 1;
         assert!(
             filter.young_generation.len() <= max_conversations
                 && filter.old_generation.len() <= max_conversations
         );
+
         let mut reloads = 0;
         let count = || {
             reloads += 1;

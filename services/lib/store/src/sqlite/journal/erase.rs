@@ -83,7 +83,8 @@ pub(super) fn replace_payloads(
     tail: &TailCache,
     replacement: &PayloadReplacement,
 ) -> rusqlite::Result<()> {
-    let (conversation, last_seq) = (replacement.conversation, replacement.last_seq());
+    let conversation = replacement.conversation;
+    let last_seq = replacement.last_seq();
     let stored_segments: Vec<StoredSegment> = connection
         .prepare_cached(SELECT_SEGMENTS_IN_RANGE)?
         .query_map(
@@ -94,6 +95,7 @@ pub(super) fn replace_payloads(
     for segment in stored_segments {
         segment.overwrite_payloads(connection, replacement)?;
     }
+
     let mut moved_up_to = Seq::ZERO;
     while let Some(segment) = tail.build_segment_for_compaction(
         conversation,
@@ -147,6 +149,7 @@ impl StoredSegment {
             let mut update = connection.prepare_cached(UPDATE_SEGMENT)?;
             return update.execute(params![self.row_id, records]).map(drop);
         }
+
         connection.prepare_cached(ABANDON_SEGMENT)?.execute([self.row_id])?;
         let segment = NewSegment {
             first_seq: self.first_seq,

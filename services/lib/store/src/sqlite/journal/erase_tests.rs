@@ -34,7 +34,8 @@ async fn append_text(
 ) {
     let mut summary = waiting_summary(conversation, visitor_id(1), 1);
     summary.preview = text.as_str().into();
-    let (seq, payload) = (Seq::new(head + 1), Bytes::from(text));
+    let seq = Seq::new(head + 1);
+    let payload = Bytes::from(text);
     let mut append = single_record_append(conversation, 0, head);
     (append.records[0].payload, append.summary) = (payload.clone(), Some(Arc::new(summary)));
     assert_eq!(journal.append(append).await, AppendOutcome::Ok);
@@ -64,11 +65,13 @@ async fn erased_bytes_are_in_no_file() {
         });
         join_all(appends).await;
     }
+
     for id in ids.iter().skip(1).step_by(2) {
         let mut shorter = |_| Bytes::from(KEPT_MARKER.repeat(random.random_range(0..400)));
         replace_first_payloads(&journal, *id, (0..ROUNDS).map(&mut shorter).collect()).await;
     }
     assert!(files_contain(&temp, ERASED_MARKER));
+
     for id in ids.iter().step_by(2) {
         append_text(&journal, *id, ROUNDS, String::new()).await;
         replace_first_payloads(&journal, *id, vec![Bytes::new(); ROUNDS as usize]).await;
@@ -89,6 +92,7 @@ async fn appends_continue_while_reader_delays_erasure() {
     reader.query_row("SELECT id FROM recent_0", [], |_| Ok(())).unwrap();
     append_text(&journal, id, 1, String::new()).await;
     replace_first_payloads(&journal, id, vec![Bytes::new()]).await;
+
     let finishing = tokio::spawn({
         let journal = journal.clone();
         async move { journal.finish_erasures(vec![id]).await }
@@ -98,6 +102,7 @@ async fn appends_continue_while_reader_delays_erasure() {
         tokio::task::yield_now().await;
     }
     assert!(!finishing.is_finished(), "the reader still keeps the log");
+
     reader.execute_batch("COMMIT").unwrap();
     assert_eq!(finishing.await.unwrap(), Ok(ErasedDataRemnants::None));
     assert!(!files_contain(&temp, ERASED_MARKER));

@@ -12,7 +12,8 @@ use uuid::Uuid;
 /// Reads a committed group. After packing the records again, they must be the same.
 pub fn fuzz_packed_group(bytes: &[u8]) -> bool {
     let Ok(all) = unpack_group(bytes).collect::<Result<Vec<_>, _>>() else { return false };
-    let (mut repacked, mut segment) = (Vec::new(), Vec::new());
+    let mut repacked = Vec::new();
+    let mut segment = Vec::new();
     for (id, seq, packed) in &all {
         segment.extend_from_slice(packed.bytes);
         let record = packed.to_record(*seq);
@@ -26,6 +27,7 @@ pub fn fuzz_packed_group(bytes: &[u8]) -> bool {
         }
         pack_record(&mut repacked, *id, &record, packed.fingerprint);
     }
+
     let records = |bytes: &[u8]| {
         let read = unpack_group(bytes).map(|item| item.map(|(id, seq, p)| (id, p.to_record(seq))));
         read.collect::<Result<Vec<_>, _>>()
@@ -64,9 +66,11 @@ pub fn sample_group_and_segment() -> [Vec<u8>; 2] {
         dedup_key: dedup,
         payload: Bytes::from_static(b"an event"),
     };
-    let (mut all, id) = (Vec::new(), ConversationId::from_uuid(Uuid::from_u128(9)));
+    let mut all = Vec::new();
+    let id = ConversationId::from_uuid(Uuid::from_u128(9));
     let print = fingerprint_dedup_key(&key);
     pack_record(&mut all, id, &record(1, Some(key)), print);
+
     // Removes the conversation and the `seq`, which come first in a group.
     let segment = all[16 + 4..].to_vec();
     pack_record(&mut all, id, &record(2, None), 0);

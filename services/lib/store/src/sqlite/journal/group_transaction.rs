@@ -140,6 +140,7 @@ impl GroupTransaction<'_> {
         if append.epoch < epoch {
             return Ok(AppendOutcome::Fenced { epoch });
         }
+
         let TailBounds { last_compacted, head } = self.load_tail_bounds(conversation)?;
         if append.expected_head != head {
             return Ok(AppendOutcome::SeqConflict { head });
@@ -149,12 +150,14 @@ impl GroupTransaction<'_> {
         {
             return Ok(AppendOutcome::Duplicate(seq));
         }
+
         let state = &mut *self.state;
         for record in &append.records {
             let fingerprint =
                 record.dedup_key.as_ref().map_or(0, packed_records::fingerprint_dedup_key);
             packed_records::pack_record(&mut state.packed_group, conversation, record, fingerprint);
         }
+
         state.record_count += append.records.len();
         let head = Seq::new(head.get() + append.records.len() as u32);
         state.tail_bounds.insert(conversation, TailBounds { last_compacted, head });
@@ -182,7 +185,9 @@ impl GroupTransaction<'_> {
         last_compacted: Seq,
         earlier_jobs: &[WriterJob],
     ) -> rusqlite::Result<Option<Seq>> {
-        let (connection, tail, conversation) = (self.connection, self.tail, append.conversation);
+        let connection = self.connection;
+        let tail = self.tail;
+        let conversation = append.conversation;
         let load_fingerprints = || {
             let mut fingerprints: KeyFingerprints = tail.key_fingerprints(conversation).collect();
             if last_compacted > Seq::ZERO {
@@ -194,6 +199,7 @@ impl GroupTransaction<'_> {
         if keys().next().is_none() {
             return Ok(None);
         }
+
         let mut conversation_keys =
             self.state.dedup_filter.get_or_load_fingerprints(conversation, load_fingerprints)?;
         for key in keys().filter(|key| {
@@ -205,6 +211,7 @@ impl GroupTransaction<'_> {
                 return Ok(Some(seq));
             }
         }
+
         keys().for_each(|key| {
             conversation_keys.add_fingerprint(packed_records::fingerprint_dedup_key(key))
         });
@@ -246,7 +253,8 @@ impl GroupTransaction<'_> {
     }
 
     fn put_summary(&mut self, summary: &ConversationSummary, json: &str) -> rusqlite::Result<()> {
-        let (phase, agent) = (phase_code(&summary.phase), summary.working_agent());
+        let phase = phase_code(&summary.phase);
+        let agent = summary.working_agent();
         let last_agent = summary.last_agent.as_ref().and_then(|agent| agent.agent_id());
         let timer_at = timer_column(summary);
         self.connection.prepare_cached(PUT_SUMMARY)?.execute(params![

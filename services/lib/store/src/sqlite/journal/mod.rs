@@ -129,6 +129,7 @@ impl SqliteJournal {
             MAX_WAITING_READS,
         )
         .map_err(thread_error)?;
+
         let long_query_thread = DatabaseThreadPool::start_threads(
             "journal-scan",
             ThreadPriority::Background,
@@ -136,6 +137,7 @@ impl SqliteJournal {
             MAX_WAITING_READS,
         )
         .map_err(thread_error)?;
+
         let write_queue = Arc::new(WriteQueue::default());
         let queue_of_writer = write_queue.clone();
         let thread =

@@ -153,7 +153,8 @@ fn add_segment_to_page(
     bound: i64,
     page: &mut PageBuilder<'_>,
 ) -> Result<bool, RecordUnpackError> {
-    let (backwards, audience) = (page.query.backwards, page.query.audience);
+    let backwards = page.query.backwards;
+    let audience = page.query.audience;
     let wanted = |seq: Seq| match backwards {
         true => i64::from(seq.get()) < bound,
         false => i64::from(seq.get()) > bound,
@@ -168,6 +169,7 @@ fn add_segment_to_page(
         let records: Vec<_> = records.collect::<Result<_, _>>()?;
         return Ok(records.into_iter().rev().filter(visible).all(push));
     }
+
     for record in records {
         let record = record?;
         if visible(&record) && !push(record) {
@@ -286,8 +288,8 @@ pub(super) fn list_conversation_summaries(
             select(SELECT_SUMMARIES_BY_SITE, params![site.as_str(), limit])
         }
         ConversationListQuery::Tickets(filter, after) => {
-            let ((time, id), end) =
-                (ticket_page_start(*after), time_to_column(filter.timer_before));
+            let (time, id) = ticket_page_start(*after);
+            let end = time_to_column(filter.timer_before);
             select(SELECT_TIMERS, params![time, id.as_bytes(), end, limit])
         }
         ConversationListQuery::OpenOfVisitor(site, visitor) => {
@@ -312,6 +314,7 @@ pub(super) fn list_conversation_summaries(
     if !query.shows_read_cursors() {
         return Ok(list);
     }
+
     for summary in &mut list {
         let read_cursors = load_read_cursors(connection, summary.id)?;
         let summary = Arc::make_mut(summary);

@@ -86,8 +86,8 @@ impl TailCache {
         conversation: ConversationId,
         key: &DedupKey,
     ) -> Option<Seq> {
-        let (tail, fingerprint) =
-            (self.conversations.get(&conversation)?, packed_records::fingerprint_dedup_key(key));
+        let tail = self.conversations.get(&conversation)?;
+        let fingerprint = packed_records::fingerprint_dedup_key(key);
         let candidates =
             tail.entries.iter().enumerate().filter(|(_, entry)| entry.fingerprint == fingerprint);
         let mut matches =
@@ -174,6 +174,7 @@ impl TailCache {
         let Some(last) = tail.entries.drain(..count).next_back() else {
             return;
         };
+
         tail.last_compacted = Seq::new(tail.last_compacted.get() + count as u32);
         tail.packed_records.drain(..last.end_offset - tail.removed_bytes);
         tail.removed_bytes = last.end_offset;
@@ -189,6 +190,7 @@ impl TailCache {
         let Some(tail) = self.conversations.get(&query.conversation) else {
             return TailMatches::default();
         };
+
         let max_records = query.limit as usize + 1;
         let visible_record = |n| {
             let packed = tail.packed_record_at(n);
@@ -303,12 +305,14 @@ mod tests {
         push_records(&mut tail, 0, [10]);
         let bounds = |n| Some(TailBounds { last_compacted: Seq::new(n), head: Seq::new(10) });
         assert_eq!(tail.tail_bounds(id(1)), bounds(4));
+
         tail.remove_compacted_records(id(1), Seq::new(6));
         assert_eq!(tail.tail_bounds(id(1)), bounds(6));
         assert_eq!(tail.find_seq_by_dedup_key(id(1), &key(6)), None);
         assert_eq!(tail.find_seq_by_dedup_key(id(1), &key(7)), Some(Seq::new(7)));
         assert_eq!(tail.key_fingerprints(id(1)).count(), 4);
         assert!(!tail.has_record(id(1), Seq::new(6)) && tail.has_record(id(1), Seq::new(10)));
+
         push_records(&mut tail, 0, [11]);
         assert_eq!(matching_seqs(&tail, 8, 9, false, Audience::Internal), [9, 10, 11]);
         tail.remove_compacted_records(id(1), Seq::new(11));

@@ -87,6 +87,7 @@ async fn full_queue_refuses_appends_and_commits_waiting_ones() {
     let pending_appends: Vec<_> =
         (0..1_500).map(|_| journal.append(first_append(payload.clone()))).collect();
     blocker.execute_batch("ROLLBACK").unwrap();
+
     let outcomes = join_all(pending_appends).await;
     let committed = outcomes.iter().filter(|outcome| **outcome == AppendOutcome::Ok).count();
     assert!((1_000..=1_152).contains(&committed), "{committed}");

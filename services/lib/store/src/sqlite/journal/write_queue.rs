@@ -62,7 +62,8 @@ impl Default for WriteQueueState {
 impl WriteQueue {
     /// Queues a job. If that is impossible, passes it to `on_refusal`.
     pub(super) fn push_job(&self, job: WriterJob, on_refusal: impl FnOnce(WriterJob, PushError)) {
-        let (site, bytes) = (job.site().cloned(), job.estimated_memory_bytes().max(MIN_JOB_BYTES));
+        let site = job.site().cloned();
+        let bytes = job.estimated_memory_bytes().max(MIN_JOB_BYTES);
         let mut state = self.state.lock();
         if state.closed {
             drop(state);
@@ -72,6 +73,7 @@ impl WriteQueue {
             drop(state);
             return on_refusal(job, PushError::Full);
         }
+
         let wake_writer = std::mem::take(&mut state.writer_sleeps);
         drop(state);
         if wake_writer {
@@ -93,6 +95,7 @@ impl WriteQueue {
             // New jobs do not end this wait, because `writer_sleeps` is not set.
             self.job_available.wait_until(&mut state, due_at);
         }
+
         while state.waiting_jobs.is_empty() {
             if state.closed {
                 return None;
@@ -106,8 +109,10 @@ impl WriteQueue {
                 None => self.job_available.wait(&mut state),
             }
         }
+
         state.writer_sleeps = false;
-        let (mut records, mut bytes) = (0, 0);
+        let mut records = 0;
+        let mut bytes = 0;
         while let Some(job) = state.waiting_jobs.pop_next_if(|_, job| {
             group.is_empty()
                 || (records + job.record_count() <= MAX_GROUP_RECORDS
@@ -117,6 +122,7 @@ impl WriteQueue {
             bytes += job.estimated_memory_bytes();
             group.push(job);
         }
+
         if state.waiting_jobs.is_empty() {
             let appends = group.iter().filter(|job| matches!(job, WriterJob::Append(_))).count();
             state.next_group_at = Instant::now() + interval_after_group(appends);

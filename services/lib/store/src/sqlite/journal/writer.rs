@@ -75,6 +75,7 @@ impl JournalWriter {
         let queue_guard = CloseQueueOnExit(queue);
         let mut group = Vec::with_capacity(MAX_GROUP_RECORDS);
         metric_catalog::JOURNAL_QUEUE_LIMIT.set(MAX_WAITING_JOBS as f64);
+
         while let Some(still_waiting) =
             queue_guard.0.wait_and_take_group(&mut group, self.delay_of_idle_work())
         {
@@ -125,6 +126,7 @@ impl JournalWriter {
             filter_append_jobs(group).count(),
             result.as_ref().map(drop).map_err(Into::into),
         );
+
         if let Ok(records) = result {
             metric_catalog::JOURNAL_COMMIT_SECONDS.record(started_at.elapsed());
             metric_catalog::JOURNAL_GROUP_RECORDS.record(records as f64);
@@ -133,6 +135,7 @@ impl JournalWriter {
         } else {
             metric_catalog::JOURNAL_GROUP_FAILURES.increment(1);
         }
+
         log_health_change(&mut self.is_healthy, result.as_ref().err());
         let post_commit_jobs: Vec<WriterJob> = match result {
             Ok(_) => group.extract_if(.., |job| job.has_post_commit_work()).collect(),
@@ -209,7 +212,8 @@ impl JournalWriter {
         let tail = self.tail.read();
         GroupTransaction { connection: &self.connection, tail: &tail, state: &mut self.state }
             .apply_jobs(jobs)?;
-        let (records, group) = (self.state.record_count, &self.state.packed_group);
+        let records = self.state.record_count;
+        let group = &self.state.packed_group;
         // Compaction comes first. The group then reuses the freed pages, which are written only once.
         let batch =
             self.compaction.compact_next_batch(&self.connection, &tail, records, group.len())?;
@@ -224,7 +228,8 @@ impl JournalWriter {
         for &(conversation, up_to) in &compacted.conversations {
             tail.remove_compacted_records(conversation, up_to);
         }
-        let (records, bytes) = (self.state.record_count, self.state.packed_group.len());
+        let records = self.state.record_count;
+        let bytes = self.state.packed_group.len();
         self.compaction.update_after_commit(compacted, records, bytes, &tail);
         self.state.clear_committed_group();
         records
@@ -366,6 +371,7 @@ mod tests {
             job.append.trace = Some(Box::new(trace));
         }
         group.push(WriterJob::new_non_append(NonAppendWrite::SaveCursors(Vec::new())).0);
+
         let queue = Arc::new(WriteQueue::default());
         for job in group {
             queue.push_job(job, |_, reason| panic!("{reason}"));

@@ -13,6 +13,7 @@ impl<'a> MatchingRound<'a> {
         if constraints.is_queue_limit_reached {
             return no_choice;
         }
+
         let available = |id: AgentId| {
             let found = self.candidates_by_queue.index_of_agent(id);
             found.filter(|i| self.unavailability_reason(constraints, *i).is_none())
@@ -20,6 +21,7 @@ impl<'a> MatchingRound<'a> {
         if let Some(only_agent) = constraints.reserved_for.or(constraints.held_for_previous) {
             return AgentChoice { agent: available(only_agent), ..no_choice };
         }
+
         let excluded = &request.entry.excluded_agents;
         let suitable = |id: AgentId| {
             available(id).filter(|i| constraints.mismatch_of(&self.candidates[*i]).is_none())
@@ -32,6 +34,7 @@ impl<'a> MatchingRound<'a> {
         {
             return AgentChoice { agent: Some(found), has_other_candidates: true };
         }
+
         // Only agents who refused are left. The one who refused first is asked again, but not at
         // once.
         AgentChoice {
@@ -48,6 +51,7 @@ impl<'a> MatchingRound<'a> {
         if self.open_candidates_by_queue[constraints.queue] == 0 {
             return None;
         }
+
         let key = constraints.class_key();
         let mut class = match self.classes.remove(&key) {
             Some(class) => class,

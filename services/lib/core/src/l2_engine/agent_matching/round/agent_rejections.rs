@@ -24,6 +24,7 @@ impl<'a> MatchingRound<'a> {
             None if Some(i) == choice.agent => AgentVerdict::Chosen,
             None => AgentVerdict::Rejected(AgentRejection::Outranked),
         };
+
         let indexed_candidates = self.candidates.iter().enumerate();
         let candidates: Vec<_> =
             indexed_candidates.map(|(i, candidate)| (candidate.agent.id, verdict(i))).collect();
@@ -36,6 +37,7 @@ impl<'a> MatchingRound<'a> {
         if choice.agent.is_none() {
             self.recorded_verdicts += candidates.len();
         }
+
         self.outcome.traces.push(MatchTrace {
             conversation: constraints.request.entry.conversation,
             required_skills: constraints.requirements.combined_skills(),
@@ -68,6 +70,7 @@ impl<'a> MatchingRound<'a> {
         if constraints.is_queue_limit_reached {
             return Some(AgentRejection::QueueLimitReached);
         }
+
         let is_excluded = constraints.request.entry.excluded_agents.contains(&candidate.agent.id);
         if candidate.is_online && constraints.reserved_for.is_none() && is_excluded {
             if choice.has_other_candidates {

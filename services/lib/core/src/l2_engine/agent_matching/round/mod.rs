@@ -127,11 +127,13 @@ impl<'a> MatchingRound<'a> {
             // An agent who becomes free causes another round.
             return;
         }
+
         let constraints = self.determine_constraints(request, queue);
         let choice = self.choose_agent(&constraints);
         if choice.agent.is_some() || records_trace {
             self.record_trace(&constraints, &choice);
         }
+
         match choice.agent {
             Some(i) => self.assign_request(request, queue, i),
             None => {
@@ -147,7 +149,9 @@ impl<'a> MatchingRound<'a> {
             // An agent who becomes free causes another round.
             return;
         }
-        let (entry, rules): (_, &MatchingRules) = (&request.entry, &request.rules);
+
+        let entry = &request.entry;
+        let rules: &MatchingRules = &request.rules;
         let since = entry.waiting_since;
         let recheck_times = [
             entry
@@ -177,6 +181,7 @@ impl<'a> MatchingRound<'a> {
         if let Some(active) = self.active_by_queue.get_mut(&queue) {
             *active += 1;
         }
+
         self.outcome.assignments.push(ProposedAssignment {
             conversation: request.entry.conversation,
             queue: request.queue.clone(),
@@ -210,6 +215,7 @@ impl<'a> MatchingRound<'a> {
         if weight <= 1 || constraints.is_queue_limit_reached {
             return;
         }
+
         let assigned = self.assignment_count();
         let key = constraints.class_key();
         let is_held = constraints.reserved_for.or(constraints.held_for_previous).is_some();
@@ -218,6 +224,7 @@ impl<'a> MatchingRound<'a> {
         if is_plain && self.classes.get(&key).is_some_and(is_known) {
             return;
         }
+
         let could_fit = |i: &CandidateIndex| {
             let candidate = &self.candidates[*i];
             let rejection = || {

@@ -16,7 +16,8 @@ impl<'a> MatchingRound<'a> {
         request: &'a MatchRequest,
         queue: usize,
     ) -> RequestConstraints<'a> {
-        let (entry, rules): (_, &MatchingRules) = (&request.entry, &request.rules);
+        let entry = &request.entry;
+        let rules: &MatchingRules = &request.rules;
         let now = self.now;
         let requirements = self.requirements_of_request(request, queue);
         let signed_in_candidate = |id: &AgentId| {
@@ -25,6 +26,7 @@ impl<'a> MatchingRound<'a> {
                 .map(|i| &self.candidates[i])
                 .filter(|candidate| candidate.is_signed_in())
         };
+
         let reserved_for = entry
             .exclusive_agent(rules.wait_for_assignee)
             .filter(|(_, until)| now < *until)
@@ -38,6 +40,7 @@ impl<'a> MatchingRound<'a> {
                 requirement_mismatch_reason(candidate, request, &requirements).is_none()
             })
         };
+
         // A conversation waits for an assignee who is offline. A transfer does not.
         let is_worth_waiting_for =
             |id: &AgentId| entry.arrival.has_turned_live() || signed_in_candidate(id).is_some();
@@ -57,7 +60,8 @@ impl<'a> MatchingRound<'a> {
         request: &'a MatchRequest,
         queue: usize,
     ) -> CurrentRequirements<'a> {
-        let (candidates, candidates_by_queue) = (&self.candidates, &self.candidates_by_queue);
+        let candidates = &self.candidates;
+        let candidates_by_queue = &self.candidates_by_queue;
         let known_classes = &mut self.fulfillable_classes;
         let all =
             ConversationRequirements::from_waiting_conversation(&request.rules, &request.entry);

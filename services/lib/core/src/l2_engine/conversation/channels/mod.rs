@@ -111,6 +111,7 @@ impl Conversation {
             bodies.push(received.to_message_event()?);
             return Ok(bodies);
         }
+
         let ReceivedMessage { client_msg_id, text, attachments, .. } = received;
         let mut bodies = match answer {
             Some(bodies) => bodies,

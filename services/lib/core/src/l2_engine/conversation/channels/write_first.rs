@@ -35,14 +35,17 @@ impl StaffOpening {
     ) -> Result<(Conversation, AppliedCommand), CommandError> {
         let Self { author, start } = self;
         let (visitor, mut bodies) = events_for_start(origin, start, reference, now)?;
-        let (seq, by, body) = (Seq::ZERO.next(), visitor.clone(), bodies.remove(0));
+        let seq = Seq::ZERO.next();
+        let by = visitor.clone();
+        let body = bodies.remove(0);
         let first =
             Event { conversation: id, seq, previous_public_seq: Seq::ZERO, at: now, by, body };
         let mut state = Conversation::from_started_event(&first).ok_or(CommandError::NotFound)?;
         let mut events = vec![first];
 
         let assignee = Some(author.clone()).filter(|author| author.kind != ParticipantKind::Bot);
-        let (queue, reason) = (start.queue.clone(), QueuedReason::Started);
+        let queue = start.queue.clone();
+        let reason = QueuedReason::Started;
         bodies.retain(|body| !matches!(body, EventBody::Queued { .. }));
         bodies.push(EventBody::MovedToInbox { queue, reason });
         if assignee.is_some() {

@@ -101,7 +101,9 @@ impl ConversationHistory {
     ) -> Result<(Conversation, AppliedCommand), CommandError> {
         let (at, end) = self.check_times(now)?;
         let (visitor, mut opening) = events_for_start(origin, &self.start, reference, at)?;
-        let (seq, by, body) = (Seq::ZERO.next(), visitor.clone(), opening.remove(0));
+        let seq = Seq::ZERO.next();
+        let by = visitor.clone();
+        let body = opening.remove(0);
         let first = Event { conversation: id, seq, previous_public_seq: Seq::ZERO, at, by, body };
         let mut state = Conversation::from_started_event(&first).ok_or(CommandError::NotFound)?;
         let tags = state.events_for_tags(self.tags.clone())?.pop();
@@ -109,7 +111,9 @@ impl ConversationHistory {
             Some((score, comment)) => state.events_for_rating(*score, comment)?.pop(),
             None => None,
         };
-        let (mut events, system) = (vec![first], Participant::system_participant());
+
+        let mut events = vec![first];
+        let system = Participant::system_participant();
         let mut add = |by: &Participant, at, body: Option<EventBody>| {
             events.extend(body.map(|body| state.create_and_apply_event(by.clone(), body, at)));
         };
@@ -117,6 +121,7 @@ impl ConversationHistory {
         for (by, at, body) in self.list_timeline(&visitor, (at, end), now)? {
             add(&by, at, Some(body));
         }
+
         add(&system, end, tags);
         add(&system, end, self.assistant_step.clone().map(|step| EventBody::Activity(step.into())));
         add(
@@ -126,6 +131,7 @@ impl ConversationHistory {
         );
         add(&visitor, end, rating);
         add(&visitor, end, self.nps.map(event_for_nps).transpose()?);
+
         let channel = self.reply_channel.as_deref().unwrap_or_default();
         let data = [("external_id", self.external_id.as_str()), ("reply_channel", channel)];
         let text = "Imported from another system";
@@ -142,7 +148,8 @@ impl ConversationHistory {
         now: Timestamp,
     ) -> Result<Vec<(Participant, Timestamp, EventBody)>, CommandError> {
         let by_system = |at, body| (Participant::system_participant(), at, body);
-        let (queue, reason) = (self.start.queue.clone(), QueuedReason::Started);
+        let queue = self.start.queue.clone();
+        let reason = QueuedReason::Started;
         let arrival = match self.was_live {
             true => EventBody::Queued { queue, reason },
             false => EventBody::MovedToInbox { queue, reason },
@@ -156,6 +163,7 @@ impl ConversationHistory {
             let latest = answer.map_or(end, |answer| answer.at);
             by_system(self.accepted_at.unwrap_or(latest).min(latest), EventBody::Assigned { agent })
         }));
+
         let set_due =
             |due_times| EventBody::DueTimesChanged { due_times, paused_for: Millis::ZERO };
         let due = self.answer_due_at.map(|at| DueTime { at, target: Target::Answer });
@@ -165,6 +173,7 @@ impl ConversationHistory {
             let position = if index == 0 { 0 } else { timeline.len() };
             timeline.insert(position, (author, message.at, message.to_event_body()?));
         }
+
         match (due, answer) {
             (Some(_), Some(answer)) => timeline.push(by_system(answer.at, set_due(Vec::new()))),
             // Otherwise a timer would report the miss, and rules would see it.
@@ -173,6 +182,7 @@ impl ConversationHistory {
             }
             _ => {}
         }
+
         // Events of the same moment keep their order.
         timeline.sort_by_key(|(_, at, _)| *at);
         Ok(timeline)
@@ -195,7 +205,8 @@ fn event_for_nps(score: u32) -> Result<EventBody, CommandError> {
     }
     let input =
         AnswerInput { ask_seq: Seq::ZERO, value: score.to_string().into(), comment: "".into() };
-    let (question, kind) = ("nps".parse().expect("a slug"), QuestionKind::Score);
+    let question = "nps".parse().expect("a slug");
+    let kind = QuestionKind::Score;
     let id = "import-nps".parse().expect("a message id");
     let answer = QuestionPart::Answer(GivenAnswer { question, kind, input });
     Ok(EventBody::text_message(id, format!("{score}/10").into(), Some(answer)))
@@ -204,7 +215,8 @@ fn event_for_nps(score: u32) -> Result<EventBody, CommandError> {
 impl HistoricMessage {
     fn to_event_body(&self) -> Result<EventBody, CommandError> {
         check_message_content(&self.text, &[])?;
-        let (client_msg_id, text) = (self.id.clone(), self.text.clone());
+        let client_msg_id = self.id.clone();
+        let text = self.text.clone();
         if self.is_note {
             self.agent.as_ref().ok_or(CommandError::Invalid("a note needs an agent"))?;
             return Ok(EventBody::Note { client_msg_id, text, mentions: Vec::new() });
@@ -221,12 +233,15 @@ impl Conversation {
             EventBody::Activity(mark) if &*mark.kind == IMPORT_ACTIVITY => mark,
             _ => return,
         };
-        let (seq, fingerprint, history_ended_at) = (event.seq, mark.id.clone(), self.last_event_at);
+        let seq = event.seq;
+        let fingerprint = mark.id.clone();
+        let history_ended_at = self.last_event_at;
         self.ticket.import = Some(Box::new(ImportMark { seq, fingerprint, history_ended_at }));
         self.visitor_read_seq = self.public_head_seq;
         if self.is_resolved() || self.alarm_tracker.unanswered_since.is_none() {
             self.agent_read_seq = seq;
         }
+
         // No SLA target counts the time in the other system, and no delayed rule follows its end.
         self.ticket.opened_at = event.at;
         self.rule_state = None;

@@ -55,6 +55,7 @@ impl LatestMessages {
             }
             _ => return,
         }
+
         let (author, seq) = std::mem::replace(&mut self.newest, (event.by.id, event.seq));
         if author != event.by.id {
             self.newest_of_others = seq;

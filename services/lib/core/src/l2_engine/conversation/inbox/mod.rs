@@ -45,6 +45,7 @@ impl AssignRequest {
         if self.assignee.agent_id().is_none() {
             return Err(CommandError::Invalid("the assignee is not an agent"));
         }
+
         let is_served_live = matches!(phase, ConversationPhase::Assigned { .. });
         let is_protected = (is_served_live || self.by.is_bot) && !self.by.role.may_supervise();
         match assignee.map(|assignee| assignee.id) {
@@ -219,6 +220,7 @@ impl Conversation {
         if !self.phase.is_open_and_not_live() {
             return None;
         }
+
         let is_from_widget = match reply {
             EventBody::Message { question, origin, .. } => match question.as_deref() {
                 // Stars and scores need no answer.
@@ -228,6 +230,7 @@ impl Conversation {
             EventBody::RuleFired(run) if run.actions.contains(&RuleActionKind::Message) => false,
             _ => return None,
         };
+
         match sender.role {
             UserRole::Visitor if is_from_widget => {
                 let reason = QueuedReason::Woken(WakeReason::VisitorReplied);

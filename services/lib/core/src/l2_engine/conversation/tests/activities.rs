@@ -35,7 +35,8 @@ fn late_transcription_of_a_removed_message_is_dropped() {
 
 #[test]
 fn transcript_requests_are_checked_repeatable_and_limited() {
-    let (mut conversation, mut requests) = (conversation_with_ann(), Vec::new());
+    let mut conversation = conversation_with_ann();
+    let mut requests = Vec::new();
     let mut request = |email: &str| {
         let summary = conversation.summary();
         let decided = decide_transcript_request(&summary, &requests, UserRole::Visitor, email)?;
@@ -46,6 +47,7 @@ fn transcript_requests_are_checked_repeatable_and_limited() {
         Ok(requests.len())
     };
     assert!(request("").is_err() && request("a@b.example\nBcc: c@d.example").is_err());
+
     for count in 1..=5 {
         let address = format!("a{count}@b.example");
         assert_eq!([request(&address), request(&address)], [Ok(count); 2]);
@@ -83,7 +85,8 @@ fn pages_are_recorded_while_live_and_up_to_a_limit() {
     let record = |chat: &mut Conversation| {
         chat.try_command(&Origin::System, &view, 130).unwrap().events.len()
     };
-    let (mut live, mut resolved) = (conversation_with_ann(), conversation_with_ann());
+    let mut live = conversation_with_ann();
+    let mut resolved = conversation_with_ann();
     assert_eq!((0..110).map(|_| record(&mut live)).sum::<usize>(), 100);
     assert!(!live.may_concern_mail());
     resolved.try_command(&visitor_origin(), &Command::Resolve, 120).unwrap();

@@ -61,6 +61,7 @@ fn any_alarm_test_step() -> impl Strategy<Value = AlarmTestStep> {
         1 => Just((visitor_origin(), contact_command("a@b.example"))),
         2 => Just((agent_origin(ANN), transfer_to_queue("night"))),
     ];
+
     let system = prop_oneof![
         3 => (1..4u128).prop_map(|id| offer_command(id, ANN, at_secs(99_999))),
         3 => (1..4u128).prop_map(|id| accept_command(id, ANN)),
@@ -88,10 +89,8 @@ fn command_for_step(
         AlarmTestStep::System(command) => (Origin::System, command),
         AlarmTestStep::Alarm(kind, after, actions, periods_early) => {
             let cause_since = facts.alarm_cause_since(kind).unwrap_or(at_secs(now)).as_millis();
-            let (after, since) = (
-                Millis::from_secs(after),
-                Timestamp::from_millis(cause_since - periods_early * 7_000),
-            );
+            let after = Millis::from_secs(after);
+            let since = Timestamp::from_millis(cause_since - periods_early * 7_000);
             let queue = summary.queue;
             (
                 Origin::System,
@@ -116,7 +115,9 @@ proptest! {
         test_steps in prop::collection::vec((any_alarm_test_step(), 0..20u64), 1..60)
     ) {
         let (mut conversation, _) = new_conversation();
-        let (mut now, mut seen, mut message_ids) = (100, Vec::new(), HashSet::new());
+        let mut now = 100;
+        let mut seen = Vec::new();
+        let mut message_ids = HashSet::new();
         for (test_step, elapsed_secs) in test_steps {
             now += elapsed_secs;
             let (origin, command) = command_for_step(test_step, &conversation, now);

@@ -60,6 +60,7 @@ fn alarm_applies_all_actions_once_in_one_append() {
     ];
     let late = raise_alarm_command(AlarmKind::AnswerOverdue, 100, 60, &actions);
     assert_eq!(conversation.run_as_system(&late, 159), [], "not due yet");
+
     let names = [
         RuleActionKind::RaisePriority,
         RuleActionKind::Message,
@@ -80,6 +81,7 @@ fn alarm_applies_all_actions_once_in_one_append() {
         [],
         "the conversation has moved to another queue"
     );
+
     let summary = conversation.summary();
     assert_eq!((summary.waiting_since, summary.extra_priority_minutes), (at_secs(100), 10));
     assert_eq!(conversation.shown_alarms(), [AlarmKind::AnswerOverdue]);
@@ -132,6 +134,7 @@ fn unanswered_alarm_counts_from_first_unanswered_message() {
     assert_eq!(conversation.run_as_system(&since, 180).len(), 1);
     assert_eq!(conversation.run_as_system(&since, 181), []);
     assert_eq!(conversation.shown_alarms(), [AlarmKind::Unanswered]);
+
     conversation.run_command(&agent_origin(ANN), &send_command("a1", "here!"), 190);
     assert_eq!(conversation.shown_alarms(), []);
     assert_eq!(conversation.summary().alarm_tracker.unanswered_since, None);
@@ -153,6 +156,7 @@ fn lost_visitor_resolves_conversation_and_may_reopen_it() {
         [],
         "the visitor was active at 120"
     );
+
     let events = conversation.run_as_system(&lost_alarm(130), 400);
     assert_eq!(events.len(), 3, "{events:?}");
     assert_eq!(events[2], EventBody::Resolved { reason: ResolvedReason::VisitorLost });
@@ -214,6 +218,7 @@ fn untaken_transfer_returns_once() {
             EventBody::Queued { queue: queue_id("sales"), reason: QueuedReason::TransferReturned },
         ]
     );
+
     let summary = conversation.summary();
     assert_eq!(
         summary.reserved_for,

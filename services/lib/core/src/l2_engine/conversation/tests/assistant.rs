@@ -35,7 +35,8 @@ fn reply_command(chat: &ChatWithRules, reply: AssistantReply) -> Command {
 }
 
 pub(super) fn assistant_answer(chat: &ChatWithRules) -> Command {
-    let (text, source) = ("In 5 days.".into(), refunds());
+    let text = "In 5 days.".into();
+    let source = refunds();
     reply_command(chat, AssistantReply::Answer { text, source, needs_person: false })
 }
 
@@ -85,7 +86,8 @@ fn customer_or_rule_gets_a_person_who_still_owes_the_first_answer() {
         answer(&mut chat);
         chat.now_secs = 200;
         assert_eq!(chat.send_as_visitor(text)[1..4], HAND_OVER);
-        let (summary, episodes) = (chat.conversation.summary(), chat.episodes());
+        let summary = chat.conversation.summary();
+        let episodes = chat.episodes();
         assert!(summary.is_unread() && summary.alarm_tracker.answered_at.is_none());
         assert_eq!((episodes[0].left_bots_at, episodes[0].requeues.len()), (Some(at_secs(200)), 0));
     }
@@ -149,8 +151,8 @@ fn mail_gets_links_and_robots_or_replies_get_nothing() {
 
 #[test]
 fn only_a_verified_sender_has_an_identity_for_look_ups() {
-    let (summary, mut origin) =
-        (start_mail(|_| {}).conversation.summary(), received_mail("a").origin);
+    let summary = start_mail(|_| {}).conversation.summary();
+    let mut origin = received_mail("a").origin;
     assert_eq!(ProvenIdentity::of_asker(&summary, None), None);
     assert_eq!(ProvenIdentity::of_asker(&summary, Some(&origin)), None);
     origin.sender_check = SenderCheck::Verified;

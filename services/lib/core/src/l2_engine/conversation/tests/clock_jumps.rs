@@ -8,7 +8,8 @@ const AHEAD: u64 = 2 * 3_600;
 
 #[test]
 fn events_and_waits_follow_a_clock_that_was_set_back() {
-    let (origin, start) = (visitor_origin(), start_command());
+    let origin = visitor_origin();
+    let start = start_command();
     let (mut conversation, started) = try_start(&origin, &start, AHEAD).unwrap();
     let mut events = started.events;
     for (key, secs) in [("a", 100), ("b", 95)] {

@@ -16,7 +16,8 @@ fn ada() -> Arc<SignedCustomer> {
 
 fn sign_in_command(anonymous_visitor: u128, visitor: u128) -> Command {
     let id = |id| VisitorId::from_uuid(Uuid::from_u128(id));
-    let (anonymous_visitor, visitor) = (id(anonymous_visitor), id(visitor));
+    let anonymous_visitor = id(anonymous_visitor);
+    let visitor = id(visitor);
     Command::IdentifyCustomer(CustomerSignIn { anonymous_visitor, visitor, customer: ada() })
 }
 
@@ -32,7 +33,8 @@ fn sign_in_gives_the_conversation_to_the_customer() {
         events.extend(applied.events);
         Ok::<_, CommandError>(applied.outcome)
     };
-    let (message, sign_in) = (send_command("m1", "hello"), sign_in_command(VISITOR, CUSTOMER));
+    let message = send_command("m1", "hello");
+    let sign_in = sign_in_command(VISITOR, CUSTOMER);
     apply(&visitor_origin(), &message).unwrap();
     apply(&Origin::System, &sign_in).unwrap();
     apply(&Origin::System, &sign_in).unwrap();
@@ -51,7 +53,8 @@ fn only_an_open_anonymous_conversation_moves() {
     let result = |conversation: &mut Conversation, origin: &Origin, command: &Command| {
         conversation.try_command(origin, command, 101).map(drop)
     };
-    let (mut conversation, sign_in) = (new_conversation().0, sign_in_command(VISITOR, CUSTOMER));
+    let mut conversation = new_conversation().0;
+    let sign_in = sign_in_command(VISITOR, CUSTOMER);
     assert_refused!(result(&mut conversation, &visitor_origin(), &sign_in), Forbidden);
     let of_stranger = result(&mut conversation, &Origin::System, &sign_in_command(7, CUSTOMER));
     assert_eq!(of_stranger, Err(CommandError::NotFound));

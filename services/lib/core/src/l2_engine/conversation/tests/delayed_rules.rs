@@ -133,6 +133,7 @@ fn discount_needs_stars_agreement_and_an_earlier_chat() {
     discount.conditions.agreed = Some("offers".parse().unwrap());
     discount.conditions.chats = Some(NumberRange { min: Some(2), max: None });
     discount.conditions.by = Some(ResolvingSide::Agent);
+
     let cases =
         [(4, "yes", 2, true), (3, "yes", 2, false), (4, "no", 2, false), (4, "yes", 1, false)];
     for (score, answer, chat_count, fires) in cases {
@@ -242,7 +243,8 @@ proptest! {
         for ((origin, command), pause) in steps {
             chat.now_secs += pause;
             for rule in &rules {
-                let (phase, episodes) = (chat.conversation.phase().clone(), chat.episodes());
+                let phase = chat.conversation.phase().clone();
+                let episodes = chat.episodes();
                 let proposal = chat.try_command(&Origin::System, &fire_command(&rule.name, 1));
                 if proposal.is_ok_and(|applied| !applied.events.is_empty()) {
                     prop_assert!(!fired.contains(&rule.name) && !chat.conversation.is_erased());

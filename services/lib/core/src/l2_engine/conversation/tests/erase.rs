@@ -28,6 +28,7 @@ fn conversation_with_marker() -> (Conversation, Vec<Event>) {
         phone: "".into(),
         text: text.clone(),
     };
+
     let file = Attachment {
         id: crate::ids::AttachmentId::from_uuid(Uuid::from_u128(5)),
         name: text.clone(),
@@ -78,6 +79,7 @@ fn conversation_with_marker() -> (Conversation, Vec<Event>) {
             },
         ),
     ];
+
     for (n, (origin, command)) in (2..).zip(commands) {
         events.extend(conversation.try_command(&origin, &command, n).unwrap().events);
     }
@@ -96,6 +98,7 @@ fn erasure_removes_text_and_keeps_everything_else() {
     assert!(conversation.is_erased() && conversation.summary().erased);
     let state_json = serde_json::to_string(&(&conversation, conversation.summary())).unwrap();
     assert!(!state_json.contains(MARKER_TEXT), "{state_json}");
+
     let erased_events: Vec<Event> =
         events.iter().cloned().map(Event::with_content_erased).collect();
     let erased_text = format!("{erased_events:?}");
@@ -103,6 +106,7 @@ fn erasure_removes_text_and_keeps_everything_else() {
         !erased_text.contains(MARKER_TEXT) && !erased_text.contains("be kind"),
         "{erased_text}"
     );
+
     for (before, after) in events.iter().zip(&erased_events) {
         let unchanged_fields =
             |e: &Event| (e.seq, e.previous_public_seq, e.at, e.by.id, e.body.audience());
@@ -125,6 +129,7 @@ fn erasure_resolves_conversation_for_good() {
     assert_eq!(resolved.body, EventBody::Resolved { reason: ResolvedReason::Erased });
     assert_eq!(erased.body, EventBody::Erased { reason: ErasedReason::Request });
     assert!(conversation.run_command(&Origin::System, &erase_command(), 51).is_empty());
+
     let refused = Err(CommandError::InvalidState("the conversation was erased"));
     for command in [Command::Reopen, Command::Rate { score: 1, comment: "".into() }] {
         assert_eq!(
@@ -134,6 +139,7 @@ fn erasure_resolves_conversation_for_good() {
         );
     }
     assert_eq!(conversation.try_command(&agent_origin(ANN), &note_command("n9"), 53), refused);
+
     let repeated = conversation
         .try_command(&visitor_origin(), &send_command("m1", MARKER_TEXT), 54)
         .unwrap()
@@ -161,6 +167,7 @@ fn removed_messages_leave_no_copy_in_the_state() {
             assert_eq!(Vec::from_iter(added.iter().map(|e| e.body.audience())), expected);
         }
     }
-    let (rating, contact) = (conversation.rating.unwrap(), conversation.contact_details.unwrap());
+    let rating = conversation.rating.unwrap();
+    let contact = conversation.contact_details.unwrap();
     assert_eq!([&*conversation.preview, &*rating.1, &*contact.text], [""; 3]);
 }

@@ -26,6 +26,7 @@ fn invited_agent_may_read_join_write_and_leave() {
     assert_eq!(conversation.run_command(&agent_origin(ANN), &invite_command(BOB), 120), [invited]);
     assert_eq!(conversation.run_command(&agent_origin(ANN), &invite_command(BOB), 120), []);
     assert!(conversation.may_read_conversation(&principal_with_id(SITE, UserRole::Agent, BOB)));
+
     let early = conversation.try_command(&agent_origin(BOB), &send_command("b0", "hello"), 121);
     assert!(matches!(early, Err(CommandError::Forbidden(_))), "a reader is not a guest yet");
     assert_eq!(
@@ -34,6 +35,7 @@ fn invited_agent_may_read_join_write_and_leave() {
     );
     assert_eq!(conversation.run_command(&agent_origin(BOB), &Command::Join, 122), []);
     assert_eq!(guest_ids(&conversation), [BOB]);
+
     for command in [
         send_command("b1", "hello"),
         note_command("b2"),
@@ -42,6 +44,7 @@ fn invited_agent_may_read_join_write_and_leave() {
         conversation.run_command(&agent_origin(BOB), &command, 123);
     }
     assert_assigned_to(&conversation, ANN);
+
     let left = EventBody::GuestLeft { agent: agent_participant(BOB), dismissed: false };
     assert_eq!(conversation.run_command(&agent_origin(BOB), &leave_command(None), 124), [left]);
     assert_eq!(conversation.run_command(&agent_origin(BOB), &leave_command(None), 124), []);
@@ -97,6 +100,7 @@ fn mentioned_agents_may_read_and_join() {
         .unwrap();
     let EventBody::Note { mentions, .. } = &step.events[0].body else { panic!("{step:?}") };
     assert_eq!(mentions.iter().map(|agent| agent.id.as_u128()).collect::<Vec<_>>(), [BOB, SUE]);
+
     conversation.run_command(&agent_origin(BOB), &note_command("n2"), 121);
     conversation.run_command(&agent_origin(BOB), &Command::Join, 122);
     let visitor_mention = Command::Note {
@@ -105,6 +109,7 @@ fn mentioned_agents_may_read_and_join() {
         mentions: vec![Participant::visitor_participant(visitor_id(), "me")],
     };
     assert_refused!(conversation.try_command(&agent_origin(ANN), &visitor_mention, 123), Invalid);
+
     let many: Vec<u128> = (200..=200 + MAX_MENTIONS as u128).collect();
     assert_refused!(
         conversation.try_command(&agent_origin(ANN), &mention_command("n4", &many), 123),
@@ -118,6 +123,7 @@ fn guests_and_readers_are_limited() {
     for id in 200..=200 + MAX_GUESTS as u128 {
         conversation.run_command(&agent_origin(ANN), &invite_command(id), 120);
     }
+
     for id in 200..200 + MAX_GUESTS as u128 {
         conversation.run_command(&agent_origin(id), &Command::Join, 121);
     }
@@ -125,6 +131,7 @@ fn guests_and_readers_are_limited() {
         conversation.try_command(&agent_origin(200 + MAX_GUESTS as u128), &Command::Join, 122),
         InvalidState
     );
+
     for id in 300..300 + MAX_STAFF_READERS as u128 {
         conversation.run_command(&agent_origin(ANN), &invite_command(id), 130);
     }
@@ -220,15 +227,18 @@ fn transfer_skills_are_required_until_assignment() {
     let summary = conversation.summary();
     assert_eq!((summary.transfer_skills, summary.queue), (required_skills, queue_id("sales")));
     assert_eq!(summary.excluded_agents, [agent_id(ANN)]);
+
     let to_queue = transfer_to_queue("sales");
     assert!(
         conversation.try_command(&agent_origin(ANN), &to_queue, 122).is_err(),
         "another transfer is not a repetition"
     );
+
     conversation.offer_to_agent(2, BOB, 123);
     assert!(!conversation.summary().transfer_skills.is_empty());
     conversation.run_command(&Origin::System, &accept_command(2, BOB), 124);
     assert!(conversation.summary().transfer_skills.is_empty());
+
     for bad in [
         skills(&[]),
         (0..9).map(|n| (format!("s{n}").parse().unwrap(), SkillLevel::LOWEST)).collect(),
@@ -283,15 +293,18 @@ fn attention_requests_stay_until_answered() {
         (SUE, AttentionRequestKind::Mention, mentioned),
     ];
     assert_eq!(attention_requests(&conversation), all);
+
     // A note answers a mention, but not an invitation.
     conversation.run_command(&agent_origin(BOB), &note_command("n2"), 122);
     assert_eq!(attention_requests(&conversation), [all[0], all[2]]);
+
     conversation.run_command(&agent_origin(ANN), &mention_command("n3", &[SUE]), 123);
     assert_eq!(
         attention_requests(&conversation),
         [all[0], (SUE, AttentionRequestKind::Mention, conversation.head_seq().get())],
         "only the newest mention counts"
     );
+
     conversation.run_command(&agent_origin(BOB), &Command::Join, 124);
     assert_eq!(attention_requests(&conversation).len(), 1);
     conversation.run_command(&agent_origin(ANN), &Command::Resolve, 125);

@@ -63,7 +63,8 @@ fn only_unseen_messages_of_others_hold_a_reply_back() {
     let mut chat = chat_in_inbox();
     let seen_seq = Some(chat.conversation.head_seq());
     let reply = |id: &str| {
-        let (client_msg_id, text) = (id.parse().unwrap(), id.into());
+        let client_msg_id = id.parse().unwrap();
+        let text = id.into();
         Command::Send { client_msg_id, text, attachments: vec![], previous_message: None, seen_seq }
     };
     assert_eq!(chat.run_command(&agent_origin(ANN), &reply("a")), ["a", "AssigneeChanged"]);

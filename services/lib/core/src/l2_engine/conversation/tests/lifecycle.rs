@@ -42,6 +42,7 @@ fn message_before_its_predecessor_is_refused() {
     for command in [send_command("m1", "text"), message_after("m2", "m1")] {
         assert_eq!(conversation.run_command(&visitor_origin(), &command, 102).len(), 1);
     }
+
     // This message is already stored, so the message before it no longer matters.
     let again = conversation
         .try_command(&visitor_origin(), &message_after("m2", "never-said"), 104)
@@ -173,6 +174,7 @@ fn stored_message_is_acknowledged_again_after_losing_access() {
     let CommandOutcome::Sent { seq, at: stored_at, duplicate: false } = outcome else {
         panic!("{outcome:?}")
     };
+
     conversation.run_command(&agent_origin(ANN), &transfer_to_queue("support"), 121);
     conversation.offer_and_accept(2, BOB, 123);
     let again =
@@ -218,7 +220,8 @@ fn documented_limits_hold() {
     let many_tags = (0..=MAX_TAGS).map(|i| Arc::from(i.to_string())).collect();
     let comment = Arc::from("x".repeat(MAX_RATING_COMMENT_BYTES + 1));
     let reason = Arc::from("x".repeat(MAX_REASON_BYTES + 1));
-    let (offer, outcome) = (offer_id(1), OfferOutcome::Declined);
+    let offer = offer_id(1);
+    let outcome = OfferOutcome::Declined;
     for (origin, command) in [
         (visitor_origin(), send_command("a", "")),
         (visitor_origin(), send_command("a", &too_long)),

@@ -37,7 +37,8 @@ fn reply(chat: &mut ChatWithRules, text: &str) {
 
 /// Takes all steps that are due, and describes the parts and the states other than `sending`.
 fn deliver(chat: &mut ChatWithRules) -> Vec<String> {
-    let (now, mut steps) = (at_secs(chat.now_secs), Vec::new());
+    let now = at_secs(chat.now_secs);
+    let mut steps = Vec::new();
     loop {
         let history =
             ChannelHistory { channel: "sms".into(), limits: COUNTED, events: chat.events.clone() };

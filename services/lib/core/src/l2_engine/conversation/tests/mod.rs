@@ -133,7 +133,8 @@ fn take_over_command() -> Command {
 
 /// It is a pick if both agents are the same.
 fn assign_command(by: u128, to: u128, has_reservation: bool) -> Command {
-    let (assignee, only_if_unassigned) = (agent_participant(to), by == to);
+    let assignee = agent_participant(to);
+    let only_if_unassigned = by == to;
     let by = principal_with_id(SITE, UserRole::Agent, by);
     let request = Box::new(AssignRequest { by, assignee, only_if_unassigned });
     Command::Assign { request, has_reservation }

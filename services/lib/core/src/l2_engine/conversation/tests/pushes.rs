@@ -12,7 +12,8 @@ fn plan_at(secs: u64, chat: &Conversation, events: &[Event], ann: Option<AgentSt
     let mut site = SiteConfig::default();
     site.queues[0].id = queue_id("sales");
     let agents: Vec<Arc<AgentView>> = Vec::from_iter(ann.map(|s| agent_view(ANN, 3, 0, s).into()));
-    let (summary, now) = (&chat.summary(), at_secs(secs));
+    let summary = &chat.summary();
+    let now = at_secs(secs);
     PushPlanner { site: &site, summary, agents: &agents, now }.plan_pushes(events)
 }
 
@@ -22,7 +23,8 @@ fn occasions(plan: &PushPlan) -> Vec<PushOccasion> {
 
 #[test]
 fn offer_is_pushed_only_while_it_is_open() {
-    let ((mut chat, _), offer) = (new_conversation(), offer_command(1, ANN, at_secs(130)));
+    let (mut chat, _) = new_conversation();
+    let offer = offer_command(1, ANN, at_secs(130));
     let events = chat.try_command(&Origin::System, &offer, 100).unwrap().events;
     assert_eq!(plan_at(100, &chat, &events, None).pushes[0].expires_at, at_secs(130));
     assert_eq!(plan_at(130, &chat, &events, None), PushPlan::default());
@@ -32,12 +34,14 @@ fn offer_is_pushed_only_while_it_is_open() {
 
 #[test]
 fn messages_cause_one_push_unless_the_agent_reacts_or_they_are_old() {
-    let (mut chat, online) = (conversation_with_ann(), Some(AgentStatus::Online));
+    let mut chat = conversation_with_ann();
+    let online = Some(AgentStatus::Online);
     let send = |id| chat.try_command(&visitor_origin(), &send_command(id, id), 120).unwrap().events;
     let events = ["first", "second"].map(send).concat();
     let pushes = plan_at(120, &chat, &events, None).pushes;
     assert!(matches!(&pushes[..], [only] if &*only.text == "second"), "{pushes:?}");
-    let (first_postponed, plan_again_at) = (Some(events[0].seq), Some(at_secs(125)));
+    let first_postponed = Some(events[0].seq);
+    let plan_again_at = Some(at_secs(125));
     let postponed = PushPlan { pushes: vec![], first_postponed, plan_again_at };
     assert_eq!(plan_at(124, &chat, &events, online), postponed);
     assert_eq!(occasions(&plan_at(125, &chat, &events, online)), [PushOccasion::Message]);
@@ -48,7 +52,8 @@ fn messages_cause_one_push_unless_the_agent_reacts_or_they_are_old() {
 
 #[test]
 fn mention_reaches_the_colleague_at_once() {
-    let (mut chat, note) = (conversation_with_ann(), mention_command("note", &[ANN]));
+    let mut chat = conversation_with_ann();
+    let note = mention_command("note", &[ANN]);
     let events = chat.try_command(&supervisor_origin(), &note, 120).unwrap().events;
     let plan = plan_at(120, &chat, &events, Some(AgentStatus::Online));
     assert_eq!(plan.pushes[0].recipients, PushRecipients::Agent(agent_id(ANN)));

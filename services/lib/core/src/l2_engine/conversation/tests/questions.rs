@@ -144,6 +144,7 @@ fn each_survey_belongs_to_its_episode_and_agent() {
         chat.answer_question(score);
         assert!(chat.conversation.is_resolved());
     }
+
     let results: Vec<_> =
         chat.episodes().iter().map(|e| (e.rating, e.nps, e.agent_at_survey)).collect();
     assert_eq!(

@@ -42,11 +42,13 @@ pub(super) fn rules_with_questions(rules: Vec<Rule>) -> Arc<SiteRules> {
         choices: vec![],
         actions,
     };
+
     let choices = vec![
         choice("hours", vec![message_action("9 to 5")]),
         choice("tax", vec![RuleAction::MoveToQueue(queue_id("support"))]),
         choice("order", vec![ask_action("code")]),
     ];
+
     let yes_or_no =
         vec![choice("yes", vec![RuleAction::Webhook("newsletter".into())]), choice("no", vec![])];
     let questions = vec![
@@ -149,7 +151,8 @@ impl ChatWithRules {
         origin: &Origin,
         command: &Command,
     ) -> Result<AppliedCommand, CommandError> {
-        let (rules, now) = (Some(&self.engine), at_secs(self.now_secs));
+        let rules = Some(&self.engine);
+        let now = at_secs(self.now_secs);
         let applied = self.conversation.apply_with_rules(origin, command, rules, now)?;
         self.events.extend(applied.events.clone());
         Ok(applied)

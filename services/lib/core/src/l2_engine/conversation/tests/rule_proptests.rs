@@ -24,6 +24,7 @@ fn any_rules() -> impl Strategy<Value = Vec<Rule>> {
         RuleAction::Snooze(Some(Millis::from_secs(20))),
         RuleAction::Resolve,
     ]);
+
     let rule = (
         select(RuleTrigger::ALL[2..].to_vec()),
         prop::collection::vec(actions, 1..4),
@@ -90,6 +91,7 @@ fn check_append(chat: &ChatWithRules, events: &[Event]) -> Result<(), TestCaseEr
         prop_assert!(fired[..nth].iter().all(|earlier| earlier.rule != rule.rule), "fired twice");
         prop_assert!(has_cause(events, rule.trigger), "{:?} has no cause", rule);
     }
+
     if chat.conversation.is_in_quick_replies() {
         prop_assert_eq!(chat.conversation.phase(), &ConversationPhase::Waiting);
         let hold = chat.conversation.alarm_tracker.quick_replies;

@@ -130,6 +130,7 @@ fn macro_runs_once_in_the_name_of_the_agent() {
     let mut chat =
         ChatWithRules::start(vec![Rule::new("refund", RuleTrigger::Hand, actions), survey], None);
     chat.assign_to_agent(ANN);
+
     let command = macro_command("a", "refund");
     for stranger in [visitor_origin(), supervisor_origin()] {
         assert_refused!(chat.try_command(&stranger, &command), Forbidden);
@@ -191,6 +192,7 @@ fn replay_finds_when_new_rules_would_have_fired() {
     chat.now_secs = 210;
     chat.run_command(&agent_origin(ANN), &send_command("a", "refund"));
     chat.run_command(&visitor_origin(), &Command::Rate { score: 2, comment: "".into() });
+
     let rated = |name: &str, min, max| {
         let mut rule = Rule::new(name, RuleTrigger::Rated, vec![]);
         rule.conditions.rating = Some(NumberRange { min, max });
@@ -203,6 +205,7 @@ fn replay_finds_when_new_rules_would_have_fired() {
         rated("bad", None, Some(2)),
         rated("good", Some(4), None),
     ]));
+
     let mut replay = RuleReplay::new(&site);
     chat.events.iter().for_each(|event| replay.apply_event(event));
     let firings = replay.finish(at_secs(1_000));

@@ -135,9 +135,12 @@ fn snoozed_time_is_no_handling_time_and_no_waiting_time() {
 /// The due actions at `now_secs` in a queue that resolves chats 300 s after their visitor has left.
 /// The visitor has been away since 100 s.
 fn actions_for_absence(chat: &ChatWithRules, sends_mail: bool, now_secs: u64) -> Vec<DueAction> {
-    let (after, actions) = (Some(Millis::from_secs(300)), vec![RuleAction::Resolve]);
+    let after = Some(Millis::from_secs(300));
+    let actions = vec![RuleAction::Resolve];
     let rules = &[AlarmRule { kind: AlarmKind::VisitorLost, after, actions }];
-    let (answer_within, return_transfer_after, hours) = (None, None, None);
+    let answer_within = None;
+    let return_transfer_after = None;
+    let hours = None;
     let settings =
         QueueAlarmSettings { rules, answer_within, return_transfer_after, hours, sends_mail };
     let mut summary = chat.conversation.summary();

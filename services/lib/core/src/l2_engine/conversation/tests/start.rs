@@ -27,6 +27,7 @@ fn initial_priority_is_internal_and_precedes_queueing() {
         (Audience::Internal, Participant::system_participant())
     );
     assert_eq!((queued.previous_public_seq, &queued.by), (started.seq, &started.by));
+
     let summary = conversation.summary();
     assert_eq!((summary.extra_priority_minutes, summary.channel.as_deref()), (10, Some("web")));
     assert_eq!(

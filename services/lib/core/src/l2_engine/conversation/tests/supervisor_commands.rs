@@ -39,6 +39,7 @@ fn takeover_releases_and_assigns_in_one_step() {
     );
     assert_eq!(guest_ids(&conversation), [] as [u128; 0]);
     assert_eq!(conversation.run_command(&Origin::System, &take_over_command(), 121), []);
+
     conversation.run_command(&supervisor_origin(), &send_command("s1", "I have it now."), 122);
     assert_eq!(
         conversation.try_command(&agent_origin(ANN), &send_command("a1", "But"), 123),
@@ -53,6 +54,7 @@ fn waiting_and_offered_conversations_can_be_taken_over() {
         conversation.clone().run_command(&Origin::System, &take_over_command(), 105),
         [EventBody::Assigned { agent: sue_participant() }]
     );
+
     conversation.offer_to_agent(1, ANN, 105);
     let taken = conversation.run_command(&Origin::System, &take_over_command(), 106);
     assert!(matches!(
@@ -78,6 +80,7 @@ fn forced_release_keeps_place_and_excludes_agent() {
         [],
         "another agent has the conversation"
     );
+
     let put_back = Command::Unassign { agent: None };
     let released = EventBody::Released {
         agent: agent_participant(ANN),

@@ -48,6 +48,7 @@ fn due_times_follow_the_turns() {
     assert_eq!(answer_as_ann(&mut chat), ["Yes", "DueTimesChanged"]);
     assert_eq!(due_secs(&chat), [(Target::Resolve, 1_000)]);
     assert_eq!(answer_as_ann(&mut chat), ["Yes"]);
+
     chat.now_secs = 200;
     chat.send_as_visitor("And then?");
     chat.now_secs = 210;
@@ -55,6 +56,7 @@ fn due_times_follow_the_turns() {
     assert_eq!(due_secs(&chat), [(Target::Reply, 260), (Target::Resolve, 1_000)]);
     assert_eq!(chat.run_command(&agent_origin(ANN), &Command::Resolve), ["resolved ByAgent"]);
     assert_eq!(due_secs(&chat), []);
+
     chat.now_secs = 5_000;
     chat.run_command(&visitor_origin(), &Command::Reopen);
     assert_eq!(due_secs(&chat), [(Target::Answer, 5_010), (Target::Resolve, 5_900)]);

@@ -22,6 +22,7 @@ fn chat_with_fields() -> ChatWithRules {
             field("memo", FieldKind::Text, false),
         ],
     });
+
     let rules = vec![
         Rule::new("done", RuleTrigger::Hand, vec![message_action("Bye"), RuleAction::Resolve]),
         keyword_rule(
@@ -29,6 +30,7 @@ fn chat_with_fields() -> ChatWithRules {
             vec![RuleAction::Priority(PriorityChange::Named("urgent".parse().unwrap()))],
         ),
     ];
+
     let engine = RuleEngine::new(rules_with_questions(rules), BTreeMap::new())
         .with_ticket_policy(TicketPolicy { settings, ..TicketPolicy::default() });
     let mut chat = ChatWithRules::start_with_engine(engine, start_request());
@@ -48,7 +50,8 @@ fn stored_fields(chat: &ChatWithRules) -> Vec<String> {
 
 #[test]
 fn fields_are_checked_merged_and_cleared() {
-    let (mut chat, ann) = (chat_with_fields(), agent_origin(ANN));
+    let mut chat = chat_with_fields();
+    let ann = agent_origin(ANN);
     for wrong in [("order", "many"), ("colour", "red")] {
         assert_refused!(chat.try_command(&ann, &fields_command(&[("memo", "a"), wrong])), Invalid);
     }
@@ -89,7 +92,8 @@ fn erasure_removes_fields_from_state_and_events() {
 
 #[test]
 fn agents_and_rules_set_named_priorities() {
-    let (mut chat, ann) = (chat_with_fields(), agent_origin(ANN));
+    let mut chat = chat_with_fields();
+    let ann = agent_origin(ANN);
     let priority = |extra_priority_minutes| Command::SetPriority { extra_priority_minutes };
     assert_refused!(chat.try_command(&ann, &priority(89)), Forbidden);
     for (origin, minutes) in [(&ann, 90), (&ann, 0), (&supervisor_origin(), 200)] {

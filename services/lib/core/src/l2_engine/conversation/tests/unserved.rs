@@ -22,6 +22,7 @@ fn moved_conversation_keeps_waiting_time() {
     let reason = QueuedReason::Unserved(UnservedReason::QueueFull);
     let events = conversation.run_command(&Origin::System, &moved, 105);
     assert_eq!(events, [EventBody::Queued { queue: queue_id("support"), reason }]);
+
     let summary = conversation.summary();
     assert_eq!((summary.waiting_since, summary.queue), (at_secs(100), queue_id("support")));
     assert_eq!(summary.arrival, QueueArrival { at: at_secs(105), reason });
@@ -46,6 +47,7 @@ fn contact_details_after_resolve_restart_wait() {
         conversation.run_command(&Origin::System, &ended, 105),
         [contact_requested, EventBody::Resolved { reason }]
     );
+
     let applied = conversation.run_command(&visitor_origin(), &contact, 200);
     assert_eq!(applied.len(), 2, "{applied:?}");
     let summary = conversation.summary();
@@ -53,6 +55,7 @@ fn contact_details_after_resolve_restart_wait() {
     assert_eq!(summary.contact_status, ContactStatus::Provided);
     let again = conversation.run_command(&visitor_origin(), &contact, 201);
     assert_eq!(again, []);
+
     // After the conversation has ended unserved again, the same contact details have the same
     // effect.
     conversation.run_command(&Origin::System, &ended, 300);
@@ -109,6 +112,7 @@ fn invalid_or_unneeded_contact_details_are_refused() {
         provide(&mut conversation_with_ann(), &contact_command("a@b.example")),
         InvalidState
     );
+
     let (mut resolved, _) = new_conversation();
     resolved.run_command(&visitor_origin(), &Command::Resolve, 101);
     assert_refused!(provide(&mut resolved, &contact_command("a@b.example")), InvalidState);
@@ -116,13 +120,16 @@ fn invalid_or_unneeded_contact_details_are_refused() {
     for bad in ["", "nobody", "@", "a@", "a b@c.example", "a@.example", &"a".repeat(300)] {
         assert_refused!(provide(&mut conversation, &contact_command(bad)), Invalid);
     }
+
     let phone_contact_command = |phone: &str| {
-        let (email, text) = (Arc::from(""), Arc::from(""));
+        let email = Arc::from("");
+        let text = Arc::from("");
         Command::ProvideContact(ContactDetails { email, phone: Arc::from(phone), text })
     };
     for bad in ["030\n123", &"1".repeat(201)] {
         assert_refused!(provide(&mut conversation, &phone_contact_command(bad)), Invalid);
     }
+
     for phone in ["+49 30 123 ext. 4", "after 5 pm", "٠١٥٢ ١٢٣٤٥"] {
         conversation.run_command(&visitor_origin(), &phone_contact_command(phone), 131);
     }

@@ -51,6 +51,7 @@ impl Conversation {
             }
             changed.insert(name.clone(), value.into());
         }
+
         let added = changed.keys().filter(|name| !stored.contains_key(*name)).count();
         if stored.len() + added > MAX_STORED_FIELDS {
             return Err(CommandError::Invalid("more than 64 fields have a value"));
@@ -82,11 +83,13 @@ impl Conversation {
             }
             _ => false,
         };
+
         // A bot cannot know what a new field means, and must be able to end its chats.
         let is_person = matches!(by.kind, ParticipantKind::Agent | ParticipantKind::Supervisor);
         if !resolves || !is_person || self.is_resolved() {
             return Ok(());
         }
+
         let mut fields = settings().flat_map(|settings| &settings.fields);
         match fields.any(|field| field.required && !self.ticket.fields.contains_key(&field.name)) {
             true => Err(CommandError::InvalidState("a required field is empty")),

@@ -35,6 +35,7 @@ impl TargetClocks {
         let Some(opened_at) = self.opened_at.filter(|_| self.customer_turn_since.is_none()) else {
             return Vec::new();
         };
+
         let awaits_first_answer = !self.is_answered && targets.answer_within.is_some();
         let due_time = |target| {
             let allowed = targets.allowed_time(target)?;
@@ -91,6 +92,7 @@ impl Conversation {
         if before == Some(&clocks) || self.is_resolved() {
             return None;
         }
+
         let targets = engine.and_then(|engine| engine.ticket_policy().targets.get(&self.queue));
         let hours = targets.and_then(|targets| engine?.calendars().get(targets.hours.as_ref()?));
         let hours = hours.map(|hours| &**hours);

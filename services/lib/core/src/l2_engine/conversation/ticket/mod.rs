@@ -67,6 +67,7 @@ impl Conversation {
         for is_met in ticket.due_times.iter().filter_map(|due| due.judge_event(event)) {
             *ticket.has_met_targets.get_or_insert(true) &= is_met;
         }
+
         match &event.body {
             EventBody::Message { .. } if event.by.agent_id().is_some() => {
                 ticket.missed_targets.retain(|target| *target != Target::Reply);

@@ -42,6 +42,7 @@ fn expired_grace_drops_offers_and_keeps_chats() {
     log.confirm_reservation(0, 1);
     let short = log.agent_view().without_plain_chats();
     assert_eq!((short.reservations.len(), short.count_active_chats()), (1, 1));
+
     log.disconnect_agent(10, 0);
     let late = log.expire_agents(40_000);
     assert_eq!(late.changed_agents.len(), 1);
@@ -162,6 +163,7 @@ fn agent_limits_are_enforced() {
     assert_eq!(log.reserve_slots(1, 0, 0, 9_000), Refused(BadWeight));
     assert_eq!(log.reserve_slots(1, 0, u32::MAX, 9_000), Refused(BadWeight));
     assert_eq!(log.reserve_slots(1, 0, 1, 1), Refused(Expired));
+
     log.reserve_slots(1, 0, 1, u64::MAX / 2);
     assert_eq!(log.state.next_deadline(), Some(at(1) + limits::MAX_RESERVATION_TIME));
     for n in 1..64 {

@@ -77,13 +77,17 @@ impl PresenceLogFixture {
     }
 
     fn connect_agent(&mut self, millis: u64, capacity: u32, link: u128) -> AppliedPresenceCommand {
-        let (key, gateway, connection) = (agent_key(0), gateway_id("gw", 1), connection_id(link));
+        let key = agent_key(0);
+        let gateway = gateway_id("gw", 1);
+        let connection = connection_id(link);
         let profile = agent_profile(capacity);
         self.apply_action(millis, PresenceAction::Connect { key, profile, gateway, connection })
     }
 
     fn disconnect_agent(&mut self, millis: u64, link: u128) -> AppliedPresenceCommand {
-        let (key, gateway, connection) = (agent_key(0), gateway_id("gw", 1), connection_id(link));
+        let key = agent_key(0);
+        let gateway = gateway_id("gw", 1);
+        let connection = connection_id(link);
         self.apply_action(millis, PresenceAction::Disconnect { key, gateway, connection })
     }
 
@@ -93,7 +97,8 @@ impl PresenceLogFixture {
     }
 
     fn reserve_slots(&mut self, millis: u64, n: u128, weight: u32, until: u64) -> PresenceReply {
-        let (key, conversation) = (agent_key(0), conversation_id(n));
+        let key = agent_key(0);
+        let conversation = conversation_id(n);
         let expires_at = at(until);
         self.apply_action(
             millis,
@@ -103,12 +108,14 @@ impl PresenceLogFixture {
     }
 
     fn confirm_reservation(&mut self, millis: u64, n: u128) -> PresenceReply {
-        let (key, conversation) = (agent_key(0), conversation_id(n));
+        let key = agent_key(0);
+        let conversation = conversation_id(n);
         self.apply_action(millis, PresenceAction::Confirm { key, conversation }).reply
     }
 
     fn release_slots(&mut self, millis: u64, n: u128, wrap_up: Millis) -> PresenceReply {
-        let (key, conversation) = (agent_key(0), conversation_id(n));
+        let key = agent_key(0);
+        let conversation = conversation_id(n);
         self.apply_action(
             millis,
             PresenceAction::Release { key, conversation, wrap_up, away_after_missed: None },

@@ -102,10 +102,12 @@ fn moving_shard_keeps_its_owner_until_released() {
     );
     let before = log.state.placement_of(place).expect("placed").clone();
     assert_eq!(before.owner, node_id(1));
+
     // A release under another epoch belongs to another ownership.
     let wrong = vec![(shard, Epoch::new(before.epoch.get() + 1))];
     log.apply_action(0, PresenceAction::ReleaseShards { role, node: node_id(1), shards: wrong });
     assert_eq!(log.state.placement_of(place), Some(&before));
+
     let right = vec![(shard, before.epoch)];
     log.apply_action(0, PresenceAction::ReleaseShards { role, node: node_id(1), shards: right });
     let after = log.state.placement_of(place).expect("placed");
@@ -124,6 +126,7 @@ fn operator_placement_stays_until_its_owner_leaves() {
         .map(|(place, _)| place.shard)
         .take(20)
         .collect();
+
     let move_shards = |by, to| PresenceAction::MoveShards {
         role,
         shards: theirs.clone(),
@@ -138,6 +141,7 @@ fn operator_placement_stays_until_its_owner_leaves() {
         };
         theirs.iter().filter(is_on_second_node).count()
     };
+
     log.apply_action(0, move_shards(PlacedBy::Operator, 2));
     settle_placement(&mut log, 0);
     assert_eq!(
@@ -145,6 +149,7 @@ fn operator_placement_stays_until_its_owner_leaves() {
         (20, vec![128, 128]),
         "other shards have moved away"
     );
+
     let shares = shard_counts(&log);
     settle_placement(&mut log, 0);
     assert_eq!(
@@ -152,6 +157,7 @@ fn operator_placement_stays_until_its_owner_leaves() {
         (20, shares),
         "the plan does not move it back"
     );
+
     log.apply_action(0, PresenceAction::DrainNode { node: node_id(2) });
     settle_placement(&mut log, 0);
     assert_eq!(count_on_second_node(&log), 0, "a drain moves shards that an operator has placed");
@@ -231,7 +237,8 @@ proptest! {
         let shares = count_shards_by_owner(&log);
         prop_assert_eq!(shares.values().sum::<usize>(), 256);
         prop_assert!(shares.keys().all(|owner| stays.contains(owner)));
-        let (most, least) = (shares.values().max(), stays.iter().map(|n| shares.get(n).unwrap_or(&0)).min());
+        let most = shares.values().max();
+        let least = stays.iter().map(|n| shares.get(n).unwrap_or(&0)).min();
         prop_assert!(most.zip(least).is_some_and(|(most, least)| most - least <= 1), "{shares:?}");
         prop_assert!(log.state.all_placements().all(|(_, p)| p.pending_move.is_none()));
     }

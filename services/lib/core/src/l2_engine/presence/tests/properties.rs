@@ -51,6 +51,7 @@ fn any_reservation_action() -> impl Strategy<Value = PresenceAction> {
             queue_limit: None,
         },
     );
+
     let confirm = (any_agent(), any_conversation())
         .prop_map(|(key, conversation)| PresenceAction::Confirm { key, conversation });
     let release = (any_agent(), any_conversation(), prop_oneof![Just(0u64), 0..20_000u64])
@@ -124,6 +125,7 @@ fn check_transition(before: &AgentViews, applied: &AppliedPresenceCommand, state
             view.used_slots <= view.profile.capacity.max(load_before),
             "over capacity: {view:?}"
         );
+
         if view.gateways.is_empty() && view.status != AgentStatus::Offline {
             let next = state.next_deadline().expect("the grace period ends");
             assert!(next <= now + limits::DISCONNECT_GRACE);
@@ -133,6 +135,7 @@ fn check_transition(before: &AgentViews, applied: &AppliedPresenceCommand, state
                 !view.reservations.iter().any(|r| matches!(r.state, ReservationState::Reserved(_)))
             );
         }
+
         let reported = applied.changed_agents.iter().any(|v| v == view);
         let revision_before = before.get(key).map_or(0, |v| v.revision);
         assert_eq!(
@@ -140,6 +143,7 @@ fn check_transition(before: &AgentViews, applied: &AppliedPresenceCommand, state
             view.revision > revision_before,
             "exactly the changed agents are reported"
         );
+
         if !reported {
             assert_eq!(Some(view), before.get(key));
         }

@@ -14,7 +14,9 @@ fn reserve(
     n: u128,
     queue_limit: Option<AgentQueueLimit>,
 ) -> PresenceReply {
-    let (key, conversation, expires_at) = (agent_key(0), conversation_id(n), at(millis + 10_000));
+    let key = agent_key(0);
+    let conversation = conversation_id(n);
+    let expires_at = at(millis + 10_000);
     log.apply_action(
         millis,
         PresenceAction::Reserve { key, conversation, weight: 1, expires_at, queue_limit },
@@ -28,8 +30,10 @@ fn miss_offer(
     n: u128,
     away_after_missed: u32,
 ) -> AppliedPresenceCommand {
-    let (key, conversation) = (agent_key(0), conversation_id(n));
-    let (wrap_up, missed) = (Millis::ZERO, Some(away_after_missed));
+    let key = agent_key(0);
+    let conversation = conversation_id(n);
+    let wrap_up = Millis::ZERO;
+    let missed = Some(away_after_missed);
     log.apply_action(
         millis,
         PresenceAction::Release { key, conversation, wrap_up, away_after_missed: missed },
@@ -62,7 +66,8 @@ fn agents_own_queue_limit_applies() {
     let mut log = PresenceLogFixture::with_online_agent(9);
     let queue_limits = [(queue_id("tax"), 1)].into();
     let profile = AgentProfile { queue_limits, ..agent_profile(9) };
-    let (gateway, connection) = (gateway_id("gw", 1), connection_id(0));
+    let gateway = gateway_id("gw", 1);
+    let connection = connection_id(0);
     log.apply_action(
         0,
         PresenceAction::Connect { key: agent_key(0), profile, gateway, connection },
@@ -92,6 +97,7 @@ fn agent_is_away_after_missed_offers() {
     assert_eq!((log.agent_view().missed_offers, log.agent_view().status), (2, AgentStatus::Online));
     // A repeated report counts once.
     assert!(miss_offer(&mut log, 2, 1, 3).changed_agents.is_empty());
+
     reserve(&mut log, 2, 5, None);
     let away = miss_offer(&mut log, 3, 5, 3);
     assert_eq!(away.changed_agents.len(), 1, "the change is reported");
@@ -114,6 +120,7 @@ fn accepted_offer_resets_missed_count() {
         miss_offer(&mut log, 4, 1, 2).changed_agents.iter().all(|agent| agent.missed_offers == 0),
         "an active chat is not a missed offer"
     );
+
     reserve(&mut log, 5, 2, None);
     log.expire_agents(60_000);
     miss_offer(&mut log, 60_001, 2, 2);
@@ -129,7 +136,8 @@ proptest! {
     #[test]
     fn queue_limit_is_never_exceeded(requests in prop::collection::vec((0..6_u128, 0..5_u8, 0..2_u8, 0..4_000_u64), 1..80)) {
         let mut log = PresenceLogFixture::with_online_agent(9);
-        let (mut now, queue_limits) = (0, [("tax", 1), ("sales", 2)]);
+        let mut now = 0;
+        let queue_limits = [("tax", 1), ("sales", 2)];
         for (n, operation, queue_index, passed) in requests {
             now += passed;
             let (name, max) = queue_limits[usize::from(queue_index)];

@@ -30,11 +30,13 @@ impl RateInterval {
         if trials == 0 {
             return None;
         }
-        let (rate, trials) = (successes.min(trials) as f64 / trials as f64, trials as f64);
+        let rate = successes.min(trials) as f64 / trials as f64;
+        let trials = trials as f64;
         let weight = Z_95 * Z_95 / trials;
         let centre = (rate + weight / 2.0) / (1.0 + weight);
         let radius = Z_95 * ((rate * (1.0 - rate) + weight / 4.0) / trials).sqrt() / (1.0 + weight);
-        let (low, high) = ((centre - radius).clamp(0.0, rate), (centre + radius).clamp(rate, 1.0));
+        let low = (centre - radius).clamp(0.0, rate);
+        let high = (centre + radius).clamp(rate, 1.0);
         Some(Self { low, rate, high })
     }
 }

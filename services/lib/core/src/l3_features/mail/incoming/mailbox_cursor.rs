@@ -32,7 +32,8 @@ impl MailboxCursor {
                 Self { uid_validity, last_uid: 0, renumbered_until_uid: newest_uid, ..stored }
             }
             None => {
-                let (last_uid, handled_until) = (newest_uid, now);
+                let last_uid = newest_uid;
+                let handled_until = now;
                 Self { uid_validity, last_uid, renumbered_until_uid: 0, handled_until }
             }
         }

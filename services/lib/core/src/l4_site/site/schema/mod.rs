@@ -52,6 +52,7 @@ fn tidy_schema(schema: &mut Schema) {
         merged.append(keywords);
         *keywords = merged;
     }
+
     if let Some(Value::Array(types)) = keywords.get_mut("type") {
         types.retain(|name| name != "null");
         if let [only] = &types[..] {
@@ -64,6 +65,7 @@ fn tidy_schema(schema: &mut Schema) {
     if let Some(Value::String(description)) = keywords.get_mut("description") {
         *description = description.replace('\n', " ");
     }
+
     // The fields of a section have their own defaults.
     let has_fields = keywords.contains_key("properties");
     keywords.retain(|name, value| match name.as_str() {

@@ -60,6 +60,7 @@ impl EstimatingStrategy {
             &weighted,
             &candidates.iter().map(|candidate| candidate.agent.as_ref()).collect(),
         );
+
         let order_key_of_request = request.entry.order_key();
         let is_ahead = |r: &&MatchRequest, queue: &QueueId| {
             r.queue == *queue && r.entry.order_key() < order_key_of_request
@@ -68,6 +69,7 @@ impl EstimatingStrategy {
         let ahead: Vec<u32> = queues.iter().map(ahead).collect();
         let slots = shared_capacity.queue_chat_slots(&request.queue);
         let Some((handling, simple)) = self.handling.get(&request.queue) else { return };
+
         let own = queues.iter().position(|queue| *queue == request.queue).map_or(0, |i| ahead[i]);
         let mut eligibility = EligibilityCache::from_agents(
             candidates.iter().map(|candidate| candidate.agent.as_ref()),
@@ -92,6 +94,7 @@ impl EstimatingStrategy {
                     )
                 })
                 .collect();
+
             let alike = |required: &RequirementKey<'_>| {
                 before.iter().filter(|w| *w == required).count() as f64
             };
@@ -122,6 +125,7 @@ impl AssignmentStrategy for EstimatingStrategy {
             handling
                 .adjust_estimates_to_actual_wait(*estimate, now.since(served.entry.waiting_since));
         }
+
         let left: Vec<MatchRequest> = waiting.iter().filter(|r| !is_served(r)).cloned().collect();
         for request in left.iter().filter(|r| r.entry.waiting_since == now) {
             self.record_estimate(&left, candidates, request, now);
@@ -236,6 +240,7 @@ fn rare_skill_lengthens_estimate() {
         };
         let mut centre = centre_with_agents(20);
         centre.queues.insert(queue_id(0), SimulatedQueue::queue_without_limits(rules));
+
         // Six of the ten agents who serve the queue. Three of them also serve the next queue.
         let serving = centre.agents.iter_mut().filter(|s| s.profile.queues.contains(&queue_id(0)));
         serving.take(6).for_each(|staff| staff.profile.skills = skilled.clone());

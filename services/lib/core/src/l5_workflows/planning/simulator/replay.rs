@@ -73,11 +73,13 @@ pub fn prepare_replay(
                 episode.ended.map_or(until, |(at, _)| at).since(episode.began_at)
             }
         };
+
         let extra_patience = mean_patience_secs.map(|mean| random.next_exponential(mean));
         let handling_time = match episode.assignments.len() {
             0 => handling_times.draw_handling_time(&episode.queue, &mut random),
             _ => duration_of(0),
         };
+
         let transfer =
             |(i, assignment): (usize, &crate::statistics::AssignmentPeriod)| SimulatedTransfer {
                 queue: transfer_queue(&assignment.queue),
@@ -97,6 +99,7 @@ pub fn prepare_replay(
         input.arrival_queues.push(episode.queue.clone());
         input.real_result.outcomes.push(outcome);
         input.real_result.transfers += episode.assignments.len().saturating_sub(1) as u64;
+
         for (i, assignment) in episode.assignments.iter().enumerate() {
             let agent = agents.get(&assignment.agent).copied().unwrap_or(usize::MAX);
             input.real_result.add_busy_slot_time(
@@ -143,7 +146,8 @@ fn recorded_outcome(episode: &Episode, agents: &HashMap<AgentId, usize>) -> Arri
 pub(super) fn estimate_mean_patience_secs<'e>(
     episodes: impl Iterator<Item = &'e Episode>,
 ) -> Option<f64> {
-    let (mut waited, mut gave_up) = (0, 0);
+    let mut waited = 0;
+    let mut gave_up = 0;
     for episode in episodes {
         match recorded_outcome(episode, &HashMap::new()) {
             ArrivalOutcome::Served(served) => waited += served.wait.get(),

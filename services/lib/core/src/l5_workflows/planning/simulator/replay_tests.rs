@@ -36,11 +36,12 @@ fn recorded_day(agents: usize) -> Vec<ConversationRecord> {
     let mut arrivals = Vec::new();
     while now < end {
         now = now + random.next_exponential(20.0);
-        let (handling, patience) =
-            (random.next_exponential(240.0), Some(random.next_exponential(180.0)));
+        let handling = random.next_exponential(240.0);
+        let patience = Some(random.next_exponential(180.0));
         arrivals
             .push(SimulatedArrival { patience, ..patient_arrival(now, only_queue(), handling) });
     }
+
     let result = single_queue_centre(agents).simulate(&arrivals, &mut RoutingStrategy);
     arrivals
         .iter()
@@ -55,7 +56,8 @@ fn record_of_outcome(
     arrival: &SimulatedArrival,
     outcome: &ArrivalOutcome,
 ) -> ConversationRecord {
-    let (mut stints, mut served) = (Vec::new(), None);
+    let mut stints = Vec::new();
+    let mut served = None;
     let ended = match outcome {
         ArrivalOutcome::Served(ServedArrival { wait, agent: agent_index, .. }) => {
             let from = arrival.at + *wait;
@@ -72,6 +74,7 @@ fn record_of_outcome(
         ArrivalOutcome::GaveUp { after } => Some((arrival.at + *after, EpisodeEnd::ByVisitor)),
         ArrivalOutcome::TurnedAway { .. } | ArrivalOutcome::Waiting => None,
     };
+
     let episode = Episode {
         first_assigned: served,
         first_person: served.map(|(_, agent)| agent),
@@ -79,6 +82,7 @@ fn record_of_outcome(
         assignments: stints,
         ..Episode::new(arrival.at, only_queue())
     };
+
     ConversationRecord {
         conversation: ConversationId::from_uuid(Uuid::from_u128(n as u128 + 1)),
         language: Arc::from(""),
@@ -100,6 +104,7 @@ fn compare_with_replay(
     episodes().for_each(|(_, episode)| activity.add_episode(episode));
     let (staff, mut shifts): (Vec<_>, Vec<_>) = activity.presence_periods().into_iter().unzip();
     shifts.extend(vec![shifts[0].clone(); extra_agents]);
+
     let one = only_queue();
     let arrivals: Vec<RecordedArrival<'_>> = episodes()
         .map(|(conversation, episode)| RecordedArrival { conversation, episode, queue: &one })
@@ -119,8 +124,8 @@ fn replay_with_same_rules_matches_reality() {
     assert!(real.arrivals > 1_000 && real.gave_up > 50, "{real:?}");
     assert_eq!(real.arrivals, replayed.arrivals);
     let abandoned_share = |line: &QueueResult| line.gave_up as f64 / line.arrivals as f64;
-    let (gave_up, service) =
-        (abandoned_share(&real) - abandoned_share(&replayed), real.service_level().unwrap());
+    let gave_up = abandoned_share(&real) - abandoned_share(&replayed);
+    let service = real.service_level().unwrap();
     let service = service - replayed.service_level().unwrap();
     println!("gave up {gave_up:+.4}, service level {service:+.4}");
     // In both cases the first free agent takes a conversation, so the results agree except for the
@@ -144,11 +149,14 @@ fn real_result_matches_statistics() {
         .find(|episode| matches!(episode.ended, Some((_, EpisodeEnd::ByVisitor))))
         .unwrap();
     resolved_by_staff.ended = resolved_by_staff.ended.map(|(at, _)| (at, EpisodeEnd::ByStaff));
+
     let (real, _) = compare_with_replay(&records, 0);
-    let (mut table, site) = (StatisticsTable::new(vec![]), Default::default());
+    let mut table = StatisticsTable::new(vec![]);
+    let site = Default::default();
     for (at, cells) in records.iter().flat_map(|record| compute_shares(record, &site)) {
         table.add_cells(at, &cells).unwrap();
     }
+
     let (_, row) = table.rows().next().flatten().unwrap();
     let counts = [CountStatistic::Arrivals, CountStatistic::Served, CountStatistic::Abandoned];
     assert_eq!([real.arrivals, real.served, real.gave_up], counts.map(|count| row.count_of(count)));

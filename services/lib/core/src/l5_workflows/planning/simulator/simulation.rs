@@ -89,6 +89,7 @@ impl<'c> Simulation<'c> {
         for (n, arrival) in arrivals.iter().enumerate() {
             events.push(Reverse((arrival.at, SimulationEvent::ConversationArrives(n))));
         }
+
         for (agent, simulated_agent) in centre.agents.iter().enumerate() {
             for (from, to) in &simulated_agent.shifts {
                 events
@@ -96,6 +97,7 @@ impl<'c> Simulation<'c> {
                 events.push(Reverse((*to, SimulationEvent::ShiftChanges { agent, begins: false })));
             }
         }
+
         Self {
             centre,
             arrivals,
@@ -168,6 +170,7 @@ impl<'c> Simulation<'c> {
         if self.result.outcomes[arrival_index].served_arrival().is_some() {
             return;
         }
+
         // A visitor who was asked for contact details has left already and keeps the place in the
         // queue.
         let is_giving_up = |r: &MatchRequest| {
@@ -192,6 +195,7 @@ impl<'c> Simulation<'c> {
         if queue.may_refuse_conversations() {
             self.unchecked_queues.insert(queue_id.clone());
         }
+
         self.waiting.push(MatchRequest {
             queue: queue_id,
             entry: WaitingConversation {
@@ -222,6 +226,7 @@ impl<'c> Simulation<'c> {
             let queue =
                 self.centre.queues.get(&queue_id).filter(|queue| queue.may_refuse_conversations());
             let Some(queue) = queue else { continue };
+
             let waiting_here = self.waiting.iter().filter(|r| r.queue == queue_id);
             let waiting_here: Vec<_> =
                 waiting_here.map(|r| (&r.entry, OfferState::NotOffered)).collect();
@@ -231,6 +236,7 @@ impl<'c> Simulation<'c> {
             for (conversation, reason, action) in turned_away.entries {
                 self.apply_unserved_action(now, conversation, reason, action);
             }
+
             moves = moves.saturating_sub(1);
             if moves == 0 {
                 // The queues refer to each other in a circle. Frontdesk accepts no such
@@ -302,18 +308,21 @@ impl<'c> Simulation<'c> {
 
     fn begin_chat(&mut self, now: Timestamp, request: &MatchRequest, agent: usize) {
         let arrival_index = index_from_id(request.entry.conversation.as_uuid());
-        let (arrival, queue) = (&self.arrivals[arrival_index], &self.centre.queues[&request.queue]);
+        let arrival = &self.arrivals[arrival_index];
+        let queue = &self.centre.queues[&request.queue];
         let view = Arc::make_mut(&mut self.candidates[agent].agent);
         let ideal_skills = queue.rules.skill_requirements.initially_required_skills();
         let is_skilled = ideal_skills.is_none_or(|skills| view.profile.skills.satisfy(skills));
         let slots = request.entry.weight;
         view.used_slots += slots;
         view.idle_since = now;
+
         let outcome = &mut self.result.outcomes[arrival_index];
         if outcome.served_arrival().is_none() {
             let wait = now.since(arrival.at);
             *outcome = ArrivalOutcome::Served(ServedArrival { wait, agent, is_skilled });
         }
+
         let progress = &mut self.progress[arrival_index];
         let transfer =
             progress.finished_parts.checked_sub(1).map(|transfer| &arrival.transfers[transfer]);
@@ -322,9 +331,11 @@ impl<'c> Simulation<'c> {
         let transfer_after =
             transfer_after.filter(|_| !is_skilled && progress.transferred_by.is_none());
         progress.will_transfer = transfer_after.is_some();
+
         let percent = if is_skilled { 100 } else { u64::from(self.centre.unskilled_time_percent) };
         let work = transfer_after.unwrap_or(Millis::new(handling.get() * percent / 100));
-        let (remaining_millis, queue) = (work.get().max(1) as f64, request.queue.clone());
+        let remaining_millis = work.get().max(1) as f64;
+        let queue = request.queue.clone();
         self.update_remaining_work(now, agent);
         self.agent_chats[agent].chats.push(OngoingChat {
             arrival_index,
@@ -375,7 +386,8 @@ impl<'c> Simulation<'c> {
 
     fn end_chat(&mut self, now: Timestamp, agent: usize, chat: OngoingChat) {
         let wrap_up = self.centre.queues[&chat.queue].wrap_up;
-        let (handling_time, slots) = (now.since(chat.since), chat.slots);
+        let handling_time = now.since(chat.since);
+        let slots = chat.slots;
         self.result.add_busy_slot_time(agent, &chat.queue, handling_time, slots);
         self.strategy.on_chat_ended(&chat.queue, now, handling_time);
         if wrap_up == Millis::ZERO {
@@ -383,6 +395,7 @@ impl<'c> Simulation<'c> {
         } else {
             self.schedule_event(now + wrap_up, SimulationEvent::SlotsFreed { agent, slots });
         }
+
         let progress = &mut self.progress[chat.arrival_index];
         let next_queue = if std::mem::take(&mut progress.will_transfer) {
             progress.transferred_by = Some(agent);
@@ -393,6 +406,7 @@ impl<'c> Simulation<'c> {
             progress.finished_parts += 1;
             next.map(|transfer| &transfer.queue)
         };
+
         if let Some(queue) = next_queue.cloned() {
             self.result.transfers += 1;
             let arrival = QueueArrival { at: now, reason: QueuedReason::Transferred };
@@ -416,7 +430,8 @@ fn index_from_id(id: Uuid) -> usize {
 fn new_candidate((n, simulated): (usize, &SimulatedAgent)) -> AgentCandidate {
     let site: SiteId = "model".parse().expect("a slug");
     let gateway: NodeId = "model".parse().expect("a slug");
-    let (id, profile) = (agent_id_from_index(n), simulated.profile.clone());
+    let id = agent_id_from_index(n);
+    let profile = simulated.profile.clone();
     let offline = AgentView::new_offline(site, id, profile, Timestamp::ZERO);
     let agent = AgentView { status: AgentStatus::Away, gateways: vec![(gateway, 1)], ..offline };
     AgentCandidate::new(Arc::new(agent))

@@ -53,10 +53,12 @@ fn estimate_with_interval(values: &[f64], work: &[f64]) -> (f64, f64) {
         let parts = all.chunks_exact(all.len() / BATCH_COUNT).skip(1).take(BATCH_COUNT - 1);
         parts.map(|part| part.iter().sum::<f64>() / part.len() as f64).collect()
     };
-    let (ys, xs) = (means(values), means(work));
+    let ys = means(values);
+    let xs = means(work);
     let count = ys.len() as f64;
     let mean = |all: &[f64]| all.iter().sum::<f64>() / count;
-    let (y, x) = (mean(&ys), mean(&xs));
+    let y = mean(&ys);
+    let x = mean(&xs);
     let spread: f64 = xs.iter().map(|v| (v - x).powi(2)).sum();
     let slope = xs.iter().zip(&ys).map(|(a, b)| (a - x) * (b - y)).sum::<f64>() / spread;
     let rest = |(a, b): (&f64, &f64)| (b - y - slope * (a - x)).powi(2);
@@ -177,6 +179,7 @@ fn skilled_centre(random: &mut SeededRandom) -> SimulatedCentre {
         policy: SelectionPolicy::BestProficiency,
         ..MatchingRules::default()
     };
+
     let staff = (0..AGENT_COUNT).map(|n| {
         let first = n % QUEUE_COUNT;
         let served: Vec<usize> = (0..5).map(|step| (first + step) % QUEUE_COUNT).collect();
@@ -191,6 +194,7 @@ fn skilled_centre(random: &mut SeededRandom) -> SimulatedCentre {
         let profile = AgentProfile { skills: skills(&levels), ..agent_on_duty(3, queues).profile };
         SimulatedAgent { profile, shifts: shifts.collect() }
     });
+
     let priority = |n: usize| if n.is_multiple_of(5) { 5 } else { 0 };
     let named_queue = |n: usize| {
         let wrap_up = Millis::from_secs(15);
@@ -226,8 +230,8 @@ fn arrivals_of_days(random: &mut SeededRandom, day_count: u64) -> Vec<SimulatedA
         let share = 0.35 + 0.65 * (bump(10.5, 2.0) + 0.8 * bump(15.0, 2.5)).min(1.0);
         if random.next_unit() < share {
             let queue = queue_id(&format!("queue-{}", random.next_below(QUEUE_COUNT)));
-            let (handling, patience) =
-                (random.next_exponential(480.0), Some(random.next_exponential(300.0)));
+            let handling = random.next_exponential(480.0);
+            let patience = Some(random.next_exponential(300.0));
             all.push(SimulatedArrival { patience, ..patient_arrival(now, queue, handling) });
         }
     }
@@ -249,6 +253,7 @@ fn print_report(name: &str, result: &SimulationResult) -> SimulationReport {
         result.outcomes.iter().filter_map(ArrivalOutcome::served_arrival).collect();
     let mut waits: Vec<Millis> = served.iter().map(|s| s.wait).collect();
     waits.sort();
+
     let count =
         |holds: &dyn Fn(&&ServedArrival) -> bool| served.iter().filter(holds).count() as f64;
     let report = SimulationReport {
@@ -305,6 +310,7 @@ fn transferred_conversation_keeps_wait_and_refused_is_unserved() {
         transfers: then,
         ..patient_arrival(at_secs(secs), queue_id(name), Millis::from_secs(60))
     };
+
     let next = SimulatedTransfer { queue: queue_id("two"), handling_time: Millis::from_secs(10) };
     let arrivals = [one(0, "one", vec![next]), one(1, "two", vec![]), one(2, "two", vec![])];
     let result = centre.simulate(&arrivals, &mut RoutingStrategy);
@@ -315,6 +321,7 @@ fn transferred_conversation_keeps_wait_and_refused_is_unserved() {
     let reason = crate::conversation::UnservedReason::QueueFull;
     assert_eq!(result.outcomes[2], ArrivalOutcome::TurnedAway { reason, after: Millis::ZERO });
     assert_eq!(result.transfers, 1);
+
     let queue_results = results_by_queue(arrivals.iter().map(|a| &a.queue), &result, |_| {
         Some(Millis::from_secs(30))
     });

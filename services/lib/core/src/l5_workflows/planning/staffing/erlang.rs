@@ -49,9 +49,12 @@ impl ChatLoad {
 
     /// Erlang C, computed with the stable recursion for Erlang B.
     fn erlang_c_outcome(&self, slots: u32, target_seconds: f64) -> StaffingOutcome {
-        let (erlangs, slots_f) = (self.offered_erlangs(), f64::from(slots));
+        let erlangs = self.offered_erlangs();
+        let slots_f = f64::from(slots);
         if erlangs >= slots_f {
-            let (waiting_share, abandoned_share, mean_wait_seconds) = (1.0, 0.0, f64::INFINITY);
+            let waiting_share = 1.0;
+            let abandoned_share = 0.0;
+            let mean_wait_seconds = f64::INFINITY;
             return StaffingOutcome {
                 waiting_share,
                 in_time_share: 0.0,
@@ -60,6 +63,7 @@ impl ChatLoad {
                 occupancy: 1.0,
             };
         }
+
         let blocked = (1..=slots).fold(1.0, |blocked, n| {
             let offered = erlangs * blocked;
             offered / (f64::from(n) + offered)
@@ -86,7 +90,8 @@ impl ChatLoad {
         target_seconds: f64,
         patience_seconds: f64,
     ) -> StaffingOutcome {
-        let (service_rate, abandon_rate) = (1.0 / self.handling_seconds, 1.0 / patience_seconds);
+        let service_rate = 1.0 / self.handling_seconds;
+        let abandon_rate = 1.0 / patience_seconds;
         let total_service_rate = f64::from(slots) * service_rate;
         // With k conversations, fewer than slots: p(k-1) = p(k) · k·service_rate / arrivals.
         let mut below = Vec::new();
@@ -98,10 +103,13 @@ impl ChatLoad {
                 break;
             }
         }
+
         // With j waiting conversations: p(j) = p(j-1) · arrivals / (total_service_rate +
         // j·abandon_rate).
         let mut waiting = vec![0.0];
-        let (mut log, mut max_log, mut j) = (0.0_f64, 0.0_f64, 0.0);
+        let mut log = 0.0_f64;
+        let mut max_log = 0.0_f64;
+        let mut j = 0.0;
         loop {
             j += 1.0;
             log += (self.arrivals_per_second / (total_service_rate + j * abandon_rate)).ln();
@@ -111,13 +119,16 @@ impl ChatLoad {
                 break;
             }
         }
+
         let max_log = below.iter().copied().fold(max_log, f64::max);
         let share = |logs: &[f64]| logs.iter().map(|log| (log - max_log).exp()).sum::<f64>();
         let sum = share(&below) + share(&waiting);
         let lengths = waiting.iter().zip(0_u32..);
         let queue_length: f64 = lengths.map(|(log, j)| f64::from(j) * (log - max_log).exp()).sum();
-        let (queue_length, waiting_share) = (queue_length / sum, share(&waiting) / sum);
+        let queue_length = queue_length / sum;
+        let waiting_share = share(&waiting) / sum;
         let abandoned_share = abandon_rate * queue_length / self.arrivals_per_second;
+
         // A visitor who arrives behind j others would be served after a time t. Its density over
         // all j is p(0)·S·exp(-S·t + arrivals/A·x), with S = total_service_rate, A = abandon_rate
         // and x = 1 - exp(-A·t). The visitor gives up before t with probability x.

@@ -69,6 +69,7 @@ impl StaffingGoal {
         if !is_valid {
             return None;
         }
+
         let outcome_with = |agents: u32| {
             load.predict_outcome(agents.saturating_mul(self.chats_per_agent), self.target_seconds)
         };
@@ -76,13 +77,15 @@ impl StaffingGoal {
             outcome.in_time_share >= self.service_level && outcome.occupancy <= self.max_occupancy
         };
         // More agents never serve worse, so the search halves the range between too few and enough.
-        let (mut too_few, mut enough) = (0, 1);
+        let mut too_few = 0;
+        let mut enough = 1;
         while !is_reached(&outcome_with(enough)) {
             if enough >= MAX_SLOTS {
                 return None;
             }
             (too_few, enough) = (enough, enough * 2);
         }
+
         while enough - too_few > 1 {
             let middle = too_few + (enough - too_few) / 2;
             if is_reached(&outcome_with(middle)) { enough = middle } else { too_few = middle }

@@ -54,6 +54,7 @@ impl StaffingGoal {
         if first_guess > MAX_SIMULATED_AGENTS {
             return None;
         }
+
         let first_guess = first_guess.max(1);
         match plan_with(first_guess) {
             Some(plan) => {
@@ -100,6 +101,7 @@ fn simulate_outcome(
     let team = vec![SimulatedAgent { profile, shifts: always }; agents as usize];
     let mut centre = SimulatedCentre::new([(only_queue_id(), queue)].into(), team);
     centre.slowdown = slowdown.clone();
+
     let result = centre.simulate(arrivals, &mut RoutingStrategy);
     let counted = &result.outcomes[WARM_UP_ARRIVALS..];
     let share = |holds: &dyn Fn(&ArrivalOutcome) -> bool| {

@@ -101,6 +101,7 @@ fn simulator_agrees_with_the_formulas() {
     let expected = load.predict_outcome(simulated.present_agents, 20.0);
     assert!(is_close(simulated.outcome.in_time_share, expected.in_time_share, 0.03));
     assert!(is_close(simulated.outcome.occupancy, expected.occupancy, 0.03));
+
     let load = ChatLoad { patience_seconds: Some(60.0), ..load };
     let impatient = goal.plan_staff(&load).unwrap();
     let simulated =
@@ -151,7 +152,8 @@ proptest! {
 
     #[test]
     fn one_more_slot_never_serves_worse((load, slots, within) in any_load()) {
-        let (before, after) = (load.predict_outcome(slots, within), load.predict_outcome(slots + 1, within));
+        let before = load.predict_outcome(slots, within);
+        let after = load.predict_outcome(slots + 1, within);
         prop_assert!(after.in_time_share >= before.in_time_share - 1e-9, "{before:?} {after:?}");
         prop_assert!(after.abandoned_share <= before.abandoned_share + 1e-9);
         prop_assert!(after.mean_wait_seconds <= before.mean_wait_seconds + 1e-9);
