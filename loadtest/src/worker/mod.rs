@@ -162,7 +162,7 @@ fn build_worker_context(
         target_systems,
         source_addresses: assignment.source_addresses,
         timer: is_precise.then(PreciseTimer::start_timer_thread).transpose()?,
-        measurements: measurements::MeasurementRecorder::default(),
+        measurements: crate::measurements::MeasurementRecorder::default(),
         gauges: WorkerGauges::default(),
         findings: Default::default(),
         notes: Default::default(),

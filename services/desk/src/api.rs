@@ -9,7 +9,6 @@ use frontdesk_core::audit::{AuditAction, AuditAuthor, AuditEntry};
 use frontdesk_core::identity::open_sign_ins::SignInId;
 use frontdesk_core::ids::SiteId;
 use frontdesk_core::principal::Principal;
-use frontdesk_core::voice_calls::VoiceCallState;
 use frontdesk_proto::method::UnaryRequest;
 use frontdesk_rpc::{ApiError, ApiHandlers, Assistant, CourierCalls, ForwardedCall, Sessions};
 use frontdesk_runtime::clock::Clock;

@@ -108,7 +108,7 @@ impl SvgPlot<'_> {
         html! {
             @for (index, range) in self.shaded_ranges.iter().enumerate() {
                 @let from = x_scale.position_of(range.from_s);
-                let to = x_scale.position_of(range.to_s);
+                @let to = x_scale.position_of(range.to_s);
                 (render_shaded_rectangle(shaded_range_css_class(range, index), round_to_tenth(from), round_to_tenth(to - from), axis_y))
                 @if let Some(label) = truncate_label(&range.name, to - from - 6.0) {
                     (render_label("phase", (f64::midpoint(from, to), PLOT_AREA_TOP_Y - 8.0), "middle", &label))

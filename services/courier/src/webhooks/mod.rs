@@ -19,7 +19,7 @@ use frontdesk_proto::convert::{duration_to_proto, problem_to_cause};
 use frontdesk_proto::v1;
 use frontdesk_rpc::{ApiError, SiteConfig, WebhookBacklog, Webhooks};
 use mailchimp::MailchimpAudience;
-use sender::DeliveryError;
+use crate::signed_requests::DeliveryError;
 use std::sync::Arc;
 use subscriber::{WebhookSubscriber, subscriber_name};
 use tokio::time::Instant;

@@ -19,7 +19,6 @@ use axum::http::{HeaderMap, HeaderValue, Method};
 use derive_more::Deref;
 use frontdesk_core::audit::{AuditAction, AuditAuthor};
 use frontdesk_core::ids::SiteId;
-use frontdesk_core::images::ImageKey;
 use frontdesk_core::limits::Resource;
 use frontdesk_core::principal::{Principal, UserRole};
 use frontdesk_proto::api_methods::ApiMethod;

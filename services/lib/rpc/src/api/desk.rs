@@ -16,7 +16,6 @@ use frontdesk_core::identity::sign_in_settings::IdentitySecretRecord;
 use frontdesk_core::ids::{AgentId, ArticleId, AttachmentId, ConversationId, SiteId, VisitorId};
 use frontdesk_core::images::ImageKey;
 use frontdesk_core::models::{ModelAccess, ModelCaller, ModelJob};
-use frontdesk_core::opening_hours::OpeningHours;
 use frontdesk_core::presence::NodeRole;
 use frontdesk_core::push::{PushRecipients, PushSubscription};
 use frontdesk_core::site::{AgentAccount, AttachmentRecord, AttachmentState, SiteConfig};

@@ -40,11 +40,11 @@ fn panicking_after(lifetime: Duration) -> (impl Restartable, Arc<AtomicUsize>) {
 async fn vital_task_that_panics_or_returns_is_fatal() {
     let supervisor = Supervisor::new();
 
-    supervisor.spawn_vital("test.panics", async { panic!("a bug") });
+    supervisor.spawn_vital("test.vital", async { panic!("a bug") });
     supervisor.spawn_vital("test.returns", async {});
     sleep(A_WHILE).await;
 
-    assert_eq!(fatal_cause("test.panics"), Some("has panicked"));
+    assert_eq!(fatal_cause("test.vital"), Some("has panicked"));
     assert_eq!(fatal_cause("test.returns"), Some("has ended unexpectedly"));
     assert_eq!(find_fatal_failure(), Some(wait_for_fatal_failure().await));
     assert!(check_tasks_are_running().is_err());

@@ -17,7 +17,6 @@ use crate::ids::{ClientMsgId, Seq};
 use crate::localized_text::LocalizedText;
 use crate::messages::escape_markdown;
 use crate::principal::Participant;
-use crate::protocol_limits::{ABSENT_VISITOR_SNOOZE_TIME, MAX_EXTRA_PRIORITY_MINUTES, MAX_TAGS};
 use crate::rules::{
     ANYTHING_ELSE, GivenAnswer, PERSON_CHOICE, PriorityChange, Question, QuestionKind, Rule,
     RuleAction, RuleActionKind, RuleCause, RuleEngine, RuleTrigger, built_in_text, fill_in_name,
